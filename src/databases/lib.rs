@@ -1,0 +1,1 @@
+//! Runs SQL statements in PostgreSQL and MySQL, and reads the changes of PostgreSQL.

@@ -1,0 +1,1 @@
+//! Converts Avro and Protobuf to and from JSON.
