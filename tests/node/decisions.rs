@@ -72,10 +72,10 @@ const SCHEMA: &str = r#"{"type": "object", "properties": {
 const PEOPLE: [(&str, &str); 2] =
     [("anna", "anna-0123456789abcdef0123456789ab"), ("boris", "boris-0123456789abcdef0123456789a")];
 
-fn files() -> Files {
+fn files(process: &str) -> Files {
     let file = |name: &str, text: &str| (name.to_owned(), text.to_owned());
     Files::from([
-        file("processes/payout.yaml", PROCESS),
+        file("processes/payout.yaml", process),
         file("sources/scanner.yaml", SOURCE),
         file("schemas/seen.json", SCHEMA),
         file("people/people.yaml", "people: {anna: [], boris: []}\n"),
@@ -91,6 +91,10 @@ struct Fixture {
 
 impl Fixture {
     async fn open() -> Self {
+        Self::open_with(PROCESS).await
+    }
+
+    async fn open_with(process: &str) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let tokens = PEOPLE.map(|(name, token)| {
             let file = tempfile::NamedTempFile::new().unwrap();
@@ -99,7 +103,7 @@ impl Fixture {
             (file, format!(r#"{{name="{name}", role="operator", token="file:{path}"}}"#))
         });
         let settings = format!("auth.tokens=[{}, {}]", tokens[0].1, tokens[1].1);
-        let node = try_start(directory.path(), files(), &[&settings]).await.unwrap();
+        let node = try_start(directory.path(), files(process), &[&settings]).await.unwrap();
         let desk = Self { node, _files: tokens.map(|(file, _)| file).into(), _directory: directory };
         desk.send_payout("m1", "DE00000000001111", "first").await;
         desk
@@ -167,6 +171,31 @@ async fn one_value_of_a_list_is_corrected_by_the_api() {
         entity["fields"]["lines"],
         json!([{"sku": "A", "centre": "C1"}, {"sku": "B", "centre": "C2"}])
     );
+    assert!(desk.node.stop().await);
+}
+
+#[tokio::test]
+async fn a_choice_that_leaves_its_hold_open_is_taken_once_however_often_it_is_sent() {
+    let process = PROCESS
+        .replace("  approved_by: text", "  approved_by: text\n  reminders: int")
+        .replace(
+            "  payout.approve: {is: command}",
+            "  payout.approve: {is: command}\n  payout.remind: {is: command}",
+        )
+        .replace("Save: {retry: true}", "Save: {retry: true}\n        Remind: {command: payout.remind}")
+        .replace(
+            "      retry:\n",
+            "      payout.remind: {set: {reminders: \"default(payout.reminders, 0) + 1\"}}\n      retry:\n",
+        );
+    let desk = Fixture::open_with(&process).await;
+    let seen = desk.hold().await;
+    assert_eq!(desk.decide(1, &seen, "Remind", json!({})).await.0, 200);
+    assert_eq!(desk.hold().await["id"], seen["id"]);
+    let (status, problem) = desk.decide(1, &seen, "Remind", json!({})).await;
+    assert!(status == 409 && problem["detail"].as_str().unwrap().contains("boris has decided"), "{problem}");
+    assert_eq!(desk.decide(1, &desk.hold().await, "Remind", json!({})).await.0, 200, "after a new look");
+    let (_, entity) = desk.ask(0, "/v1/entities/payout/P1", None).await;
+    assert_eq!(entity["fields"]["reminders"], 2);
     assert!(desk.node.stop().await);
 }
 

@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 use syncline_actors::decide::find_changed;
 use syncline_actors::decision::{Change, Rejection, Verdict};
 use syncline_actors::entity::State;
-use syncline_actors::envelope::{Action, Body, TakenChoice};
+use syncline_actors::envelope::{Action, Body, Intervention, TakenChoice};
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::MASKED;
 use syncline_actors::record::Record;
@@ -78,13 +78,18 @@ impl OperationsService {
         let Some(records) = records else {
             return Err(look_again("Much has happened since you looked."));
         };
+        let too_late = |by: &Intervention| {
+            Refusal::Conflict(format!("{} has decided this already. Nothing was done.", by.by))
+        };
+        // A choice may leave its hold open, so a second click or a repeated request would take it again.
+        if let Some(by) = records.iter().find_map(|record| find_chooser(record, exception, &ask.choice)) {
+            return Err(too_late(by));
+        }
         if !state.exceptions.contains_key(&exception) {
             let closes = |change: &Change| matches!(change, Change::Closed { exception: closed, .. } if *closed == exception);
             let closing = records.iter().find(|record| record.changes.iter().any(closes));
             return match closing.map(|record| &record.envelope.body) {
-                Some(Body::Intervention(by)) => {
-                    Err(Refusal::Conflict(format!("{} has decided this already. Nothing was done.", by.by)))
-                }
+                Some(Body::Intervention(by)) => Err(too_late(by)),
                 Some(_) => Err(look_again("This has changed since you looked.")),
                 None => Ok(()), // the entity says that there is no such exception
             };
@@ -123,6 +128,14 @@ impl OperationsService {
         let is_whole = records.len() == count && records.first().is_some_and(|first| first.seq == seen + 1);
         Ok(is_whole.then_some(records))
     }
+}
+
+/// Returns the intervention of `record` if it took this choice for this exception.
+fn find_chooser<'r>(record: &'r Record, exception: u64, choice: &str) -> Option<&'r Intervention> {
+    let Body::Intervention(by) = &record.envelope.body else { return None };
+    let Action::Decide(taken) = &by.action else { return None };
+    let is_same = taken.exception == exception && *taken.choice == *choice;
+    (is_same && !matches!(record.answer.verdict, Verdict::Rejected(_))).then_some(by)
 }
 
 /// Converts values by name to one map; null if there are none.
