@@ -177,7 +177,7 @@ async fn one_value_of_a_list_is_corrected_by_the_api() {
 #[tokio::test]
 async fn a_choice_that_leaves_its_hold_open_is_taken_once_however_often_it_is_sent() {
     let process = PROCESS
-        .replace("  approved_by: text", "  approved_by: text\n  reminders: int")
+        .replace("  approved_by: text", "  approved_by: text\n  reminders: number")
         .replace(
             "  payout.approve: {is: command}",
             "  payout.approve: {is: command}\n  payout.remind: {is: command}",
