@@ -1,0 +1,220 @@
+"""Programs in process groups of their own, free ports, and waiting for conditions."""
+
+import atexit
+import contextlib
+import glob
+import importlib
+import os
+import pwd
+import random
+import shutil
+import signal
+import socket
+import subprocess
+import time
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).resolve().parents[3]
+
+# The timeout in seconds for anything that must happen eventually.
+PATIENCE = float(os.environ.get("PATIENCE", 120))
+
+_running = set()
+_port_locks = []
+
+
+def wait_for(condition, what="a condition", timeout=PATIENCE, ignore=(OSError,)):
+    """Returns the first true result of `condition()`. Exceptions in `ignore` count as "not yet"."""
+    deadline, pause = time.monotonic() + timeout, 0.01
+    while True:
+        try:
+            if last := condition():
+                return last
+        except ignore as error:
+            last = error
+        assert time.monotonic() < deadline, f"waited {timeout:.0f} s for {what}; last result: {last!r}"
+        time.sleep(pause)
+        pause = min(pause * 1.5, 0.2)
+
+
+def wait_for_port(port):
+    wait_for(lambda: socket.create_connection(("127.0.0.1", port), 1).close() is None, f"port {port}")
+
+
+def free_port(count=1):
+    """Returns the first of `count` consecutive ports, which stay free while their server restarts.
+
+    They are below the range of outgoing connections, and an abstract socket reserves each against other test runs.
+    """
+    while True:
+        first = random.SystemRandom().randrange(12_000, 30_000)
+        with contextlib.suppress(OSError):
+            for port in range(first, first + count):
+                _port_locks.append(socket.socket(socket.AF_UNIX))
+                _port_locks[-1].bind(f"\0syncline-test-port-{port}")
+                socket.create_server(("127.0.0.1", port)).close()
+            return first
+
+
+def report_missing(what):
+    """Skips the test because `what` is missing. In CI, fails it."""
+    if os.environ.get("CI", "") not in ("", "0", "false"):
+        pytest.fail(f"MISSING: {what}", pytrace=False)
+    pytest.skip(f"MISSING: {what}")
+
+
+def find_program(name, *folders):
+    """Returns the path of a program in `folders` (patterns), PATH or /usr/sbin, or reports it as missing."""
+    found = [folder for pattern in folders for folder in sorted(glob.glob(pattern), reverse=True)]
+    path = os.pathsep.join([*found, os.environ["PATH"], "/usr/sbin"])
+    return shutil.which(name, path=path) or report_missing(f"the program {name}")
+
+
+def require_module(name):
+    """Imports a client library, or reports it as missing."""
+    try:
+        return importlib.import_module(name)
+    except ImportError:
+        return report_missing(f"the Python module {name}")
+
+
+def _choose_user(unprivileged):
+    if not unprivileged or os.geteuid() != 0:
+        return {}
+    nobody = pwd.getpwnam("nobody")
+    return {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": [], "cwd": "/"}
+
+
+def make_folder(path, unprivileged=False):
+    """Creates a folder. With `unprivileged`, it belongs to the user of unprivileged servers."""
+    path.mkdir(parents=True, exist_ok=True)
+    if user := _choose_user(unprivileged):
+        os.chown(path, user["user"], user["group"])
+    return path
+
+
+def run(*command, env=None, unprivileged=False, check=True, **options):
+    """Runs a command to its end, and returns it with `stdout`, `stderr` and `returncode`."""
+    options = {"timeout": PATIENCE, "text": True, **_choose_user(unprivileged), **options}
+    done = subprocess.run(list(map(str, command)), env={**os.environ, **(env or {})}, capture_output=True, **options)
+    assert not check or done.returncode == 0, f"{command} failed:\n{done.stdout}\n{done.stderr}"
+    return done
+
+
+def _list_family(leader):
+    """Returns the live processes of a group and their descendants: sshd and PostgreSQL give children groups of their own."""
+    table = {}
+    for path in glob.glob("/proc/[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            state, parent, group = Path(path).read_text().rpartition(")")[2].split()[:3]
+            if state != "Z":
+                table[int(path.split("/")[2])] = (int(parent), int(group))
+    family = {pid for pid, (_, group) in table.items() if group == leader}
+    while children := {pid for pid, (parent, _) in table.items() if parent in family} - family:
+        family |= children
+    return family
+
+
+def _signal_all(pids, number):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def _has_ended(pid):
+    try:
+        is_zombie = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+        return is_zombie and len(os.listdir(f"/proc/{pid}/task")) == 1
+    except OSError:
+        return True
+
+
+class Server:
+    """A program and its descendants, across restarts. Its output is appended to `log`.
+
+    `start` waits for `port`, if there is one. With `unprivileged`, root runs the program as `nobody`.
+    """
+
+    def __init__(self, command, log, port=None, env=None, unprivileged=False):
+        self.command, self.log, self.port = list(map(str, command)), Path(log), port
+        self.env, self.unprivileged = dict(env or {}), unprivileged
+        self.process = None
+
+    def start(self):
+        assert self.process is None, f"{self.log.stem} is running already"
+        with self.log.open("ab") as log:
+            # Without `restore_signals`, SIGXFSZ stays ignored, so a limit on file sizes looks like a full disk.
+            self.process = subprocess.Popen(
+                self.command, env={**os.environ, **self.env}, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                start_new_session=True, restore_signals=False, **_choose_user(self.unprivileged),
+            )  # fmt: skip
+        _running.add(self)
+        if self.port:
+            self.wait_for(lambda: socket.create_connection(("127.0.0.1", self.port), 1).close() is None, "its port")
+        return self
+
+    def wait_for(self, condition, what="a condition", **options):
+        """Like `wait_for`, but fails at once if the program has ended."""
+
+        def check():
+            assert self.process.poll() is None, f"{self.log.stem} has ended:\n{self.read_log()[-3000:]}"
+            return condition()
+
+        return wait_for(check, f"{what} ({self.log.stem})", **options)
+
+    def kill(self):
+        """Sends SIGKILL to all of its processes, and waits until they have ended."""
+        if self.process is None:
+            return
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGSTOP)  # so that it starts no more children
+        family = _list_family(self.process.pid)
+        _signal_all(family, signal.SIGKILL)
+        self.process.wait()
+        wait_for(lambda: all(map(_has_ended, family)), f"the end of {self.log.stem}")
+        self.process = None
+        _running.discard(self)
+
+    def stop(self):
+        """Sends SIGTERM, and returns the exit code."""
+        self.process.terminate()
+        code = self.process.wait(PATIENCE)
+        self.kill()
+        return code
+
+    def restart(self):
+        self.kill()
+        return self.start()
+
+    @contextlib.contextmanager
+    def freeze(self):
+        """Suspends all of its processes within a `with` block."""
+        family = _list_family(self.process.pid)
+        _signal_all(family, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            _signal_all(family, signal.SIGCONT)
+
+    def read_log(self):
+        return self.log.read_text(errors="replace")
+
+    def __enter__(self):
+        return self.start()
+
+    def __exit__(self, *_):
+        self.kill()
+
+
+def list_running():
+    return list(_running)
+
+
+@atexit.register
+def kill_all(below="/"):
+    """Kills every server whose log is below a folder."""
+    for server in list_running():
+        if server.log.is_relative_to(below):
+            server.kill()
