@@ -23,7 +23,6 @@ mod load;
 mod load_node;
 mod node;
 mod partition;
-mod queues;
 mod redis;
 mod sign_in;
 mod sign_on;

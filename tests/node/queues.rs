@@ -1,5 +1,5 @@
 //! A source that reads a queue, over a whole node and a broker in memory: order, bad messages, crashes, pauses, and the example in
-//! config/examples/queue. `tests/queues.rs` does the same with RabbitMQ.
+//! config/examples/queue. `tests/servers` does the same with RabbitMQ.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};

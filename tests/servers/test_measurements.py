@@ -39,7 +39,7 @@ def work_off_backlog(system, folder, sent):
         system.send_bulk(chunk)
     last = list(sent)[-1]
     with Node(folder, write_tally(folder, system), ENV | system.env, system.settings) as node:
-        node.wait_for(lambda: node.entities("tally"), "the first message")
+        node.wait_for(lambda: node.get("/v1/entities/tally?limit=1")["items"], "the first message")
         began, memory, progress, deadline = time.monotonic(), [node.measure_memory_mib()], 0, time.monotonic() + PATIENCE
         while (count := read_count(node, last)) < sent[last] and time.monotonic() < deadline:
             if count > progress:

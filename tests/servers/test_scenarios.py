@@ -1,5 +1,6 @@
 """What must hold for every system: no confirmed message is lost or applied twice, and those of one entity stay in order."""
 
+import contextlib
 import time
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from kit import Cluster, Node, System, make_folder
 from kit.disk import fill_disk, mount_small_disk
 from kit.tally import ENV, read_count, write_tally
-from kit.traffic import Traffic
+from kit.traffic import Traffic, wait_until_drained
 
 
 def disturb_server(system):
@@ -17,6 +18,16 @@ def disturb_server(system):
     elif system.server:
         with system.server.freeze():
             time.sleep(1)
+
+
+@contextlib.contextmanager
+def refuse_writes(node, traffic):
+    """Fills the node's disk, and enters the block when the node has failed to store some messages."""
+    with fill_disk(node):
+        traffic.send(3)
+        node.wait_for(lambda: not node.is_ready(), "the refusal of writes")
+        time.sleep(1)  # time to acknowledge what is not stored
+        yield
 
 
 def list_new_exceptions(node, known):
@@ -57,20 +68,28 @@ class TestOneNode:
             traffic.send(1)
             traffic.check()
         assert list_new_exceptions(node, known) == []
-        record_property("note", f"{len(victims)} kills")
+        record_property("note", f"kills: {len(victims)}")
 
     def test_a_full_disk_loses_nothing_and_the_node_recovers(self, system, node):
         known = node.exceptions()
         with Traffic(system, node, "disk") as traffic:
             traffic.send(2)
             node.wait_for(lambda: read_count(node, traffic.keys[0]), "the first message")
-            with fill_disk(node):
-                traffic.send(4)
-                node.wait_for(lambda: not node.is_ready(), "the refusal of writes")
-                time.sleep(1)  # time to acknowledge what is not stored
+            with refuse_writes(node, traffic):
+                pass
+            node.wait_for(lambda: read_count(node, traffic.keys[-1]) == traffic.count, "the recovery")
+            # A node that acknowledges too early loses nothing as long as it has the messages in memory.
+            with refuse_writes(node, traffic):
+                node.kill()
+            node.start()
             traffic.send(1)
             traffic.check()
         assert list_new_exceptions(node, known) == []
+
+    @pytest.mark.needs("has_input")
+    def test_a_node_that_stops_leaves_nothing_unacknowledged(self, system, node):
+        assert node.stop() == 0
+        wait_until_drained(system)
 
 
 @pytest.mark.rebalance
@@ -91,4 +110,4 @@ def test_a_rebalance_between_two_nodes_loses_nothing(system, folder, chance, is_
                 leaving, staying = staying, leaving
             traffic.send(1)
             traffic.check()
-    record_property("note", f"{len(rounds)} handovers")
+    record_property("note", f"handovers: {len(rounds)}")

@@ -28,7 +28,8 @@ def fill_disk(node):
         try:
             yield
         finally:
-            resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, old)
+            if node.process:
+                resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, old)
         return
     filler = node.data / "filler"
     try:
