@@ -260,7 +260,9 @@ operations:
           - account: {externalId: "default(input.account, 'bank')"}
             debit?: "input.received < 0 ? null : input.received"
             credit?: "input.received < 0 ? -input.received : null"
-          - {account: {externalId: "'payment-fees'"}, debit: input.fees}
+          - account: {externalId: "'payment-fees'"}
+            debit?: "input.fees < 0 ? null : input.fees"
+            credit?: "input.fees < 0 ? -input.fees : null"
           - account: {externalId: "'card-clearing'"}
             debit?: "input.cleared < 0 ? -input.cleared : null"
             credit?: "input.cleared < 0 ? null : input.cleared"

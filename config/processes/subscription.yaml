@@ -4,7 +4,7 @@
 # It is active only with all of them. Until then whatever fails, or takes too long, is undone in the reverse order, and a person decides.
 
 process: subscription
-version: 7
+version: 8
 title: Subscription
 owner: {team: subscription-operations, escalate: "#subscriptions"}
 initial: received
@@ -139,6 +139,8 @@ effects:
     call: revenue.set_treatment
     with:
       contract: "entity.key"
+      account_id: "subscription.account_id"
+      currency: "subscription.currency"
       method: "'ratable'"
       amount: "subscription.amount"
       start_date: "subscription.start_date"

@@ -28,13 +28,13 @@ messages:
           contact_email: "body.data.ContactEmail__c"
           requested_date: "body.data.RequestedDate__c"
           billing:
-            street: "body.data.BillingAddress.street"
-            city: "body.data.BillingAddress.city"
-            postal_code: "body.data.BillingAddress.postalCode"
-            country: "body.data.BillingAddress.countryCode"
+            {street: "body.data.BillingAddress.street", city: "body.data.BillingAddress.city",
+             postal_code: "body.data.BillingAddress.postalCode", country: "body.data.BillingAddress.countryCode"}
           shipping:
+            name?: "body.data.ShipToName__c"
             street: "body.data.ShippingAddress.street"
             city: "body.data.ShippingAddress.city"
+            region?: "body.data.ShippingAddress.stateCode"
             postal_code: "body.data.ShippingAddress.postalCode"
             country: "body.data.ShippingAddress.countryCode"
           lines:

@@ -165,7 +165,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "processes/subscription.yaml",
         "\n    undo: \"subscription.reason\"",
         "",
-        "config/processes/subscription.yaml:598:5  states.withdrawing.on.compensated: state `withdrawing` waits for `compensated`, but no transition to it has an `undo`\n\
+        "config/processes/subscription.yaml:600:5  states.withdrawing.on.compensated: state `withdrawing` waits for `compensated`, but no transition to it has an `undo`\n\
          \x20   fix: give the transition that leads to it `undo: \"'why'\"`",
     ),
     (

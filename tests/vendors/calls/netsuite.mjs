@@ -95,6 +95,9 @@ await write('put_refund', { ...paid, total: -109, payment: 'ch_1', memo: 'won' }
 await write('put_payout', { ...money, received: 97, fees: 3, cleared: 100 }, 'PUT', 'journalEntry/eid:X-1?replace=line', {
   ...dated, subsidiary, line: { items: [post('bank', { debit: 97 }), post('payment-fees', { debit: 3 }), post('card-clearing', { credit: 100 })] },
 });
+await write('put_payout', { ...money, received: 103, fees: -3, cleared: 100 }, 'PUT', 'journalEntry/eid:X-1?replace=line', {
+  ...dated, subsidiary, line: { items: [post('bank', { debit: 103 }), post('payment-fees', { credit: 3 }), post('card-clearing', { credit: 100 })] },
+});
 await query(
   'clearing_total', { references: ['ch_1', "o'1"] },
   'SELECT t.externalid, c.symbol, SUM(NVL(l.debitforeignamount, 0) - NVL(l.creditforeignamount, 0)) AS total FROM transactionLine l'

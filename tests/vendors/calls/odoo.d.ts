@@ -4,3 +4,10 @@ export interface Move {
   id?: number; name?: string; move_type?: 'out_invoice' | 'out_refund'; ref?: string; partner_id?: number; invoice_date?: string; invoice_date_due?: string;
   invoice_line_ids?: [0, 0, { name: string; quantity: number; price_unit: number }][]; state?: string; amount_total?: number; amount_residual?: number; payment_state?: string;
 }
+
+// What config/vendors/payroll_odoo.yaml sends and reads: fields of hr.employee and hr.version, and the result of `load` in odoo/orm/models.py.
+export interface EmployeeRow {
+  id: string; active?: '0' | '1'; name?: string; company_id?: string; department_id?: string; identification_id?: string;
+  contract_date_start?: string; contract_date_end?: string; wage?: string;
+}
+export interface Loaded { ids: number[] | false; messages: { type: 'error' | 'warning'; message: string }[]; nextrow: number }
