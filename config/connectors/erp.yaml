@@ -6,8 +6,9 @@
 #
 # Compared: `upsert_customer`, `create_sales_order`, `close_sales_order`, `create_invoice`, `credit_invoice`, `put_payment`, `put_refund`, `clearing_total`, `find_open_invoices`, `put_payout`, `create_vendor`, `update_vendor`, `find_vendors`, `set_vendor_bank`, `set_payment_hold`, `set_vendor_status`, `assign_purchasing_org`, `remove_purchasing_org`, `get_customer`, `upsert_invoice_profile`, `close_invoice_profile`, `get_invoice_profile`, `get_item`, `read_sales_order`, `list_sales_orders`
 # with requests that are written by hand (tests/vendors/calls/netsuite.mjs): Oracle has no library, and generates a description for each
-# account. So try each operation in a sandbox account first. Not checked: most names of fields, the queries, references to currencies by
-# name, limits, and whether NetSuite accepts a journal line of zero or another customer for a payment that was unallocated.
+# account. So try each operation in a sandbox account first. The fields of journal entries and of the lines of sales orders are those of
+# Oracle's REST API Browser 2026.1. Not checked: other names of fields, the queries, references to currencies by name, limits, and whether
+# NetSuite accepts a journal line of zero or another customer for a payment that was unallocated.
 
 connector: erp
 title: NetSuite

@@ -2,7 +2,7 @@
 # asks for it under our own request id.
 #
 # A template: only the sandbox has this API. Keep the operations' names, inputs and results, and write your system's requests.
-# It borrows Workday's habits, but does not work with Workday. config/vendors has real connectors for BambooHR and Personio.
+# It borrows Workday's habits, but does not work with Workday. For Personio, there is config/vendors/hr_personio.yaml.
 
 connector: hr
 title: Workday

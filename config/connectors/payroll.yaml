@@ -1,6 +1,7 @@
 # Payroll: knows no keys, so an engagement is looked up before it is enrolled again. 423 while payroll runs: nothing was applied.
 #
 # A template: only the sandbox has this API. Keep the operations' names, inputs and results, and write your system's requests.
+# For Odoo, there is config/vendors/payroll_odoo.yaml.
 
 connector: payroll
 title: Payroll

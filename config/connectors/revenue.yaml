@@ -2,7 +2,7 @@
 # effect's key; so a lost answer is asked about in the same way.
 #
 # A template: only the sandbox has this API. Keep the operations' names, inputs and results, and write your system's requests.
-# It does not fit Zuora Revenue, which collects its lines from Zuora Billing or from uploads.
+# For Certinia, there is config/vendors/revenue_certinia.yaml. Zuora Revenue needs no calls: it collects its lines from Zuora Billing.
 
 connector: revenue
 title: Revenue recognition

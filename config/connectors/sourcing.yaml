@@ -2,7 +2,7 @@
 # Ariba is known for: 424 passes (a workflow holds the supplier), the others do not.
 #
 # A template: only the sandbox has this API. Keep the operations' names, inputs and results, and write your system's requests.
-# It borrows Coupa's habits, but does not work with Coupa.
+# It borrows Coupa's habits, but does not work with Coupa. For that, there is config/vendors/sourcing_coupa.yaml.
 
 connector: sourcing
 title: Coupa

@@ -24,7 +24,7 @@ cases:
   - name: a termination is sent even if its day has passed
     type: worker
     body:
-      {id: "7", changed_at: "2999-01-02T10:00:00+01:00", name: Ann Lee, email: ann@acme.example, department: Sales, manager: "2", salary: 0,
+      {id: "7", changed_at: "2999-01-02T10:00:00+01:00", name: Ann Lee, email: ann@acme.example, department: Sales, manager: "2", salary: 60000,
        currency: EUR, start_date: "1969-02-01", last_day: "1969-03-31", offboarded_on: "", returned_on: ""}
     then:
       - {event: worker.terminated, data: {last_day: "1969-03-31"}}
