@@ -145,11 +145,7 @@ impl<'q> QueueWorker<'q> {
 
     async fn read(&mut self) -> Result<(), ReadingEnd> {
         let (connector, queue) = (&self.consume.connector.value, &self.consume.queue);
-        let options = QueueOptions {
-            name: queue.clone(),
-            prefetch: self.consume.prefetch,
-            is_exclusive: self.consume.is_exclusive,
-        };
+        let options = build_options(&self.source.name, self.consume);
         let subscribed = self.queues.dispatcher.subscribe(connector, &options).await;
         let mut reader = subscribed.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
         tracing::info!(source = %self.source.name, connector, queue, "reading the queue");
@@ -245,6 +241,18 @@ impl<'q> QueueWorker<'q> {
         if let Err(error) = sent {
             tracing::debug!(entity = %self.entity, %error, "not recorded; trying again");
         }
+    }
+}
+
+fn build_options(source: &str, consume: &ConsumeRule) -> QueueOptions {
+    QueueOptions {
+        name: consume.queue.clone(),
+        prefetch: consume.prefetch,
+        is_exclusive: consume.is_exclusive,
+        group: consume.group.clone().unwrap_or_else(|| format!("syncline-{source}")),
+        subject: consume.subject.clone(),
+        starts_at_end: consume.starts_at_end,
+        rewind: None,
     }
 }
 

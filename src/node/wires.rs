@@ -1,23 +1,25 @@
 //! Makes every call of a connector by the protocol of its address: HTTP, a message broker, a folder, an SFTP server or a mail server.
 
+mod amqp;
 mod broker;
 
 use async_trait::async_trait;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue};
 use syncline_files::{PlaceAddress, PlaceCall, PlaceClient, PlaceError};
+use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::place::find_server;
 use syncline_outbox::queue::{QueueOptions, QueueReader};
 use syncline_outbox::wire::{HttpWire, Wire, WireError, WireRequest, WireResponse, WireSetupError};
 
-use broker::BrokerClient;
+use broker::BrokerClients;
 
 /// The client for all systems.
 #[derive(Debug)]
 pub struct SystemWire {
     http: HttpWire,
     places: PlaceClient,
-    brokers: BrokerClient,
+    brokers: BrokerClients,
 }
 
 impl SystemWire {
@@ -26,7 +28,7 @@ impl SystemWire {
     /// # Errors
     /// See [`HttpWire::new`].
     pub fn new() -> Result<Self, WireSetupError> {
-        Ok(Self { http: HttpWire::new()?, places: PlaceClient::default(), brokers: BrokerClient::default() })
+        Ok(Self { http: HttpWire::new()?, places: PlaceClient::default(), brokers: BrokerClients::default() })
     }
 
     async fn call_place(&self, request: WireRequest) -> Result<WireResponse, WireError> {
@@ -67,8 +69,8 @@ impl Wire for SystemWire {
         if PlaceAddress::is_place(&request.url) {
             return Box::pin(self.call_place(request)).await;
         }
-        if request.url.starts_with("amqp") {
-            return Box::pin(self.brokers.send(&request)).await;
+        if let Some(kind) = BrokerKind::of_address(&request.url) {
+            return Box::pin(self.brokers.send(kind, &request)).await;
         }
         self.http.send(request).await
     }

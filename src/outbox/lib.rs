@@ -21,6 +21,7 @@ mod auth;
 mod aws;
 pub mod blobs;
 mod body_secrets;
+pub mod broker;
 mod budget;
 mod classify;
 mod connection;

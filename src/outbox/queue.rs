@@ -5,6 +5,7 @@ use std::fmt;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::HeaderMap;
+use syncline_actors::time::Timestamp;
 
 use super::Dispatcher;
 use super::wire::WireError;
@@ -12,18 +13,42 @@ use super::wire::WireError;
 /// The name of a queue and the settings for reading it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueueOptions {
-    /// Its name.
+    /// The name of the queue, topic or stream.
     pub name: String,
     /// Maximum number of messages in memory.
     pub prefetch: u16,
     /// True if the broker must refuse other readers.
     pub is_exclusive: bool,
+    /// The name under which the broker remembers how far the source has read.
+    pub group: String,
+    /// The subjects of a stream that are read; `None` for all.
+    pub subject: Option<String>,
+    /// True if a new group skips the messages that are there already.
+    pub starts_at_end: bool,
+    /// The position at which reading continues, instead of the one that the broker remembers.
+    pub rewind: Option<QueuePosition>,
+}
+
+/// A position in a topic or stream.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum QueuePosition {
+    /// The oldest message that the broker has.
+    Start,
+    /// The first message at or after a time.
+    Time(Timestamp),
+    /// An offset or sequence number, in one partition or in all.
+    Offset {
+        /// The partition; `None` for all.
+        partition: Option<u16>,
+        /// The offset of the first message to read.
+        offset: u64,
+    },
 }
 
 /// A message that was taken from a queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueuedMessage {
-    /// Its properties and headers.
+    /// Its properties and headers. `message-id` identifies it unless the source says otherwise.
     pub headers: HeaderMap,
     /// Its content.
     pub body: Bytes,

@@ -8,24 +8,37 @@ use crate::preset::Preset;
 /// Default number of messages that a broker sends before some are settled.
 const PREFETCH: u16 = 200;
 
+/// The keys that `consume:` may have for every kind of broker.
+const COMMON_KEYS: &[&str] = &["connector", "prefetch"];
+
 /// The `consume:` section of a source.
 #[derive(Debug)]
 pub struct ConsumeRule {
     /// The connector that has the broker's address and credentials.
     pub connector: Spanned<String>,
-    /// The queue.
+    /// The name of the queue, topic or stream.
     pub queue: String,
+    /// The keys in the file that only some kinds of broker have. The node compares them with the connector.
+    pub keys: Vec<Spanned<String>>,
     /// Maximum number of messages in memory.
     pub prefetch: u16,
     /// True if the broker must refuse other readers.
     pub is_exclusive: bool,
+    /// The name under which the broker remembers how far the source has read; `None` for `syncline-<source>`.
+    pub group: Option<String>,
+    /// The subjects of a stream that are read; `None` for all.
+    pub subject: Option<String>,
+    /// True if a new group skips the messages that are there already.
+    pub starts_at_end: bool,
 }
 
 impl ConsumeRule {
     /// Parses `consume:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let connector = fields.text("connector");
-        let queue = fields.text("queue");
+        let names =
+            [fields.optional_text("queue"), fields.optional_text("topic"), fields.optional_text("stream")];
+        let queue = names.into_iter().flatten().next().or_else(|| fields.text("queue"));
         if let Some(queue) = queue.as_ref().filter(|queue| !(1..=255).contains(&queue.value.len())) {
             queue.refuse(
                 fields.item().reader(),
@@ -35,9 +48,22 @@ impl ConsumeRule {
         }
         let prefetch = fields.optional_number_within("prefetch", 1_u16..=10_000);
         let is_exclusive = fields.boolean("exclusive", true);
+        let group = fields.optional_text("group").map(|group| group.value);
+        let subject = fields.optional_text("subject").map(|subject| subject.value);
+        let start = fields.optional_choice("start", &[("earliest", false), ("latest", true)]);
+        let keys = fields.item().entries().unwrap_or_default().into_iter().map(|(key, _)| key);
+        let keys = keys.filter(|key| !COMMON_KEYS.contains(&&*key.value)).collect();
         fields.finish();
-        let prefetch = prefetch.map_or(PREFETCH, |prefetch| prefetch.value);
-        Some(Self { connector: connector?, queue: queue?.value, prefetch, is_exclusive })
+        Some(Self {
+            connector: connector?,
+            queue: queue?.value,
+            keys,
+            prefetch: prefetch.map_or(PREFETCH, |prefetch| prefetch.value),
+            is_exclusive,
+            group,
+            subject,
+            starts_at_end: start.is_some_and(|start| start.value),
+        })
     }
 }
 

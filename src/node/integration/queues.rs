@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use syncline_actors::document::Problem;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
+use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
@@ -26,16 +27,14 @@ impl Loader<'_> {
                     .fix("write a second source for one of them"),
             );
         }
-        match connectors.get(&*at.value).map(ConnectorDef::is_broker) {
+        match connectors.get(&*at.value) {
             None => {
                 let brokers = connectors.values().filter(|connector| connector.is_broker() == Some(true));
                 let names: Vec<&str> = brokers.map(|connector| &*connector.name).collect();
                 self.report_unknown(&at.place, &at.path, "connector", &at.value, &names);
             }
-            Some(Some(false)) => {
-                let message = format!("connector `{}` is not a message broker", at.value);
-                let fix = "name a connector with `base_url: amqps://HOST`";
-                self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
+            Some(connector) if connector.is_broker().is_some() => {
+                self.check_consume_keys(consume, connector.broker_kind());
             }
             Some(_) => {}
         }
@@ -48,6 +47,23 @@ impl Loader<'_> {
             let message = format!("source `{}` reads the queue `{}` already", other.name, consume.queue);
             let fix = "give each source a queue of its own: both can be bound to one exchange";
             self.reader.note(Problem::error(at.place.clone(), "consume.queue", message).fix(fix));
+        }
+    }
+
+    /// Checks that `consume:` has the keys of its connector's kind of broker.
+    fn check_consume_keys(&self, consume: &ConsumeRule, kind: Option<BrokerKind>) {
+        let at = &consume.connector;
+        let profile = kind.map(BrokerKind::profile);
+        let Some((title, keys)) = profile.and_then(|profile| Some((profile.title, profile.consume?))) else {
+            let message = format!("connector `{}` is not a message broker", at.value);
+            let fix = "name a connector whose `base_url` is that of a broker, see docs/queues.md";
+            self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
+            return;
+        };
+        for key in consume.keys.iter().filter(|key| !keys.has(&key.value)) {
+            let message = format!("connector `{}` is {title}, which has no `{}`", at.value, key.value);
+            let fix = format!("write `consume: {{connector: {}, {}}}`", at.value, keys.example);
+            self.reader.note(Problem::error(key.place.clone(), &key.path, message).fix(fix));
         }
     }
 }

@@ -3,9 +3,10 @@
 use http::{HeaderName, Method};
 use syncline_actors::document::{Fields, Item};
 
-use super::super::{ConnectorAuth, ConnectorDef, FormulaTree, PathPiece, RequestTemplate, Setting};
+use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, Setting};
 use super::{CALL_NAMES, compile, parse_pieces};
 use crate::auth::encode;
+use crate::broker::{BrokerKind, SectionKeys};
 
 /// The headers that every message has unless the operation writes them itself, with their expressions.
 const HEADERS: [(&str, &str); 2] = [
@@ -14,28 +15,21 @@ const HEADERS: [(&str, &str); 2] = [
     ("correlation-id", "correlation_id"),
 ];
 
-impl ConnectorDef {
-    /// Returns true if the address is that of a message broker; `None` if only the environment knows the address.
-    pub fn is_broker(&self) -> Option<bool> {
-        is_broker(&self.base_url)
-    }
-}
-
 pub(super) fn is_broker(base_url: &Setting) -> Option<bool> {
-    match base_url {
-        Setting::Plain(text) | Setting::Ref { default: Some(text), .. } => Some(text.starts_with("amqp")),
-        Setting::Ref { default: None, .. } => None,
-    }
+    base_url.as_written().map(|address| BrokerKind::of_address(address).is_some())
 }
 
-/// Parses `publish:`. Exchange and routing key become the last two parts of the address.
+/// Parses `publish:`. The destination (exchange, topic or subject) and the key become the last two parts of the address; either may be empty.
+/// [`check`] compares the keys with the kind of broker.
 pub(super) fn parse(mut fields: Fields<'_>) -> Option<(Method, Vec<PathPiece>)> {
-    let exchange = fields.optional("exchange").map(|item| parse_name(&item));
-    let key = fields.require("key").and_then(|item| parse_name(&item));
+    let destinations = [fields.optional("exchange"), fields.optional("topic"), fields.optional("subject")];
+    let destination = destinations.into_iter().flatten().next();
+    let key = if destination.is_some() { fields.optional("key") } else { fields.require("key") };
     fields.finish();
+    let [destination, key] =
+        [destination, key].map(|item| item.map_or_else(|| Some(Vec::new()), |item| parse_name(&item)));
     let slash = || PathPiece::Text("/".to_owned());
-    let exchange = exchange.unwrap_or_else(|| Some(Vec::new()))?;
-    Some((Method::POST, [vec![slash()], exchange, vec![slash()], key?].concat()))
+    Some((Method::POST, [vec![slash()], destination?, vec![slash()], key?].concat()))
 }
 
 /// Parses a name such as `order.{input.status}` into pieces of a path, with its fixed text percent-encoded.
@@ -63,31 +57,45 @@ pub(super) fn complete(template: &mut RequestTemplate, item: &Item<'_>) {
     }
 }
 
-/// Checks that operations publish exactly if the address is a broker's, and that it has a way to sign in.
+/// Checks that operations publish as the kind of broker wants it, and that it has a way to sign in.
 pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, has_certificate: bool) {
-    let Some(is_broker) = is_broker(base_url) else { return };
+    let Some(address) = base_url.as_written() else { return };
+    let kind = BrokerKind::of_address(address);
+    let profile = kind.map(BrokerKind::profile);
+    let keys = profile.and_then(|profile| profile.publish);
+    let takes_only_messages = profile.is_some_and(|profile| profile.takes_only_messages);
     let operations = root.node().get("operations");
     for (name, node) in operations.and_then(|node| node.as_map()).into_iter().flatten() {
         let item = Item::at(node, format!("operations.{}", name.text), root.reader());
-        match (is_broker, node.get("publish").is_some()) {
-            (true, false) => item.refuse(
+        match (keys, node.get("publish")) {
+            (Some(keys), Some(publish)) => {
+                check_keys(&Item::at(publish, format!("{}.publish", item.path()), root.reader()), &keys);
+            }
+            (Some(keys), None) if takes_only_messages => item.refuse(
                 "the address is a message broker, which takes messages only",
-                "write `publish: {exchange: NAME, key: ROUTING_KEY}` instead of `method` and `path`",
+                format!("write `publish: {{{}}}` instead of `method` and `path`", keys.example),
             ),
-            (false, true) => item.refuse(
+            (None, Some(_)) => item.refuse(
                 "`publish` is for message brokers",
-                "write `method` and `path`, or `base_url: amqps://HOST`",
+                "write `method` and `path`, or the address of a broker in `base_url`, see docs/queues.md",
             ),
             _ => {}
         }
     }
-    if is_broker && has_certificate {
+    if takes_only_messages && has_certificate {
         root.refuse("a message broker gets no client certificate", "delete `auth.client_certificate`");
     }
-    if is_broker && !matches!(auth, ConnectorAuth::Basic { .. }) {
-        root.refuse(
-            "a message broker wants a user name and a password",
-            "write `auth: {scheme: basic, username: NAME, password: {ref: env:NAME}}`",
-        );
+    if let Some(Err((message, fix))) = kind.map(|kind| kind.check_auth(auth)) {
+        root.refuse(message, fix);
+    }
+}
+
+fn check_keys(publish: &Item<'_>, keys: &SectionKeys) {
+    let Some(entries) = publish.node().as_map() else { return };
+    let fix = format!("write `publish: {{{}}}`", keys.example);
+    if let Some((other, _)) = entries.iter().find(|(key, _)| !keys.has(&key.text)) {
+        publish.refuse(format!("this kind of broker has no `{}`", other.text), fix);
+    } else if publish.node().get(keys.required).is_none() {
+        publish.refuse(format!("`{}` is missing", keys.required), fix);
     }
 }

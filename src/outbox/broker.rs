@@ -1,0 +1,139 @@
+//! The kinds of systems that have queues, and how each is written in `consume:` and `publish:`.
+
+use crate::contract::{ConnectorAuth, ConnectorDef, Setting};
+
+/// A kind of system that sources consume from, or that operations publish to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BrokerKind {
+    /// AMQP 0.9.1, as RabbitMQ speaks it.
+    Amqp,
+    /// Kafka.
+    Kafka,
+    /// NATS JetStream.
+    Nats,
+}
+
+/// The keys that a section may have for one kind of broker.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SectionKeys {
+    /// The key that it must have.
+    pub required: &'static str,
+    /// Further keys that it may have.
+    pub optional: &'static [&'static str],
+    /// The section, as an error message suggests it.
+    pub example: &'static str,
+}
+
+impl SectionKeys {
+    /// Returns true if the section may have `key`.
+    pub fn has(&self, key: &str) -> bool {
+        self.required == key || self.optional.contains(&key)
+    }
+}
+
+/// The properties of a kind of broker that the checks of an integration need.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct BrokerProfile {
+    /// Its name in messages.
+    pub title: &'static str,
+    /// The keys of `consume:`, without those that every kind has; `None` if it cannot be read.
+    pub consume: Option<SectionKeys>,
+    /// The keys of `publish:`; `None` if nothing can be published to it.
+    pub publish: Option<SectionKeys>,
+    /// True if every operation of its connector must have `publish`.
+    pub takes_only_messages: bool,
+    /// True if it keeps messages after they were read, so that a source can go back.
+    pub can_rewind: bool,
+}
+
+const AMQP: BrokerProfile = BrokerProfile {
+    title: "AMQP",
+    consume: Some(SectionKeys { required: "queue", optional: &["exclusive"], example: "queue: NAME" }),
+    publish: Some(SectionKeys {
+        required: "key",
+        optional: &["exchange"],
+        example: "exchange: NAME, key: ROUTING_KEY",
+    }),
+    takes_only_messages: true,
+    can_rewind: false,
+};
+
+const KAFKA: BrokerProfile = BrokerProfile {
+    title: "Kafka",
+    consume: Some(SectionKeys {
+        required: "topic",
+        optional: &["group", "start", "tombstone"],
+        example: "topic: NAME",
+    }),
+    publish: Some(SectionKeys { required: "topic", optional: &["key"], example: "topic: NAME, key: KEY" }),
+    takes_only_messages: true,
+    can_rewind: true,
+};
+
+const NATS: BrokerProfile = BrokerProfile {
+    title: "NATS",
+    consume: Some(SectionKeys {
+        required: "stream",
+        optional: &["subject", "group", "start"],
+        example: "stream: NAME",
+    }),
+    publish: Some(SectionKeys { required: "subject", optional: &[], example: "subject: NAME" }),
+    takes_only_messages: true,
+    can_rewind: true,
+};
+
+impl BrokerKind {
+    /// Returns the kind of broker that has a protocol of its own, by the scheme of its address.
+    pub fn of_address(address: &str) -> Option<Self> {
+        match address.split_once("://")?.0 {
+            "amqp" | "amqps" => Some(Self::Amqp),
+            "kafka" | "kafkas" => Some(Self::Kafka),
+            "nats" | "natss" => Some(Self::Nats),
+            _ => None,
+        }
+    }
+
+    /// Returns the properties of this kind.
+    pub const fn profile(self) -> BrokerProfile {
+        match self {
+            Self::Amqp => AMQP,
+            Self::Kafka => KAFKA,
+            Self::Nats => NATS,
+        }
+    }
+
+    /// Checks that this kind can sign in with `auth`. The error is a message and its fix.
+    pub(crate) fn check_auth(self, auth: &ConnectorAuth) -> Result<(), (&'static str, &'static str)> {
+        const BASIC: &str = "write `auth: {scheme: basic, username: NAME, password: {ref: env:NAME}}`";
+        match (self, auth) {
+            (Self::Amqp | Self::Kafka | Self::Nats, ConnectorAuth::Basic { .. })
+            | (Self::Kafka | Self::Nats, ConnectorAuth::None)
+            | (Self::Nats, ConnectorAuth::Bearer { .. }) => Ok(()),
+            (Self::Amqp, _) => Err(("a message broker wants a user name and a password", BASIC)),
+            (Self::Kafka, _) => Err(("Kafka wants a user name and a password, or nothing", BASIC)),
+            (Self::Nats, _) => Err(("NATS wants a user name and a password, a token, or nothing", BASIC)),
+        }
+    }
+}
+
+impl Setting {
+    /// Returns the value that the file has, which the environment may replace.
+    pub(crate) fn as_written(&self) -> Option<&str> {
+        match self {
+            Self::Plain(text) | Self::Ref { default: Some(text), .. } => Some(text),
+            Self::Ref { default: None, .. } => None,
+        }
+    }
+}
+
+impl ConnectorDef {
+    /// Returns true if the address is that of a message broker; `None` if only the environment knows the address.
+    pub fn is_broker(&self) -> Option<bool> {
+        self.base_url.as_written().map(|_| self.broker_kind().is_some())
+    }
+
+    /// Returns the kind of broker; `None` if it is none, or if only the environment knows the address.
+    pub fn broker_kind(&self) -> Option<BrokerKind> {
+        BrokerKind::of_address(self.base_url.as_written()?)
+    }
+}
