@@ -4,7 +4,7 @@
 # The same process stands for a source that reads a queue: it is `idle` while the queue is read, and `stuck` if that fails for too long.
 
 process: poll
-version: 3
+version: 4
 title: Polled source
 owner: {team: integration}
 class: {latency: minutes, criticality: normal}
@@ -27,13 +27,16 @@ fields:
   done_at: text                # when the last run ended well
   trouble: text                # what went wrong
   waiting: number              # messages that were in the queue when it was last counted
+  position: any                # where a topic or stream must go back to; null once the broker knows it
+  rewinds: number              # how often that was asked for
   pausing: bool                # to be paused when the call under way has ended
 
 messages:
   poll.configured: {is: event, starts: true, out_of_turn: ignore}
   poll.due: {is: event, out_of_turn: ignore}           # while a run goes on, its turn is over
   poll.now: {is: command}
-  poll.rewind: {is: command}                           # read again from `cursor`; from the beginning without
+  poll.rewind: {is: command}                           # read again from `cursor`; from the beginning without. A topic or stream: from `position`
+  poll.rewound: {is: event, out_of_turn: ignore}       # the broker knows the position
   poll.late: {is: event, out_of_turn: ignore}
   poll.stuck: {is: event, out_of_turn: ignore}         # the queue cannot be read
   poll.works: {is: event, out_of_turn: ignore}         # it is read again
@@ -58,7 +61,7 @@ states:
         - {}                       # a queue is read all the time
       poll.rewind:
         - {when: "poll.pages_max > 0", set: {cursor: "default(data.cursor, null)", run: now}, to: beginning}
-        - {}
+        - {set: {position: "default(data.position, null)", rewinds: "default(poll.rewinds, 0) + 1"}}
       poll.pause: {to: paused}
       poll.stuck: {set: {trouble: data.trouble}, to: stuck}
 
@@ -69,6 +72,7 @@ states:
     on:
       retry: {to: idle}
       poll.works: {set: {trouble: "''"}, to: idle}
+      poll.rewind: {set: {position: "default(data.position, null)", rewinds: "default(poll.rewinds, 0) + 1"}}
       poll.pause: {to: paused}
 
   beginning:
@@ -149,7 +153,9 @@ states:
   paused:
     waits_for: [poll.resume, poll.rewind, poll.retire]
     on:
-      poll.rewind: {set: {cursor: "default(data.cursor, null)"}}
+      poll.rewind:
+        - {when: "poll.pages_max > 0", set: {cursor: "default(data.cursor, null)"}}
+        - {set: {position: "default(data.position, null)", rewinds: "default(poll.rewinds, 0) + 1"}}
       poll.resume: {to: idle}
       poll.retire: {to: retired}
 
@@ -157,6 +163,9 @@ states:
 
 anywhere:
   poll.counted: {set: {waiting: data.waiting}}
+  poll.rewound:
+    - {when: "data.rewinds == poll.rewinds", set: {position: "null"}}
+    - {}                           # another rewind was asked for meanwhile
   poll.configured:
     set:
       connector: data.connector

@@ -4,6 +4,11 @@
 //! counts as stored; see `src/node/queues.rs`.
 
 pub mod amqp;
+mod headers;
+#[cfg(feature = "kafka")]
+pub mod kafka;
+pub mod log;
+pub mod nats;
 
 use std::fmt;
 use std::net::SocketAddr;

@@ -10,6 +10,7 @@ const EXAMPLES: &str = "\
 Examples:
   syncline source list
   syncline source poll accounts
+  syncline source rewind webshop --to 2026-11-01T08:00:00Z
   syncline source rewind accounts --cursor '2026-11-01T00:00:00Z'
   syncline source rewind accounts --cursor '{\"since\": \"2026-11-01T00:00:00Z\"}'";
 
@@ -33,13 +34,16 @@ pub(super) enum SourceCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
-    /// Read a polled source again, from a cursor or from the beginning. Known messages count as duplicates.
+    /// Read a source again: a polled one from a cursor or the beginning, a topic or stream from a position. Known messages count as duplicates.
     Rewind {
         /// The source's name.
         name: String,
         /// The cursor to start from. Write one with several parts as JSON; missing parts come from the source's file.
         #[arg(long)]
         cursor: Option<String>,
+        /// For Kafka and NATS: `start`, an offset, PARTITION:OFFSET, or a time such as 2026-11-01T08:00:00Z.
+        #[arg(long = "to", value_name = "POSITION", conflicts_with = "cursor")]
+        position: Option<String>,
         #[command(flatten)]
         to: NodeOptions,
     },
@@ -73,10 +77,13 @@ impl SourceCommand {
                 return if whole { Ok(()) } else { Err(CliError::Reported) };
             }
             Self::Poll { name, to } => (name, "poll.now", serde_json::json!({}), to),
-            Self::Rewind { name, cursor: Some(cursor), to } => {
+            Self::Rewind { name, position: Some(position), to, .. } => {
+                (name, "poll.rewind", serde_json::json!({"to": position}), to)
+            }
+            Self::Rewind { name, cursor: Some(cursor), to, .. } => {
                 (name, "poll.rewind", serde_json::json!({"cursor": cursor}), to)
             }
-            Self::Rewind { name, cursor: None, to } => (name, "poll.rewind", serde_json::json!({}), to),
+            Self::Rewind { name, cursor: None, to, .. } => (name, "poll.rewind", serde_json::json!({}), to),
             Self::Pause { name, to } => (name, "poll.pause", serde_json::json!({}), to),
             Self::Resume { name, to } => (name, "poll.resume", serde_json::json!({}), to),
         };
@@ -85,11 +92,11 @@ impl SourceCommand {
         check_polled(&known.items, &name)?;
         let is_queue =
             |source: &api::SourceDetails| source.poll.as_ref().is_some_and(|poll| poll.broker.is_some());
-        if matches!(command, "poll.now" | "poll.rewind")
-            && known.items.iter().any(|source| source.name == name && is_queue(source))
-        {
+        if command == "poll.now" && known.items.iter().any(|source| source.name == name && is_queue(source)) {
             let why = format!("source `{name}` reads a queue: its messages arrive by themselves");
-            return Err(CliError::input(why).fix("to get one again, publish it again"));
+            return Err(
+                CliError::input(why).fix("to get one again, publish it again, or rewind a topic or stream")
+            );
         }
         let outcome = client.send_command(&format!("poll/{name}"), command, data).await?;
         out.print_value(&outcome, |outcome| show::render_outcome(outcome, out))

@@ -10,6 +10,8 @@ use bytes::Bytes;
 use futures::future::join_all;
 use sha2::{Digest as _, Sha256};
 use syncline_actors::expr::LazyVariable;
+use syncline_actors::quarantine::QuarantinedMessage;
+use syncline_actors::value::Value;
 use syncline_base::unpack::unpack;
 
 use super::Ingress;
@@ -69,6 +71,11 @@ impl Ingress {
         for refused in stored {
             for place in refused? {
                 is_kept[place] = false;
+                // A topic or stream has no dead-letter queue, so nobody else would tell a person.
+                if let Some(position) = requests[place].read_position() {
+                    let note = requests[place].describe_refused(position);
+                    store_steps(&requests, vec![(place, UNTYPED.into(), note)]).await?;
+                }
             }
         }
         Ok(is_kept)
@@ -102,21 +109,53 @@ async fn store_steps(requests: &[VerifiedRequest<'_>], steps: EntitySteps) -> Re
 }
 
 impl VerifiedRequest<'_> {
+    /// Returns where a topic or stream keeps the message.
+    fn read_position(&self) -> Option<&str> {
+        let is_log = self.receiver.source.consume.as_ref()?.is_log();
+        self.parts.headers.get("broker-position").filter(|_| is_log)?.to_str().ok()
+    }
+
     /// Returns the step that reports a message that is too large to be stored.
     fn describe_oversized(&self, body: &Bytes) -> IngressStep {
+        let (id, fate) = match self.read_position() {
+            Some(position) => (
+                position.to_owned(),
+                format!("it is at {position}: raise the limit and rewind the source to read it"),
+            ),
+            None => (
+                hex::encode(Sha256::digest(body)),
+                "the broker has moved it to the dead-letter exchange of its queue, if there is one"
+                    .to_owned(),
+            ),
+        };
+        let reason = format!(
+            "the message has {} bytes, more than `http.body_max` or `body_max` of its source; {fate}",
+            body.len()
+        );
+        IngressStep::Keep(self.build_note(&id, "schema", &reason))
+    }
+
+    /// Returns the step that reports a message of which nothing may be stored here, not even its headers.
+    fn describe_refused(&self, position: &str) -> IngressStep {
+        let reason = format!(
+            "the message at {position} was not stored, because its region is not served here or it cannot be kept; correct that and rewind the source to read it"
+        );
+        let note = self.build_note(position, "undeliverable", &reason);
+        IngressStep::Keep(QuarantinedMessage { region: None, headers: Value::map::<&str>([]), ..note })
+    }
+
+    /// Returns an entry for the quarantine that stands for a message without having its body.
+    fn build_note(&self, id: &str, class: &'static str, reason: &str) -> QuarantinedMessage {
         let headers = (self.receiver, &self.parts.headers);
         let context = WebhookContext {
             headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),
             traceparent: None,
             content_type: None,
         };
-        let id = hex::encode(Sha256::digest(body));
-        let reason = format!(
-            "the message has {} bytes, more than `http.body_max` or `body_max` of its source; the broker has moved it to the dead-letter exchange of its queue, if there is one",
-            body.len()
-        );
+        // The message itself may go to quarantine after a rewind, and must not count as a duplicate of its note.
+        let id = if self.read_position().is_some() { format!("note:{id}") } else { id.to_owned() };
         let identity = MessageIdentity { id: id.clone(), event_type: None, dedupe: id.clone() };
         let message = RawMessage::whole(&[], Ok(identity));
-        IngressStep::Keep(self.build_quarantined(&id, UNTYPED, "schema", &reason, &message, &context))
+        self.build_quarantined(&id, UNTYPED, class, reason, &message, &context)
     }
 }

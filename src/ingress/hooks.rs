@@ -377,6 +377,9 @@ impl VerifiedRequest<'_> {
             traceparent: traceparent(&self.parts.headers),
             content_type: self.content_type(),
         };
+        if let Some(identity) = self.receiver.source.identify_tombstone(&self.parts.headers) {
+            return self.plan_message(&RawMessage::whole(&[], Ok(identity)), Some(&Value::Null), &context);
+        }
         if self.format.has_documents() {
             return self.plan_documents(body, &context);
         }

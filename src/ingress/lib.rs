@@ -33,6 +33,7 @@ mod receiver;
 pub mod rehearse;
 mod rejected;
 mod replay;
+mod rewind;
 pub mod sign;
 pub mod source;
 mod turns;

@@ -101,6 +101,14 @@ impl Ingress {
     /// The cursor does not fit the source.
     pub(super) fn resolve_rewind(&self, source: &str, data: &Value) -> Result<Value, String> {
         let receiver = self.receivers.get(source);
+        if let Some(consume) = receiver.and_then(|receiver| receiver.source.consume.as_ref()) {
+            return super::rewind::resolve_position(source, consume, data);
+        }
+        if data.get("to").is_some() {
+            return Err(format!(
+                "source `{source}` reads no topic or stream: give a cursor instead of a position"
+            ));
+        }
         if receiver.is_some_and(|receiver| receiver.source.watch.is_some()) && data.get("cursor").is_some() {
             return Err(format!(
                 "source `{source}` reads files, which have no cursor: to read one again, put it into the folder again"

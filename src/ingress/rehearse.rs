@@ -10,7 +10,7 @@ use syncline_actors::value::Value;
 
 use super::gate::{ReceivedMessage, Schemas, check_and_map};
 use super::hooks::UNTYPED;
-use super::identify::{Identifier, ListElement};
+use super::identify::{Identifier, ListElement, RawMessage};
 use super::source::SourceDef;
 
 /// Returns the canonical messages that a source makes of a message, in order. `event_type` replaces the type that the message itself has; polled
@@ -27,16 +27,23 @@ pub fn rehearse(
 ) -> Result<Vec<Envelope>, String> {
     let identifier = Identifier::compile(&source.preset.identify).map_err(|mistakes| mistakes.join("; "))?;
     let format = &source.preset.format;
-    let read = format.read(body, body.len(), None);
-    let read = read.map_err(|error| format!("the message is not {}: {error}", format.kind.name()))?.value;
+    let tombstone = source.identify_tombstone(headers);
+    let read = if tombstone.is_some() {
+        Value::Null
+    } else {
+        let read = format.read(body, body.len(), None);
+        read.map_err(|error| format!("the message is not {}: {error}", format.kind.name()))?.value
+    };
     let json = read.to_json();
     let texts =
         headers.iter().map(|(name, value)| (name.as_str(), String::from_utf8_lossy(value.as_bytes())));
     let visible = Value::map(texts.map(|(name, text)| (name, Value::from(&*text))));
     let mut envelopes = Vec::new();
-    for message in
-        identifier.find_messages_in(headers, body, json.as_bytes()).map_err(|why| why.to_string())?
-    {
+    let messages = match tombstone {
+        Some(identity) => vec![RawMessage::whole(&[], Ok(identity))],
+        None => identifier.find_messages_in(headers, body, json.as_bytes()).map_err(|why| why.to_string())?,
+    };
+    for message in messages {
         let identity = message.identity.map_err(|why| why.to_string())?;
         let own_type = identity.event_type.as_deref().unwrap_or(UNTYPED);
         let event_type = event_type.unwrap_or(own_type);

@@ -99,7 +99,7 @@ impl Ingress {
             (receiver.source.sends || receiver.source.reads_documents(), receiver.source.consume.is_some());
         let has_assigned_id =
             !(is_whole || is_queued) || kept.headers.as_map().is_some_and(Entries::is_empty);
-        let messages = if has_assigned_id {
+        let messages = if has_assigned_id || receiver.source.identify_tombstone(&headers).is_some() {
             vec![RawMessage::whole(bytes, Ok(kept.identity()))]
         } else {
             let json = mended.as_deref().map_or(bytes, str::as_bytes);

@@ -389,6 +389,7 @@ impl<'l> Loader<'l> {
             };
             let owner = &connector.owner;
             self.check_owner(&node, &format!("connector `{}`", connector.name), &owner.team, &owner.escalate);
+            self.check_client(&connector, &node);
             if connectors.contains_key(&connector.name) {
                 let message = format!("connector `{}` is defined twice", connector.name);
                 self.report_error(&node, "connector", message, "give one of them another name, or delete it");

@@ -15,7 +15,7 @@ use syncline_host::{Host, POLL};
 use syncline_ingress::Ingress;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
 use syncline_outbox::Dispatcher;
-use syncline_outbox::queue::{QueueOptions, QueueReader, QueuedMessage};
+use syncline_outbox::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMessage};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -27,8 +27,8 @@ const LOOK: Duration = Duration::from_millis(250);
 /// Time in which messages in work may be finished when the queue moves to another node. The rest is delivered again there.
 const GRACE: Duration = Duration::from_secs(1);
 
-/// Messages that are stored together.
-const TOGETHER_MAX: usize = 64;
+/// Maximum number of messages that are stored together, and so share the flushes of the store.
+const TOGETHER_MAX: u16 = 256;
 
 /// First pause after a failure; it doubles up to [`PAUSE_MAX`].
 const PAUSE: Duration = Duration::from_millis(250);
@@ -36,6 +36,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Time between two counts of the waiting messages.
 const COUNT: Duration = Duration::from_secs(5);
+
+/// Time between two counts for a paused source, each of which needs a new connection.
+const COUNT_PAUSED: Duration = Duration::from_secs(30);
 
 /// Minimum time between two records of a queue's changing length. A change from or to empty is recorded at once.
 const RECORD: Duration = Duration::from_mins(1);
@@ -72,6 +75,8 @@ impl QueueConsumers {
 enum ReadingEnd {
     /// It is paused, or another node reads it.
     NotOurs,
+    /// Somebody has asked to go back.
+    Rewind,
     /// It failed; the text says why.
     Failed(String),
 }
@@ -88,6 +93,8 @@ struct QueueWorker<'q> {
     failing_since: Option<Timestamp>,
     /// The last recorded count, and its time.
     counted: Option<(u64, Timestamp)>,
+    /// The last time that the broker was asked while the source was paused, and the number of rewinds until then.
+    visited: Option<(Instant, Option<Value>)>,
 }
 
 impl<'q> QueueWorker<'q> {
@@ -109,6 +116,7 @@ impl<'q> QueueWorker<'q> {
             configured: None,
             failing_since: None,
             counted: None,
+            visited: None,
         })
     }
 
@@ -116,6 +124,7 @@ impl<'q> QueueWorker<'q> {
         let mut pause = PAUSE;
         loop {
             while self.find_state().await.is_none() {
+                self.count_paused().await;
                 sleep(LOOK).await;
             }
             let started_at = Instant::now();
@@ -130,6 +139,11 @@ impl<'q> QueueWorker<'q> {
 
     /// Returns the state of the entity if this node may read the queue now.
     async fn find_state(&mut self) -> Option<State> {
+        self.find_own_state().await.filter(|state| matches!(&*state.status, "idle" | "stuck"))
+    }
+
+    /// Returns the state of the entity if this node holds it and may call the broker.
+    async fn find_own_state(&mut self) -> Option<State> {
         let host = &self.queues.host;
         let epoch = host.epoch(self.entity.shard());
         if epoch.is_none() || self.queues.dispatcher.is_paused(&self.consume.connector.value) {
@@ -139,33 +153,84 @@ impl<'q> QueueWorker<'q> {
             configure(host, &self.entity, &self.settings, self.queues.clock.now()).await.ok()?;
             self.configured = epoch;
         }
-        let state = host.state(&self.entity).await.ok()??;
-        matches!(&*state.status, "idle" | "stuck").then_some(state)
+        host.state(&self.entity).await.ok()?
+    }
+
+    /// Keeps the lag of a paused topic or stream up to date, and rewinds it if that was asked for.
+    async fn count_paused(&mut self) {
+        if !self.queues.dispatcher.can_rewind(&self.consume.connector.value) {
+            return;
+        }
+        let Some(state) = self.find_own_state().await.filter(|state| &*state.status == "paused") else {
+            return;
+        };
+        let rewinds = state.field("rewinds").cloned();
+        if self.visited.as_ref().is_some_and(|(at, known)| at.elapsed() < COUNT_PAUSED && *known == rewinds) {
+            return;
+        }
+        self.visited = Some((Instant::now(), rewinds));
+        // A failure is reported once the source is resumed.
+        if let Ok(mut reader) = self.open(&state).await {
+            let _ = self.count(&mut *reader).await;
+            reader.close().await;
+        }
+    }
+
+    /// Subscribes to the queue. A rewind stays in the entity until the broker knows the position, so that a crash repeats it.
+    async fn open(&self, state: &State) -> Result<Box<dyn QueueReader>, ReadingEnd> {
+        let connector = &self.consume.connector.value;
+        let rewind = find_rewind(state);
+        let options =
+            QueueOptions { rewind: rewind.clone(), ..build_options(&self.source.name, self.consume) };
+        let subscribed = self.queues.dispatcher.subscribe(connector, &options).await;
+        let reader = subscribed.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+        if let Some(position) = rewind {
+            tracing::info!(source = %self.source.name, ?position, "rewound");
+            let data = Value::map([("rewinds", state.field("rewinds").cloned().unwrap_or_default())]);
+            let (id, now) = (format!("rewound:{}", state.seq), self.queues.clock.now());
+            let sent = send(&self.queues.host, &self.entity, id, event("poll.rewound", data), now).await;
+            sent.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+        }
+        Ok(reader)
     }
 
     async fn read(&mut self) -> Result<(), ReadingEnd> {
+        let state = self.find_state().await.ok_or(ReadingEnd::NotOurs)?;
+        let mut reader = self.open(&state).await?;
         let (connector, queue) = (&self.consume.connector.value, &self.consume.queue);
-        let options = build_options(&self.source.name, self.consume);
-        let subscribed = self.queues.dispatcher.subscribe(connector, &options).await;
-        let mut reader = subscribed.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
         tracing::info!(source = %self.source.name, connector, queue, "reading the queue");
+        self.visited = None;
+        let ended = self.read_messages(&mut *reader).await;
+        reader.close().await;
+        ended
+    }
+
+    async fn read_messages(&mut self, reader: &mut dyn QueueReader) -> Result<(), ReadingEnd> {
+        let queue = &self.consume.queue;
+        let together = usize::from(self.consume.prefetch.min(TOGETHER_MAX));
         let (mut looked_at, mut counted_at) = (None::<Instant>, None::<Instant>);
         loop {
             if looked_at.is_none_or(|at| at.elapsed() >= LOOK) {
                 let state = self.find_state().await.ok_or(ReadingEnd::NotOurs)?;
-                self.report_success(&state).await;
+                if find_rewind(&state).is_some() {
+                    return Err(ReadingEnd::Rewind);
+                }
+                // A subscription that fails at its first messages does not work.
+                if looked_at.is_some() {
+                    self.report_success(&state).await;
+                }
                 looked_at = Some(Instant::now());
             }
             if counted_at.is_none_or(|at| at.elapsed() >= COUNT) {
-                self.count(&mut *reader).await?;
+                self.count(reader).await?;
                 counted_at = Some(Instant::now());
             }
-            let Ok(messages) = timeout(LOOK, reader.next(TOGETHER_MAX)).await else { continue };
+            let Ok(messages) = timeout(LOOK, reader.next(together)).await else { continue };
             let messages = messages.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
             let is_kept = self.store(&messages).await?;
             let refused = is_kept.iter().filter(|is_kept| !**is_kept).count();
             if refused > 0 {
-                tracing::warn!(source = %self.source.name, queue, refused, "messages refused, which the broker moves to the dead-letter exchange");
+                tracing::warn!(source = %self.source.name, queue, refused, "messages refused: see the quarantine, or the broker's dead-letter queue");
             }
             reader.settle(&is_kept).await.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
         }
@@ -242,6 +307,17 @@ impl<'q> QueueWorker<'q> {
             tracing::debug!(entity = %self.entity, %error, "not recorded; trying again");
         }
     }
+}
+
+/// Returns the position that somebody has asked to go back to.
+fn find_rewind(state: &State) -> Option<QueuePosition> {
+    let position = state.field("position")?;
+    let read = |name: &str| position.get(name)?.as_int();
+    if let Some(at_ms) = read("at_ms") {
+        return Some(QueuePosition::Time(Timestamp(at_ms)));
+    }
+    let partition = read("partition").map(u16::try_from).transpose().ok()?;
+    Some(QueuePosition::Offset { partition, offset: u64::try_from(read("offset")?).ok()? })
 }
 
 fn build_options(source: &str, consume: &ConsumeRule) -> QueueOptions {

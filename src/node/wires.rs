@@ -2,6 +2,10 @@
 
 mod amqp;
 mod broker;
+#[cfg(feature = "kafka")]
+mod kafka;
+mod nats;
+mod servers;
 
 use async_trait::async_trait;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
@@ -13,6 +17,10 @@ use syncline_outbox::queue::{QueueOptions, QueueReader};
 use syncline_outbox::wire::{HttpWire, Wire, WireError, WireRequest, WireResponse, WireSetupError};
 
 use broker::BrokerClients;
+
+/// The reason why this program cannot reach Kafka, and the fix; `None` if it can.
+pub(crate) const KAFKA_MISSING: Option<[&str; 2]> =
+    if cfg!(feature = "kafka") { None } else { Some(broker::NO_KAFKA) };
 
 /// The client for all systems.
 #[derive(Debug)]

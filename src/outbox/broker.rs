@@ -1,6 +1,12 @@
 //! The kinds of systems that have queues, and how each is written in `consume:` and `publish:`.
 
+use reqwest::Url;
+
 use crate::contract::{ConnectorAuth, ConnectorDef, Setting};
+use crate::resolve::check_url;
+
+/// The header that carries `auth.mechanism` to the client for Kafka.
+pub const MECHANISM_HEADER: &str = "sasl-mechanism";
 
 /// A kind of system that sources consume from, or that operations publish to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,11 +66,7 @@ const AMQP: BrokerProfile = BrokerProfile {
 
 const KAFKA: BrokerProfile = BrokerProfile {
     title: "Kafka",
-    consume: Some(SectionKeys {
-        required: "topic",
-        optional: &["group", "start", "tombstone"],
-        example: "topic: NAME",
-    }),
+    consume: Some(SectionKeys { required: "topic", optional: &["group", "start"], example: "topic: NAME" }),
     publish: Some(SectionKeys { required: "topic", optional: &["key"], example: "topic: NAME, key: KEY" }),
     takes_only_messages: true,
     can_rewind: true,
@@ -116,6 +118,25 @@ impl BrokerKind {
     }
 }
 
+/// Checks the address of Kafka or NATS, which may name several servers with commas between them. In the result, the second and further servers
+/// are the parts of the path. The error completes a sentence that begins with the setting's name.
+pub(crate) fn check_servers(text: &str, insecure: bool, allow_private: bool) -> Result<Url, String> {
+    let (scheme, servers) = text.trim_end_matches('/').split_once("://").unwrap_or_default();
+    let servers: Vec<&str> = servers.split(',').map(str::trim).collect();
+    for server in &servers {
+        let (url, is_here) = check_url(&format!("{scheme}://{server}"), allow_private)?;
+        if server.contains('/') || url.host_str().is_none_or(str::is_empty) {
+            return Err(format!("may only name servers: write `{scheme}://HOST:PORT,HOST:PORT`"));
+        }
+        if matches!(scheme, "kafka" | "nats") && !is_here && !insecure {
+            return Err(format!(
+                "`{scheme}://{server}` is not encrypted: use {scheme}s, or set `insecure: true` knowing that others can read it"
+            ));
+        }
+    }
+    Url::parse(&format!("{scheme}://{}", servers.join("/"))).map_err(|error| format!("is not a URL: {error}"))
+}
+
 impl Setting {
     /// Returns the value that the file has, which the environment may replace.
     pub(crate) fn as_written(&self) -> Option<&str> {
@@ -135,5 +156,25 @@ impl ConnectorDef {
     /// Returns the kind of broker; `None` if it is none, or if only the environment knows the address.
     pub fn broker_kind(&self) -> Option<BrokerKind> {
         BrokerKind::of_address(self.base_url.as_written()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_server_of_an_address_is_checked() {
+        let check = |text| check_servers(text, false, false).map(String::from);
+        assert_eq!(check("kafkas://a.example:1, [::1]:2/").unwrap(), "kafkas://a.example:1/[::1]:2");
+        for refused in [
+            "kafka://127.0.0.1:1,b.example:2",
+            "kafkas://a.example,10.0.0.8",
+            "natss://a.example/b.example",
+            "natss://a.example,user:secret@b.example",
+            "nats://",
+        ] {
+            assert!(check(refused).is_err(), "{refused}");
+        }
     }
 }

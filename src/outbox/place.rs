@@ -4,12 +4,16 @@ use std::net::SocketAddr;
 
 use reqwest::Url;
 
+use super::broker::{BrokerKind, check_servers};
 use super::contract::{BodyTemplate, ConnectorAuth, ConnectorDef};
 use super::resolve::{check_address, check_url};
 use super::wire::{WireError, look_up};
 
 /// Parses the address of a connector and checks whether it may be called. The error completes a sentence that begins with the setting's name.
 pub(super) fn check_base(text: &str, insecure: bool, allow_private: bool) -> Result<Url, String> {
+    if matches!(BrokerKind::of_address(text), Some(BrokerKind::Kafka | BrokerKind::Nats)) {
+        return check_servers(text, insecure, allow_private);
+    }
     let scheme = text.split(':').next().unwrap_or_default();
     if !matches!(scheme, "file" | "sftp" | "smtp" | "smtps") {
         return check_address(text, insecure, allow_private);

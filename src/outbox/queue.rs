@@ -8,6 +8,7 @@ use http::HeaderMap;
 use syncline_actors::time::Timestamp;
 
 use super::Dispatcher;
+use super::broker::BrokerKind;
 use super::wire::WireError;
 
 /// The name of a queue and the settings for reading it.
@@ -25,15 +26,13 @@ pub struct QueueOptions {
     pub subject: Option<String>,
     /// True if a new group skips the messages that are there already.
     pub starts_at_end: bool,
-    /// The position at which reading continues, instead of the one that the broker remembers.
+    /// The position to go back to. The broker remembers it once the queue is being read.
     pub rewind: Option<QueuePosition>,
 }
 
 /// A position in a topic or stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum QueuePosition {
-    /// The oldest message that the broker has.
-    Start,
     /// The first message at or after a time.
     Time(Timestamp),
     /// An offset or sequence number, in one partition or in all.
@@ -65,6 +64,9 @@ pub trait QueueReader: fmt::Debug + Send {
 
     /// Returns how many messages wait in the queue.
     async fn count_waiting(&mut self) -> Result<u64, WireError>;
+
+    /// Stops reading, after the broker has learned what is settled. Dropping the reader instead may repeat some messages.
+    async fn close(self: Box<Self>) {}
 }
 
 impl Dispatcher {
@@ -85,6 +87,12 @@ impl Dispatcher {
         request.url.clone_from(&site.base);
         site.authority.sign(&mut request, &*site.deps.wire, &site.deps.clock).await?;
         site.deps.wire.subscribe(request, queue).await
+    }
+
+    /// Returns true if the connector's broker keeps messages after they were read.
+    pub fn can_rewind(&self, connector: &str) -> bool {
+        let kind = self.lanes.get(connector).and_then(|(site, _)| BrokerKind::of_address(&site.base));
+        kind.is_some_and(|kind| kind.profile().can_rewind)
     }
 
     /// Returns true if an operator has paused the connector.

@@ -322,7 +322,8 @@ pub(super) fn is_local_name(name: &str) -> bool {
 
 /// The network scope of an IP address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reach {
+pub enum Reach {
+    /// On the internet.
     Public,
     Loopback,
     /// Private, link-local, shared, unspecified, multicast, broadcast or reserved.
@@ -330,7 +331,7 @@ pub(super) enum Reach {
 }
 
 /// Classifies `ip`; addresses that embed an IPv4 address count as that one.
-pub(super) fn classify_ip(ip: IpAddr) -> Reach {
+pub fn classify_ip(ip: IpAddr) -> Reach {
     match ip {
         IpAddr::V4(v4) => classify_v4(v4),
         IpAddr::V6(v6) => classify_v6(v6),

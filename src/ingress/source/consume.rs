@@ -1,8 +1,10 @@
 //! The section `consume:` of a source whose messages wait in a queue.
 
+use http::HeaderMap;
 use syncline_actors::document::{Fields, Item, Spanned};
 
-use crate::identify::{IdPlaces, IdentifyRule};
+use super::SourceDef;
+use crate::identify::{ID_MAX, IdPlaces, IdentifyRule, MessageIdentity};
 use crate::preset::Preset;
 
 /// Default number of messages that a broker sends before some are settled.
@@ -10,6 +12,9 @@ const PREFETCH: u16 = 200;
 
 /// The keys that `consume:` may have for every kind of broker.
 const COMMON_KEYS: &[&str] = &["connector", "prefetch"];
+
+/// The type of a Kafka message without a body.
+const TOMBSTONE: &str = "tombstone";
 
 /// The `consume:` section of a source.
 #[derive(Debug)]
@@ -33,6 +38,20 @@ pub struct ConsumeRule {
 }
 
 impl ConsumeRule {
+    /// Returns true if it reads a topic or a stream, which keep their messages after they were read.
+    pub fn is_log(&self) -> bool {
+        self.is_topic() || self.has_key("stream")
+    }
+
+    /// Returns true if it reads a topic of Kafka.
+    pub(crate) fn is_topic(&self) -> bool {
+        self.has_key("topic")
+    }
+
+    fn has_key(&self, name: &str) -> bool {
+        self.keys.iter().any(|key| key.value == name)
+    }
+
     /// Parses `consume:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let connector = fields.text("connector");
@@ -67,12 +86,25 @@ impl ConsumeRule {
     }
 }
 
+impl SourceDef {
+    /// Returns the identity of a message if it is a tombstone. It has no body, so `identify:` does not apply.
+    pub(crate) fn identify_tombstone(&self, headers: &HeaderMap) -> Option<MessageIdentity> {
+        if !self.consume.as_ref()?.is_topic() || headers.get(TOMBSTONE)? != "true" {
+            return None;
+        }
+        let read = |name: &str| headers.get(name)?.to_str().ok().filter(|id| id.len() <= ID_MAX);
+        let id = read("message-id").or_else(|| read("broker-position"))?.to_owned();
+        Some(MessageIdentity { event_type: Some(TOMBSTONE.to_owned()), dedupe: id.clone(), id })
+    }
+}
+
 /// Returns the settings of a source that only reads a queue. Its messages are identified by the properties that their publisher has set, unless the
 /// file has `identify:`; if there is only one type of message, the publisher need not name it.
 pub(super) fn build_preset(top: &mut Fields<'_>) -> Option<Preset> {
     let messages = top.item().node().get("messages").and_then(|node| node.as_map());
-    let event_type = match messages {
-        Some([(only, _)]) => format!("text:{}", only.text),
+    let types: Vec<_> = messages.into_iter().flatten().filter(|(name, _)| name.text != TOMBSTONE).collect();
+    let event_type = match &types[..] {
+        [(only, _)] => format!("text:{}", only.text),
         _ => "header:type".to_owned(),
     };
     let default = IdentifyRule {

@@ -3,14 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::Problem;
+use syncline_actors::document::{Item, Problem, YamlNode};
 use syncline_ingress::source::{ConsumeRule, SourceDef};
 use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
+use crate::wires::KAFKA_MISSING;
 
 impl Loader<'_> {
+    /// Warns if this program has no client for the connector. It is no error, because another program may run the integration.
+    pub(super) fn check_client(&self, connector: &ConnectorDef, file: &YamlNode) {
+        if let Some([message, fix]) = KAFKA_MISSING
+            && connector.broker_kind() == Some(BrokerKind::Kafka)
+        {
+            Item::at(file.get("base_url").unwrap_or(file), "base_url", self.reader).warn(message, fix);
+        }
+    }
+
     /// Checks the connector whose queue a source reads, and that no other source reads the same queue.
     pub(super) fn check_queue(
         &self,
@@ -39,13 +49,21 @@ impl Loader<'_> {
             Some(_) => {}
         }
         let is_same = |other: &&SourceDef| {
-            let same =
-                |other: &ConsumeRule| (&other.connector.value, &other.queue) == (&at.value, &consume.queue);
+            let same = |other: &ConsumeRule| {
+                // Each source of a topic or stream has a position of its own, unless two name the same group.
+                let shares_position =
+                    !consume.is_log() || (other.group.is_some() && other.group == consume.group);
+                (&other.connector.value, &other.queue) == (&at.value, &consume.queue) && shares_position
+            };
             other.name < source.name && other.consume.as_ref().is_some_and(same)
         };
         if let Some(other) = sources.values().find(is_same) {
             let message = format!("source `{}` reads the queue `{}` already", other.name, consume.queue);
-            let fix = "give each source a queue of its own: both can be bound to one exchange";
+            let fix = if consume.is_log() {
+                "give each source a `group` of its own"
+            } else {
+                "give each source a queue of its own: both can be bound to one exchange"
+            };
             self.reader.note(Problem::error(at.place.clone(), "consume.queue", message).fix(fix));
         }
     }

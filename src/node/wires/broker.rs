@@ -7,11 +7,23 @@ use syncline_outbox::queue::{QueueOptions, QueueReader};
 use syncline_outbox::wire::{WireError, WireRequest, WireResponse};
 
 use super::amqp::{self, AmqpClient};
+#[cfg(feature = "kafka")]
+use super::kafka::{self, KafkaClient};
+use super::nats::{self, NatsClient};
+
+/// The error of a program without the feature `kafka`, and its fix.
+pub(super) const NO_KAFKA: [&str; 2] = [
+    "this program was built without Kafka",
+    "use the container image, or build it with `cargo build --release --features kafka`",
+];
 
 /// The clients for message brokers.
 #[derive(Debug, Default)]
 pub(super) struct BrokerClients {
     amqp: AmqpClient,
+    #[cfg(feature = "kafka")]
+    kafka: KafkaClient,
+    nats: NatsClient,
 }
 
 impl BrokerClients {
@@ -23,7 +35,11 @@ impl BrokerClients {
     ) -> Result<WireResponse, WireError> {
         let published = match kind {
             BrokerKind::Amqp => self.amqp.publish(request).await,
-            BrokerKind::Kafka | BrokerKind::Nats => Err(Error::Unreachable("there is no client".to_owned())),
+            #[cfg(feature = "kafka")]
+            BrokerKind::Kafka => Box::pin(self.kafka.publish(request)).await,
+            #[cfg(not(feature = "kafka"))]
+            BrokerKind::Kafka => Err(Error::Unreachable(NO_KAFKA.join(": "))),
+            BrokerKind::Nats => Box::pin(self.nats.publish(request)).await,
         };
         match published {
             Ok(()) => Ok(to_response(200, &serde_json::json!({}))),
@@ -45,7 +61,11 @@ pub(super) async fn subscribe(
 ) -> Result<Box<dyn QueueReader>, WireError> {
     match BrokerKind::of_address(&request.url) {
         Some(BrokerKind::Amqp) => amqp::subscribe(request, queue).await,
-        Some(BrokerKind::Kafka | BrokerKind::Nats) => Err(WireError::Unsent("there is no client".to_owned())),
+        #[cfg(feature = "kafka")]
+        Some(BrokerKind::Kafka) => Box::pin(kafka::subscribe(request, queue)).await,
+        #[cfg(not(feature = "kafka"))]
+        Some(BrokerKind::Kafka) => Err(WireError::Unsent(NO_KAFKA.join(": "))),
+        Some(BrokerKind::Nats) => Box::pin(nats::subscribe(request, queue)).await,
         None => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }
 }

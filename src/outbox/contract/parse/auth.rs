@@ -49,6 +49,10 @@ const SCHEMES: [(&str, SchemeWord); 12] = [
     ("ssh", SchemeWord::Ssh),
 ];
 
+/// Kafka's SASL mechanisms, by name.
+const MECHANISMS: [(&str, &str); 3] =
+    [("plain", "PLAIN"), ("scram-sha-256", "SCRAM-SHA-256"), ("scram-sha-512", "SCRAM-SHA-512")];
+
 /// The signature algorithms of assertions, by name.
 const ALGORITHMS: [(&str, JwtAlgorithm); 4] = [
     ("RS256", JwtAlgorithm::Rs256),
@@ -83,7 +87,13 @@ pub(super) fn parse_auth(item: &Item<'_>, switches: Switches) -> ParsedAuth {
     let Some(mut fields) = item.fields() else { return ParsedAuth::default() };
     let Some(scheme) = fields.choice("scheme", &SCHEMES) else { return ParsedAuth::default() };
     let mut parser = AuthParser { fields, switches, is_person: false };
-    let headers = parser.parse_headers(matches!(scheme.value, SchemeWord::Headers));
+    let mut headers = parser.parse_headers(matches!(scheme.value, SchemeWord::Headers));
+    if matches!(scheme.value, SchemeWord::Basic)
+        && let Some(mechanism) = parser.fields.optional_choice("mechanism", &MECHANISMS)
+    {
+        let name = HeaderName::from_static(crate::broker::MECHANISM_HEADER);
+        headers.push((name, vec![Setting::Plain(mechanism.value.to_owned())]));
+    }
     let certificate = parser.fields.optional_map("client_certificate").and_then(|fields| {
         let mut own = AuthParser { fields, switches, is_person: false };
         let pair = own.parse_public("certificate").zip(own.parse_secret("key"));

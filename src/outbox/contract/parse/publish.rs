@@ -82,6 +82,11 @@ pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, h
             _ => {}
         }
     }
+    if let Some(mechanism) = root.node().get("auth").and_then(|auth| auth.get("mechanism"))
+        && kind != Some(BrokerKind::Kafka)
+    {
+        Item::at(mechanism, "auth.mechanism", root.reader()).refuse("`mechanism` is for Kafka", "delete it");
+    }
     if takes_only_messages && has_certificate {
         root.refuse("a message broker gets no client certificate", "delete `auth.client_certificate`");
     }

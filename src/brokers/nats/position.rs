@@ -1,0 +1,120 @@
+//! Finds, creates and rewinds the durable consumer that remembers how far a stream was read.
+
+use std::time::Duration;
+
+use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, Info, pull};
+use async_nats::jetstream::context::ConsumerInfoErrorKind;
+use async_nats::jetstream::message::StreamMessage;
+use async_nats::jetstream::stream::{RawMessageErrorKind, RetentionPolicy, Stream};
+
+use super::to_unreachable;
+use crate::Error;
+use crate::log::{LogOptions, LogPosition};
+
+/// Time after which the server delivers a message again. A repetition is a duplicate, so a short time does no harm.
+const ACK_WAIT: Duration = Duration::from_secs(5);
+
+/// Returns the consumer of the group, after creating or rewinding it if that is needed.
+pub(super) async fn prepare_consumer(stream: &Stream, options: &LogOptions) -> Result<Info, Error> {
+    let known = match stream.consumer_info(&options.group).await {
+        Ok(info) => Some(info),
+        Err(error) if error.kind() == ConsumerInfoErrorKind::NotFound => None,
+        Err(error) => return Err(to_unreachable(error)),
+    };
+    let current = match &known {
+        Some(info) => {
+            check_consumer(info, options)?;
+            find_first_unacknowledged(info)
+        }
+        None if options.starts_at_end => stream.cached_info().state.last_sequence + 1,
+        None => 1,
+    };
+    let start = find_rewind_target(stream, options).await?.map_or(current, |target| target.clamp(1, current));
+    match known {
+        Some(info) if start == current => return Ok(info),
+        // The start of a consumer cannot be changed. After a crash at this point, the caller asks for the rewind again.
+        Some(_) => drop(stream.delete_consumer(&options.group).await.map_err(to_unreachable)?),
+        None => {}
+    }
+    let config = pull::Config {
+        durable_name: Some(options.group.clone()),
+        // A work queue allows no other policy than `All`.
+        deliver_policy: match start {
+            1 => DeliverPolicy::All,
+            start_sequence => DeliverPolicy::ByStartSequence { start_sequence },
+        },
+        ack_policy: AckPolicy::Explicit,
+        ack_wait: ACK_WAIT,
+        // The reader limits what it asks for. Messages that a crashed reader has left must not block the next one.
+        max_ack_pending: -1,
+        filter_subject: options.subject.clone().unwrap_or_default(),
+        ..pull::Config::default()
+    };
+    let consumer = Box::pin(stream.create_consumer(config)).await.map_err(to_unreachable)?;
+    Ok(consumer.cached_info().clone())
+}
+
+fn check_consumer(info: &Info, options: &LogOptions) -> Result<(), Error> {
+    let config = &info.config;
+    let why = if config.deliver_subject.is_some() || config.ack_policy != AckPolicy::Explicit {
+        "is not a pull consumer with explicit acknowledgements"
+    } else if config.filter_subject != options.subject.as_deref().unwrap_or_default() {
+        "reads other subjects"
+    } else {
+        return Ok(());
+    };
+    Err(Error::Unreachable(format!(
+        "the consumer {} {why}: write another `group` in `consume`",
+        options.group
+    )))
+}
+
+/// Returns a sequence number before which all messages are acknowledged.
+pub(super) fn find_first_unacknowledged(info: &Info) -> u64 {
+    let start = match info.config.deliver_policy {
+        DeliverPolicy::ByStartSequence { start_sequence } => start_sequence,
+        _ => 1,
+    };
+    let floor = if info.num_ack_pending == 0 { &info.delivered } else { &info.ack_floor };
+    start.max(floor.stream_sequence + 1)
+}
+
+async fn find_rewind_target(stream: &Stream, options: &LogOptions) -> Result<Option<u64>, Error> {
+    let Some(position) = options.rewind else { return Ok(None) };
+    let info = stream.cached_info();
+    if info.config.retention != RetentionPolicy::Limits {
+        // Deleting the consumer could delete unread messages too.
+        tracing::warn!(stream = options.name, "not rewound: the stream deletes messages once they are read");
+        return Ok(None);
+    }
+    let at_ms = match position {
+        LogPosition::Offset { offset, .. } => return Ok(Some(offset)),
+        LogPosition::Time(at_ms) => at_ms,
+    };
+    let (mut low, mut high) = (info.state.first_sequence.max(1), info.state.last_sequence + 1);
+    while low < high {
+        let middle = low.midpoint(high);
+        match load_message(stream, None, middle).await? {
+            Some(message) if read_time_ms(&message) < i128::from(at_ms) => low = message.sequence + 1,
+            _ => high = middle,
+        }
+    }
+    Ok(Some(low))
+}
+
+/// Returns the first message of `subject` at or after a sequence number.
+pub(super) async fn load_message(
+    stream: &Stream,
+    subject: Option<&str>,
+    sequence: u64,
+) -> Result<Option<StreamMessage>, Error> {
+    match stream.get_first_raw_message_by_subject(subject.unwrap_or(">"), sequence).await {
+        Ok(message) => Ok(Some(message)),
+        Err(error) if error.kind() == RawMessageErrorKind::NoMessageFound => Ok(None),
+        Err(error) => Err(to_unreachable(error)),
+    }
+}
+
+pub(super) fn read_time_ms(message: &StreamMessage) -> i128 {
+    message.time.unix_timestamp_nanos() / 1_000_000
+}
