@@ -1,20 +1,22 @@
 # The program and the integration that is shipped with it. Build from the project's root: docker build -f deploy/Dockerfile -t syncline .
 FROM rust:1.95-slim-bookworm AS build
+# For librdkafka, the client for Kafka.
+RUN apt-get update && apt-get install -y --no-install-recommends g++ make pkg-config python3 libssl-dev zlib1g-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
 # TUNE=1: a profile-guided build, which takes an hour and saves a quarter of its CPU (scripts/tune).
 ARG TUNE
 RUN if [ -n "$TUNE" ]; then \
-        rustup component add llvm-tools && scripts/tune && cp target/tuned/*/production/syncline target/built; \
+        rustup component add llvm-tools && FEATURES=syncline/kafka scripts/tune && cp target/tuned/*/production/syncline target/built; \
     else \
-        cargo build --profile production --locked --bin syncline && cp target/production/syncline target/built; \
+        cargo build --profile production --locked --features kafka --bin syncline && cp target/production/syncline target/built; \
     fi
 # Debug information is most of the file. The names of functions stay, for backtraces.
 RUN strip --strip-debug target/built
 
 FROM debian:bookworm-slim
-# The systems that are called show certificates of public authorities.
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
+# The systems that are called show certificates of public authorities. The libraries are for librdkafka.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libssl3 zlib1g && rm -rf /var/lib/apt/lists/*
 RUN useradd --uid 10001 --no-create-home syncline && install -d -o syncline -m 700 /var/lib/syncline
 COPY --from=build /src/target/built /usr/local/bin/syncline
 COPY config /etc/syncline/integration

@@ -176,6 +176,22 @@ tests:
               summary: Messages between entities have waited for more than ten minutes
               runbook: docs/runbooks.md#synclineletterswait
 
+  - name: a queue that grows raises a ticket; one that is worked off and a short one do not
+    interval: 1m
+    input_series:
+      - {series: 'syncline_source_waiting{source="grows"}', values: '2000+100x20'}
+      - {series: 'syncline_source_waiting{source="shrinks"}', values: '90000-1000x20'}
+      - {series: 'syncline_source_waiting{source="short"}', values: '50x20'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: SynclineSourceLags, exp_alerts: []}
+      - eval_time: 16m
+        alertname: SynclineSourceLags
+        exp_alerts:
+          - exp_labels: {severity: ticket, source: grows}
+            exp_annotations:
+              summary: More than 1000 messages wait for the source grows, and they do not become fewer
+              runbook: docs/runbooks.md#synclinesourcelags
+
   - name: a takeover raises nothing; shards that stay without a node page
     interval: 1m
     input_series:

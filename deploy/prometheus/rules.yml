@@ -107,6 +107,14 @@ groups:
         annotations:
           summary: The {{ $labels.kind }} {{ $labels.name }} has failed for longer than its class tolerates
           runbook: docs/runbooks.md#synclineintegrationlate
+      - alert: SynclineSourceLags
+        # A long backlog that shrinks is being worked off.
+        expr: max by (source) (syncline_source_waiting) > 1000 and max by (source) (syncline_source_waiting) >= max by (source) (syncline_source_waiting offset 5m)
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: More than 1000 messages wait for the source {{ $labels.source }}, and they do not become fewer
+          runbook: docs/runbooks.md#synclinesourcelags
       - alert: SynclineShardsUnserved
         expr: (sum(syncline_shards_owned) or vector(0)) < 256
         for: 2m

@@ -325,6 +325,7 @@ pub(super) fn is_local_name(name: &str) -> bool {
 pub enum Reach {
     /// On the internet.
     Public,
+    /// On this machine.
     Loopback,
     /// Private, link-local, shared, unspecified, multicast, broadcast or reserved.
     Private,

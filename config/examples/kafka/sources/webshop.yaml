@@ -1,0 +1,24 @@
+# The web shop puts its orders into a topic of Kafka. Each message has the header `type`.
+
+source: webshop
+title: Web shop
+owner: {team: commerce, escalate: "#shop"}
+consume: {connector: kafka, topic: orders}
+
+messages:
+  order.placed:
+    schemas: {"1": webshop/order.placed.v1.json}
+    send:
+      - event: order.placed
+        to: {process: order, key: body.number}
+        map: {customer: body.customer, total: "dec(body.total)"}
+  order.shipped:
+    send:
+      - event: order.shipped
+        to: {process: order, key: body.number}
+        map: {tracking: body.tracking}
+  tombstone:                        # a message without a body
+    send:
+      - event: order.withdrawn
+        to: {process: order, key: headers.key}
+        map: {}
