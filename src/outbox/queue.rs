@@ -5,25 +5,49 @@ use std::fmt;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::HeaderMap;
+use syncline_actors::time::Timestamp;
 
 use super::Dispatcher;
+use super::broker::BrokerKind;
 use super::wire::WireError;
 
 /// The name of a queue and the settings for reading it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueueOptions {
-    /// Its name.
+    /// The name of the queue, topic or stream.
     pub name: String,
     /// Maximum number of messages in memory.
     pub prefetch: u16,
     /// True if the broker must refuse other readers.
     pub is_exclusive: bool,
+    /// The name under which the broker remembers how far the source has read.
+    pub group: String,
+    /// The subjects of a stream that are read; `None` for all.
+    pub subject: Option<String>,
+    /// True if a new group skips the messages that are there already.
+    pub starts_at_end: bool,
+    /// The position to go back to. The broker remembers it once the queue is being read.
+    pub rewind: Option<QueuePosition>,
+}
+
+/// A position in a topic or stream.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum QueuePosition {
+    /// The first message at or after a time.
+    Time(Timestamp),
+    /// An offset or sequence number, in one partition or in all.
+    Offset {
+        /// The partition; `None` for all.
+        partition: Option<u16>,
+        /// The offset of the first message to read.
+        offset: u64,
+    },
 }
 
 /// A message that was taken from a queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueuedMessage {
-    /// Its properties and headers.
+    /// Its properties and headers. `message-id` identifies it unless the source says otherwise.
     pub headers: HeaderMap,
     /// Its content.
     pub body: Bytes,
@@ -40,6 +64,9 @@ pub trait QueueReader: fmt::Debug + Send {
 
     /// Returns how many messages wait in the queue.
     async fn count_waiting(&mut self) -> Result<u64, WireError>;
+
+    /// Stops reading, after the broker has learned what is settled. Dropping the reader instead may repeat some messages.
+    async fn close(self: Box<Self>) {}
 }
 
 impl Dispatcher {
@@ -60,6 +87,12 @@ impl Dispatcher {
         request.url.clone_from(&site.base);
         site.authority.sign(&mut request, &*site.deps.wire, &site.deps.clock).await?;
         site.deps.wire.subscribe(request, queue).await
+    }
+
+    /// Returns true if the connector's broker keeps messages after they were read.
+    pub fn can_rewind(&self, connector: &str) -> bool {
+        let kind = self.lanes.get(connector).and_then(|(site, _)| BrokerKind::of_address(&site.base));
+        kind.is_some_and(|kind| kind.profile().can_rewind)
     }
 
     /// Returns true if an operator has paused the connector.

@@ -1,31 +1,63 @@
 //! The section `consume:` of a source whose messages wait in a queue.
 
+use http::HeaderMap;
 use syncline_actors::document::{Fields, Item, Spanned};
 
-use crate::identify::{IdPlaces, IdentifyRule};
+use super::SourceDef;
+use crate::identify::{ID_MAX, IdPlaces, IdentifyRule, MessageIdentity};
 use crate::preset::Preset;
 
 /// Default number of messages that a broker sends before some are settled.
 const PREFETCH: u16 = 200;
+
+/// The keys that `consume:` may have for every kind of broker.
+const COMMON_KEYS: &[&str] = &["connector", "prefetch"];
+
+/// The type of a Kafka message without a body.
+const TOMBSTONE: &str = "tombstone";
 
 /// The `consume:` section of a source.
 #[derive(Debug)]
 pub struct ConsumeRule {
     /// The connector that has the broker's address and credentials.
     pub connector: Spanned<String>,
-    /// The queue.
+    /// The name of the queue, topic or stream.
     pub queue: String,
+    /// The keys in the file that only some kinds of broker have. The node compares them with the connector.
+    pub keys: Vec<Spanned<String>>,
     /// Maximum number of messages in memory.
     pub prefetch: u16,
     /// True if the broker must refuse other readers.
     pub is_exclusive: bool,
+    /// The name under which the broker remembers how far the source has read; `None` for `syncline-<source>`.
+    pub group: Option<String>,
+    /// The subjects of a stream that are read; `None` for all.
+    pub subject: Option<String>,
+    /// True if a new group skips the messages that are there already.
+    pub starts_at_end: bool,
 }
 
 impl ConsumeRule {
+    /// Returns true if it reads a topic or a stream, which keep their messages after they were read.
+    pub fn is_log(&self) -> bool {
+        self.is_topic() || self.has_key("stream")
+    }
+
+    /// Returns true if it reads a topic of Kafka.
+    pub(crate) fn is_topic(&self) -> bool {
+        self.has_key("topic")
+    }
+
+    fn has_key(&self, name: &str) -> bool {
+        self.keys.iter().any(|key| key.value == name)
+    }
+
     /// Parses `consume:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let connector = fields.text("connector");
-        let queue = fields.text("queue");
+        let names =
+            [fields.optional_text("queue"), fields.optional_text("topic"), fields.optional_text("stream")];
+        let queue = names.into_iter().flatten().next().or_else(|| fields.text("queue"));
         if let Some(queue) = queue.as_ref().filter(|queue| !(1..=255).contains(&queue.value.len())) {
             queue.refuse(
                 fields.item().reader(),
@@ -35,9 +67,34 @@ impl ConsumeRule {
         }
         let prefetch = fields.optional_number_within("prefetch", 1_u16..=10_000);
         let is_exclusive = fields.boolean("exclusive", true);
+        let group = fields.optional_text("group").map(|group| group.value);
+        let subject = fields.optional_text("subject").map(|subject| subject.value);
+        let start = fields.optional_choice("start", &[("earliest", false), ("latest", true)]);
+        let keys = fields.item().entries().unwrap_or_default().into_iter().map(|(key, _)| key);
+        let keys = keys.filter(|key| !COMMON_KEYS.contains(&&*key.value)).collect();
         fields.finish();
-        let prefetch = prefetch.map_or(PREFETCH, |prefetch| prefetch.value);
-        Some(Self { connector: connector?, queue: queue?.value, prefetch, is_exclusive })
+        Some(Self {
+            connector: connector?,
+            queue: queue?.value,
+            keys,
+            prefetch: prefetch.map_or(PREFETCH, |prefetch| prefetch.value),
+            is_exclusive,
+            group,
+            subject,
+            starts_at_end: start.is_some_and(|start| start.value),
+        })
+    }
+}
+
+impl SourceDef {
+    /// Returns the identity of a message if it is a tombstone. It has no body, so `identify:` does not apply.
+    pub(crate) fn identify_tombstone(&self, headers: &HeaderMap) -> Option<MessageIdentity> {
+        if !self.consume.as_ref()?.is_topic() || headers.get(TOMBSTONE)? != "true" {
+            return None;
+        }
+        let read = |name: &str| headers.get(name)?.to_str().ok().filter(|id| id.len() <= ID_MAX);
+        let id = read("message-id").or_else(|| read("broker-position"))?.to_owned();
+        Some(MessageIdentity { event_type: Some(TOMBSTONE.to_owned()), dedupe: id.clone(), id })
     }
 }
 
@@ -45,8 +102,9 @@ impl ConsumeRule {
 /// file has `identify:`; if there is only one type of message, the publisher need not name it.
 pub(super) fn build_preset(top: &mut Fields<'_>) -> Option<Preset> {
     let messages = top.item().node().get("messages").and_then(|node| node.as_map());
-    let event_type = match messages {
-        Some([(only, _)]) => format!("text:{}", only.text),
+    let types: Vec<_> = messages.into_iter().flatten().filter(|(name, _)| name.text != TOMBSTONE).collect();
+    let event_type = match &types[..] {
+        [(only, _)] => format!("text:{}", only.text),
         _ => "header:type".to_owned(),
     };
     let default = IdentifyRule {

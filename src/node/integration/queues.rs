@@ -3,13 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::Problem;
+use syncline_actors::document::{Item, Problem, YamlNode};
 use syncline_ingress::source::{ConsumeRule, SourceDef};
+use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
+use crate::wires::KAFKA_MISSING;
 
 impl Loader<'_> {
+    /// Warns if this program has no client for the connector. It is no error, because another program may run the integration.
+    pub(super) fn check_client(&self, connector: &ConnectorDef, file: &YamlNode) {
+        if let Some([message, fix]) = KAFKA_MISSING
+            && connector.broker_kind() == Some(BrokerKind::Kafka)
+        {
+            Item::at(file.get("base_url").unwrap_or(file), "base_url", self.reader).warn(message, fix);
+        }
+    }
+
     /// Checks the connector whose queue a source reads, and that no other source reads the same queue.
     pub(super) fn check_queue(
         &self,
@@ -26,28 +37,51 @@ impl Loader<'_> {
                     .fix("write a second source for one of them"),
             );
         }
-        match connectors.get(&*at.value).map(ConnectorDef::is_broker) {
+        match connectors.get(&*at.value) {
             None => {
                 let brokers = connectors.values().filter(|connector| connector.is_broker() == Some(true));
                 let names: Vec<&str> = brokers.map(|connector| &*connector.name).collect();
                 self.report_unknown(&at.place, &at.path, "connector", &at.value, &names);
             }
-            Some(Some(false)) => {
-                let message = format!("connector `{}` is not a message broker", at.value);
-                let fix = "name a connector with `base_url: amqps://HOST`";
-                self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
+            Some(connector) if connector.is_broker().is_some() => {
+                self.check_consume_keys(consume, connector.broker_kind());
             }
             Some(_) => {}
         }
         let is_same = |other: &&SourceDef| {
-            let same =
-                |other: &ConsumeRule| (&other.connector.value, &other.queue) == (&at.value, &consume.queue);
+            let same = |other: &ConsumeRule| {
+                // Each source of a topic or stream has a position of its own, unless two name the same group.
+                let shares_position =
+                    !consume.is_log() || (other.group.is_some() && other.group == consume.group);
+                (&other.connector.value, &other.queue) == (&at.value, &consume.queue) && shares_position
+            };
             other.name < source.name && other.consume.as_ref().is_some_and(same)
         };
         if let Some(other) = sources.values().find(is_same) {
             let message = format!("source `{}` reads the queue `{}` already", other.name, consume.queue);
-            let fix = "give each source a queue of its own: both can be bound to one exchange";
+            let fix = if consume.is_log() {
+                "give each source a `group` of its own"
+            } else {
+                "give each source a queue of its own: both can be bound to one exchange"
+            };
             self.reader.note(Problem::error(at.place.clone(), "consume.queue", message).fix(fix));
+        }
+    }
+
+    /// Checks that `consume:` has the keys of its connector's kind of broker.
+    fn check_consume_keys(&self, consume: &ConsumeRule, kind: Option<BrokerKind>) {
+        let at = &consume.connector;
+        let profile = kind.map(BrokerKind::profile);
+        let Some((title, keys)) = profile.and_then(|profile| Some((profile.title, profile.consume?))) else {
+            let message = format!("connector `{}` is not a message broker", at.value);
+            let fix = "name a connector whose `base_url` is that of a broker, see docs/queues.md";
+            self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
+            return;
+        };
+        for key in consume.keys.iter().filter(|key| !keys.has(&key.value)) {
+            let message = format!("connector `{}` is {title}, which has no `{}`", at.value, key.value);
+            let fix = format!("write `consume: {{connector: {}, {}}}`", at.value, keys.example);
+            self.reader.note(Problem::error(key.place.clone(), &key.path, message).fix(fix));
         }
     }
 }
