@@ -22,6 +22,7 @@ const HOMES: &[(&str, &str)] = &[
     ("lettre", "files"),
     ("russh", "files"),
     ("ractor", "host"),
+    ("opentelemetry", "node"),
     ("redb", "journal"),
     ("redis", "journal"),
 ];

@@ -67,6 +67,12 @@ impl Moment {
     }
 }
 
+/// Returns the machine's time with all its digits, for spans. Decisions take theirs from a [`Clock`].
+#[expect(clippy::disallowed_methods, reason = "spans are shorter than the milliseconds of a timestamp")]
+pub fn read_precise_time() -> std::time::SystemTime {
+    std::time::SystemTime::now()
+}
+
 /// Returns a random seed, for values that only have to differ between processes, such as pauses between attempts.
 #[expect(clippy::disallowed_methods, reason = "this is the one source of chance")]
 pub fn seed() -> u64 {

@@ -6,6 +6,7 @@
 
 mod check;
 mod layer;
+mod traces;
 mod units;
 
 use std::fmt;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::secret::SecretRef;
 pub use layer::SettingOrigin;
+pub use traces::TraceSettings;
 pub use units::ByteSize;
 use units::span;
 
@@ -46,6 +48,8 @@ pub struct Settings {
     pub retention: RetentionSettings,
     /// Logs.
     pub log: LogSettings,
+    /// Traces.
+    pub traces: TraceSettings,
     /// The settings for stopping the node.
     pub shutdown: ShutdownSettings,
 }

@@ -191,6 +191,24 @@ impl fmt::Display for InFlightLimit {
 }
 
 impl DeliverError {
+    /// Returns one word for the kind of error, for traces.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Self::Busy { .. } => "busy",
+            Self::NotOwner { .. } => "not_owner",
+            Self::InDoubt { .. } => "in_doubt",
+            Self::Unavailable(_) => "unavailable",
+            Self::Stopping => "stopping",
+            Self::UnknownKind { .. } => "unknown_kind",
+            Self::MissingVersion { .. } => "missing_version",
+            Self::Broken { .. } => "broken",
+            Self::Region(_) => "region",
+            Self::Unstorable(_) => "unstorable",
+            Self::Poisoned { .. } => "poisoned",
+            Self::Id(_) => "invalid_id",
+        }
+    }
+
     /// Returns true if only messages for this one entity are refused.
     pub fn affects_one_entity(&self) -> bool {
         matches!(self, Self::Busy { limit: InFlightLimit::Entity, .. })

@@ -4,10 +4,12 @@
 //! only names from the integration (sources, processes, connectors, …), never ids of entities or messages: those are in the logs and in
 //! the journal.
 
+pub mod exemplars;
 pub mod log;
 pub mod sample;
 pub mod scrape;
 mod series;
+pub mod trace;
 pub mod zero;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,6 +90,9 @@ impl Metric {
 
     fn record(&self, values: &[&str], took: Duration) {
         series::with_histogram(self, values, |histogram| histogram.record(took.as_secs_f64()));
+        if let Some(span) = trace::find_current() {
+            exemplars::record(self, values, took, span.context());
+        }
     }
 
     fn describe(&self) {
@@ -271,7 +276,7 @@ const FILES: Metric =
 const QUEUE_OLDEST: Metric = Metric::gauge(
     "syncline_queue_oldest_seconds",
     &["connector"],
-    "Time since the oldest urgent effect was due; 0 if none is waiting",
+    "Time since the oldest urgent effect was first due, over all its attempts; 0 if none is waiting",
 );
 const CALLS: Metric =
     Metric::gauge("syncline_effects_in_flight", &["connector"], "Calls to other systems in flight");
@@ -353,6 +358,11 @@ const RENEWALS: Metric = Metric::counter(
 );
 const WRONG_TOKENS: Metric =
     Metric::counter("syncline_wrong_tokens_total", &[], "Requests with an unknown access token");
+const SPANS: Metric = Metric::counter(
+    "syncline_trace_spans_total",
+    &["outcome"],
+    "Spans of sampled traces: exported, failed (the collector did not take them), dropped (the queue was full)",
+);
 const DELETION_PAUSED: Metric = Metric::gauge(
     "syncline_deletion_paused",
     &[],
@@ -430,6 +440,7 @@ const METRICS: &[Metric] = &[
     PEER_CALLS,
     RENEWALS,
     WRONG_TOKENS,
+    SPANS,
     DELETION_PAUSED,
     DAMAGE,
     RESIDENTS,
@@ -576,6 +587,11 @@ pub fn count_forwarded(outcome: &'static str) {
 /// Counts shards that moved as planned. `direction` is one of `taken`, `given`.
 pub fn count_shard_moves(direction: &'static str, count: usize) {
     MOVED.add(&[direction], count as u64);
+}
+
+/// Counts finished spans. `outcome` is one of `exported`, `failed`, `dropped`.
+pub fn count_spans(outcome: &'static str, count: u64) {
+    SPANS.add(&[outcome], count);
 }
 
 /// Counts an actor that panicked.
@@ -963,6 +979,7 @@ mod tests {
         let texts = [
             ("rules.yml", include_str!("../../deploy/prometheus/rules.yml")),
             ("slos.md", include_str!("../../docs/slos.md")),
+            ("tracing.md", include_str!("../../docs/tracing.md")),
             ("operating.md", include_str!("../../docs/operating.md")),
         ];
         for (file, text) in texts {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use syncline_base::config::{Settings, environment};
 use syncline_base::telemetry;
 use syncline_node::integration::{self, Files, Integration};
-use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps};
+use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::{CliError, dev, output, sign_in};
@@ -53,9 +53,19 @@ pub(super) async fn run(args: Args) -> Result<(), CliError> {
     let settings = Settings::load(args.config.as_deref(), environment(), &args.set)
         .map_err(|error| CliError::input(error.to_string()))?;
     telemetry::log::start(settings.log).map_err(|error| CliError::internal(error.to_string()))?;
-    if args.dev {
-        return dev::run(settings, output::Printer::new(false)).await;
+    let traces = TraceExporter::start(&settings).map_err(|error| to_failure(&error))?;
+    let ended = if args.dev {
+        Box::pin(dev::run(settings, output::Printer::new(false))).await
+    } else {
+        Box::pin(run_until_stopped(settings, &args)).await
+    };
+    if let Some(traces) = traces {
+        traces.flush().await;
     }
+    ended
+}
+
+async fn run_until_stopped(settings: Settings, args: &Args) -> Result<(), CliError> {
     // Before the node reports that it is ready, so that no signal is missed.
     let (mut signals, mut hangup) = (Signals::listen()?, listen_for(SignalKind::hangup())?);
     let deployed = NodeLauncher { settings: &settings, own_files: args.own_files };

@@ -15,12 +15,13 @@ use std::sync::Arc;
 use axum::Router;
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Request, State};
-use axum::http::{HeaderValue, Method, StatusCode, Uri, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use syncline_base::api::Operate;
 use syncline_base::guard::Guard;
 use syncline_base::problem::HttpProblem;
+use syncline_base::telemetry::exemplars::{OPEN_METRICS, is_open_metrics_accepted, to_open_metrics};
 
 use backend::{Backend, ConsoleState};
 use extractors::ViewerAccess;
@@ -59,9 +60,15 @@ async fn check_ready(State(state): State<ConsoleState>) -> Result<&'static str, 
     state.check_ready().await.map(|()| "ready").map_err(not_ready)
 }
 
-async fn get_metrics(_: ViewerAccess, backend: Backend) -> Response {
-    let prometheus = HeaderValue::from_static("text/plain; version=0.0.4");
-    ([(header::CONTENT_TYPE, prometheus)], backend.operate.metrics().await).into_response()
+async fn get_metrics(_: ViewerAccess, backend: Backend, headers: HeaderMap) -> Response {
+    let text = backend.operate.metrics().await;
+    let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
+    let (format, text) = if accept.is_some_and(is_open_metrics_accepted) {
+        (OPEN_METRICS, to_open_metrics(&text))
+    } else {
+        ("text/plain; version=0.0.4", text)
+    };
+    ([(header::CONTENT_TYPE, HeaderValue::from_static(format))], text).into_response()
 }
 
 async fn reject_wrong_method(method: Method, uri: Uri) -> HttpProblem {

@@ -13,6 +13,7 @@ use syncline_actors::process::Catalog;
 use syncline_actors::search::SearchFields;
 use syncline_base::clock::{Moment, SharedClock};
 use syncline_base::deliver::DeliverError;
+use syncline_base::telemetry::trace::{self, SpanRole};
 use syncline_journal::{self as journal, EntityStore};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -204,10 +205,14 @@ impl Core {
         what: &'static str,
         call: impl Future<Output = Result<T, journal::Error>>,
     ) -> Result<T, journal::Error> {
+        let span = trace::begin_nested(SpanRole::Internal, format_args!("journal {what}"));
         let (time, began) = (self.config.journal_timeout, Instant::now());
         let outcome = tokio::time::timeout(time, call).await.unwrap_or_else(|_elapsed| {
             Err(journal::Error::Unavailable(format!("`{what}` took more than {} ms", time.as_millis())))
         });
+        if let (Some(span), Err(error)) = (span, &outcome) {
+            span.fail(if matches!(error, journal::Error::Fenced { .. }) { "fenced" } else { "failed" });
+        }
         self.report_journal_call(what, outcome.as_ref().err(), began.elapsed());
         outcome
     }

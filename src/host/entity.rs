@@ -7,6 +7,7 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use syncline_actors::envelope::Envelope;
 use syncline_actors::id::{EntityId, Epoch};
 use syncline_base::deliver::{DeliverError, Reply};
+use syncline_base::telemetry::trace::{self, SpanRole, TraceSpan};
 use tokio::time::Instant;
 
 use super::core::Core;
@@ -59,7 +60,10 @@ impl Actor for EntityActor {
         match message {
             EntityMessage::Process(pending) => {
                 let Some(message) = pending.begin() else { return Ok(()) };
-                let answer = Box::pin(state.process(&message, &pending)).await;
+                let answer = match begin_span(&message) {
+                    None => Box::pin(state.process(&message, &pending)).await,
+                    Some(span) => Box::pin(state.process_in_span(span, &message, &pending)).await,
+                };
                 pending.answer(answer);
                 state.save_if_due().await;
                 state.offer_to_leave();
@@ -84,10 +88,40 @@ impl Actor for EntityActor {
     }
 }
 
+/// Begins the span in which an entity processes a message, if the message is sampled.
+fn begin_span(message: &Envelope) -> Option<TraceSpan> {
+    let parent = message.traceparent.as_deref();
+    trace::begin_child(parent, SpanRole::Internal, format_args!("process {}", message.subject.kind()))
+}
+
 impl EntityActorState {
     /// Takes the entity out of a finished actor's state; `None` if it must be rebuilt from the journal.
     pub(super) fn take_entity(mut state: BoxedState) -> Option<LoadedEntity> {
         state.take::<Self>().ok()?.resident
+    }
+
+    /// Processes a message within `span`. The record and its effects name that span as their parent.
+    async fn process_in_span(
+        &mut self,
+        span: TraceSpan,
+        message: &Envelope,
+        pending: &PendingMessage,
+    ) -> Result<Reply, DeliverError> {
+        span.describe_message(message);
+        let message = Envelope { traceparent: Some(span.to_traceparent()), ..message.clone() };
+        let answered = span.run(Box::pin(self.process(&message, pending))).await;
+        match &answered {
+            Ok(Reply { answer, duplicate }) => {
+                span.set_text(
+                    "syncline.verdict",
+                    &if *duplicate { "duplicate" } else { answer.verdict.word() },
+                );
+                span.set_text("syncline.state", &answer.status);
+                span.set_number("syncline.seq", answer.seq);
+            }
+            Err(error) => span.fail(error.word()),
+        }
+        answered
     }
 
     /// Decides on a message, stores the decision and returns the answer. If the outcome of an append is unknown, rebuilds the entity and
@@ -104,6 +138,7 @@ impl EntityActorState {
                         let decision = if pending.is_poisoned() {
                             None
                         } else {
+                            let _span = trace::begin_nested(SpanRole::Internal, format_args!("decide"));
                             Some((core.config.decide.0)(process, &resident.state, message))
                         };
                         resident.record((&core, epoch), process, message, pending, decision).await

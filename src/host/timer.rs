@@ -14,6 +14,7 @@ use syncline_actors::outbox::TimerRow;
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver, Priority};
+use syncline_base::telemetry::trace;
 use syncline_journal::TimerStore;
 use tokio::sync::Notify;
 
@@ -153,8 +154,12 @@ impl TimerDriver {
     }
 
     async fn fire(&self, row: TimerRow) -> (EntityId, Arc<str>, u64) {
-        let envelope = self.build_envelope(&row);
+        let mut envelope = self.build_envelope(&row);
+        let span = trace::begin_delivery(&mut envelope);
         if let Err(error) = self.entities.deliver(envelope, Priority::INSIDE).await {
+            if let Some(span) = &span {
+                span.fail(error.word());
+            }
             tracing::warn!(entity = %row.entity, timer = %row.name, %error, "timer not delivered; it will be fired again");
         }
         key(&row)

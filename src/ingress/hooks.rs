@@ -91,7 +91,7 @@ pub(super) async fn receive(
     Path(source): Path<String>,
     request: HttpRequest<Body>,
 ) -> Result<Response, WebhookProblem> {
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
     let receiver = ingress.receivers.get(&*source);
     match parts.method {
         Method::POST => {}
@@ -137,6 +137,10 @@ pub(super) async fn receive(
         && let Some(clean) = receiver.verifier.get().remove_tokens(&body.bytes)
     {
         body.bytes = clean.into();
+    }
+    if telemetry::trace::is_on() && receiver.source.preset.verify.scheme == VerifyScheme::None {
+        // Anybody can send here, and must not decide what is traced.
+        parts.headers.remove("traceparent");
     }
     let (sender, priority) = (receiver.source.name.clone(), Priority::Outside(receiver.source.class));
     let format = &receiver.source.preset.format;

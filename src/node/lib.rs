@@ -75,6 +75,7 @@ mod shards;
 mod sign_ins;
 mod store;
 mod systems;
+mod traces;
 mod view;
 pub mod wires;
 
@@ -95,6 +96,7 @@ use shards::ShardAcquisition;
 pub use sign_ins::SavedSignIns;
 pub use store::DataDirectory;
 use systems::SystemCatalog;
+pub use traces::TraceExporter;
 
 /// The retention time of an `Idempotency-Key` and of an event's id. Published in the API documentation.
 const API_IDS_FOR: Duration = Duration::from_hours(7 * 24);

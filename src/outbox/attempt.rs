@@ -28,6 +28,7 @@ use super::classify::{
 use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate, UncertaintyPolicy};
 use super::renewal::Signers;
 use super::shards::{HeldShards, ShardView as _};
+use super::spans;
 use super::template::RelativeRequest;
 use super::wire::{WireError, WireRequest, WireResponse};
 use super::work::{PendingEffect, StepReport, StepResult, Throttle, build_outcome, first_due};
@@ -82,6 +83,7 @@ impl ConnectorContext {
                     return StepReport::without_call(work, ended);
                 }
                 Err(RequestError::Unavailable(error)) => {
+                    spans::record_outcome("unsent");
                     self.deps.observer.on_attempt(
                         &self.contract.name,
                         &operation.name,
@@ -433,6 +435,9 @@ impl ConnectorContext {
         let slack = std::time::Duration::from_millis(500);
         let timeout = request.timeout + slack;
         let answer = tokio::time::timeout(timeout, self.deps.wire.send(request)).await;
+        if let Ok(Ok(answer)) = &answer {
+            spans::record_status(answer.status);
+        }
         if let Ok(Ok(answer)) = &answer
             && template.answer.has_blobs()
             && !answer.cut
@@ -446,6 +451,7 @@ impl ConnectorContext {
 
     pub(super) fn observe(&self, operation: &str, word: &'static str, started_at: Timestamp) {
         let took = self.deps.clock.now().since(started_at);
+        spans::record_outcome(word);
         self.deps.observer.on_attempt(&self.contract.name, operation, word, took);
     }
 

@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 use super::BreakerState;
 use super::ready::QUEUE_MAX;
 use super::refill::{ALL_LATENCIES, ByLatency};
+use super::retries::OldestRetries;
 use super::work::{EffectKey, PendingEffect};
 
 /// The inbox and switches of a connector's worker.
@@ -23,6 +24,7 @@ pub(super) struct WorkerControl {
     paused: AtomicBool,
     draining: AtomicBool,
     status: Mutex<WorkerStatus>,
+    pub(super) retries: OldestRetries,
 }
 
 /// News for a worker.

@@ -37,12 +37,14 @@ mod ready;
 mod refill;
 mod renewal;
 mod resolve;
+mod retries;
 mod scheduler;
 mod seal;
 mod session;
 mod settle;
 mod shards;
 mod sign_in;
+mod spans;
 mod template;
 mod token;
 mod work;
@@ -196,7 +198,7 @@ pub struct ConnectorStatus {
     pub waiting: Option<u64>,
     /// Effects in the store that are not urgent.
     pub patient: Option<u64>,
-    /// The time at which the oldest urgent effect was due.
+    /// The time at which the oldest urgent effect was first due, however often it has been tried since.
     pub oldest: Option<Timestamp>,
 }
 
@@ -433,7 +435,14 @@ impl Dispatcher {
                 oldest: urgent.and_then(|depth| depth.oldest),
             }
         };
-        self.lanes.iter().map(of).collect()
+        let mut all: Vec<ConnectorStatus> = self.lanes.iter().map(of).collect();
+        let finding = all.iter_mut().zip(self.lanes.values()).map(|(status, (site, control))| async move {
+            if let Some(next_due) = status.oldest {
+                status.oldest = Some(control.retries.find_oldest(site, next_due).await);
+            }
+        });
+        futures::future::join_all(finding.collect::<Vec<_>>()).await;
+        all
     }
 
     /// Prepares a shard for its hand-over: starts no further call for it under this epoch, and waits at most `within` for calls under way

@@ -10,6 +10,7 @@ use syncline_actors::envelope::Outcome;
 use syncline_actors::id::Epoch;
 use syncline_actors::outbox::AttemptProgress;
 use syncline_actors::time::Timestamp;
+use syncline_base::telemetry::trace;
 use syncline_journal::share::{Share, ShareRequest};
 use tokio::task::{Id, JoinError, JoinSet};
 
@@ -21,6 +22,7 @@ use super::refill::{STORE_PAUSE, SWEEP};
 use super::scheduler::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
 use super::settle::deliver_outcome;
 use super::shards::{ShardCallGuard, ShardView as _};
+use super::spans::begin_attempt;
 use super::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult};
 
 /// Time between two checks for a new sign-in while calls wait for one.
@@ -191,9 +193,10 @@ impl ConnectorWorker {
         self.busy.insert(key.clone(), self.site.shards.enter(key.0.shard()));
         let site = self.site.clone();
         let task = self.calls.spawn(async move {
-            match kind {
-                CallKind::Probe => Box::pin(site.probe(work)).await,
-                CallKind::Send => Box::pin(site.send(work)).await,
+            match (begin_attempt(&work.row, kind), kind) {
+                (Some(span), _) => Box::pin(site.call_in_span(span, work, kind)).await,
+                (None, CallKind::Probe) => Box::pin(site.probe(work)).await,
+                (None, CallKind::Send) => Box::pin(site.send(work)).await,
             }
         });
         self.tasks.insert(task.id(), (key, epoch));
@@ -201,6 +204,8 @@ impl ConnectorWorker {
 
     fn settle(&mut self, work: PendingEffect, outcome: Outcome) {
         let (key, epoch, row) = (work.key(), work.epoch, &work.row);
+        self.control.retries.remove(row);
+        let _logs = trace::enter_logs(row.traceparent.as_deref());
         tracing::info!(
             connector = %self.site.contract.name,
             operation = %row.effect.operation,
@@ -257,6 +262,9 @@ impl ConnectorWorker {
             && self.site.authority.person_grant().is_some()
         {
             self.sign_in_check_at = Some(self.site.deps.clock.now().plus(SIGN_IN_CHECK));
+        }
+        if matches!(report.ended, StepResult::Later(_)) {
+            self.control.retries.insert(&report.work.row);
         }
         let key = report.work.key();
         self.scheduler.on_call_ended(report, &build_context(&self.site, &self.control));

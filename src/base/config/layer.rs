@@ -13,7 +13,7 @@ use syncline_actors::document::suggest;
 use toml::de::{DeTable, DeValue};
 use toml::{Table, Value};
 
-use super::{DEFAULT, Mistake, Settings};
+use super::{DEFAULT, Mistake, Settings, traces};
 
 /// The prefix of environment variables that are settings. Two underscores separate the parts of a key.
 const PREFIX: &str = "SYNCLINE_";
@@ -139,6 +139,14 @@ impl SettingLayers {
     pub(super) fn add_environment(&mut self, variables: impl IntoIterator<Item = (String, String)>) {
         // Sorted by name, so that mistakes are always reported in the same order.
         let variables: BTreeMap<_, _> = variables.into_iter().collect();
+        for (variable, key, value) in traces::translate_variables(&variables) {
+            self.given.push(Assignment {
+                key: vec!["traces".to_owned(), key.to_owned()],
+                value: Input::Text(value),
+                place: SettingOrigin::Variable(variable.to_owned()),
+                inside: BTreeMap::new(),
+            });
+        }
         for (variable, value) in variables {
             let Some(rest) = variable.strip_prefix(PREFIX) else { continue };
             let key: Vec<_> = rest.split("__").map(str::to_lowercase).collect();

@@ -1,6 +1,7 @@
-//! Handles one request: timeout, panics of its handler, and metrics.
+//! Handles one request: timeout, panics of its handler, metrics and its span.
 
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::time::Duration;
 
 use axum::Router;
@@ -14,7 +15,7 @@ use tokio::time::{Instant, timeout};
 
 use super::guesses;
 use crate::problem::HttpProblem;
-use crate::telemetry;
+use crate::telemetry::{self, trace};
 
 /// `Retry-After` of a request that timed out, in seconds.
 const RETRY_AFTER: u64 = 2;
@@ -35,13 +36,24 @@ async fn answer(State(request_timeout): State<Duration>, request: Request, next:
     // Nothing of a request that panicked is used again, so no inconsistent state can be seen.
     let answering = AssertUnwindSafe(next.run(request)).catch_unwind();
     let time = if LONG.contains(&route) { Duration::from_hours(24) } else { request_timeout };
-    let mut response = match timeout(time, answering).await {
+    let answering = pin!(timeout(time, answering));
+    let (answered, span) =
+        if trace::is_on() { trace::follow_request(began, answering).await } else { (answering.await, None) };
+    let mut response = match answered {
         Ok(Ok(response)) => response,
         Ok(Err(_panic)) => panic_response(route),
         Err(_elapsed) => timeout_problem(time).into_response(),
     };
     forbid_caching(&mut response);
-    telemetry::record_http_request(route, method.as_str(), response.status().as_u16(), began.elapsed());
+    let status = response.status().as_u16();
+    let record = || telemetry::record_http_request(route, method.as_str(), status, began.elapsed());
+    match span {
+        Some(span) => {
+            span.describe_request(method.as_str(), route, status);
+            span.call(record);
+        }
+        None => record(),
+    }
     if response.status() == StatusCode::UNAUTHORIZED { guesses::delay(response).await } else { response }
 }
 

@@ -1,11 +1,13 @@
-//! Registers counters at zero before their first event.
+//! Registers counters and histograms at zero before their first event.
 //!
 //! `rate()` and `increase()` compare two readings of a series. A series that first appears at 200 shows no increase, so an alert would
 //! miss the very burst that created it. All names in the integration are known when a node starts, so their series are registered then.
 
 use super::{
-    CONFLICTS, DRIFT, EFFECT_ATTEMPTS, EFFECTS, FENCED, FORWARDED, INGRESS_EVENTS, MESSAGES, MILESTONES,
-    MOVED, Metric, OUTDATED, PANICS, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, REPLAYS, ROOM_FULL,
+    CONFLICTS, DRIFT, EFFECT_AGE, EFFECT_ATTEMPTS, EFFECT_DURATION, EFFECTS, FENCED, FORWARDED,
+    HTTP_REQUESTS, INGRESS_EVENTS, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES, MILESTONES, MOVED, Metric,
+    OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, REPLAYS, ROOM_FULL,
+    SPANS, series,
 };
 
 /// The label values of an integration.
@@ -60,7 +62,11 @@ const DRIFT_KINDS: [&str; 6] =
 const ATTEMPTS: [&str; 9] =
     ["ok", "failed", "unreadable", "refused", "throttled", "uncertain", "busy", "unsent", "lost"];
 
-/// Registers the counters of everything that `labels` names, at zero.
+/// The routes on which messages arrive, and the answers that alerts and boards ask about.
+const MESSAGE_ROUTES: [&str; 3] = ["/hooks/{source}", "/v1/commands", "/v1/events"];
+const STATUSES: [&str; 4] = ["200", "202", "500", "503"];
+
+/// Registers the counters and histograms of everything that `labels` names, at zero.
 pub fn register_counters(labels: &Labels) {
     FENCED.add(&[], 0);
     REPLAYS.register(&[], &["manual", "bulk", "auto"]);
@@ -69,6 +75,15 @@ pub fn register_counters(labels: &Labels) {
     ROOM_FULL.register(&[], &["connections", "peers", "arriving", "messages"]);
     INGRESS_EVENTS.register(&["unknown", "unknown"], &["bad_signature"]);
     INGRESS_EVENTS.register(&["events", "unknown"], &TAKEN);
+    SPANS.register(&[], &["exported", "failed", "dropped"]);
+    for outcome in ["ok", "fenced", "failed"] {
+        JOURNAL_DURATION.register_histogram(&["append", outcome]);
+    }
+    for route in MESSAGE_ROUTES {
+        for status in STATUSES {
+            HTTP_REQUESTS.register_histogram(&[route, "POST", status]);
+        }
+    }
     labels.processes.iter().for_each(register_process);
     labels.connectors.iter().for_each(register_connector);
     labels.sources.iter().for_each(register_source);
@@ -78,6 +93,8 @@ fn register_process(process: &ProcessLabels) {
     let name = process.name.as_str();
     PROCESSES_BEGUN.add(&[name], 0);
     PANICS.add(&[name], 0);
+    PROCESS_DURATION.register_histogram(&[name]);
+    MESSAGE_DURATION.register_histogram(&[name]);
     PROCESSES_ENDED.register(&[name], &["completed", "cancelled", "failed"]);
     MESSAGES.register(&[name], &["applied", "deferred", "ignored", "rejected"]);
     for milestone in &process.milestones {
@@ -90,7 +107,9 @@ fn register_process(process: &ProcessLabels) {
 
 fn register_connector(connector: &ConnectorLabels) {
     let name = connector.name.as_str();
+    EFFECT_AGE.register_histogram(&[name]);
     for operation in &connector.operations {
+        EFFECT_DURATION.register_histogram(&[name, operation]);
         EFFECTS.register(&[name, operation], &["ok", "failed", "dead", "cancelled"]);
         EFFECT_ATTEMPTS.register(&[name, operation], &ATTEMPTS);
     }
@@ -115,6 +134,11 @@ fn register_source(source: &SourceLabels) {
 }
 
 impl Metric {
+    /// Registers an empty series of a histogram.
+    fn register_histogram(&self, labels: &[&str]) {
+        series::with_histogram(self, labels, |_| {});
+    }
+
     /// Registers a series for each value of the last label.
     fn register(&self, labels: &[&str], last: &[&str]) {
         for value in last {
@@ -178,6 +202,9 @@ mod tests {
             r#"syncline_milestones_total{process="order",milestone="booked",outcome="missed"} 0"#,
             r#"syncline_effects_total{connector="erp",operation="create_order",class="dead"} 0"#,
             r#"syncline_effect_attempts_total{connector="erp",operation="create_order",outcome="unsent"} 0"#,
+            r#"syncline_effect_duration_seconds_bucket{connector="erp",operation="create_order",le="+Inf"} 0"#,
+            r#"syncline_message_duration_seconds_count{process="order"} 0"#,
+            r#"syncline_http_request_duration_seconds_count{route="/hooks/{source}",method="POST",status="503"} 0"#,
             r#"syncline_actor_panics_total{process="order"} 0"#,
             r#"syncline_ingress_events_total{source="crm",type="opportunity.confirmed",outcome="quarantined"} 0"#,
         ] {

@@ -19,6 +19,7 @@ use syncline_actors::slo::CountsByProcess;
 use syncline_actors::time::Timestamp;
 use syncline_base::deliver::{Deliver, DeliverError, InFlightLimit, Priority, ReadState, Reply};
 use syncline_base::telemetry;
+use syncline_base::telemetry::trace::{self, SpanRole, TraceSpan};
 use syncline_cluster::gossip::{GossipMember, GossipMembers};
 use syncline_cluster::transport::{self, Peer, Transport};
 use syncline_host::{Host, is_received};
@@ -114,13 +115,19 @@ impl Router {
                 // Cloning is cheap: it only counts references.
                 ShardLocation::Ours => self.host.deliver(message.clone(), priority).await,
                 ShardLocation::Of(peer) => {
-                    let bytes = match &asked {
-                        Some(bytes) => Bytes::clone(bytes),
-                        None => {
+                    let span = begin_forwarding(&message, &peer);
+                    let bytes = match (&span, &asked) {
+                        (Some(span), _) => {
+                            let message =
+                                Envelope { traceparent: Some(span.to_traceparent()), ..message.clone() };
+                            encode(&PeerRequest::deliver(message, priority))?
+                        }
+                        (None, Some(bytes)) => Bytes::clone(bytes),
+                        (None, None) => {
                             asked.insert(encode(&PeerRequest::deliver(message.clone(), priority))?).clone()
                         }
                     };
-                    match others.ask(shard, &peer, bytes).await {
+                    match end_span(span, others.ask(shard, &peer, bytes).await) {
                         Ok(PeerResponse::Reply { answer, duplicate }) => Ok(Reply { answer, duplicate }),
                         Ok(_) => Err(wrong_answer_error(&peer)),
                         Err(error) => Err(error),
@@ -216,13 +223,16 @@ impl Router {
 #[async_trait]
 impl Deliver for Router {
     /// Waits a while if no node holds the entity's shard; see [`DeliverError::NotOwner`].
-    async fn deliver(&self, message: Envelope, priority: Priority) -> Result<Reply, DeliverError> {
+    async fn deliver(&self, mut message: Envelope, priority: Priority) -> Result<Reply, DeliverError> {
         self.check_region(&message.subject)?;
         let sender = (priority.is_external() && is_received(&message)).then(|| message.source.clone());
-        let reply = match &self.others {
-            None => self.host.deliver(message, priority).await?,
-            Some(others) => self.deliver_in_cluster(others, message, priority).await?,
+        // Internal messages that pass here are housekeeping, e.g. the chunks of a file.
+        let span = if priority.is_external() { trace::begin_delivery(&mut message) } else { None };
+        let delivered = match &self.others {
+            None => self.host.deliver(message, priority).await,
+            Some(others) => self.deliver_in_cluster(others, message, priority).await,
         };
+        let reply = end_span(span, delivered)?;
         if let Some(source) = sender {
             self.acks.count(&source, reply.duplicate);
         }
@@ -243,6 +253,21 @@ impl StoredMessages for Router {
         let records = self.host.timeline(entity, seq, 1).await?;
         Ok(records.into_iter().find(|record| record.seq == seq).map(|record| record.envelope))
     }
+}
+
+/// Begins the span of one attempt to forward a message, if the message is sampled.
+fn begin_forwarding(message: &Envelope, peer: &Peer) -> Option<TraceSpan> {
+    let span = trace::begin_child(message.traceparent.as_deref(), SpanRole::Client, format_args!("forward"))?;
+    span.set_text("syncline.peer", &peer.node);
+    Some(span)
+}
+
+/// Ends a span with the outcome of its work, and returns that outcome.
+fn end_span<T>(span: Option<TraceSpan>, outcome: Result<T, DeliverError>) -> Result<T, DeliverError> {
+    if let (Some(span), Err(error)) = (span, &outcome) {
+        span.fail(error.word());
+    }
+    outcome
 }
 
 fn encode(ask: &PeerRequest) -> Result<Bytes, DeliverError> {
