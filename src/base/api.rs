@@ -571,7 +571,7 @@ pub struct ConnectorInfo {
     /// Queued effects that are not urgent: those of batches, polls and reconciliation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patient: Option<u64>,
-    /// The time at which the oldest urgent effect was due.
+    /// The time at which the oldest urgent effect was first due.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oldest: Option<String>,
     /// Until when the system has asked for no calls (`Retry-After`).
