@@ -279,7 +279,7 @@ def test_a_call_grows_older_over_its_retries_and_a_restart_until_it_ends(folder,
         return at_least > 2
 
     node.wait_for(lambda: len(vendor.requests) >= 2 and check_age(), "retries")
-    assert node.metric("syncline_integration_late", name="server") == 1
+    assert node.metric("syncline_integration_late", kind="connector") == 1
     assert vendor.requests[0][2]["traceparent"] == f"00-{trace}-{SENDER}-01", "without a collector it is passed on unchanged"
     node.restart()
     check_age()

@@ -19,7 +19,6 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
-use tracing::field::display;
 
 use crate::config::TraceSettings;
 pub use context::TraceContext;
@@ -166,7 +165,7 @@ fn find_sampled(traceparent: Option<&str>) -> Option<TraceContext> {
 /// Builds the scope for log lines. It has the highest level, so that no `log.level` hides the ids.
 fn build_log_span(context: TraceContext) -> tracing::Span {
     let (trace_id, span_id) = (context.format_trace_id(), context.format_span_id());
-    tracing::error_span!(parent: None, "trace", trace_id = display(trace_id), span_id = display(span_id))
+    tracing::error_span!(parent: None, "trace", %trace_id, %span_id)
 }
 
 fn clip(text: &dyn Display) -> String {
