@@ -1,1 +1,192 @@
-//! Converts Avro and Protobuf to and from JSON.
+//! Converts Avro and Protobuf to and from JSON, with or without the header of Confluent's schema registry. No I/O.
+//!
+//! Numbers keep all their digits. The bytes may be hostile: a declared length allocates nothing, and the nesting and the size of the JSON are
+//! limited. `docs/avro-protobuf.md` says how each type is written in JSON.
+
+mod avro;
+mod decimal;
+mod error;
+mod json;
+mod protobuf;
+mod time;
+mod varint;
+
+use avro::AvroSchema;
+pub use error::Error;
+use json::{JsonOutput, JsonTree};
+use protobuf::ProtobufSchema;
+
+/// The first byte of a message that names its schema by an id.
+const MAGIC: u8 = 0;
+
+/// The language of a schema.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SchemaLanguage {
+    /// Apache Avro.
+    Avro,
+    /// Protocol Buffers, versions 2 and 3.
+    Protobuf,
+    /// JSON Schema. Such messages are JSON already; they are read without a check, and not written.
+    Json,
+}
+
+impl SchemaLanguage {
+    /// Returns the language of a file with Avro or Protobuf, by its ending.
+    pub fn of_file(name: &str) -> Option<Self> {
+        match name.rsplit_once('.')?.1 {
+            "avsc" => Some(Self::Avro),
+            "proto" => Some(Self::Protobuf),
+            _ => None,
+        }
+    }
+
+    /// Returns its name in lower case.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Avro => "avro",
+            Self::Protobuf => "protobuf",
+            Self::Json => "json",
+        }
+    }
+}
+
+/// The source of a schema.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SchemaText {
+    /// The name by which other schemas import it.
+    pub name: String,
+    /// The text. For Protobuf, a file descriptor in Base64 will do too.
+    pub text: String,
+}
+
+/// A message that was converted to JSON.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DecodedMessage {
+    /// The JSON.
+    pub json: Vec<u8>,
+    /// The full name of its Avro record or Protobuf message, if it is one.
+    pub name: Option<String>,
+}
+
+/// A compiled schema.
+#[derive(Debug)]
+pub struct BinarySchema(SchemaCodec);
+
+#[derive(Debug)]
+enum SchemaCodec {
+    Avro(AvroSchema),
+    Protobuf(ProtobufSchema),
+    Json,
+}
+
+/// Splits a message into the id of its schema and the rest, which is for [`BinarySchema::decode_framed`].
+///
+/// # Errors
+/// If the message does not begin with the registry's header.
+pub fn split_schema_id(message: &[u8]) -> Result<(u32, &[u8]), Error> {
+    match message.split_first_chunk() {
+        // Ids are positive numbers of Java.
+        Some((&[MAGIC, first @ ..0x80, second, third, fourth], rest)) => {
+            Ok((u32::from_be_bytes([first, second, third, fourth]), rest))
+        }
+        _ => Err(Error::new("it does not begin with a zero byte and the id of a schema")),
+    }
+}
+
+impl BinarySchema {
+    /// Compiles a schema. In `references`, each schema must follow those that it uses.
+    ///
+    /// # Errors
+    /// The first mistake in the schema or in a reference.
+    pub fn compile(
+        language: SchemaLanguage,
+        schema: &SchemaText,
+        references: &[SchemaText],
+    ) -> Result<Self, Error> {
+        Ok(Self(match language {
+            SchemaLanguage::Avro => SchemaCodec::Avro(AvroSchema::compile(schema, references)?),
+            SchemaLanguage::Protobuf => SchemaCodec::Protobuf(ProtobufSchema::compile(schema, references)?),
+            SchemaLanguage::Json => SchemaCodec::Json,
+        }))
+    }
+
+    /// Returns its language.
+    pub fn language(&self) -> SchemaLanguage {
+        match self.0 {
+            SchemaCodec::Avro(_) => SchemaLanguage::Avro,
+            SchemaCodec::Protobuf(_) => SchemaLanguage::Protobuf,
+            SchemaCodec::Json => SchemaLanguage::Json,
+        }
+    }
+
+    /// Checks the full name of a Protobuf message. Here and below, `None` stands for the first message of the file.
+    ///
+    /// # Errors
+    /// If the schema has no such message.
+    pub fn check_name(&self, name: Option<&str>) -> Result<(), Error> {
+        match (&self.0, name) {
+            (SchemaCodec::Protobuf(schema), _) => schema.find_by_name(name).map(drop),
+            (_, Some(_)) => Err(Error::new("only Protobuf has messages to choose from by `message`")),
+            (_, None) => Ok(()),
+        }
+    }
+
+    /// Converts a message without a header to JSON of at most `bytes_max` bytes.
+    ///
+    /// # Errors
+    /// If the bytes do not fit the schema, or the JSON would be too large or too deep.
+    pub fn decode(
+        &self,
+        name: Option<&str>,
+        bytes: &[u8],
+        bytes_max: usize,
+    ) -> Result<DecodedMessage, Error> {
+        let mut output = JsonOutput::new(bytes_max);
+        let name = match &self.0 {
+            SchemaCodec::Avro(schema) => schema.decode(bytes, &mut output)?,
+            SchemaCodec::Protobuf(schema) => {
+                Some(protobuf::decode(&schema.find_by_name(name)?, bytes, &mut output)?)
+            }
+            SchemaCodec::Json => return Ok(DecodedMessage { json: bytes.to_vec(), name: None }),
+        };
+        Ok(DecodedMessage { json: output.into_bytes(), name })
+    }
+
+    /// Converts the bytes after a schema's id to JSON. For Protobuf they begin with the place of the message in its file.
+    ///
+    /// # Errors
+    /// As those of [`Self::decode`].
+    pub fn decode_framed(&self, mut bytes: &[u8], bytes_max: usize) -> Result<DecodedMessage, Error> {
+        let SchemaCodec::Protobuf(schema) = &self.0 else { return self.decode(None, bytes, bytes_max) };
+        let message = schema.read_indexes(&mut bytes)?;
+        self.decode(Some(message.full_name()), bytes, bytes_max)
+    }
+
+    /// Converts JSON to a message without a header.
+    ///
+    /// # Errors
+    /// The first field that does not fit the schema.
+    pub fn encode(&self, name: Option<&str>, json: &[u8]) -> Result<Vec<u8>, Error> {
+        self.check_name(name)?;
+        let tree = JsonTree::parse(json)?;
+        match &self.0 {
+            SchemaCodec::Avro(schema) => schema.encode(&tree, json.len()),
+            SchemaCodec::Protobuf(schema) => protobuf::encode(&schema.find_by_name(name)?, &tree),
+            SchemaCodec::Json => Err(Error::new("it is a JSON Schema; only Avro and Protobuf are written")),
+        }
+    }
+
+    /// Converts JSON to a message that begins with the registry's header for the schema `id`.
+    ///
+    /// # Errors
+    /// As those of [`Self::encode`].
+    pub fn encode_framed(&self, id: u32, name: Option<&str>, json: &[u8]) -> Result<Vec<u8>, Error> {
+        let mut bytes = vec![MAGIC];
+        bytes.extend(id.to_be_bytes());
+        if let SchemaCodec::Protobuf(schema) = &self.0 {
+            protobuf::write_indexes(&schema.find_by_name(name)?, &mut bytes);
+        }
+        bytes.extend(self.encode(name, json)?);
+        Ok(bytes)
+    }
+}
