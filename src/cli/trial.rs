@@ -14,7 +14,9 @@ use syncline_node::integration;
 use syncline_node::wires::SystemWire;
 use syncline_outbox::contract::Setting;
 use syncline_outbox::read_reference;
-use syncline_outbox::trial::{Trial, TrialDeps, TrialError, sign_in_once, try_operation, use_access_token};
+use syncline_outbox::trial::{
+    Trial, TrialDeps, TrialError, sign_in_once, try_operation_among, use_access_token,
+};
 
 use super::output::{Printer, note};
 use super::paint::Style;
@@ -87,7 +89,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
         use_access_token(&mut contract, token).map_err(|error| to_failure(&error))?;
     }
     let progress = ProgressLine::start(format!("calling {}", args.name));
-    let trial = try_operation(&contract, &args.operation, &input, deps).await;
+    let trial = try_operation_among(&contract, &integration.connectors, &args.operation, &input, deps).await;
     drop(progress);
     let trial = trial.map_err(|error| to_failure(&error))?;
     show(&trial, out)?;

@@ -26,7 +26,7 @@ impl Ingress {
     /// journal or in quarantine, so that the broker may forget it. One that is not kept is too large, or for a region that is not served.
     ///
     /// # Errors
-    /// Returns the reason if one could not be stored within some seconds. Others may be stored already: passing all of them again is safe.
+    /// Returns the reason if one could not be stored within some seconds, or its schema not be fetched. Others may be stored already: passing all of them again is safe.
     pub async fn store_queued(
         &self,
         source: &str,
@@ -34,8 +34,9 @@ impl Ingress {
     ) -> Result<Vec<bool>, String> {
         let receiver =
             self.receivers.get(source).ok_or_else(|| format!("source `{source}` is not served"))?;
-        let (parts, bodies): (Vec<Parts>, Vec<Bytes>) =
+        let (mut parts, mut bodies): (Vec<Parts>, Vec<Bytes>) =
             messages.into_iter().map(|(headers, body)| self.unpack_message(receiver, headers, body)).unzip();
+        let undecoded = self.decode_queued(receiver, &mut parts, &mut bodies).await?;
         let (source, sender) = (&receiver.source, FeedSender { name: &receiver.source.name, by: None });
         let request =
             |parts| self.build_request(receiver, sender, (parts, &source.preset.format), source.class);
@@ -49,7 +50,11 @@ impl Ingress {
                 queues.entry(format!("{place}")).or_default().push((place, UNTYPED.into(), step));
                 continue;
             }
-            for (event_type, mut step) in request.prepare(body).await.map_err(|error| error.to_string())? {
+            let steps = match undecoded.get(&place) {
+                Some(reason) => request.prepare_undecoded(body, reason).await,
+                None => request.prepare(body).await,
+            };
+            for (event_type, mut step) in steps.map_err(|error| error.to_string())? {
                 // A broker may deliver a message again after any time.
                 let queue = match &mut step {
                     IngressStep::Deliver(envelope) => {

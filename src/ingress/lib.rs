@@ -16,6 +16,7 @@ mod cloudevents;
 mod commands;
 mod consume;
 pub mod cursor;
+pub mod decode;
 pub mod drift;
 mod events;
 pub mod fate;
@@ -219,6 +220,8 @@ pub struct Ingress {
     ignored: ignored::IgnoredMessages,
     /// Handles clicks on buttons in chat messages. Set after the start, because it uses ingress itself.
     clicks: OnceLock<Arc<dyn ClickHandler>>,
+    /// Converts Avro and Protobuf. Set after the start, because it needs the connectors.
+    decoder: OnceLock<Arc<dyn decode::MessageDecoder>>,
     folders: watch::WatchedFolders,
 }
 
@@ -281,6 +284,7 @@ impl Ingress {
             trails,
             ignored: ignored::IgnoredMessages::default(),
             clicks: OnceLock::new(),
+            decoder: OnceLock::new(),
             folders: watch::WatchedFolders::default(),
         };
         Ok(Arc::new(ingress))

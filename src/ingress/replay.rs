@@ -81,10 +81,13 @@ impl Ingress {
             receiver.ok_or_else(|| not_understood(format!("there is no source `{source}` any more")))?;
         let evidence = self.blobs.load_evidence(kept.region, kept.evidence).await?;
         let kept = &ReplayInput { evidence: &evidence, ..*kept };
+        let decoded = self.decode_quarantined(receiver, kept).await?;
+        let decoded = decoded.as_ref().map(|(headers, evidence)| ReplayInput { headers, evidence, ..*kept });
+        let kept = decoded.as_ref().unwrap_or(kept);
         let headers = to_header_map(kept.headers);
         let bytes = &*kept.evidence.body.0;
         let (format, _) = receiver.source.evidence_format(kept.evidence);
-        let (read, files) = match format.detach(bytes, bytes.len(), evidence.content_type.as_deref()) {
+        let (read, files) = match format.detach(bytes, bytes.len(), kept.evidence.content_type.as_deref()) {
             Ok((read, files)) => (Ok(read), files),
             Err(error) => (Err(error), Vec::new()),
         };
@@ -204,7 +207,7 @@ impl Ingress {
     }
 }
 
-fn to_header_map(kept: &Value) -> HeaderMap {
+pub(super) fn to_header_map(kept: &Value) -> HeaderMap {
     let mut headers = HeaderMap::new();
     for (name, value) in kept.as_map().into_iter().flatten() {
         let values = value.as_list().unwrap_or_else(|| std::slice::from_ref(value));

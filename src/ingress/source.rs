@@ -28,10 +28,12 @@ use super::preset::{ADJUSTABLE, Preset, Presets};
 use super::versions::EvolutionRules;
 
 mod consume;
+mod encoding;
 mod pull;
 mod watch;
 
 pub use consume::ConsumeRule;
+pub use encoding::EncodingRule;
 pub use pull::{BatchRule, PollRule};
 pub use watch::WatchRule;
 
@@ -70,6 +72,8 @@ pub struct SourceDef {
     pub watch: Option<WatchRule>,
     /// The queue that its messages are read from, if there is one.
     pub consume: Option<ConsumeRule>,
+    /// The schemas of those messages, if they are in Avro or Protobuf.
+    pub encoding: Option<EncodingRule>,
     /// The settings for reading rows of uploaded files, if configured.
     pub batch: Option<BatchRule>,
     /// True if the source may send to `/hooks/<source>`; false if it is only polled or read from files or a queue.
@@ -248,6 +252,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let secrets = top.optional_list("secrets").iter().filter_map(parse_secret).collect::<Vec<_>>();
     let region = top.optional("region").and_then(|item| parse_region(&item));
     let retention = top.optional_duration("retention");
+    let encoding = top.optional_map("encoding").and_then(|fields| EncodingRule::read(fields, item));
     let body_max = top.optional("body_max").and_then(|item| parse_size(&item));
     let names = Names::new(NAMES);
     let messages = top.entries("messages").unwrap_or_default();
@@ -296,6 +301,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         poll,
         watch,
         consume,
+        encoding,
         batch,
         sends: !asked_only,
         messages,

@@ -11,6 +11,7 @@
 //! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
 //! DIR/notices/*.yaml      who is told about open exceptions, and when
 //! DIR/tables/**.csv       lookup tables for expressions
+//! DIR/schemas/**.avsc, **.proto   schemas of messages in Avro and Protobuf
 //! DIR/edi/**.yaml         guides: what X12 and EDIFACT documents look like
 //! ```
 
@@ -35,6 +36,7 @@ use syncline_actors::process::{
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::{self, Slo};
 use syncline_actors::table::{Table, Tables};
+use syncline_encodings::SchemaLanguage;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
@@ -43,6 +45,7 @@ use syncline_outbox::contract::{self, ConnectorDef, OperationDef, ReconcileRule}
 mod aliases;
 mod data_flow;
 mod difference;
+mod encodings;
 mod exchanges;
 mod loops;
 mod migrations;
@@ -54,6 +57,7 @@ mod schema_versions;
 mod watches;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
+pub(crate) use encodings::compile_schema_file;
 pub use schema_versions::find_incompatibilities;
 
 /// A checked integration.
@@ -229,7 +233,7 @@ fn collect(directory: &Path, name: &str, files: &mut Files) -> Result<(), Error>
         let endings: &[&str] = if is_table(&name) { &[".csv"] } else { &[".yaml", ".yml", ".json"] };
         if path.is_dir() {
             collect(&path, &name, files)?;
-        } else if endings.iter().any(|ending| file.ends_with(ending)) {
+        } else if endings.iter().any(|ending| file.ends_with(ending)) || is_binary_schema(&name) {
             // Reading a named pipe or a device might never end.
             if !std::fs::metadata(&path).map_err(unreadable(&path))?.is_file() {
                 let error =
@@ -241,6 +245,11 @@ fn collect(directory: &Path, name: &str, files: &mut Files) -> Result<(), Error>
         }
     }
     Ok(())
+}
+
+/// Returns true if a file is a schema in Avro or Protobuf.
+fn is_binary_schema(name: &str) -> bool {
+    name.starts_with("schemas/") && SchemaLanguage::of_file(name).is_some()
 }
 
 fn is_table(name: &str) -> bool {
@@ -324,6 +333,7 @@ impl<'l> Loader<'l> {
         self.link_aliases(&mut catalog, &sources);
         let migrations = self.load_migrations(&catalog);
         self.check_keywords(&schemas);
+        self.link_encodings(&sources, &connectors);
         for connector in connectors.values() {
             self.check_reconcile(connector, &catalog);
         }
@@ -371,7 +381,9 @@ impl<'l> Loader<'l> {
 
     fn load_schemas(&self) -> Schemas {
         let mut schemas = Schemas::default();
-        for (name, text) in self.files.iter().filter(|(name, _)| name.starts_with("schemas/")) {
+        for (name, text) in
+            self.files.iter().filter(|(name, _)| name.starts_with("schemas/") && !is_binary_schema(name))
+        {
             let key = name.trim_start_matches("schemas/");
             schemas.add(key, text, &(self.named)(name), self.reader);
         }

@@ -47,6 +47,7 @@ mod blobs;
 mod board;
 mod clocks;
 pub mod cluster;
+mod decoders;
 mod deployment;
 mod drift;
 mod forms;
@@ -464,7 +465,7 @@ impl Node {
             entities,
             messages: Arc::new(router.clone()),
             blobs: blobs::open(&router, &clock),
-            sender: Arc::new(SenderClient(sender_wire)),
+            sender: Arc::new(SenderClient(sender_wire.clone())),
             admit: allow_operators(guard.clone()),
             rights: Arc::new(approvals.clone()),
             clock: clock.clone(),
@@ -472,6 +473,7 @@ impl Node {
         };
         let (dispatcher, ingress) = require_both(dispatcher, Ingress::open(ingress_deps, &*lookup.0))?;
         let _ = switchboard.dispatcher.set(dispatcher.clone());
+        decoders::SourceDecoders::install(&ingress, &dispatcher, &integration.files, sender_wire);
         let (node, ended_for) = (&settings.node.name, settings.retention.ended);
         let maintenance = Arc::new(Maintenance::new(&journal, &clock, node, Some(router.clone()), ended_for));
         let indexer = Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone()));

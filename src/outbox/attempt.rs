@@ -26,9 +26,10 @@ use super::classify::{
     AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip,
 };
 use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate, UncertaintyPolicy};
+use super::registry::{RegistryError, SchemaRegistries};
 use super::renewal::Signers;
 use super::shards::{HeldShards, ShardView as _};
-use super::template::RelativeRequest;
+use super::template::{BodyTemplate, RelativeRequest};
 use super::wire::{WireError, WireRequest, WireResponse};
 use super::work::{PendingEffect, StepReport, StepResult, Throttle, build_outcome, first_due};
 
@@ -41,6 +42,7 @@ pub(super) struct ConnectorContext {
     pub(super) authority: Arc<ConnectorCredentials>,
     /// Set for the built-in connector that renews the tokens of these connectors.
     pub(super) signers: Option<Signers>,
+    pub(super) registries: SchemaRegistries,
     pub(super) deps: Arc<DispatcherDeps>,
     pub(super) shards: Arc<HeldShards>,
     pub(super) rng: Mutex<StdRng>,
@@ -383,6 +385,10 @@ impl ConnectorContext {
                 .with("correlation_id", &correlation_id);
             template.build(&scope, &self.authority.extras().body).map_err(RequestError::Template)?
         };
+        if let BodyTemplate::Encoded(body) = &template.body {
+            Box::pin(body.encode(&mut built.body, &mut built.headers, &self.registries, &*self.deps.wire))
+                .await?;
+        }
         let trace = row.traceparent.as_deref().and_then(|text| HeaderValue::from_str(text).ok());
         if let Some(trace) = trace {
             built.headers.insert("traceparent", trace);
@@ -458,7 +464,7 @@ impl ConnectorContext {
 enum RequestError {
     /// A part of the request has no value: the contract and the input do not match.
     Template(String),
-    /// Its credentials or its files are not available now.
+    /// Its credentials, its files or its schema are not available now.
     Unavailable(WireError),
 }
 
@@ -469,6 +475,15 @@ impl From<BlobError> for RequestError {
             BlobError::Store(error) => {
                 Self::Unavailable(WireError::Unsent(format!("a file cannot be read: {error}")))
             }
+        }
+    }
+}
+
+impl From<RegistryError> for RequestError {
+    fn from(error: RegistryError) -> Self {
+        match error {
+            RegistryError::Unusable(why) => Self::Template(why),
+            RegistryError::Unavailable(why) => Self::Unavailable(WireError::Unsent(why)),
         }
     }
 }

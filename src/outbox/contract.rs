@@ -21,6 +21,7 @@ use syncline_actors::subscription::Subscription;
 use syncline_actors::value::Value;
 
 pub use super::auth::CredentialStyle;
+pub use super::encoding::{EncodedBody, OutgoingSchema};
 pub use super::formula::Formula;
 pub use super::jwt::JwtAlgorithm;
 pub use super::limits::{BreakerRule, Rate};

@@ -12,6 +12,7 @@ pub mod fuzz;
 pub mod import;
 pub mod limits;
 pub mod queue;
+pub mod registry;
 pub mod results;
 pub mod trial;
 pub mod wire;
@@ -27,6 +28,7 @@ mod classify;
 mod connection;
 mod control;
 mod digest;
+mod encoding;
 mod formula;
 mod jwt;
 mod mail;
@@ -249,6 +251,7 @@ impl ConnectorContext {
             base: found.base,
             authority: Arc::new(authority),
             signers: None,
+            registries: Arc::default(),
             deps: deps.clone(),
             shards: shards.clone(),
             rng: Mutex::new(StdRng::seed_from_u64(deps.seed.wrapping_add(place))),
@@ -333,6 +336,10 @@ impl Dispatcher {
             .filter(|site| site.authority.person_grant().is_some())
             .map(|site| (site.contract.name.clone(), site.authority.clone()))
             .collect();
+        let registries = registry::open_all(&sites);
+        for site in &mut sites {
+            site.registries.clone_from(&registries);
+        }
         let mut add_builtin = |contract| {
             let (found, place) = (resolve::ResolvedSettings::without_network(), sites.len() as u64);
             sites.push(ConnectorContext::new(contract, found, &deps, &shards, place));

@@ -18,6 +18,7 @@ use syncline_actors::value::{Entries, Value};
 
 use super::auth::{encode, encode_form};
 use super::body_secrets::{BodySecrets, insert_secrets};
+use super::encoding::EncodedBody;
 use super::formula::{Formula, to_json};
 use super::mail::MailTemplate;
 
@@ -62,6 +63,8 @@ pub enum BodyTemplate {
     Form(Vec<(String, FormulaTree)>),
     /// A text in Base64, sent as the bytes that it stands for.
     Base64(FormulaTree),
+    /// Avro or Protobuf. It is built as JSON, which the caller converts.
+    Encoded(Box<EncodedBody>),
     /// A mail.
     Mail(Box<MailTemplate>),
 }
@@ -175,6 +178,12 @@ impl RequestTemplate {
                 set_default_type(&mut headers, "application/octet-stream");
                 Bytes::from(decode_base64(&value)?)
             }
+            BodyTemplate::Encoded(body) => {
+                match body.tree.eval(scope).map_err(|why| format!("body: {why}"))? {
+                    Value::Null => Bytes::new(),
+                    value => Bytes::from(to_json(&value)),
+                }
+            }
             BodyTemplate::Mail(mail) => {
                 set_default_type(&mut headers, "application/json");
                 Bytes::from(to_json(&mail.build(scope)?))
@@ -191,7 +200,7 @@ impl RequestTemplate {
             BodyTemplate::None | BodyTemplate::Form(_) => true,
             BodyTemplate::Json(tree) => !matches!(tree, FormulaTree::List(_) | FormulaTree::Literal(_)),
             BodyTemplate::Formatted(body) => matches!(body.format.kind, Json | Form | Multipart | Xml | Soap),
-            BodyTemplate::Base64(_) | BodyTemplate::Mail(_) => false,
+            BodyTemplate::Base64(_) | BodyTemplate::Encoded(_) | BodyTemplate::Mail(_) => false,
         }
     }
 
@@ -229,6 +238,7 @@ impl RequestTemplate {
             BodyTemplate::Json(tree) | BodyTemplate::Base64(tree) => tree.visit_formulas(see),
             BodyTemplate::Formatted(body) => body.tree.visit_formulas(see),
             BodyTemplate::Form(fields) => fields.iter().for_each(|(_, value)| value.visit_formulas(see)),
+            BodyTemplate::Encoded(body) => body.tree.visit_formulas(see),
             BodyTemplate::Mail(mail) => mail.visit_formulas(see),
         }
     }

@@ -1,5 +1,6 @@
 //! A single manual call outside the outbox, to test an operation of a connector. Nothing is stored.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,7 +20,10 @@ use super::auth::ConnectorCredentials;
 use super::body_secrets::BodySecrets;
 use super::classify::{AnsweredEffect, AttemptResult, classify};
 use super::connection::ConnectionStore;
-use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, Setting};
+use super::contract::{
+    BodyTemplate, ConnectorAuth, ConnectorDef, EncodedBody, OperationDef, OutgoingSchema, Setting,
+};
+use super::registry::{RegistryError, SchemaRegistry};
 use super::resolve::{resolve, resolve_address};
 use super::seal::random;
 use super::wire::{Wire, WireRequest};
@@ -128,6 +132,20 @@ pub async fn try_operation(
     input: &Value,
     deps: TrialDeps<'_, impl Fn(&str) -> Option<String>>,
 ) -> Result<Trial, TrialError> {
+    try_operation_among(contract, &BTreeMap::new(), operation, input, deps).await
+}
+
+/// Makes a call like [`try_operation`]. The schema registry that the operation names is one of `others`.
+///
+/// # Errors
+/// See [`TrialError`].
+pub async fn try_operation_among(
+    contract: &ConnectorDef,
+    others: &BTreeMap<Arc<str>, ConnectorDef>,
+    operation: &str,
+    input: &Value,
+    deps: TrialDeps<'_, impl Fn(&str) -> Option<String>>,
+) -> Result<Trial, TrialError> {
     let Some(operation) = contract.operations.get(operation) else {
         let (connector, operation) = (contract.name.clone(), operation.to_owned());
         let known = contract.operations.keys().map(ToString::to_string).collect();
@@ -145,7 +163,10 @@ pub async fn try_operation(
         return Ok(Trial::from_request(&shown));
     }
     let authority = open_authority(contract, &deps)?;
-    let request = build_request(contract, operation, &base, (input, &key), &authority.extras().body)?;
+    let mut request = build_request(contract, operation, &base, (input, &key), &authority.extras().body)?;
+    if let BodyTemplate::Encoded(body) = &operation.request.body {
+        encode_body(body, &mut request, others, &deps).await?;
+    }
     let mut renewals = 0;
     loop {
         let mut request = request.clone();
@@ -223,6 +244,29 @@ pub fn use_access_token(contract: &mut ConnectorDef, token: Setting) -> Result<(
 
 fn to_settings_error(problems: Vec<String>) -> TrialError {
     TrialError::Settings(Error::Unusable { problems })
+}
+
+async fn encode_body(
+    body: &EncodedBody,
+    request: &mut WireRequest,
+    connectors: &BTreeMap<Arc<str>, ConnectorDef>,
+    deps: &TrialDeps<'_, impl Fn(&str) -> Option<String>>,
+) -> Result<(), TrialError> {
+    let mut registries = BTreeMap::new();
+    if let OutgoingSchema::Subject { registry, .. } = &body.schema
+        && let Some(contract) = connectors.get(&*registry.value)
+    {
+        let base = resolve_address(contract, &deps.lookup).map_err(to_settings_error)?;
+        let authority = Arc::new(open_authority(contract, deps)?);
+        let registry = SchemaRegistry::new(contract, base, authority, deps.clock.clone());
+        registries.insert(contract.name.clone(), Arc::new(registry));
+    }
+    let registries = Arc::new(registries);
+    let encoded = body.encode(&mut request.body, &mut request.headers, &registries, deps.wire).await;
+    encoded.map_err(|error| match error {
+        RegistryError::Unusable(why) => TrialError::Request(why),
+        RegistryError::Unavailable(why) => TrialError::NoAnswer(why),
+    })
 }
 
 fn open_authority(

@@ -133,6 +133,9 @@ impl IntegrationDiff {
             let effect = match name.split('/').next() {
                 Some("rights" | "people") => ": check who may see and do what",
                 Some("migrations") => "",
+                _ if super::is_binary_schema(name) => {
+                    ": check that senders and receivers use the same schema"
+                }
                 _ => continue,
             };
             let change = match (old.get(name), new.get(name)) {

@@ -24,6 +24,7 @@ use crate::place::{check_base, check_use};
 use crate::resolve::check_address;
 
 mod auth;
+mod encoding;
 mod files;
 mod publish;
 
@@ -427,6 +428,9 @@ fn parse_operation(name: Arc<str>, item: &Item<'_>, formats: &TemplateFormats) -
     };
     if let Some(request) = request.as_mut().filter(|_| publishes) {
         publish::complete(request, item);
+    }
+    if let Some(section) = fields.optional_map("encoding") {
+        encoding::apply(section, item, request.as_mut());
     }
     let timeout = fields.optional("timeout").and_then(|item| parse_positive_duration(&item));
     let probe = fields.optional_map("probe").and_then(|probe| parse_probe(probe, &formats));
