@@ -34,6 +34,7 @@ mod receiver;
 pub mod rehearse;
 mod rejected;
 mod replay;
+mod rewind;
 pub mod sign;
 pub mod source;
 mod turns;
