@@ -111,7 +111,7 @@ impl ExactNumber {
         if self.is_negative {
             negate(&mut bytes);
         }
-        let is_padding = |pair: &&[u8]| matches!(pair, [0, ..0x80] | [0xff, 0x80..]);
+        let is_padding = |pair: &&[u8]| matches!(pair, [0, 0..=0x7f] | [0xff, 0x80..=0xff]);
         let padding = bytes.windows(2).take_while(is_padding).count();
         bytes.split_off(padding)
     }

@@ -86,7 +86,7 @@ enum SchemaCodec {
 pub fn split_schema_id(message: &[u8]) -> Result<(u32, &[u8]), Error> {
     match message.split_first_chunk() {
         // Ids are positive numbers of Java.
-        Some((&[MAGIC, first @ ..0x80, second, third, fourth], rest)) => {
+        Some((&[MAGIC, first @ 0..=0x7f, second, third, fourth], rest)) => {
             Ok((u32::from_be_bytes([first, second, third, fourth]), rest))
         }
         _ => Err(Error::new("it does not begin with a zero byte and the id of a schema")),

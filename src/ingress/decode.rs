@@ -169,8 +169,9 @@ impl VerifiedRequest<'_> {
     /// Identifies a message by its headers. If the source looks into the body for that, a hash stands for the id.
     fn identify_undecoded(&self, body: &Bytes) -> MessageIdentity {
         let headers = &self.parts.headers;
-        self.receiver.identifier.identify_parsed(headers, body, &Value::Null).unwrap_or_else(|| {
-            // Messages with equal bodies, such as tombstones, may still be different ones.
+        let identify = || self.receiver.identifier.identify_parsed(headers, body, &Value::Null);
+        self.receiver.source.identify_tombstone(headers).or_else(identify).unwrap_or_else(|| {
+            // Messages with equal bodies may still be different ones.
             let own_id =
                 headers.get("message-id").map(|id| Sha256::digest(id.as_bytes())).unwrap_or_default();
             let id = hex::encode(Sha256::new().chain_update(own_id).chain_update(body).finalize());

@@ -118,6 +118,7 @@ impl MessageDecoder for SourceDecoders {
             if *has_encoded_keys && let Some(key) = keys::read_key(message.headers) {
                 let key = self.decode_part(schemas, message, ("the key", &key)).await?;
                 keys::add_key(&key.decoded.json, &mut headers);
+                headers.insert(SCHEMA_TYPE, HeaderValue::from_static(key.schema.language().as_str()));
             }
         }
         if message.body.is_empty() {

@@ -139,7 +139,7 @@ pub(crate) fn check_servers(text: &str, insecure: bool, allow_private: bool) -> 
 
 impl Setting {
     /// Returns the value that the file has, which the environment may replace.
-    pub(crate) fn as_written(&self) -> Option<&str> {
+    pub fn as_written(&self) -> Option<&str> {
         match self {
             Self::Plain(text) | Self::Ref { default: Some(text), .. } => Some(text),
             Self::Ref { default: None, .. } => None,

@@ -33,7 +33,7 @@ fn to_longs(numbers: &[i64]) -> Vec<u8> {
 
 #[test]
 fn each_type_has_the_bytes_that_the_library_writes() {
-    let decimal = |bytes: &[u8]| Value::Decimal(bytes.into());
+    let decimal = |bytes: &[u8]| Value::Decimal(apache_avro::Decimal::new(bytes).unwrap());
     let uuid = "550e8400-e29b-41d4-a716-446655440000";
     for (schema, value, json) in [
         (r#""boolean""#, Value::Boolean(true), "true"),
