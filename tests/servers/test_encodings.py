@@ -91,7 +91,7 @@ def define_files(kafka_address, registry_url):
     return {
         "processes/copy.yaml": process,
         "connectors/kafka.yaml": {"connector": "kafka", "owner": OWNER, **kafka, "operations": {name: publish | {"encoding": encoding} for name, encoding in REPLIES.items()}},
-        "connectors/registry.yaml": {"connector": "registry", "owner": OWNER, "base_url": registry_url, "auth": auth},
+        "connectors/registry.yaml": {"connector": "registry", "owner": OWNER, "base_url": registry_url, "auth": auth, "operations": {}},
         **{f"sources/{name}.yaml": {"source": name, **source, "consume": {"connector": "kafka", "topic": name}, "encoding": encoding} for name, encoding in SOURCES.items()},
         "schemas/note.avsc": NOTE,
         **{f"schemas/{name}": text for name, text in PROTOS.items()},
@@ -203,7 +203,7 @@ def test_schemas_may_be_files(world):
 
 
 def test_keys_are_decoded_and_tombstones_pass(world):
-    world.send("gone", None, "avro", "keyed", world.write_avro("keys", "string", "WEB-1"))
+    world.send("gone", None, "avro", "keyed", world.write_avro("keys", {"type": "string"}, "WEB-1"))
     world.send("record", world.write_avro("any", NOTE, {"text": "a"}), "", "keyed", world.write_avro("keys", define_record("Key", ID="long"), {"ID": 7}))
     assert world.read_copy("gone")["headers"]["key"] == "WEB-1"
     assert world.read_reply("gone") is None

@@ -369,8 +369,9 @@ fn parse_operations(
     } else {
         fields.entries("operations").unwrap_or_default()
     };
-    if entries.is_empty() && !may_be_none {
-        fields.item().refuse("there are no operations", "add at least one under `operations`");
+    if !may_be_none && fields.node("operations").is_none_or(|node| node.as_map().is_none()) {
+        let fix = "add at least one under `operations`; a schema registry has `operations: {}`";
+        fields.item().refuse("there are no operations", fix);
     }
     let mut all = BTreeMap::new();
     for (name, item) in entries {

@@ -28,7 +28,7 @@ class Registry:
 
         def show(schema_id):
             schema = {key: value for key, value in self.schemas[schema_id].items() if value != "AVRO"}
-            return schema if "format=serialized" in query else schema | {"schema": self.texts.get(schema["schema"], schema["schema"])}
+            return schema if method == "POST" or "format=serialized" in query else schema | {"schema": self.texts.get(schema["schema"], schema["schema"])}
 
         match method, *map(urllib.parse.unquote, path.strip("/").split("/")):
             case "GET", "schemas", "ids", number:
