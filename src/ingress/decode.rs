@@ -84,8 +84,8 @@ impl Ingress {
         let mut reasons = BTreeMap::new();
         let Some(decoder) = self.find_decoder(receiver) else { return Ok(reasons) };
         let (source, bytes_max) = (&*receiver.source.name, self.body_max(receiver));
-        for place in 0..bodies.len() {
-            let (headers, body) = (&mut parts[place].headers, &mut bodies[place]);
+        for (place, (parts, body)) in parts.iter_mut().zip(bodies).enumerate() {
+            let headers = &mut parts.headers;
             headers.remove(SCHEMA_TYPE);
             if body.len() > bytes_max {
                 continue;
