@@ -24,6 +24,7 @@ use crate::place::{check_base, check_use};
 use crate::resolve::check_address;
 
 mod auth;
+mod encoding;
 mod files;
 mod publish;
 
@@ -368,8 +369,9 @@ fn parse_operations(
     } else {
         fields.entries("operations").unwrap_or_default()
     };
-    if entries.is_empty() && !may_be_none {
-        fields.item().refuse("there are no operations", "add at least one under `operations`");
+    if !may_be_none && fields.node("operations").is_none_or(|node| node.as_map().is_none()) {
+        let fix = "add at least one under `operations`; a schema registry has `operations: {}`";
+        fields.item().refuse("there are no operations", fix);
     }
     let mut all = BTreeMap::new();
     for (name, item) in entries {
@@ -427,6 +429,9 @@ fn parse_operation(name: Arc<str>, item: &Item<'_>, formats: &TemplateFormats) -
     };
     if let Some(request) = request.as_mut().filter(|_| publishes) {
         publish::complete(request, item);
+    }
+    if let Some(section) = fields.optional_map("encoding") {
+        encoding::apply(section, item, request.as_mut());
     }
     let timeout = fields.optional("timeout").and_then(|item| parse_positive_duration(&item));
     let probe = fields.optional_map("probe").and_then(|probe| parse_probe(probe, &formats));
