@@ -212,6 +212,7 @@ fn every_key_of_an_integration_file_is_in_the_reference() {
         "src/outbox/contract/parse/auth.rs",
         "src/outbox/contract/parse/files.rs",
         "src/outbox/contract/parse/publish.rs",
+        "src/outbox/contract/parse/sql.rs",
         "src/outbox/contract/reconcile.rs",
     ];
     let described = [

@@ -19,6 +19,8 @@ const HOMES: &[(&str, &str)] = &[
     ("foca", "cluster"),
     ("lapin", "brokers"),
     ("maud", "console"),
+    ("sqlparser", "databases"),
+    ("sqlx", "databases"),
     ("lettre", "files"),
     ("russh", "files"),
     ("ractor", "host"),

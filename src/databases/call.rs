@@ -101,7 +101,9 @@ impl DatabaseClient {
         let answer = answer.map_err(|error| explain_read_only(error, call))?;
         match timeout_at(deadline, session.execute("COMMIT".to_owned())).await {
             Ok(Ok(())) => {}
-            Ok(Err(error @ (Error::Refused(_) | Error::Conflict(_)))) if address.dialect == SqlDialect::Postgres => {
+            Ok(Err(error @ (Error::Refused(_) | Error::Conflict(_))))
+                if address.dialect == SqlDialect::Postgres =>
+            {
                 return Err(error);
             }
             Ok(Err(error)) => return Err(Error::Lost(format!("the commit was not confirmed: {error}"))),
@@ -151,7 +153,9 @@ impl DatabaseClient {
 fn explain_read_only(error: Error, call: &SqlCall) -> Error {
     match (error.is_read_only(), call.is_read_only) {
         (false, _) => error,
-        (true, true) => Error::refuse(format!("{error}: give a query that writes `calls_table` or `idempotency`")),
+        (true, true) => {
+            Error::refuse(format!("{error}: give a query that writes `calls_table` or `idempotency`"))
+        }
         (true, false) => Error::Unavailable(error.to_string()),
     }
 }
@@ -171,7 +175,12 @@ impl SqlSession {
         }
     }
 
-    async fn run(&mut self, sql: &str, parameters: &SqlParameters, room: usize) -> Result<StatementResult, Error> {
+    async fn run(
+        &mut self,
+        sql: &str,
+        parameters: &SqlParameters,
+        room: usize,
+    ) -> Result<StatementResult, Error> {
         match self {
             Self::Postgres(session) => Box::pin(session.run(sql, parameters, room)).await,
             Self::MySql(session) => Box::pin(session.run(sql, parameters, room)).await,

@@ -102,13 +102,18 @@ impl SlotReader {
     ///
     /// # Errors
     /// If the database cannot be reached, or the slot or the publication does not exist.
-    pub async fn open(address: &DatabaseAddress, sockets: &[SocketAddr], options: SlotOptions) -> Result<Self, Error> {
+    pub async fn open(
+        address: &DatabaseAddress,
+        sockets: &[SocketAddr],
+        options: SlotOptions,
+    ) -> Result<Self, Error> {
         let mut connection = postgres::connect(address, sockets).await?;
         limit(QUERY_TIMEOUT, connection.execute(sqlx::raw_sql(SETTINGS))).await?;
         let (sender, batches) = mpsc::channel(1);
         let (settled, progress) = watch::channel(0);
         let expected = Arc::new(AtomicU64::new(0));
-        let mut rounds = SlotRounds { connection, options, sender, progress, sent: 0, expected: expected.clone() };
+        let mut rounds =
+            SlotRounds { connection, options, sender, progress, sent: 0, expected: expected.clone() };
         // A slot that cannot be read must not look like an empty one for a moment.
         rounds.find_range().await?;
         let task = tokio::spawn(Box::pin(rounds.run()));
@@ -211,10 +216,13 @@ impl SlotRounds {
         let (mut batch, mut bytes, mut reached) = (Vec::new(), 0, None);
         while let Some(row) = limit(DECODE_TIMEOUT, rows.try_next()).await? {
             if reached.is_none() {
-                let (messages, changes, last): (i64, i64, i64) = (row.try_get(2)?, row.try_get(3)?, row.try_get(4)?);
+                let (messages, changes, last): (i64, i64, i64) =
+                    (row.try_get(2)?, row.try_get(3)?, row.try_get(4)?);
                 let until = if messages < i64::from(ROUND_MESSAGES) { last.max(end) } else { last };
-                let all = i128::from(changes) * i128::from(end.max(until) - from) / i128::from((until - from).max(1));
-                self.expected.store(self.sent.saturating_add(u64::try_from(all).unwrap_or(0)), Ordering::Relaxed);
+                let all = i128::from(changes) * i128::from(end.max(until) - from)
+                    / i128::from((until - from).max(1));
+                self.expected
+                    .store(self.sent.saturating_add(u64::try_from(all).unwrap_or(0)), Ordering::Relaxed);
                 reached = Some(until);
             }
             for change in decoder.decode(row.try_get(1)?, row.try_get(0)?).ok_or_else(Error::malformed)? {

@@ -100,7 +100,8 @@ fn describe_syntax(sql: &str, error: &ParserError) -> SqlMistake {
     };
     let (text, position) = text.rsplit_once(" at Line: ").unwrap_or((text, ""));
     let position = position.split_once(", Column: ");
-    let at = position.and_then(|(line, column)| Some(find_offset(sql, line.parse().ok()?, column.parse().ok()?)));
+    let at =
+        position.and_then(|(line, column)| Some(find_offset(sql, line.parse().ok()?, column.parse().ok()?)));
     let text = text.replace("Expected: ", "expected ").replace("found: ", "found ");
     SqlMistake { at: at.unwrap_or(0), kind: SqlMistakeKind::Syntax(text) }
 }

@@ -77,7 +77,23 @@ fn classify_postgres(error: &PgDatabaseError) -> Error {
     let class = code.get(..2).unwrap_or_default();
     // These classes name only objects. The values of a violated constraint are in the error's detail, which is never read.
     let has_no_values = error.routine() != Some("exec_stmt_raise")
-        && matches!(class, "08" | "0A" | "21" | "23" | "25" | "26" | "28" | "3D" | "3F" | "40" | "42" | "53" | "55" | "57" | "58");
+        && matches!(
+            class,
+            "08" | "0A"
+                | "21"
+                | "23"
+                | "25"
+                | "26"
+                | "28"
+                | "3D"
+                | "3F"
+                | "40"
+                | "42"
+                | "53"
+                | "55"
+                | "57"
+                | "58"
+        );
     let text = format!("{} ({code})", if has_no_values { error.message() } else { describe_state(code) });
     match (class, code) {
         ("28", _) => Error::Credentials(text),
@@ -102,8 +118,8 @@ fn classify_mysql(number: u16, state: &str, message: &str) -> Error {
         1044 | 1045 | 1698 | 1820 | 1862 | 3118 | 4151 => Error::Credentials(full),
         1020 | 1205 | 1213 | 1412 | 1615 => Error::Conflict(full),
         // No room on the disk or in memory, too many connections, a read-only server, or a statement that was interrupted.
-        3 | 1021 | 1026 | 1030 | 1037 | 1041 | 1114 | 1129 | 1130 | 1180 | 1197 | 1203 | 1226 | 1290 | 1317
-        | 1836 | 1927 | 1969 | 3024 | 4031 => Error::Unavailable(full),
+        3 | 1021 | 1026 | 1030 | 1037 | 1041 | 1114 | 1129 | 1130 | 1180 | 1197 | 1203 | 1226 | 1290
+        | 1317 | 1836 | 1927 | 1969 | 3024 | 4031 => Error::Unavailable(full),
         _ if state.starts_with("08") => Error::Unavailable(full),
         1062 => {
             let key = message.rsplit_once(" for key ").map(|(_, key)| key.trim_matches('\'').to_owned());
@@ -142,7 +158,10 @@ mod tests {
             (1644, "42000", "no such customer: canary"),
         ] {
             let error = classify_mysql(number, state, message);
-            assert!(matches!(error, Error::Refused(_)) && !format!("{error:?}").contains("canary"), "{error}");
+            assert!(
+                matches!(error, Error::Refused(_)) && !format!("{error:?}").contains("canary"),
+                "{error}"
+            );
         }
     }
 

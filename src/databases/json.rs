@@ -39,7 +39,8 @@ pub(crate) fn to_number(text: &str) -> String {
 
 /// Returns a JSON object. The values are JSON already.
 pub(crate) fn to_object<'n>(members: impl IntoIterator<Item = (&'n str, String)>) -> String {
-    let members: Vec<_> = members.into_iter().map(|(name, value)| format!("{}:{value}", quote(name))).collect();
+    let members: Vec<_> =
+        members.into_iter().map(|(name, value)| format!("{}:{value}", quote(name))).collect();
     format!("{{{}}}", members.join(","))
 }
 
@@ -70,7 +71,9 @@ impl StatementResult {
         if self.rows.is_empty() {
             for (place, (name, _)) in columns.iter().enumerate() {
                 if columns[..place].iter().any(|(other, _)| other == name) {
-                    return Err(Error::refuse(format!("two columns are named `{name}`: rename one with `AS`")));
+                    return Err(Error::refuse(format!(
+                        "two columns are named `{name}`: rename one with `AS`"
+                    )));
                 }
             }
         }

@@ -31,7 +31,11 @@ impl MySqlSession {
             .database(&address.database)
             .username(&address.username)
             .password(address.password.expose_secret())
-            .ssl_mode(if address.is_verified { MySqlSslMode::VerifyIdentity } else { MySqlSslMode::Preferred })
+            .ssl_mode(if address.is_verified {
+                MySqlSslMode::VerifyIdentity
+            } else {
+                MySqlSslMode::Preferred
+            })
             .disable_statement_logging();
         let connect = |socket: SocketAddr| {
             let options = options.clone().host(&socket.ip().to_string());
@@ -143,7 +147,9 @@ fn read_value(kind: &MySqlTypeInfo, bytes: &[u8]) -> Option<String> {
             wide.get_mut(..bytes.len())?.copy_from_slice(bytes);
             i64::from_le_bytes(wide).to_string()
         }
-        (name, _) if name == "YEAR" || name.ends_with(" UNSIGNED") => read_unsigned(bytes.iter().rev()).to_string(),
+        (name, _) if name == "YEAR" || name.ends_with(" UNSIGNED") => {
+            read_unsigned(bytes.iter().rev()).to_string()
+        }
         ("BIT", _) => read_unsigned(bytes.iter()).to_string(),
         ("FLOAT", _) => json::to_number(&f32::from_le_bytes(bytes.try_into().ok()?).to_string()),
         ("DOUBLE", _) => json::to_number(&f64::from_le_bytes(bytes.try_into().ok()?).to_string()),

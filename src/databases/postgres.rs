@@ -28,7 +28,10 @@ use text::ColumnKind;
 const FOREIGN_VARIABLES: [&str; 3] = ["PGOPTIONS", "PGSSLCERT", "PGSSLKEY"];
 
 /// Opens a connection with the settings of `address` and no others.
-pub(crate) async fn connect(address: &DatabaseAddress, sockets: &[SocketAddr]) -> Result<PgConnection, Error> {
+pub(crate) async fn connect(
+    address: &DatabaseAddress,
+    sockets: &[SocketAddr],
+) -> Result<PgConnection, Error> {
     if let Some(name) = FOREIGN_VARIABLES.into_iter().find(|name| std::env::var_os(name).is_some()) {
         return Err(Error::Unavailable(format!(
             "the variable {name} would change the connection behind the connector's back: start Syncline without it"

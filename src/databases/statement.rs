@@ -149,7 +149,8 @@ mod tests {
         for end in (0..=sql.len()).filter(|end| sql.is_char_boundary(*end)) {
             for dialect in [SqlDialect::Postgres, SqlDialect::MySql] {
                 let uses = find_parameters(&sql[..end], dialect);
-                let same = replace_parameters(&sql[..end], &uses, |found| sql[found.range.clone()].to_owned());
+                let same =
+                    replace_parameters(&sql[..end], &uses, |found| sql[found.range.clone()].to_owned());
                 assert_eq!(same, sql[..end]);
             }
         }

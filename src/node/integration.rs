@@ -11,6 +11,7 @@
 //! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
 //! DIR/notices/*.yaml      who is told about open exceptions, and when
 //! DIR/tables/**.csv       lookup tables for expressions
+//! DIR/databases/**.sql    the tables and columns of databases, for checking SQL
 //! DIR/edi/**.yaml         guides: what X12 and EDIFACT documents look like
 //! ```
 
@@ -51,6 +52,7 @@ pub mod package;
 mod queues;
 mod reads;
 mod schema_versions;
+mod statements;
 mod watches;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
@@ -122,7 +124,7 @@ pub enum Error {
 const LINKING: [&str; 2] = [letter::LINKED, letter::UNLINKED];
 
 /// The subdirectories of an integration.
-const PARTS: [&str; 11] = [
+const PARTS: [&str; 12] = [
     "processes",
     "sources",
     "connectors",
@@ -133,6 +135,7 @@ const PARTS: [&str; 11] = [
     "rights",
     "notices",
     "edi",
+    statements::DATABASES,
     TABLES,
 ];
 
@@ -226,7 +229,11 @@ fn collect(directory: &Path, name: &str, files: &mut Files) -> Result<(), Error>
         let path = entry.map_err(unreadable(directory))?.path();
         let Some(file) = path.file_name().and_then(|file| file.to_str()) else { continue };
         let name = format!("{name}/{file}");
-        let endings: &[&str] = if is_table(&name) { &[".csv"] } else { &[".yaml", ".yml", ".json"] };
+        let endings: &[&str] = match name.split('/').next() {
+            Some(TABLES) => &[".csv"],
+            Some(statements::DATABASES) => &[".sql"],
+            _ => &[".yaml", ".yml", ".json"],
+        };
         if path.is_dir() {
             collect(&path, &name, files)?;
         } else if endings.iter().any(|ending| file.ends_with(ending)) {
@@ -389,6 +396,7 @@ impl<'l> Loader<'l> {
             };
             let owner = &connector.owner;
             self.check_owner(&node, &format!("connector `{}`", connector.name), &owner.team, &owner.escalate);
+            self.check_statements(&connector, &node, text);
             if connectors.contains_key(&connector.name) {
                 let message = format!("connector `{}` is defined twice", connector.name);
                 self.report_error(&node, "connector", message, "give one of them another name, or delete it");

@@ -251,6 +251,7 @@ fn build_options(source: &str, consume: &ConsumeRule) -> QueueOptions {
         is_exclusive: consume.is_exclusive,
         group: consume.group.clone().unwrap_or_else(|| format!("syncline-{source}")),
         subject: consume.subject.clone(),
+        publication: consume.publication.clone(),
         starts_at_end: consume.starts_at_end,
         rewind: None,
     }

@@ -1,11 +1,13 @@
-//! Makes every call of a connector by the protocol of its address: HTTP, a message broker, a folder, an SFTP server or a mail server.
+//! Makes every call of a connector by the protocol of its address: HTTP, a message broker, a database, a folder, an SFTP server or a mail server.
 
 mod amqp;
 mod broker;
+mod database;
 
 use async_trait::async_trait;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue};
+use syncline_databases::{DatabaseClient, SqlDialect};
 use syncline_files::{PlaceAddress, PlaceCall, PlaceClient, PlaceError};
 use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::place::find_server;
@@ -20,6 +22,7 @@ pub struct SystemWire {
     http: HttpWire,
     places: PlaceClient,
     brokers: BrokerClients,
+    databases: DatabaseClient,
 }
 
 impl SystemWire {
@@ -28,7 +31,12 @@ impl SystemWire {
     /// # Errors
     /// See [`HttpWire::new`].
     pub fn new() -> Result<Self, WireSetupError> {
-        Ok(Self { http: HttpWire::new()?, places: PlaceClient::default(), brokers: BrokerClients::default() })
+        Ok(Self {
+            http: HttpWire::new()?,
+            places: PlaceClient::default(),
+            brokers: BrokerClients::default(),
+            databases: DatabaseClient::default(),
+        })
     }
 
     async fn call_place(&self, request: WireRequest) -> Result<WireResponse, WireError> {
@@ -68,6 +76,9 @@ impl Wire for SystemWire {
     async fn send(&self, request: WireRequest) -> Result<WireResponse, WireError> {
         if PlaceAddress::is_place(&request.url) {
             return Box::pin(self.call_place(request)).await;
+        }
+        if SqlDialect::of_address(&request.url).is_some() {
+            return Box::pin(database::send(&self.databases, &request)).await;
         }
         if let Some(kind) = BrokerKind::of_address(&request.url) {
             return Box::pin(self.brokers.send(kind, &request)).await;

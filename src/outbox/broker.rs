@@ -11,6 +11,8 @@ pub enum BrokerKind {
     Kafka,
     /// NATS JetStream.
     Nats,
+    /// A replication slot of PostgreSQL.
+    Postgres,
 }
 
 /// The keys that a section may have for one kind of broker.
@@ -82,6 +84,18 @@ const NATS: BrokerProfile = BrokerProfile {
     can_rewind: true,
 };
 
+const POSTGRES: BrokerProfile = BrokerProfile {
+    title: "PostgreSQL",
+    consume: Some(SectionKeys {
+        required: "slot",
+        optional: &["publication"],
+        example: "slot: NAME, publication: NAME",
+    }),
+    publish: None,
+    takes_only_messages: false,
+    can_rewind: false,
+};
+
 impl BrokerKind {
     /// Returns the kind of broker that has a protocol of its own, by the scheme of its address.
     pub fn of_address(address: &str) -> Option<Self> {
@@ -89,6 +103,9 @@ impl BrokerKind {
             "amqp" | "amqps" => Some(Self::Amqp),
             "kafka" | "kafkas" => Some(Self::Kafka),
             "nats" | "natss" => Some(Self::Nats),
+            "postgres" | "postgresql" | "postgres+unverified" | "postgresql+unverified" => {
+                Some(Self::Postgres)
+            }
             _ => None,
         }
     }
@@ -99,6 +116,7 @@ impl BrokerKind {
             Self::Amqp => AMQP,
             Self::Kafka => KAFKA,
             Self::Nats => NATS,
+            Self::Postgres => POSTGRES,
         }
     }
 
@@ -108,6 +126,8 @@ impl BrokerKind {
         match (self, auth) {
             (Self::Amqp | Self::Kafka | Self::Nats, ConnectorAuth::Basic { .. })
             | (Self::Kafka | Self::Nats, ConnectorAuth::None)
+            // The checks of databases report that.
+            | (Self::Postgres, _)
             | (Self::Nats, ConnectorAuth::Bearer { .. }) => Ok(()),
             (Self::Amqp, _) => Err(("a message broker wants a user name and a password", BASIC)),
             (Self::Kafka, _) => Err(("Kafka wants a user name and a password, or nothing", BASIC)),

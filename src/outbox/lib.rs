@@ -26,6 +26,7 @@ mod budget;
 mod classify;
 mod connection;
 mod control;
+pub mod database;
 mod digest;
 mod formula;
 mod jwt;

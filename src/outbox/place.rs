@@ -5,11 +5,15 @@ use std::net::SocketAddr;
 use reqwest::Url;
 
 use super::contract::{BodyTemplate, ConnectorAuth, ConnectorDef};
+use super::database;
 use super::resolve::{check_address, check_url};
 use super::wire::{WireError, look_up};
 
 /// Parses the address of a connector and checks whether it may be called. The error completes a sentence that begins with the setting's name.
 pub(super) fn check_base(text: &str, insecure: bool, allow_private: bool) -> Result<Url, String> {
+    if database::is_database(text) {
+        return database::check_address(text, insecure, allow_private);
+    }
     let scheme = text.split(':').next().unwrap_or_default();
     if !matches!(scheme, "file" | "sftp" | "smtp" | "smtps") {
         return check_address(text, insecure, allow_private);
@@ -36,6 +40,7 @@ pub(super) fn check_base(text: &str, insecure: bool, allow_private: bool) -> Res
 
 /// Checks that the operations and the sign-in of a connector fit its address.
 pub(super) fn check_use(connector: &ConnectorDef, address: &str) -> Result<(), &'static str> {
+    database::check_use(connector, address)?;
     let scheme = address.split([':', '+']).next().unwrap_or_default();
     let (is_mail, is_sftp) = (matches!(scheme, "smtp" | "smtps"), scheme == "sftp");
     let sends_mail = |body: &BodyTemplate| matches!(body, BodyTemplate::Mail(_));

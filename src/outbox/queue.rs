@@ -23,6 +23,8 @@ pub struct QueueOptions {
     pub group: String,
     /// The subjects of a stream that are read; `None` for all.
     pub subject: Option<String>,
+    /// The publication that selects the tables of a replication slot; `None` for the one with the slot's name.
+    pub publication: Option<String>,
     /// True if a new group skips the messages that are there already.
     pub starts_at_end: bool,
     /// The position at which reading continues, instead of the one that the broker remembers.

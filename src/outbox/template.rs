@@ -64,6 +64,8 @@ pub enum BodyTemplate {
     Base64(FormulaTree),
     /// A mail.
     Mail(Box<MailTemplate>),
+    /// Statements for a database with their parameters, as JSON.
+    Sql(FormulaTree),
 }
 
 /// A body in a declared format.
@@ -175,6 +177,7 @@ impl RequestTemplate {
                 set_default_type(&mut headers, "application/octet-stream");
                 Bytes::from(decode_base64(&value)?)
             }
+            BodyTemplate::Sql(call) => Bytes::from(to_json(&call.eval(scope)?)),
             BodyTemplate::Mail(mail) => {
                 set_default_type(&mut headers, "application/json");
                 Bytes::from(to_json(&mail.build(scope)?))
@@ -191,7 +194,7 @@ impl RequestTemplate {
             BodyTemplate::None | BodyTemplate::Form(_) => true,
             BodyTemplate::Json(tree) => !matches!(tree, FormulaTree::List(_) | FormulaTree::Literal(_)),
             BodyTemplate::Formatted(body) => matches!(body.format.kind, Json | Form | Multipart | Xml | Soap),
-            BodyTemplate::Base64(_) | BodyTemplate::Mail(_) => false,
+            BodyTemplate::Base64(_) | BodyTemplate::Mail(_) | BodyTemplate::Sql(_) => false,
         }
     }
 
@@ -226,7 +229,9 @@ impl RequestTemplate {
         self.headers.iter().for_each(|(_, value)| value.visit_formulas(see));
         match &self.body {
             BodyTemplate::None => {}
-            BodyTemplate::Json(tree) | BodyTemplate::Base64(tree) => tree.visit_formulas(see),
+            BodyTemplate::Json(tree) | BodyTemplate::Base64(tree) | BodyTemplate::Sql(tree) => {
+                tree.visit_formulas(see);
+            }
             BodyTemplate::Formatted(body) => body.tree.visit_formulas(see),
             BodyTemplate::Form(fields) => fields.iter().for_each(|(_, value)| value.visit_formulas(see)),
             BodyTemplate::Mail(mail) => mail.visit_formulas(see),

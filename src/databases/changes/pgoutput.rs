@@ -60,7 +60,8 @@ impl ChangeDecoder {
             b'D' => return Some(vec![self.decode_rows(position, "delete", &mut message)?]),
             b'T' => {
                 let (count, _options) = (message.take_number()?, message.take_byte()?);
-                let truncate = |_| self.build_change(position, "truncate", message.take_number()?, None, None);
+                let truncate =
+                    |_| self.build_change(position, "truncate", message.take_number()?, None, None);
                 return (0..count).map(truncate).collect();
             }
             b'C' | b'O' => {}
@@ -77,14 +78,23 @@ impl ChangeDecoder {
             let (flags, name, oid) = (message.take_byte()?, message.take_name()?, message.take_number()?);
             let _modifier = message.take_number()?;
             let kind = ColumnKind::of_oid(oid).or_else(|| self.types.get(&oid).copied());
-            columns.push(PublishedColumn { name, kind: kind.unwrap_or((ColumnKind::Text, false)), is_key: flags & 1 == 1 });
+            columns.push(PublishedColumn {
+                name,
+                kind: kind.unwrap_or((ColumnKind::Text, false)),
+                is_key: flags & 1 == 1,
+            });
         }
         let name = if schema == "public" { name } else { format!("{schema}.{name}") };
         self.tables.insert(id, PublishedTable { name, columns });
         Some(())
     }
 
-    fn decode_rows(&mut self, position: i64, action: &str, message: &mut MessageBytes<'_>) -> Option<TableChange> {
+    fn decode_rows(
+        &mut self,
+        position: i64,
+        action: &str,
+        message: &mut MessageBytes<'_>,
+    ) -> Option<TableChange> {
         let id = message.take_number()?;
         let table = self.tables.get(&id)?;
         let (mut old, mut new) = (None, None);
@@ -131,7 +141,13 @@ impl ChangeDecoder {
         ]);
         self.last = (position, if self.last.0 == position { self.last.1 + 1 } else { 0 });
         // Positions repeat after a database was restored or moved; with the time of the commit, they do not.
-        let id = format!("{:X}/{:X}:{}:{}", position >> 32, position & 0xffff_ffff, self.last.1, self.commit_micros);
+        let id = format!(
+            "{:X}/{:X}:{}:{}",
+            position >> 32,
+            position & 0xffff_ffff,
+            self.last.1,
+            self.commit_micros
+        );
         Some(TableChange { id, table: table.name.clone(), body })
     }
 }

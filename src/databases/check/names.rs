@@ -106,5 +106,8 @@ impl StatementNames<'_> {
 
 /// Returns true if a table is in a schema or database that the file does not describe.
 fn is_foreign(namespaces: &[&Ident], schema: &DatabaseSchema) -> bool {
-    namespaces.last().map(|name| to_key(name)).is_some_and(|key| key != "public" && !schema.namespaces.contains(&key))
+    namespaces
+        .last()
+        .map(|name| to_key(name))
+        .is_some_and(|key| key != "public" && !schema.namespaces.contains(&key))
 }

@@ -67,7 +67,10 @@ fn a_wrong_name_is_found_at_its_place() {
         ("SELECT 1 FROM stock WHERE :sku = lower(skuu)", "column skuu)"),
         ("SELECT 1 FROM stock s, moves WHERE s.amount", "column amount"),
         ("INSERT INTO stock (amount) SELECT 1 FROM moves", "column amount) SELECT 1 FROM moves"),
-        ("INSERT INTO stock VALUES (1) ON CONFLICT (sku) DO UPDATE SET quantity = excluded.qty", "column qty"),
+        (
+            "INSERT INTO stock VALUES (1) ON CONFLICT (sku) DO UPDATE SET quantity = excluded.qty",
+            "column qty",
+        ),
         ("WITH s AS (SELECT sku AS a FROM stock) SELECT 1 FROM s ORDER BY s.b", "column b"),
         ("UPDATE stock SET positive = 1", "column positive = 1"),
         ("DELETE FROM moves RETURNING idd", "column idd"),

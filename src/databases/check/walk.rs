@@ -4,8 +4,8 @@ use sqlparser::ast::{
     Assignment, AssignmentTarget, ConflictTarget, Delete, Expr, FromTable, Function, FunctionArg,
     FunctionArgExpr, FunctionArguments, GroupByExpr, Ident, InTarget, Insert, JoinConstraint, JoinOperator,
     Merge, MergeAction, MergeInsertKind, MergeUpdateKind, ObjectName, ObjectNamePart, OnConflictAction,
-    OnInsert, OrderByExpr, OrderByKind, Query, Select, SelectItem, SetExpr, Statement, TableAlias, TableFactor,
-    TableObject, TableWithJoins, Update, UpdateTableFromKind, Values, WindowType,
+    OnInsert, OrderByExpr, OrderByKind, Query, Select, SelectItem, SetExpr, Statement, TableAlias,
+    TableFactor, TableObject, TableWithJoins, Update, UpdateTableFromKind, Values, WindowType,
 };
 
 use super::names::{StatementNames, to_key};
@@ -34,7 +34,8 @@ impl<'s> StatementNames<'s> {
 
     fn add_insert(&mut self, insert: &'s Insert) {
         let TableObject::TableName(name) = &insert.table else { return };
-        let target = insert.table_alias.as_ref().map_or_else(|| to_last_key(name), |alias| to_key(&alias.alias));
+        let target =
+            insert.table_alias.as_ref().map_or_else(|| to_last_key(name), |alias| to_key(&alias.alias));
         self.tables.push((split_name(name), target.clone()));
         let first_column = self.columns.len();
         insert.columns.iter().for_each(|column| self.add_target(Some(&target), column));
@@ -43,7 +44,9 @@ impl<'s> StatementNames<'s> {
         let renamed = insert.insert_alias.iter().flat_map(|alias| alias.col_aliases.iter().flatten());
         self.outputs.extend(renamed.map(to_key));
         match &insert.on {
-            Some(OnInsert::DuplicateKeyUpdate(assignments)) => self.add_assignments(Some(&target), assignments),
+            Some(OnInsert::DuplicateKeyUpdate(assignments)) => {
+                self.add_assignments(Some(&target), assignments)
+            }
             Some(OnInsert::OnConflict(conflict)) => {
                 if let Some(ConflictTarget::Columns { columns, .. }) = &conflict.conflict_target {
                     self.columns.extend(columns.iter().map(|column| (Some(target.clone()), column)));
@@ -70,7 +73,8 @@ impl<'s> StatementNames<'s> {
         let target = self.tables.get(first_table).filter(|_| update.table.joins.is_empty());
         let target = target.map(|(_, alias)| alias.clone());
         self.add_assignments(target.as_deref(), &update.assignments);
-        if let Some(UpdateTableFromKind::BeforeSet(from) | UpdateTableFromKind::AfterSet(from)) = &update.from {
+        if let Some(UpdateTableFromKind::BeforeSet(from) | UpdateTableFromKind::AfterSet(from)) = &update.from
+        {
             from.iter().for_each(|table| self.add_joins(table));
         }
         self.add_expressions(&update.selection);
@@ -123,7 +127,9 @@ impl<'s> StatementNames<'s> {
         for assignment in assignments {
             match &assignment.target {
                 AssignmentTarget::ColumnName(column) => self.add_target(table, column),
-                AssignmentTarget::Tuple(columns) => columns.iter().for_each(|column| self.add_target(table, column)),
+                AssignmentTarget::Tuple(columns) => {
+                    columns.iter().for_each(|column| self.add_target(table, column))
+                }
             }
             self.add_expression(&assignment.value);
         }
@@ -217,7 +223,9 @@ impl<'s> StatementNames<'s> {
             };
             match on {
                 JoinConstraint::On(condition) => self.add_expression(condition),
-                JoinConstraint::Using(columns) => columns.iter().for_each(|column| self.add_target(None, column)),
+                JoinConstraint::Using(columns) => {
+                    columns.iter().for_each(|column| self.add_target(None, column))
+                }
                 _ => {}
             }
         }
@@ -238,7 +246,9 @@ impl<'s> StatementNames<'s> {
                 self.add_alias(alias.as_ref());
                 self.add_joins(table_with_joins);
             }
-            TableFactor::Table { alias, .. } | TableFactor::Function { alias, .. } | TableFactor::UNNEST { alias, .. } => {
+            TableFactor::Table { alias, .. }
+            | TableFactor::Function { alias, .. }
+            | TableFactor::UNNEST { alias, .. } => {
                 self.add_alias(alias.as_ref());
                 self.is_open = true;
             }
@@ -290,7 +300,9 @@ impl<'s> StatementNames<'s> {
             | Expr::AllOp { left, right, .. }
             | Expr::Like { expr: left, pattern: right, .. }
             | Expr::ILike { expr: left, pattern: right, .. }
-            | Expr::AtTimeZone { timestamp: left, time_zone: right } => self.add_expressions([&**left, &**right]),
+            | Expr::AtTimeZone { timestamp: left, time_zone: right } => {
+                self.add_expressions([&**left, &**right])
+            }
             Expr::Between { expr, low, high, .. } => self.add_expressions([&**expr, &**low, &**high]),
             Expr::In { expr, target, .. } => {
                 self.add_expression(expr);
@@ -318,10 +330,15 @@ impl<'s> StatementNames<'s> {
             FunctionArguments::Subquery(query) => self.add_query(query),
             // The arguments of these are sequences and keywords.
             FunctionArguments::List(_)
-                if matches!(&*to_last_key(&function.name), "nextval" | "lastval" | "setval" | "normalize" | "get_format") => {}
+                if matches!(
+                    &*to_last_key(&function.name),
+                    "nextval" | "lastval" | "setval" | "normalize" | "get_format"
+                ) => {}
             FunctionArguments::List(list) => {
                 for argument in &list.args {
-                    let (FunctionArg::Named { arg, .. } | FunctionArg::ExprNamed { arg, .. } | FunctionArg::Unnamed(arg)) = argument;
+                    let (FunctionArg::Named { arg, .. }
+                    | FunctionArg::ExprNamed { arg, .. }
+                    | FunctionArg::Unnamed(arg)) = argument;
                     if let FunctionArgExpr::Expr(expr) = arg {
                         self.add_expression(expr);
                     }

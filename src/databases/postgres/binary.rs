@@ -40,11 +40,13 @@ pub(super) fn read_value(kind: ColumnKind, bytes: &[u8]) -> Option<String> {
             let (seconds, micros) = (micros / 1_000_000, micros % 1_000_000);
             format!("\"{:02}:{:02}:{:02}.{micros:06}\"", seconds / 3600, seconds / 60 % 60, seconds % 60)
         }
-        (ColumnKind::Timestamp | ColumnKind::TimestampTz, _) => match i64::from_be_bytes(bytes.try_into().ok()?) {
-            i64::MAX => json::quote("infinity"),
-            i64::MIN => json::quote("-infinity"),
-            micros => quote_time(to_time(micros)?),
-        },
+        (ColumnKind::Timestamp | ColumnKind::TimestampTz, _) => {
+            match i64::from_be_bytes(bytes.try_into().ok()?) {
+                i64::MAX => json::quote("infinity"),
+                i64::MIN => json::quote("-infinity"),
+                micros => quote_time(to_time(micros)?),
+            }
+        }
     })
 }
 
@@ -59,7 +61,8 @@ fn read_numeric(bytes: &[u8]) -> Option<String> {
         0xf000 => return Some("-Infinity".to_owned()),
         _ => return Some("NaN".to_owned()),
     };
-    let get_group = |place: i32| usize::try_from(place).ok().and_then(|place| groups.get(place)).unwrap_or(&0);
+    let get_group =
+        |place: i32| usize::try_from(place).ok().and_then(|place| groups.get(place)).unwrap_or(&0);
     let weight = i32::from(weight.cast_signed());
     for place in 0..=weight {
         let _ = write!(text, "{:04}", get_group(place));
@@ -77,7 +80,8 @@ fn read_numeric(bytes: &[u8]) -> Option<String> {
 
 /// Reads an array: its number of dimensions, flags, the type of its elements, length and first index of each dimension, and then the elements.
 pub(super) fn read_array(element: ColumnKind, mut bytes: &[u8]) -> Option<String> {
-    let dimensions = usize::try_from(take_number(&mut bytes)?).ok().filter(|count| *count <= DIMENSIONS_MAX)?;
+    let dimensions =
+        usize::try_from(take_number(&mut bytes)?).ok().filter(|count| *count <= DIMENSIONS_MAX)?;
     bytes = bytes.get(8..)?;
     let mut lengths = Vec::new();
     for _ in 0..dimensions {

@@ -55,7 +55,9 @@ impl ColumnKind {
     /// Returns the kind of a built-in type, with true if it is an array of that kind.
     pub(crate) fn of_oid(oid: u32) -> Option<(Self, bool)> {
         let mut types = TYPES.into_iter();
-        types.find(|(_, one, array, _)| oid == *one || oid == *array).map(|(_, one, _, kind)| (kind, oid != one))
+        types
+            .find(|(_, one, array, _)| oid == *one || oid == *array)
+            .map(|(_, one, _, kind)| (kind, oid != one))
     }
 
     /// Returns the kind of a type by its name, with true if it is an array of that kind. An unknown type is text.
@@ -81,11 +83,17 @@ pub(crate) fn read_value((kind, is_array): (ColumnKind, bool), text: &str) -> St
     let converted = match kind {
         _ if is_array => read_array(kind, &mut &*text),
         ColumnKind::Bool => Some((text == "t").to_string()),
-        ColumnKind::Integer | ColumnKind::Oid | ColumnKind::Float | ColumnKind::Numeric => Some(json::to_number(text)),
+        ColumnKind::Integer | ColumnKind::Oid | ColumnKind::Float | ColumnKind::Numeric => {
+            Some(json::to_number(text))
+        }
         ColumnKind::Json | ColumnKind::Jsonb => Some(text.to_owned()),
-        ColumnKind::Bytes => hex::decode(text.trim_start_matches("\\x")).ok().map(|bytes| json::quote_base64(&bytes)),
+        ColumnKind::Bytes => {
+            hex::decode(text.trim_start_matches("\\x")).ok().map(|bytes| json::quote_base64(&bytes))
+        }
         ColumnKind::Time => text.parse::<civil::Time>().ok().map(|time| format!("\"{time:.6}\"")),
-        ColumnKind::Timestamp | ColumnKind::TimestampTz => text.trim_end_matches("+00").parse().ok().map(quote_time),
+        ColumnKind::Timestamp | ColumnKind::TimestampTz => {
+            text.trim_end_matches("+00").parse().ok().map(quote_time)
+        }
         ColumnKind::Text | ColumnKind::Uuid | ColumnKind::Date => None,
     };
     converted.unwrap_or_else(|| json::quote(text))
@@ -96,7 +104,11 @@ fn read_array(element: ColumnKind, rest: &mut &str) -> Option<String> {
     *rest = rest.strip_prefix('{')?;
     let mut items = Vec::new();
     while !rest.starts_with('}') {
-        items.push(if rest.starts_with('{') { read_array(element, rest)? } else { read_element(element, rest)? });
+        items.push(if rest.starts_with('{') {
+            read_array(element, rest)?
+        } else {
+            read_element(element, rest)?
+        });
         *rest = rest.strip_prefix(',').unwrap_or(rest);
     }
     *rest = &rest[1..];

@@ -28,6 +28,8 @@ pub struct ConsumeRule {
     pub group: Option<String>,
     /// The subjects of a stream that are read; `None` for all.
     pub subject: Option<String>,
+    /// The publication that selects the tables of a replication slot; `None` for the one with the slot's name.
+    pub publication: Option<String>,
     /// True if a new group skips the messages that are there already.
     pub starts_at_end: bool,
 }
@@ -36,8 +38,12 @@ impl ConsumeRule {
     /// Parses `consume:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let connector = fields.text("connector");
-        let names =
-            [fields.optional_text("queue"), fields.optional_text("topic"), fields.optional_text("stream")];
+        let names = [
+            fields.optional_text("queue"),
+            fields.optional_text("topic"),
+            fields.optional_text("stream"),
+            fields.optional_text("slot"),
+        ];
         let queue = names.into_iter().flatten().next().or_else(|| fields.text("queue"));
         if let Some(queue) = queue.as_ref().filter(|queue| !(1..=255).contains(&queue.value.len())) {
             queue.refuse(
@@ -50,6 +56,7 @@ impl ConsumeRule {
         let is_exclusive = fields.boolean("exclusive", true);
         let group = fields.optional_text("group").map(|group| group.value);
         let subject = fields.optional_text("subject").map(|subject| subject.value);
+        let publication = fields.optional_text("publication").map(|publication| publication.value);
         let start = fields.optional_choice("start", &[("earliest", false), ("latest", true)]);
         let keys = fields.item().entries().unwrap_or_default().into_iter().map(|(key, _)| key);
         let keys = keys.filter(|key| !COMMON_KEYS.contains(&&*key.value)).collect();
@@ -62,6 +69,7 @@ impl ConsumeRule {
             is_exclusive,
             group,
             subject,
+            publication,
             starts_at_end: start.is_some_and(|start| start.value),
         })
     }
@@ -71,8 +79,10 @@ impl ConsumeRule {
 /// file has `identify:`; if there is only one type of message, the publisher need not name it.
 pub(super) fn build_preset(top: &mut Fields<'_>) -> Option<Preset> {
     let messages = top.item().node().get("messages").and_then(|node| node.as_map());
+    // A table that is added to a publication must not be taken for the one that the file knows.
+    let reads_slot = top.item().node().get("consume").is_some_and(|consume| consume.get("slot").is_some());
     let event_type = match messages {
-        Some([(only, _)]) => format!("text:{}", only.text),
+        Some([(only, _)]) if !reads_slot => format!("text:{}", only.text),
         _ => "header:type".to_owned(),
     };
     let default = IdentifyRule {

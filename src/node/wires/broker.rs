@@ -23,6 +23,7 @@ impl BrokerClients {
     ) -> Result<WireResponse, WireError> {
         let published = match kind {
             BrokerKind::Amqp => self.amqp.publish(request).await,
+            BrokerKind::Postgres => Err(Error::Unreachable("a database takes no messages".to_owned())),
             BrokerKind::Kafka | BrokerKind::Nats => Err(Error::Unreachable("there is no client".to_owned())),
         };
         match published {
@@ -45,6 +46,7 @@ pub(super) async fn subscribe(
 ) -> Result<Box<dyn QueueReader>, WireError> {
     match BrokerKind::of_address(&request.url) {
         Some(BrokerKind::Amqp) => amqp::subscribe(request, queue).await,
+        Some(BrokerKind::Postgres) => super::database::subscribe(request, queue).await,
         Some(BrokerKind::Kafka | BrokerKind::Nats) => Err(WireError::Unsent("there is no client".to_owned())),
         None => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }

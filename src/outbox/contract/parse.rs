@@ -19,6 +19,7 @@ use super::{
     Idempotency, LASTS_DEFAULT, Meaning, OperationDef, OutcomeRule, PathPiece, Probe, RESPONSE_MAX_DEFAULT,
     Rate, RecordLink, RequestTemplate, SessionRule, Setting, TIMEOUT_DEFAULT, UncertaintyPolicy,
 };
+use crate::database::is_database;
 use crate::formula::{Formula, from_json};
 use crate::place::{check_base, check_use};
 use crate::resolve::check_address;
@@ -26,6 +27,7 @@ use crate::resolve::check_address;
 mod auth;
 mod files;
 mod publish;
+mod sql;
 
 use auth::parse_auth;
 
@@ -84,6 +86,8 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
     let response_max =
         fields.optional("response_max").and_then(|item| item.number_within(1_usize..=64 << 20));
     let link = fields.optional("link").and_then(|item| RecordLink::read(&item));
+    // The node reads this file, and checks the statements against it.
+    fields.optional_text("schema");
     let formats = TemplateFormats::parse(&mut fields, &TemplateFormats::default());
     let is_broker = base_url.as_ref().and_then(publish::is_broker) == Some(true);
     let operations =
@@ -128,7 +132,8 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
     if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url
         && let Err(why) = check_use(&connector, address)
     {
-        root.refuse(why, "correct `base_url`, `auth` or the operations, see docs/files.md");
+        let page = if why.contains("database") { "databases" } else { "files" };
+        root.refuse(why, format!("correct `base_url`, `auth` or the operations, see docs/{page}.md"));
     }
     check_body_secrets(root, &connector);
     Some(connector)
@@ -191,7 +196,9 @@ fn parse_base_url(item: &Item<'_>, switches: Switches) -> Option<Setting> {
     match check_base(text, switches.insecure, switches.allow_private) {
         Ok(_) => Some(setting),
         Err(why) => {
-            item.refuse(format!("the URL {why}"), "write an absolute URL such as https://api.example.com");
+            let example =
+                if is_database(text) { "postgres://db.example.com/stock" } else { "https://api.example.com" };
+            item.refuse(format!("the URL {why}"), format!("write an absolute URL such as {example}"));
             None
         }
     }
@@ -422,6 +429,8 @@ fn parse_operation(name: Arc<str>, item: &Item<'_>, formats: &TemplateFormats) -
     let publishes = fields.node("publish").is_some();
     let mut request = if writes {
         files::parse_action(&mut fields, &formats)
+    } else if fields.node("sql").is_some() {
+        sql::parse_operation(&mut fields)
     } else {
         parse_template(&mut fields, &formats)
     };
@@ -438,6 +447,7 @@ fn parse_operation(name: Arc<str>, item: &Item<'_>, formats: &TemplateFormats) -
         ("none", Idempotency::None),
     ];
     let idempotency = fields.optional_choice("idempotency", &idempotencies).map(|found| found.value);
+    let idempotency = idempotency.or_else(|| item.node().get("calls_table").map(|_| Idempotency::Header));
     let uncertains = [
         ("probe", UncertaintyPolicy::Probe),
         ("resend", UncertaintyPolicy::Resend),
@@ -700,7 +710,11 @@ fn parse_outcome(item: &Item<'_>) -> Option<OutcomeRule> {
 
 fn parse_probe(mut fields: Fields<'_>, formats: &TemplateFormats) -> Option<Probe> {
     let formats = TemplateFormats::parse(&mut fields, formats);
-    let request = parse_template(&mut fields, &formats);
+    let request = if fields.node("sql").is_some() {
+        sql::parse_probe(&mut fields)
+    } else {
+        parse_template(&mut fields, &formats)
+    };
     let found = fields.require("found").and_then(|item| parse_condition(&item));
     let absent = fields.require("absent").and_then(|item| parse_condition(&item));
     let result = fields.optional("result").and_then(|item| parse_result(&item));

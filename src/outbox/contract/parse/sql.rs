@@ -1,0 +1,114 @@
+//! Parses `sql:`, by which an operation or a probe runs statements in a database. The node checks the statements themselves.
+
+use std::sync::Arc;
+
+use http::Method;
+use syncline_actors::document::{Fields, Item};
+use syncline_actors::value::Value;
+
+use super::{CALL_NAMES, compile, parse_member, parse_tree};
+use crate::contract::{BodyTemplate, FormulaTree, RequestTemplate};
+
+/// The first words of a query.
+const QUERIES: [&str; 3] = ["select", "with", "values"];
+
+/// The words by which a query changes or locks rows.
+const CHANGES: [&str; 5] = ["insert", "update", "delete", "merge", "share"];
+
+/// Parses the statements of an operation. They run in a read-only transaction if they look like queries, and the operation does not say how
+/// a repetition is recognised.
+pub(super) fn parse_operation(fields: &mut Fields<'_>) -> Option<RequestTemplate> {
+    let table = fields.optional("calls_table");
+    let may_be_read_only = table.is_none() && fields.node("idempotency").is_none();
+    let once = table.as_ref().and_then(parse_calls_table);
+    let statements = parse_statements(fields);
+    let is_read_only = may_be_read_only && statements.iter().all(|sql| is_query(sql));
+    build_template(fields, statements, is_read_only, once)
+}
+
+/// Parses the statements of a probe, which never changes anything.
+pub(super) fn parse_probe(fields: &mut Fields<'_>) -> Option<RequestTemplate> {
+    let statements = parse_statements(fields);
+    build_template(fields, statements, true, None)
+}
+
+fn parse_statements(fields: &mut Fields<'_>) -> Vec<String> {
+    let Some(item) = fields.require("sql") else { return Vec::new() };
+    let items = if item.node().as_list().is_some() { item.list().unwrap_or_default() } else { vec![item] };
+    if items.is_empty() {
+        fields.item().refuse("`sql` has no statement", "write one, or a list of them");
+    }
+    items.iter().filter_map(Item::text).map(|text| text.value).collect()
+}
+
+/// Returns the template of a request whose body is the call as JSON.
+fn build_template(
+    fields: &mut Fields<'_>,
+    statements: Vec<String>,
+    is_read_only: bool,
+    once: Option<FormulaTree>,
+) -> Option<RequestTemplate> {
+    fields.boolean("check", true);
+    let parameters = fields.optional_entries("parameters");
+    let parameters = parameters
+        .iter()
+        .map(|(name, item)| parse_member(&name.value, item, |item| parse_tree(item, &CALL_NAMES)));
+    let parameters: Vec<_> = parameters.collect();
+    let call = [
+        ("statements", FormulaTree::Literal(Value::list(statements.into_iter().map(Value::from)))),
+        ("parameters", FormulaTree::Map(parameters.into_iter().collect::<Option<_>>()?)),
+        ("is_read_only", FormulaTree::Literal(Value::Bool(is_read_only))),
+        ("once", once.unwrap_or(FormulaTree::Literal(Value::Null))),
+    ];
+    Some(RequestTemplate {
+        method: if is_read_only { Method::GET } else { Method::POST },
+        path: Vec::new(),
+        follow: None,
+        query: Vec::new(),
+        headers: Vec::new(),
+        body: BodyTemplate::Sql(FormulaTree::Map(call.map(|(name, part)| (name.to_owned(), part)).into())),
+        answer: Arc::default(),
+    })
+}
+
+fn parse_calls_table(item: &Item<'_>) -> Option<FormulaTree> {
+    let table = item.text()?.value;
+    if !table.split('.').all(super::is_name) {
+        let fix = "use lower-case letters, digits and `_`, e.g. `syncline_calls`";
+        item.refuse(format!("`{table}` is not a name for this table"), fix);
+        return None;
+    }
+    let key = FormulaTree::Leaf(compile(item, "key", &CALL_NAMES)?);
+    Some(FormulaTree::Map(vec![
+        ("table".to_owned(), FormulaTree::Literal(Value::from(table))),
+        ("key".to_owned(), key),
+    ]))
+}
+
+/// Returns true if a statement looks like one that only reads. If that is wrong, the database refuses it.
+fn is_query(sql: &str) -> bool {
+    let lines = sql.lines().filter(|line| !line.trim_start().starts_with("--"));
+    let code = lines.collect::<Vec<_>>().join(" ").to_lowercase();
+    let outside_texts = code.split('\'').step_by(2);
+    let words =
+        outside_texts.flat_map(|part| part.split(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | ':')));
+    let mut words = words.filter(|word| !word.is_empty());
+    words.next().is_some_and(|first| QUERIES.contains(&first)) && !words.any(|word| CHANGES.contains(&word))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_statement_that_reads_is_a_query() {
+        assert!(is_query(
+            "-- it's no update\n(SELECT updated_at FROM t WHERE action = 'delete' AND x = :update)"
+        ));
+        for other in
+            ["WITH gone AS (DELETE FROM t RETURNING *) SELECT 1", "SELECT 1 FROM t FOR UPDATE", "CALL p()"]
+        {
+            assert!(!is_query(other), "{other}");
+        }
+    }
+}
