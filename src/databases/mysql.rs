@@ -109,7 +109,11 @@ fn bind(arguments: &mut MySqlArguments, value: &str, is_time: bool) -> String {
             placeholder = format!("CAST(? AS DECIMAL(65, {scale}))");
             arguments.add(value.to_owned())
         }
-        _ if is_time => arguments.add(to_utc(&json::unquote(value))),
+        _ if is_time => {
+            // MariaDB would drop the fraction of the second.
+            "CAST(? AS DATETIME(6))".clone_into(&mut placeholder);
+            arguments.add(to_utc(&json::unquote(value)))
+        }
         _ => arguments.add(json::unquote(value)),
     };
     added.expect("texts and numbers can be encoded");

@@ -46,7 +46,9 @@ impl DatabaseSchema {
         let mut head = tokens.iter().take_while(|token| **token != Token::LParen);
         let at = head.position(|token| is_any(token, &["table", "view"]))?;
         let (is_table, creates) = (is_any(&tokens[at], &["table"]), is_any(&tokens[0], &["create"]));
-        if !creates && !is_any(&tokens[0], &["alter"]) {
+        // Publications and triggers name tables too.
+        let only_names = tokens[..at].iter().any(|token| is_any(token, &["publication", "trigger"]));
+        if only_names || !(creates || is_any(&tokens[0], &["alter"])) {
             return None;
         }
         let (name, rest) = self.take_name(&tokens[at + 1..])?;

@@ -9,6 +9,7 @@ CREATE TABLE public.moves (id bigint, sku text, amount numeric, at timestamp wit
 CREATE TABLE public.old_moves (reason text) INHERITS (public.moves);
 CREATE VIEW public.low AS SELECT stock.sku FROM public.stock;
 ALTER TABLE ONLY public.stock ADD CONSTRAINT stock_pkey PRIMARY KEY (sku);
+CREATE PUBLICATION changes FOR TABLE stock;
 ALTER TABLE public.moves OWNER TO postgres;
 ALTER TABLE moves ADD COLUMN IF NOT EXISTS late boolean;
 "#;

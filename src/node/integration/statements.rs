@@ -107,7 +107,7 @@ impl StatementChecker<'_> {
             let Some(text) = node.as_text() else { continue };
             for (name, at) in list_parameters(text, self.dialect) {
                 unused.remove(name);
-                self.check_parameter(name, &names, (self.find_place(node, at), &sql_path));
+                self.check_parameter(name, &names, (self.find_place(node, at), &*sql_path));
             }
             if is_checked {
                 for mistake in check_statement(text, self.dialect, self.schema.as_ref()) {

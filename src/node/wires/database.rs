@@ -23,7 +23,7 @@ pub(super) async fn send(client: &DatabaseClient, request: &WireRequest) -> Resu
     let call: SqlCall = serde_json::from_slice(&request.body)
         .map_err(|_error| WireError::Unsent("a database takes only operations with `sql`".to_owned()))?;
     let (sockets, limits) = (find_sockets(&address, request), (request.timeout, request.response_max));
-    match client.call((&request.connector, &address), sockets, &call, limits).await {
+    match client.call((&*request.connector, &address), sockets, &call, limits).await {
         Ok(answer) => Ok(to_response(200, answer)),
         Err(Error::Unavailable(why)) => Err(WireError::Unsent(why)),
         Err(Error::Lost(why)) => Err(WireError::Lost(why)),
