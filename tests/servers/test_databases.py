@@ -223,8 +223,8 @@ def test_polling_skips_neither_equal_versions_nor_late_commits(folder, postgres)
         with late.transaction():
             late.execute("INSERT INTO counted (id, key, n) VALUES ('late', 'late', 1)")
             postgres.send([make_message(f"page-{key}", n) for n in range(1, 52) for key in range(10)])
-            calls = node.fields("poll/inbox").get("run", 0)
-            node.wait_for(lambda: node.fields("poll/inbox").get("run", 0) > calls + 1, "a whole poll")
+            ends = set()
+            node.wait_for(lambda: ends.add(node.fields("poll/inbox").get("done_at")) or len(ends) > 2, "a whole poll")
         node.wait_for(lambda: read_count(node, "late") == 1 and read_count(node, "page-9") == 51, "all rows")
 
 
@@ -252,7 +252,7 @@ def test_changes_arrive_typed_and_in_order_and_an_idle_slot_advances(folder, pos
     send = {"event": "log.added", "to": {"process": "log", "key": "body.table"}, "map": {"change": "body"}}
     source = {"source": "levels", "owner": OWNER, "consume": {"connector": "shop", "slot": "levels", "publication": "Levels"}}
     files = {
-        "processes/log.yaml": process | {"messages": messages, "states": states},
+        "processes/log.yaml": process | {"messages": messages, "effects": {}, "states": states},
         "sources/levels.yaml": source | {"messages": {"levels": {"send": [send]}}},
         "connectors/shop.yaml": {"connector": "shop", "owner": OWNER, **postgres.describe_access()},
     }

@@ -1,6 +1,6 @@
 //! Compares the names in a statement with a schema.
 //!
-//! A false error would stop a right statement from being deployed, so all parts of a statement share one scope: a column without a table in
+//! A false error would stop a right statement from being deployed, so a statement shares one scope with the subqueries that it reads from: a column without a table in
 //! front is right if any table of the statement has it. A name is not checked if it may belong to something whose columns are unknown.
 
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ const BUILT_IN: &str = "default current_date current_time current_timestamp curr
     microsecond second minute hour day week month quarter year date time datetime";
 
 /// The names that a statement defines and uses.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct StatementNames<'s> {
     /// The tables, each as the parts of its name and with the name by which the statement refers to it.
     pub(super) tables: Vec<(Vec<&'s Ident>, String)>,
@@ -29,6 +29,8 @@ pub(super) struct StatementNames<'s> {
     pub(super) columns: Vec<(Option<String>, &'s Ident)>,
     /// True if it reads from something whose columns are unknown.
     pub(super) is_open: bool,
+    /// The subqueries in its expressions. They see its names, but it does not see theirs.
+    pub(super) inner: Vec<StatementNames<'s>>,
 }
 
 /// Returns a name in lower case.
@@ -58,7 +60,22 @@ impl StatementNames<'_> {
                 mistakes.push(report("column", column, known));
             }
         }
+        for inner in &self.inner {
+            mistakes.extend(self.extend_scope(inner.clone()).check(sql, schema));
+        }
+        mistakes.sort_by_key(|mistake| mistake.at);
+        mistakes.dedup_by_key(|mistake| mistake.at);
         mistakes
+    }
+
+    /// Adds the names of this statement to those of a subquery.
+    fn extend_scope(&self, mut inner: Self) -> Self {
+        inner.tables.extend(self.tables.iter().cloned());
+        inner.subqueries.extend(self.subqueries.iter().cloned());
+        inner.aliases.extend(self.aliases.iter().cloned());
+        inner.outputs.extend(self.outputs.iter().cloned());
+        inner.is_open |= self.is_open;
+        inner
     }
 
     fn is_relation(&self, key: &str) -> bool {

@@ -76,6 +76,8 @@ fn a_wrong_name_is_found_at_its_place() {
         ("UPDATE stock SET positive = 1", "column positive = 1"),
         ("DELETE FROM moves RETURNING idd", "column idd"),
         ("SELECT 1; SELECT 2", "NotOne"),
+        ("DELETE FROM stock WHERE sku IN (SELECT sku FROM low) AND late", "column late"),
+        ("SELECT 1 FROM stock WHERE EXISTS (SELECT 1 FROM moves WHERE quantity = amont)", "column amont)"),
         ("COMMIT", "NotAboutRows"),
     ] {
         assert_eq!(check(sql, SqlDialect::Postgres), [expected], "{sql}");

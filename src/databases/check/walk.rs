@@ -156,6 +156,13 @@ impl<'s> StatementNames<'s> {
         }
     }
 
+    /// Adds a subquery that is part of an expression.
+    fn add_inner(&mut self, query: &'s Query) {
+        let mut inner = Self::default();
+        inner.add_query(query);
+        self.inner.push(inner);
+    }
+
     fn add_body(&mut self, body: &'s SetExpr) {
         match body {
             SetExpr::Select(select) => self.add_select(select),
@@ -196,6 +203,8 @@ impl<'s> StatementNames<'s> {
                     if let Expr::Function(function) = expr {
                         self.outputs.insert(to_last_key(&function.name));
                     }
+                    // It names that of a subquery after the subquery's own column.
+                    self.is_open |= matches!(expr, Expr::Subquery(_));
                     self.add_expression(expr);
                 }
                 SelectItem::ExprWithAlias { expr, alias } => {
@@ -308,7 +317,7 @@ impl<'s> StatementNames<'s> {
                 self.add_expression(expr);
                 match target {
                     InTarget::List(items) => self.add_expressions(items),
-                    InTarget::Subquery(query) => self.add_query(query),
+                    InTarget::Subquery(query) => self.add_inner(query),
                     _ => {}
                 }
             }
@@ -316,7 +325,7 @@ impl<'s> StatementNames<'s> {
                 self.add_expressions(operand.as_deref().into_iter().chain(else_result.as_deref()));
                 self.add_expressions(conditions.iter().flat_map(|case| [&case.condition, &case.result]));
             }
-            Expr::Exists { subquery, .. } | Expr::Subquery(subquery) => self.add_query(subquery),
+            Expr::Exists { subquery, .. } | Expr::Subquery(subquery) => self.add_inner(subquery),
             Expr::Tuple(items) => self.add_expressions(items),
             Expr::Array(array) => self.add_expressions(&array.elem),
             Expr::Function(function) => self.add_function(function),
@@ -327,7 +336,7 @@ impl<'s> StatementNames<'s> {
     fn add_function(&mut self, function: &'s Function) {
         match &function.args {
             FunctionArguments::None => {}
-            FunctionArguments::Subquery(query) => self.add_query(query),
+            FunctionArguments::Subquery(query) => self.add_inner(query),
             // The arguments of these are sequences and keywords.
             FunctionArguments::List(_)
                 if matches!(
