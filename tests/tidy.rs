@@ -22,6 +22,8 @@ const HOMES: &[(&str, &str)] = &[
     ("apache-avro", "encodings"),
     ("prost-reflect", "encodings"),
     ("protox", "encodings"),
+    ("sqlparser", "databases"),
+    ("sqlx", "databases"),
     ("lettre", "files"),
     ("russh", "files"),
     ("ractor", "host"),

@@ -27,6 +27,7 @@ mod budget;
 mod classify;
 mod connection;
 mod control;
+pub mod database;
 mod digest;
 mod encoding;
 mod formula;

@@ -40,6 +40,7 @@ impl BrokerClients {
             #[cfg(not(feature = "kafka"))]
             BrokerKind::Kafka => Err(Error::Unreachable(NO_KAFKA.join(": "))),
             BrokerKind::Nats => Box::pin(self.nats.publish(request)).await,
+            BrokerKind::Postgres => Err(Error::Unreachable("a database takes no messages".to_owned())),
         };
         match published {
             Ok(()) => Ok(to_response(200, &serde_json::json!({}))),
@@ -66,6 +67,7 @@ pub(super) async fn subscribe(
         #[cfg(not(feature = "kafka"))]
         Some(BrokerKind::Kafka) => Err(WireError::Unsent(NO_KAFKA.join(": "))),
         Some(BrokerKind::Nats) => Box::pin(nats::subscribe(request, queue)).await,
+        Some(BrokerKind::Postgres) => super::database::subscribe(request, queue).await,
         None => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }
 }
