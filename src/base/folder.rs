@@ -21,6 +21,20 @@ pub struct FolderRules {
     pub archive: Option<String>,
     /// True if the id of a file is the hash of its content, because its rows are recognised by it.
     pub is_hashed: bool,
+    /// Set if the folder is a mailbox, whose mails are its files. `archive` is then another mailbox.
+    #[serde(default)]
+    pub mailbox: Option<MailboxRules>,
+}
+
+/// The rules for watching a mailbox.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MailboxRules {
+    /// The name of the mailbox, e.g. `INBOX`.
+    pub name: String,
+    /// The user whose mailbox it is, if the connector signs in with a token.
+    pub user: Option<String>,
+    /// The flag that stored mails get instead of being moved or deleted, as IMAP writes it.
+    pub flag: Option<String>,
 }
 
 /// A file in the state in which it is read.
@@ -34,6 +48,9 @@ pub struct FileVersion {
     pub modified: i64,
     /// Identifies the file; equal for the same content if [`FolderRules::is_hashed`].
     pub id: String,
+    /// The name of this version in its system: the `ETag` of an object, or the numbering of a mailbox. Empty in a file system.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub tag: String,
 }
 
 /// The progress of reading a file, which decides what happens to it next.

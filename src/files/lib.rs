@@ -1,11 +1,14 @@
-//! Folders, SFTP servers and mail servers: carries out the calls of connectors that are not made over HTTP.
+//! Folders, SFTP servers, buckets and mail servers: carries out the calls of connectors that are not made over HTTP.
 //!
 //! Their operations are requests and answers like all others, so that queues, limits, retries and pauses work as for every system: a `PUT`
-//! writes a file, a `POST` to a folder takes the next part of its files, a `POST` to a mail server sends a mail.
+//! writes a file, a `POST` to a folder or a mailbox takes the next part of its files or mails, a `POST` by SMTP sends a mail.
 
+mod bucket;
+mod credentials;
 mod local;
 mod location;
 mod mail;
+mod mailbox;
 mod put;
 mod sftp;
 mod store;
@@ -15,8 +18,11 @@ use std::net::SocketAddr;
 
 use http::Method;
 
+pub use bucket::BucketService;
+use bucket::ObjectBucket;
 use local::LocalFolders;
 pub use location::{PlaceAddress, Protocol};
+use mailbox::ImapSessions;
 use sftp::SftpSessions;
 use store::{FileError, FileStore};
 use watch::SeenFiles;
@@ -32,6 +38,10 @@ pub struct PlaceCall<'c> {
     pub addresses: &'c [SocketAddr],
     /// The credentials, as in the header `Authorization`.
     pub authorization: Option<&'c str>,
+    /// The client for buckets. It must follow no redirects, and refuse the addresses that the connector may not call.
+    pub http: &'c reqwest::Client,
+    /// The media type of the body.
+    pub media_type: Option<&'c str>,
     /// The body.
     pub body: &'c [u8],
 }
@@ -67,6 +77,7 @@ pub enum PlaceError {
 #[derive(Debug, Default)]
 pub struct PlaceClient {
     sessions: SftpSessions,
+    mailboxes: ImapSessions,
     seen: SeenFiles,
 }
 
@@ -78,6 +89,8 @@ impl PlaceClient {
     pub async fn call(&self, call: PlaceCall<'_>) -> Result<PlaceAnswer, PlaceError> {
         let result = match call.location.protocol {
             Protocol::Mail(security) => mail::send(&call, security).await,
+            Protocol::Mailbox(security) => Box::pin(self.mailboxes.take(&call, security)).await,
+            Protocol::Bucket(service) => Box::pin(self.call_bucket(&call, service)).await,
             Protocol::Folder => self.serve(&call, &LocalFolders).await,
             Protocol::Sftp => Box::pin(self.call_sftp(&call)).await,
         };
@@ -104,14 +117,29 @@ impl PlaceClient {
         }
     }
 
-    async fn serve(&self, call: &PlaceCall<'_>, store: &dyn FileStore) -> Result<String, FileError> {
+    async fn call_bucket(&self, call: &PlaceCall<'_>, service: BucketService) -> Result<String, FileError> {
+        let bucket = ObjectBucket::open(call, service)?;
+        match *call.method {
+            Method::PUT => bucket.put(call.body, call.media_type).await,
+            Method::POST => {
+                watch::take(&bucket, &call.location.address, bucket.path(), call.body, &self.seen).await
+            }
+            _ => Err(refuse_method()),
+        }
+    }
+
+    async fn serve(&self, call: &PlaceCall<'_>, store: &impl FileStore) -> Result<String, FileError> {
         let path = &call.location.path;
         match *call.method {
             Method::PUT => put::write(store, path, call.body).await,
             Method::POST => watch::take(store, &call.location.address, path, call.body, &self.seen).await,
-            _ => Err(FileError::Invalid(
-                "a folder takes files with `put`, and gives them to sources that `watch` it".to_owned(),
-            )),
+            _ => Err(refuse_method()),
         }
     }
+}
+
+fn refuse_method() -> FileError {
+    FileError::Invalid(
+        "a folder takes files with `put`, and gives them to sources that `watch` it".to_owned(),
+    )
 }

@@ -29,7 +29,7 @@ fn to_file_error(path: &str, error: &io::Error) -> FileError {
 fn to_entry(name: String, metadata: &std::fs::Metadata) -> FileEntry {
     let modified = metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
     let modified = modified.and_then(|since| i64::try_from(since.as_millis()).ok()).unwrap_or_default();
-    FileEntry { name, size: metadata.len(), modified }
+    FileEntry { name, size: metadata.len(), modified, tag: String::new() }
 }
 
 /// Opens a regular file. A symbolic link is refused, even if it replaces the file at this moment: write access to a watched folder must not give

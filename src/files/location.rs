@@ -3,6 +3,11 @@
 use percent_encoding::percent_decode_str;
 use url::Url;
 
+use super::bucket::BucketService;
+
+/// The schemes of all places. Each may be followed by a `+` and more.
+const SCHEMES: [&str; 9] = ["file", "sftp", "smtp", "smtps", "imap", "imaps", "s3", "gs", "azure"];
+
 /// The protocol of a folder or a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Protocol {
@@ -12,6 +17,10 @@ pub enum Protocol {
     Sftp,
     /// SMTP.
     Mail(MailSecurity),
+    /// IMAP.
+    Mailbox(MailSecurity),
+    /// A bucket, over HTTP.
+    Bucket(BucketService),
 }
 
 /// The encryption of the connection to a mail server.
@@ -32,16 +41,16 @@ pub struct PlaceAddress {
     pub protocol: Protocol,
     /// The whole address.
     pub address: String,
-    /// Host and port; `None` for a folder of this machine.
+    /// Host and port; `None` for a folder of this machine, and for a bucket, whose server the HTTP client finds.
     pub server: Option<(String, u16)>,
     /// The path, decoded. That of SFTP begins in the home folder if it began with `/~/`.
     pub path: String,
 }
 
 impl PlaceAddress {
-    /// Returns true for the address of a folder, an SFTP server or a mail server.
+    /// Returns true for the address of a folder, an SFTP server, a bucket or a mail server.
     pub fn is_place(address: &str) -> bool {
-        ["file:", "sftp:", "smtp:", "smtps:", "smtp+"].iter().any(|scheme| address.starts_with(scheme))
+        address.split_once([':', '+']).is_some_and(|(scheme, _)| SCHEMES.contains(&scheme))
     }
 
     /// Parses an address such as `sftp://files.example/in/a.csv`.
@@ -56,10 +65,16 @@ impl PlaceAddress {
             "smtps" => (Protocol::Mail(MailSecurity::Tls), 465),
             "smtp" => (Protocol::Mail(MailSecurity::StartTls), 587),
             "smtp+optional" => (Protocol::Mail(MailSecurity::Optional), 25),
+            "imaps" => (Protocol::Mailbox(MailSecurity::Tls), 993),
+            "imap" => (Protocol::Mailbox(MailSecurity::StartTls), 143),
+            "s3" | "s3+https" | "s3+http" => (Protocol::Bucket(BucketService::S3), 0),
+            "gs" | "gs+https" | "gs+http" => (Protocol::Bucket(BucketService::Google), 0),
+            "azure" | "azure+https" | "azure+http" => (Protocol::Bucket(BucketService::Azure), 0),
             other => return Err(format!("nothing is reached by `{other}`")),
         };
         let host = url.host_str().map(|host| host.trim_matches(['[', ']']).to_owned());
-        let server = (protocol != Protocol::Folder).then(|| host.unwrap_or_default());
+        let has_server = !matches!(protocol, Protocol::Folder | Protocol::Bucket(_));
+        let server = has_server.then(|| host.unwrap_or_default());
         let server = server.map(|host| (host, url.port().unwrap_or(port)));
         // `Url` has resolved `..` already, so the text itself is read.
         let rest = address.split_once("://").map_or("", |(_, rest)| rest);

@@ -19,6 +19,7 @@ use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
 use super::PlaceCall;
+use super::credentials::PlaceCredentials;
 use super::location::MailSecurity;
 use super::store::FileError;
 
@@ -187,7 +188,7 @@ async fn connect(
             "the server offers no encryption: use another port, e.g. `smtps://`, or set `insecure: true` knowing that others can read the mails".to_owned(),
         ));
     }
-    if let Some((user, password)) = read_credentials(call.authorization) {
+    if let PlaceCredentials::Password { user, password } = PlaceCredentials::parse(call.authorization) {
         if !connection.is_encrypted() && !is_here {
             return Err(FileError::Unsent("a password is not sent without encryption".to_owned()));
         }
@@ -204,12 +205,6 @@ async fn connect(
 async fn with_timeout<T>(work: impl Future<Output = T>) -> Result<T, FileError> {
     let result = tokio::time::timeout(TIMEOUT, work).await;
     result.map_err(|_elapsed| FileError::Unsent("the server does not answer".to_owned()))
-}
-
-fn read_credentials(authorization: Option<&str>) -> Option<(String, String)> {
-    let plain = STANDARD.decode(authorization?.strip_prefix("Basic ")?).ok()?;
-    let (user, password) = std::str::from_utf8(&plain).ok()?.split_once(':')?;
-    Some((user.to_owned(), password.to_owned()))
 }
 
 async fn transmit(connection: &mut AsyncSmtpConnection, mail: &Message) -> Result<(), FileError> {

@@ -203,7 +203,7 @@ fn to_file_error(path: &str, error: SftpError) -> FileError {
 
 fn to_entry(name: String, attributes: &FileAttributes) -> FileEntry {
     let modified = i64::from(attributes.mtime.unwrap_or_default()) * 1000;
-    FileEntry { name, size: attributes.size.unwrap_or_default(), modified }
+    FileEntry { name, size: attributes.size.unwrap_or_default(), modified, tag: String::new() }
 }
 
 /// Returns true for a regular file. Servers that do not know permissions list only files and folders.

@@ -15,7 +15,7 @@ use syncline_base::folder::{FileProgress, FileVersion, FolderCursor, FolderPart,
 use syncline_base::wildcard::is_match;
 use tokio::time::Instant;
 
-use super::store::{FileEntry, FileError, FileStore, join};
+use super::store::{FileEntry, FileError, FilePageRequest, WatchedStore, join};
 
 /// The longest time for which a call waits to see whether a new file still changes. With a longer `settled`, the next call looks again.
 const WAIT_MAX: Duration = Duration::from_secs(10);
@@ -23,12 +23,28 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 /// Bytes read at once to compute the hash of a file.
 const HASH_PART: usize = 4 << 20;
 
+/// Names in a page of a bucket's list: in the page that is counted, and in the one in which the next file is expected.
+const PAGE_MAX: usize = 1000;
+const PAGE_MIN: usize = 20;
+
 /// The input of a call.
 #[derive(Debug, Deserialize)]
-struct TakeRequest {
-    rules: FolderRules,
+pub(crate) struct TakeRequest {
+    pub(crate) rules: FolderRules,
     #[serde(default)]
     cursor: Option<String>,
+}
+
+impl TakeRequest {
+    pub(crate) fn parse(body: &[u8]) -> Result<Self, FileError> {
+        serde_json::from_slice(body).map_err(|_error| {
+            FileError::Invalid("a folder or a mailbox is read by a source that watches it".to_owned())
+        })
+    }
+
+    pub(crate) fn parse_cursor(&self) -> Option<FolderCursor> {
+        self.cursor.as_deref().and_then(FolderCursor::parse)
+    }
 }
 
 /// The times since which the files of each watched folder have not changed, as far as this node has seen.
@@ -58,22 +74,23 @@ impl SeenFiles {
 
 /// Returns the next part of the files in `folder`, a [`FolderPart`] in JSON. `address` identifies the folder.
 pub(crate) async fn take(
-    store: &dyn FileStore,
+    store: &dyn WatchedStore,
     address: &str,
     folder: &str,
     request: &[u8],
     seen: &SeenFiles,
 ) -> Result<String, FileError> {
-    let request: TakeRequest = serde_json::from_slice(request).map_err(|error| {
-        FileError::Invalid(format!("a folder is read by a source that watches it: {error}"))
-    })?;
+    let request = TakeRequest::parse(request)?;
+    if request.rules.mailbox.is_some() {
+        return Err(FileError::Invalid("only a mail server (`imaps://`) has a `mailbox`".to_owned()));
+    }
     let watched = WatchedFolder { store, address, path: folder, rules: &request.rules, seen };
-    let part = watched.take(request.cursor.as_deref().and_then(FolderCursor::parse)).await?;
+    let part = watched.take(request.parse_cursor()).await?;
     serde_json::to_string(&part).map_err(|error| FileError::Failed(error.to_string()))
 }
 
 struct WatchedFolder<'w> {
-    store: &'w dyn FileStore,
+    store: &'w dyn WatchedStore,
     address: &'w str,
     path: &'w str,
     rules: &'w FolderRules,
@@ -98,13 +115,55 @@ impl WatchedFolder<'_> {
                 cursor.file.name
             }
         };
-        let (next, waiting) = self.choose(&after).await?;
+        let (next, waiting) = if self.store.is_bucket() {
+            self.choose_object(&after).await?
+        } else {
+            self.choose(&after).await.map(|(next, waiting)| (next, Some(waiting)))?
+        };
         let Some(file) = next else {
-            return Ok(FolderPart { waiting: Some(waiting), ..FolderPart::default() });
+            return Ok(FolderPart { waiting, ..FolderPart::default() });
         };
         let id = self.compute_fingerprint(&file).await?;
-        let file = FileVersion { name: file.name, size: file.size, modified: file.modified, id };
-        self.read_part(file, 0, Some(waiting)).await
+        let file =
+            FileVersion { name: file.name, size: file.size, modified: file.modified, id, tag: file.tag };
+        self.read_part(file, 0, waiting).await
+    }
+
+    /// Returns the first object after `after`, with one page of the list in memory. At the beginning and the end of a run, also returns how many
+    /// objects of the first page are not stored yet.
+    async fn choose_object(&self, after: &str) -> Result<(Option<FileEntry>, Option<u64>), FileError> {
+        let prefix = self.rules.files.split('*').next().unwrap_or_default();
+        let count =
+            |files: &[FileEntry]| files.iter().filter(|file| self.is_wanted(&file.name)).count() as u64;
+        let (mut token, mut waiting) = (None, None);
+        loop {
+            let files_max = if token.is_none() && !after.is_empty() { PAGE_MIN } else { PAGE_MAX };
+            let page =
+                self.store.list_page(self.path, FilePageRequest { prefix, after, token, files_max }).await?;
+            waiting = waiting.or_else(|| after.is_empty().then(|| count(&page.files)));
+            for file in
+                page.files.iter().filter(|file| file.name.as_str() > after && self.is_wanted(&file.name))
+            {
+                let Some(marker) = &self.rules.marker else { return Ok((Some(file.clone()), waiting)) };
+                let marker = format!("{}{marker}", file.name);
+                let is_beyond =
+                    page.next.is_some() && page.files.last().is_some_and(|last| last.name < marker);
+                if page.files.iter().any(|other| other.name == marker)
+                    || (is_beyond && self.store.find_file(&join(self.path, &marker)).await?.is_some())
+                {
+                    return Ok((Some(file.clone()), waiting));
+                }
+            }
+            token = page.next;
+            if token.is_none() {
+                break;
+            }
+        }
+        if waiting.is_none() {
+            let first = FilePageRequest { prefix, files_max: PAGE_MAX, ..FilePageRequest::default() };
+            waiting = Some(count(&self.store.list_page(self.path, first).await?.files));
+        }
+        Ok((None, waiting))
     }
 
     /// Returns the first file after `after` that is complete, and how many are not stored yet.
@@ -112,7 +171,7 @@ impl WatchedFolder<'_> {
         let settled = Duration::from_millis(self.rules.settled_ms);
         let mut has_waited = settled > WAIT_MAX;
         loop {
-            let all = self.store.list(self.path).await?;
+            let all = self.store.list_page(self.path, FilePageRequest::default()).await?.files;
             let names: BTreeSet<&str> = all.iter().map(|file| file.name.as_str()).collect();
             let mut files: Vec<FileEntry> =
                 all.iter().filter(|file| self.is_wanted(&file.name)).cloned().collect();
@@ -145,8 +204,7 @@ impl WatchedFolder<'_> {
     }
 
     async fn is_there(&self, file: &FileVersion) -> Result<bool, FileError> {
-        let found = self.store.find(&join(self.path, &file.name)).await?;
-        Ok(found.is_some_and(|found| (found.size, found.modified) == (file.size, file.modified)))
+        Ok(self.store.find_file(&join(self.path, &file.name)).await? == Some(to_entry(file)))
     }
 
     async fn read_part(
@@ -155,7 +213,8 @@ impl WatchedFolder<'_> {
         offset: u64,
         waiting: Option<u64>,
     ) -> Result<FolderPart, FileError> {
-        let content = self.store.read(&join(self.path, &file.name), offset, PART_MAX).await?;
+        let path = join(self.path, &file.name);
+        let content = self.store.read_version(&path, &to_entry(&file), offset, PART_MAX).await?;
         let is_last = content.len() < PART_MAX || offset + content.len() as u64 >= file.size;
         Ok(FolderPart { file: Some(file), offset, data: STANDARD.encode(content), is_last, waiting })
     }
@@ -163,12 +222,12 @@ impl WatchedFolder<'_> {
     async fn compute_fingerprint(&self, file: &FileEntry) -> Result<String, FileError> {
         let mut hash = Sha256::new();
         if !self.rules.is_hashed {
-            hash.update(format!("{} {} {}", file.name, file.size, file.modified));
+            hash.update(format!("{} {} {}{}", file.name, file.size, file.modified, file.tag));
             return Ok(hex::encode(&hash.finalize()[..16]));
         }
         let (path, mut offset) = (join(self.path, &file.name), 0);
         loop {
-            let content = self.store.read(&path, offset, HASH_PART).await?;
+            let content = self.store.read_version(&path, file, offset, HASH_PART).await?;
             hash.update(&content);
             offset += content.len() as u64;
             if content.len() < HASH_PART {
@@ -183,23 +242,31 @@ impl WatchedFolder<'_> {
         if !self.is_there(file).await? {
             return Ok(());
         }
+        let version = to_entry(file);
         match &self.rules.archive {
-            None => self.store.remove(&path).await?,
+            None => self.store.remove_version(&path, &version).await?,
             Some(archive) => {
                 let archive = join(self.path, archive);
-                self.store.create_folder(&archive).await?;
                 let mut target = join(&archive, &file.name);
-                if self.store.find(&target).await?.is_some() {
+                // An object with the same tag is the copy of a call that was interrupted.
+                let is_other = |found: FileEntry| found.tag.is_empty() || found != version;
+                if self.store.find_file(&target).await?.is_some_and(is_other) {
                     target = join(&archive, &add_to_name(&file.name, &file.id[..8]));
                 }
-                self.store.rename(&path, &target).await?;
+                self.store.archive_version(&path, &version, &archive, &target).await?;
             }
         }
-        match &self.rules.marker {
-            Some(marker) => self.store.remove(&format!("{path}{marker}")).await,
+        let Some(marker) = &self.rules.marker else { return Ok(()) };
+        let marker = format!("{path}{marker}");
+        match self.store.find_file(&marker).await? {
+            Some(found) => self.store.remove_version(&marker, &found).await,
             None => Ok(()),
         }
     }
+}
+
+fn to_entry(file: &FileVersion) -> FileEntry {
+    FileEntry { name: file.name.clone(), size: file.size, modified: file.modified, tag: file.tag.clone() }
 }
 
 /// Returns `stock.1f2e3d4c.csv` for `stock.csv`.

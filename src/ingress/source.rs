@@ -33,7 +33,7 @@ mod watch;
 
 pub use consume::ConsumeRule;
 pub use pull::{BatchRule, PollRule};
-pub use watch::WatchRule;
+pub use watch::{MailRule, WatchRule};
 
 /// Variables available in a source's expressions.
 pub const NAMES: [&str; 5] = ["body", "headers", "message", "now", "outer"];
@@ -239,7 +239,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let watch = watch.and_then(WatchRule::read);
     let consume = consume.and_then(ConsumeRule::read);
     let preset = match (asked_only && !is_queued, reads_documents) {
-        (true, true) => watch::read_documents(&mut top),
+        (true, true) => watch::read_documents(&mut top, watch.as_ref()),
         (true, false) => Some(Preset::without_webhook()),
         (false, _) => parse_preset(&mut top, presets),
     };
@@ -313,6 +313,11 @@ fn check_watch(
 ) {
     if watch.is_some() && is_polled {
         item.refuse("both `poll` and `watch`", "keep one of them, and write another source for the other");
+    }
+    if watch.is_some_and(WatchRule::reads_whole_mails) && !reads_documents {
+        let fix =
+            "say which attachments have the rows, e.g. `files: \"*.csv\"` in `watch`, or delete `batch`";
+        item.refuse("a mail has no rows for `batch`", fix);
     }
     if watch.is_some() && reads_documents && !asked_only {
         let message =

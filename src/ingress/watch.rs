@@ -4,6 +4,9 @@
 //! all rows of a part are stored. The state needed to continue in the middle of a file is kept in memory; after a restart, the file is read again
 //! from its beginning, up to the first row that is not stored.
 
+mod mail;
+mod mime;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -13,6 +16,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
+use syncline_actors::blob::Blob;
 use syncline_actors::class::{Latency, ServiceClass};
 use syncline_actors::expr::LazyVariable;
 use syncline_actors::format::BodyFormat;
@@ -22,7 +26,7 @@ use syncline_base::folder::{FileProgress, FileVersion, FolderCursor, FolderPart}
 
 use super::Ingress;
 use super::batches::{BatchParameters, Import, RowReader};
-use super::fate::{Fate, FateCounts};
+use super::fate::FateCounts;
 use super::feed::FeedSender;
 use super::hooks::{IngressStep, WebhookContext};
 use super::identify::{MessageIdentity, RawMessage};
@@ -76,6 +80,16 @@ struct UnreadablePart<'u> {
     event_type: &'u str,
 }
 
+/// A file that is read like the body of a webhook.
+struct WholeFile<'w> {
+    name: &'w str,
+    body: Bytes,
+    /// Headers besides its name and its id.
+    headers: &'w [(&'static str, &'w str)],
+    /// The files that the body has references to.
+    files: &'w [Blob],
+}
+
 /// The result of storing a part of a file.
 struct StoredPart {
     counts: FateCounts,
@@ -96,8 +110,7 @@ impl Ingress {
         cursor: &Value,
         result: &Value,
     ) -> Result<Value, PollError> {
-        let wrong =
-            "the connector does not answer like a folder: its `base_url` begins with `file:` or `sftp:`";
+        let wrong = "the connector does not answer like a folder or a mailbox: check its `base_url`";
         let part: FolderPart = serde_json::from_str(&result.to_json())
             .map_err(|_error| PollError::Unusable(wrong.to_owned()))?;
         let source = &receiver.source.name;
@@ -118,7 +131,10 @@ impl Ingress {
             return Ok(page_report(&Value::from(cursor.to_text()), true, 0, &FateCounts::default()));
         }
         let offset = part.offset + content.len() as u64;
-        let stored = if receiver.source.reads_documents() {
+        let stored = if let Some(rule) = receiver.source.watch.as_ref().and_then(|watch| watch.mail.as_ref())
+        {
+            Box::pin(self.store_mail(receiver, (rule, &file), (open, content, part.is_last))).await?
+        } else if receiver.source.reads_documents() {
             self.store_whole(receiver, &file, (open, content, part.is_last)).await?
         } else {
             self.store_rows(receiver, &file, (open, content, part.is_last), from_line).await?
@@ -202,21 +218,22 @@ impl Ingress {
             let open = Some(OpenFile::Whole(body));
             return Ok(StoredPart { counts, progress: FileProgress::Reading, line: 1, open });
         }
-        for fate in self.store_document(receiver, file, body.into()).await.map_err(PollError::Later)? {
-            counts.add(fate);
-        }
+        let whole = WholeFile { name: &file.name, body: body.into(), headers: &[], files: &[] };
+        self.store_document(receiver, whole, &mut counts).await.map_err(PollError::Later)?;
         Ok(StoredPart { counts, progress: FileProgress::Stored, line: 1, open: None })
     }
 
     async fn store_document(
         &self,
         receiver: &SourceReceiver,
-        file: &FileVersion,
-        body: Bytes,
-    ) -> Result<Vec<Fate>, String> {
-        let id = hex::encode(&Sha256::digest(&body)[..16]);
+        file: WholeFile<'_>,
+        counts: &mut FateCounts,
+    ) -> Result<(), String> {
+        let id = hex::encode(&Sha256::digest(&file.body)[..16]);
         let (mut parts, ()) = HttpRequest::new(()).into_parts();
-        for (name, value) in [("x-file-name", &file.name), ("x-file-id", &id)] {
+        for (name, value) in
+            [("x-file-name", file.name), ("x-file-id", &*id)].into_iter().chain(file.headers.iter().copied())
+        {
             if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
                 parts.headers.insert(name, value);
             }
@@ -228,7 +245,12 @@ impl Ingress {
             (&parts, format),
             batch_class(receiver),
         );
-        let steps = request.prepare(&body).await.map_err(|error| error.to_string())?;
+        let steps = if file.files.is_empty() {
+            request.prepare(&file.body).await
+        } else {
+            Box::pin(request.prepare_with_files(&file.body, file.files)).await
+        };
+        let steps = steps.map_err(|error| error.to_string())?;
         let mut steps: Vec<_> = steps
             .into_iter()
             .map(|(event_type, mut step)| {
@@ -241,14 +263,15 @@ impl Ingress {
                 (event_type, step)
             })
             .collect();
-        let mut fates = Vec::with_capacity(steps.len());
         while !steps.is_empty() {
             let some = steps.drain(..steps.len().min(STEPS)).enumerate();
             let some: Vec<_> = some.map(|(place, (event_type, step))| (place, event_type, step)).collect();
             let stored = Box::pin(request.store_steps(some.len(), some, &[])).await?;
-            fates.extend(stored.into_iter().map(|(fate, _)| fate));
+            for (fate, _) in stored {
+                counts.add(fate);
+            }
         }
-        Ok(fates)
+        Ok(())
     }
 
     /// Stores unreadable content in quarantine, once, however often it is read.
@@ -256,6 +279,16 @@ impl Ingress {
         &self,
         receiver: &SourceReceiver,
         part: UnreadablePart<'_>,
+    ) -> Result<(), PollError> {
+        self.quarantine_with(receiver, part, None).await
+    }
+
+    /// Stores unreadable content in quarantine, with the headers of the `mail` that it is.
+    async fn quarantine_with(
+        &self,
+        receiver: &SourceReceiver,
+        part: UnreadablePart<'_>,
+        mail: Option<Value>,
     ) -> Result<(), PollError> {
         let UnreadablePart { file, line, raw, why, event_type } = part;
         let (parts, ()) = HttpRequest::new(()).into_parts();
@@ -279,10 +312,11 @@ impl Ingress {
         let place = if line == 0 { file.name.clone() } else { format!("{}, line {line}", file.name) };
         let reason = format!("{place}: {why}");
         let kept = request.build_quarantined(&id, event_type, "schema", &reason, &message, &context);
-        let content = Value::map([
-            ("file", Value::from(&*file.name)),
-            ("line", Value::Int(i64::try_from(line).unwrap_or(0))),
-        ]);
+        let detail = match mail {
+            Some(mail) => ("mail", receiver.source.mask.redact(&mail)),
+            None => ("line", Value::Int(i64::try_from(line).unwrap_or(0))),
+        };
+        let content = Value::map([("file", Value::from(&*file.name)), detail]);
         let step = IngressStep::Keep(QuarantinedMessage { content, remember_ms: None, ..kept });
         let stored = Box::pin(request.store_with_retry(event_type.into(), step, Some(&id))).await;
         stored.map(drop).map_err(PollError::Later)

@@ -39,11 +39,14 @@ impl SystemWire {
             Some((host, port)) => find_server(host, *port, request.allow_private).await?,
             None => Vec::new(),
         };
+        let http = self.http.find_client(&request)?;
         let call = PlaceCall {
             method: &request.method,
             location: &location,
             addresses: &addresses,
             authorization: request.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()),
+            http: &http,
+            media_type: request.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()),
             body: &request.body,
         };
         let answer = tokio::time::timeout(request.timeout, self.places.call(call)).await;

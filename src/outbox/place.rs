@@ -1,4 +1,6 @@
-//! Addresses of connectors that are not for HTTP: folders, SFTP servers and mail servers.
+//! Addresses of connectors that are not for HTTP: folders, SFTP servers, buckets and mail servers.
+
+mod bucket;
 
 use std::net::SocketAddr;
 
@@ -7,11 +9,15 @@ use reqwest::Url;
 use super::contract::{BodyTemplate, ConnectorAuth, ConnectorDef};
 use super::resolve::{check_address, check_url};
 use super::wire::{WireError, look_up};
+pub(super) use bucket::hand_over_keys;
 
 /// Parses the address of a connector and checks whether it may be called. The error completes a sentence that begins with the setting's name.
 pub(super) fn check_base(text: &str, insecure: bool, allow_private: bool) -> Result<Url, String> {
     let scheme = text.split(':').next().unwrap_or_default();
-    if !matches!(scheme, "file" | "sftp" | "smtp" | "smtps") {
+    if bucket::is_bucket(text) {
+        return bucket::check_bucket(text, insecure, allow_private);
+    }
+    if !matches!(scheme, "file" | "sftp" | "smtp" | "smtps" | "imap" | "imaps") {
         return check_address(text, insecure, allow_private);
     }
     if !text[scheme.len()..].starts_with("://") {
@@ -24,7 +30,10 @@ pub(super) fn check_base(text: &str, insecure: bool, allow_private: bool) -> Res
         ("file", false) if url.path().trim_matches('/').is_empty() => {
             Err("is the root of this machine: name the folder, e.g. `file:///var/spool/syncline`".to_owned())
         }
-        ("sftp" | "smtp" | "smtps", false) => Err("names no server".to_owned()),
+        ("sftp" | "smtp" | "smtps" | "imap" | "imaps", false) => Err("names no server".to_owned()),
+        ("imap" | "imaps", true) if !url.path().trim_matches('/').is_empty() => {
+            Err("has a path: name the mailbox in `watch` of the source".to_owned())
+        }
         ("smtp", true) if insecure => {
             // Tells the client that it may send without encryption.
             url.set_scheme("smtp+optional").map_err(|()| "cannot be used".to_owned())?;
@@ -51,7 +60,37 @@ pub(super) fn check_use(connector: &ConnectorDef, address: &str) -> Result<(), &
     {
         return Err("a mail server takes `auth` with the scheme `basic` or `none`, and a folder `none`");
     }
+    if has_mailboxes(address) {
+        return check_mailbox(connector);
+    }
+    bucket::check_sign_in(connector, scheme)
+}
+
+fn check_mailbox(connector: &ConnectorDef) -> Result<(), &'static str> {
+    // Only the operations that sources add have a dot in their name.
+    if connector.operations.keys().any(|name| !name.contains('.')) {
+        return Err("a mailbox is only watched, and has no operations: mails are sent by `smtps://`");
+    }
+    if !has_token(&connector.auth) && !matches!(connector.auth, ConnectorAuth::Basic { .. }) {
+        return Err("a mailbox takes `auth` with the scheme `basic`, `bearer` or one of OAuth 2.0");
+    }
     Ok(())
+}
+
+/// Returns true if a scheme signs in with a bearer token.
+fn has_token(auth: &ConnectorAuth) -> bool {
+    use ConnectorAuth::{AuthorizationCode, Bearer, ClientCredentials, JwtBearer};
+    matches!(auth, Bearer { .. } | ClientCredentials { .. } | AuthorizationCode(_) | JwtBearer { .. })
+}
+
+/// Returns true for the address of a folder, an SFTP server or a bucket.
+pub fn has_folders(address: &str) -> bool {
+    address.starts_with("file:") || address.starts_with("sftp:") || bucket::is_bucket(address)
+}
+
+/// Returns true for the address of a mail server that is read by IMAP.
+pub fn has_mailboxes(address: &str) -> bool {
+    address.starts_with("imap:") || address.starts_with("imaps:")
 }
 
 /// Returns the addresses of a server.

@@ -16,7 +16,7 @@ use super::contract::{
 };
 use super::jwt::AssertionSigner;
 use super::oauth1::OauthSigner;
-use super::place::{check_base, check_use};
+use super::place::{check_base, check_use, hand_over_keys};
 use super::seal::SealingKeys;
 use super::token::{ClientProof, TokenClient};
 use super::wire::{ClientIdentity, Reach, classify_ip, is_local_name};
@@ -57,6 +57,7 @@ pub(super) fn resolve(
     let mut resolution = Resolution { connector, lookup, problems: Vec::new() };
     let base = resolution.resolve_base();
     let scheme = resolution.resolve_scheme(base.as_ref());
+    let scheme = scheme.and_then(|scheme| hand_over_keys(scheme, base.as_ref()));
     let extras = resolution.resolve_extras();
     match (base, scheme, resolution.problems.is_empty()) {
         (Some(base), Some(scheme), true) => {

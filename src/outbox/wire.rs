@@ -166,7 +166,10 @@ impl HttpWire {
     }
 
     /// Returns the client for a request.
-    fn find_client(&self, request: &WireRequest) -> Result<reqwest::Client, WireError> {
+    ///
+    /// # Errors
+    /// [`WireError::Unsent`] if its certificate cannot be used.
+    pub fn find_client(&self, request: &WireRequest) -> Result<reqwest::Client, WireError> {
         let allow_private = request.allow_private;
         let Some(identity) = &request.identity else {
             return Ok(if allow_private { self.private.clone() } else { self.guarded.clone() });

@@ -24,8 +24,26 @@ impl VerifiedRequest<'_> {
         &self,
         body: &Bytes,
     ) -> Result<Vec<(Arc<str>, IngressStep)>, DeliverError> {
-        let (mut steps, files) = self.receiver.turns.run(|| self.plan_without_files(body)).await;
-        self.hold_foreign_references(&mut steps, &files);
+        let (steps, files) = self.receiver.turns.run(|| self.plan_without_files(body)).await;
+        self.store_files(steps, &files).await
+    }
+
+    /// Plans the steps of a body that has references to `files` already, and stores the files.
+    pub(crate) async fn prepare_with_files(
+        &self,
+        body: &Bytes,
+        files: &[Blob],
+    ) -> Result<Vec<(Arc<str>, IngressStep)>, DeliverError> {
+        let steps = self.receiver.turns.run(|| self.plan(body)).await;
+        self.store_files(steps, files).await
+    }
+
+    async fn store_files(
+        &self,
+        mut steps: Vec<(Arc<str>, IngressStep)>,
+        files: &[Blob],
+    ) -> Result<Vec<(Arc<str>, IngressStep)>, DeliverError> {
+        self.hold_foreign_references(&mut steps, files);
         let mut owners = Vec::with_capacity(steps.len());
         for (_, step) in &mut steps {
             match step {
@@ -36,7 +54,7 @@ impl VerifiedRequest<'_> {
                 IngressStep::Ignore => {}
             }
         }
-        self.ingress.store_blobs(owners, &files).await?;
+        self.ingress.store_blobs(owners, files).await?;
         Ok(steps)
     }
 

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use syncline_actors::document::Problem;
 use syncline_ingress::source::{SourceDef, WatchRule};
-use syncline_outbox::contract::{ConnectorDef, Setting, watch_folder};
+use syncline_outbox::contract::{ConnectorAuth, ConnectorDef, Setting, watch_folder};
+use syncline_outbox::place::{has_folders, has_mailboxes};
 
 use super::Loader;
 
@@ -24,12 +25,8 @@ impl Loader<'_> {
                 self.report_unknown(&named.place, &named.path, "connector", &named.value, &names);
                 continue;
             };
-            if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url
-                && !address.starts_with("file:")
-                && !address.starts_with("sftp:")
-            {
-                let message = format!("connector `{}` has no folders", named.value);
-                let fix = "name one whose `base_url` begins with `file:` or `sftp:`";
+            if let Err((mistake, fix)) = check_connector(watch, connector) {
+                let message = format!("connector `{}` {mistake}", named.value);
                 self.reader.note(Problem::error(named.place.clone(), &named.path, message).fix(fix));
                 continue;
             }
@@ -37,5 +34,31 @@ impl Loader<'_> {
             let operation = watch_folder(&name, &watch.folder, &watch.rules);
             connector.operations.insert(name, Arc::new(operation));
         }
+    }
+}
+
+/// Checks that a connector has what a source watches. Returns the mistake, after the connector's name, and its fix.
+fn check_connector(watch: &WatchRule, connector: &ConnectorDef) -> Result<(), (&'static str, &'static str)> {
+    let mailbox = watch.rules.mailbox.as_ref();
+    if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url {
+        match (mailbox.is_some(), has_mailboxes(address)) {
+            (true, false) => {
+                return Err(("has no mailboxes", "name one whose `base_url` begins with `imaps:`"));
+            }
+            (false, true) => return Err(("has no folders, but mailboxes", "add `mailbox: INBOX`")),
+            (false, false) if !has_folders(address) => {
+                let fix = "name one whose `base_url` begins with `file:`, `sftp:`, `s3:`, `gs:` or `azure:`";
+                return Err(("has no folders", fix));
+            }
+            _ => {}
+        }
+    }
+    let has_password = matches!(connector.auth, ConnectorAuth::Basic { .. });
+    match mailbox.map(|mailbox| mailbox.user.is_some()) {
+        Some(false) if !has_password => {
+            Err(("signs in with a token, which names no user", "add `user: ADDRESS`"))
+        }
+        Some(true) if has_password => Err(("names its user itself", "delete `user`")),
+        _ => Ok(()),
     }
 }

@@ -21,12 +21,17 @@ pub fn watch_folder(name: &str, folder: &str, rules: &FolderRules) -> OperationD
     let cursor =
         Formula::compile("input.cursor", &["input"], &Tables::default()).expect("it is an expression");
     let optional = |value: &Option<String>| value.as_deref().map_or(Value::Null, Value::from);
+    let mailbox = rules.mailbox.as_ref().map_or(Value::Null, |mailbox| {
+        let name = Value::from(mailbox.name.as_str());
+        Value::map([("name", name), ("user", optional(&mailbox.user)), ("flag", optional(&mailbox.flag))])
+    });
     let rules = Value::map([
         ("files", Value::from(rules.files.as_str())),
         ("marker", optional(&rules.marker)),
         ("settled_ms", Value::Int(i64::try_from(rules.settled_ms).unwrap_or(i64::MAX))),
         ("archive", optional(&rules.archive)),
         ("is_hashed", Value::Bool(rules.is_hashed)),
+        ("mailbox", mailbox),
     ]);
     let body = vec![
         ("rules".to_owned(), FormulaTree::Literal(rules)),

@@ -13,17 +13,18 @@ use crate::contract::{
     AttachmentTemplate, BodyTemplate, FormattedBody, FormulaTree, MailTemplate, PathPiece, RequestTemplate,
     Setting,
 };
+use crate::place::{has_folders, has_mailboxes};
 
 /// The fields of a mail that are expressions; true for those that every mail has.
 const FIELDS: [(&str, bool); 6] =
     [("from", true), ("to", true), ("cc", false), ("bcc", false), ("reply_to", false), ("subject", true)];
 
-/// Returns true if the address leads to a folder, as far as the file says it.
+/// Returns true if the address leads to a folder or a mailbox, as far as the file says it.
 pub(super) fn is_folder(base_url: Option<&Setting>) -> bool {
     let Some(Setting::Plain(address) | Setting::Ref { default: Some(address), .. }) = base_url else {
         return false;
     };
-    address.starts_with("sftp:") || address.starts_with("file:")
+    has_folders(address) || has_mailboxes(address)
 }
 
 /// Returns true if the operation writes a file or sends a mail. Both can be repeated.
@@ -83,6 +84,9 @@ fn parse_mail(mut mail: Fields<'_>) -> Option<MailTemplate> {
 
 fn parse_attachment(item: &Item<'_>) -> Option<AttachmentTemplate> {
     let mut fields = item.fields()?;
+    if let Some(file) = fields.optional("file") {
+        return parse_stored_file(fields, &file);
+    }
     let name = fields.require("name").and_then(|item| parse_leaf(&item));
     let (body, base64) = (fields.optional("body"), fields.optional("base64"));
     let media_type = fields.optional("type").and_then(|item| parse_leaf(&item));
@@ -105,10 +109,29 @@ fn parse_attachment(item: &Item<'_>) -> Option<AttachmentTemplate> {
         }
         _ => {
             item.refuse(
-                "an attachment has either `body` or `base64`",
-                "write `body` with a `format` for data, or `base64` for a file",
+                "an attachment has either `file`, `body` or `base64`",
+                "write `file` for a stored file, `body` with a `format` for data, or `base64`",
             );
             None
         }
     }
+}
+
+/// Parses an attachment that is the reference to a stored file. Name and type are those of the file, unless they are given.
+fn parse_stored_file(mut fields: Fields<'_>, file: &Item<'_>) -> Option<AttachmentTemplate> {
+    let (name, media_type) = (fields.optional("name"), fields.optional("type"));
+    fields.finish();
+    // Reports a mistake once, in the user's own words.
+    parse_leaf(file)?;
+    let reference = file.text()?.value;
+    let derive = |source: String| compile(file, &source, &CALL_NAMES).map(FormulaTree::Leaf);
+    let choose = |given: Option<Item<'_>>, member: &str, default: &str| match given {
+        Some(item) => parse_leaf(&item),
+        None => derive(format!("default(({reference}).{member}, '{default}')")),
+    };
+    Some(AttachmentTemplate::File {
+        name: choose(name, "filename", "attachment")?,
+        media_type: choose(media_type, "type", "application/octet-stream")?,
+        base64: derive(format!("({reference}).base64"))?,
+    })
 }
