@@ -23,3 +23,12 @@ operations:
         - name: "input.number + '.csv'"
           format: csv
           body: [{number: input.number, total: input.total, currency: input.currency}]
+
+  forward_invoice:
+    mail:
+      from: "'Acme Purchasing <purchasing@acme.example>'"
+      to: "'accounting@acme.example'"
+      subject: "'Invoice from ' + input.supplier"
+      text: Please book this invoice.
+      attachments:
+        - {file: input.document}         # a reference: the file is read from the store when the mail is sent
