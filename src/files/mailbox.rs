@@ -177,7 +177,7 @@ impl<'m> OpenMailbox<'m> {
             Some("\\Flagged") => " UNFLAGGED".to_owned(),
             Some(keyword) => format!(" UNKEYWORD {keyword}"),
         };
-        let (mut first, mut next, mut waiting) = (1, None, 0);
+        let (mut first, mut next, mut waiting) = (1_u32, None::<u32>, 0_u64);
         while next.is_none() && first <= self.mails {
             let last = self.mails.min(first.saturating_add(SEARCH_MAX - 1));
             // Mails may have been removed since they were counted, and some servers refuse a number that no mail has.

@@ -188,7 +188,7 @@ fn split_head(raw: &[u8]) -> Result<(&[u8], &[u8]), String> {
 
 /// Returns the parts between the lines with `boundary`, at most one more than [`PARTS_MAX`]; `None` if the last line is missing.
 fn split_parts<'b>(body: &'b [u8], boundary: &str) -> Option<Vec<&'b [u8]>> {
-    let (mut parts, mut start, mut at) = (Vec::new(), None, 0);
+    let (mut parts, mut start, mut at) = (Vec::new(), None::<usize>, 0_usize);
     for line in split_lines(body) {
         let rest = line.strip_prefix(b"--").and_then(|rest| rest.strip_prefix(boundary.as_bytes()));
         if let Some(rest) = rest.map(<[u8]>::trim_ascii_end).filter(|rest| matches!(*rest, b"" | b"--")) {
@@ -258,7 +258,9 @@ fn remove_quotations(text: &str) -> String {
     let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         match letter {
-            '\\' => drop(letters.next()),
+            '\\' => {
+                letters.next();
+            }
             '"' if depth == 0 => is_quoted = !is_quoted,
             '(' if !is_quoted => depth += 1,
             ')' if !is_quoted => depth = depth.saturating_sub(1),
