@@ -85,15 +85,15 @@ impl fmt::Debug for ObjectBucket {
 
 type OpenedBucket = object_store::Result<(Box<dyn BucketApi>, BucketSigner)>;
 
-/// The outbox repeats calls, so the library must not.
-fn without_retries() -> RetryConfig {
+/// Returns the setting for no retries: the outbox repeats calls, so the library must not.
+fn forbid_retries() -> RetryConfig {
     RetryConfig { max_retries: 0, ..RetryConfig::default() }
 }
 
 fn open_s3(address: &BucketAddress, keys: Option<AwsKeys>, transport: BucketTransport) -> OpenedBucket {
     let builder = AmazonS3Builder::new()
         .with_http_connector(transport)
-        .with_retry(without_retries())
+        .with_retry(forbid_retries())
         .with_bucket_name(&address.bucket)
         // The endpoint has the name of the bucket already, in its host or in its path.
         .with_virtual_hosted_style_request(true)
@@ -111,7 +111,7 @@ fn open_s3(address: &BucketAddress, keys: Option<AwsKeys>, transport: BucketTran
 fn open_google(address: &BucketAddress, token: Option<String>, transport: BucketTransport) -> OpenedBucket {
     let api = GoogleCloudStorageBuilder::new()
         .with_http_connector(transport)
-        .with_retry(without_retries())
+        .with_retry(forbid_retries())
         .with_base_url(&address.endpoint)
         .with_bucket_name(&address.bucket)
         // Without a token, even an empty one, the library would look for the credentials of this machine.
@@ -138,7 +138,7 @@ fn open_azure(
     let credential = Arc::new(credential);
     let api = MicrosoftAzureBuilder::new()
         .with_http_connector(transport)
-        .with_retry(without_retries())
+        .with_retry(forbid_retries())
         .with_endpoint(address.endpoint.clone())
         .with_account(&address.account)
         .with_container_name(&address.bucket)

@@ -104,6 +104,21 @@ def test_an_object_that_is_replaced_is_neither_mixed_nor_deleted_unread(bucket, 
         assert node.exceptions() == []
 
 
+def test_an_object_that_is_replaced_just_before_its_deletion_is_read(bucket, folder):
+    if isinstance(bucket, (Google, Minio)):
+        return  # moto does not know Google's condition, and MinIO ignores that of S3
+    later = [write_rows("late", 2)]
+
+    def replace(request):
+        if request.command == "DELETE" and later:
+            bucket.put("late/a.ndjson", later.pop())
+
+    bucket.put("late/a.ndjson", write_rows("early", 1))
+    with watch(bucket, folder, "/late", replace, delete=True) as node:
+        node.wait_for(lambda: not bucket.list("late/"), "the deletion")
+        assert [read_count(node, key) for key in ("early", "late")] == [1, 2]
+
+
 def test_a_crash_between_copy_and_deletion_loses_and_doubles_nothing(bucket, folder):
     is_copied, is_killed = threading.Event(), threading.Event()
 

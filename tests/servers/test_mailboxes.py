@@ -67,8 +67,10 @@ def test_only_the_same_mail_is_a_duplicate_and_an_unreadable_one_stops_nobody(im
     # A further run finds the three again.
     imap.append([write_mail("a", 3)])
     node.wait_for(lambda: read_count(node, "a") == 3 and len(imap.search()) == 3, "the next run")
-    reasons = [exception["reason"] for exception in node.exceptions()]
+    reasons = [exception["summary"] for exception in node.exceptions()]
     assert sorted(part for reason in reasons for part in ("longer than", "no mail", "damaged") if part in reason) == ["damaged", "longer than", "no mail"]
+    shown = [node.fields(exception["entity"])["content"]["mail"]["subject"] for exception in node.exceptions()]
+    assert sorted(shown) == ["", "Grüße", "Grüße"]
 
 
 def test_a_mailbox_that_is_numbered_anew_loses_no_mail(imap, folder):

@@ -10,7 +10,7 @@ use mail_parser::decoders::base64::base64_decode;
 use mail_parser::decoders::charsets::map::charset_decoder;
 use mail_parser::decoders::html::html_to_text;
 use mail_parser::decoders::quoted_printable::quoted_printable_decode;
-use mail_parser::{Address, ContentType, Message, MessageParser, MimeHeaders};
+use mail_parser::{Addr, Address, ContentType, Message, MessageParser, MimeHeaders};
 use sha2::{Digest as _, Sha256};
 use syncline_actors::blob::Blob;
 use syncline_actors::time::Timestamp;
@@ -89,7 +89,7 @@ impl ReceivedMail {
         let text = if content.texts.is_empty() { html_to_text(&html) } else { content.texts.join("\n") };
         let date =
             mail.date().filter(|date| date.is_valid()).map(|date| Timestamp(date.to_timestamp() * 1000));
-        let name = mail.from().and_then(Address::first).and_then(|sender| sender.name());
+        let name = mail.from().and_then(Address::first).and_then(Addr::name);
         let data = Value::map([
             ("id", Value::from(&*id)),
             ("message_id", mail.message_id().unwrap_or_default().into()),
@@ -229,7 +229,7 @@ fn list_headers(mail: &Message<'_>, head: &[u8]) -> Vec<(String, String)> {
 }
 
 fn list_addresses(addresses: Option<&Address<'_>>) -> Value {
-    let addresses = addresses.into_iter().flat_map(Address::iter).filter_map(|one| one.address());
+    let addresses = addresses.into_iter().flat_map(Address::iter).filter_map(Addr::address);
     Value::list(addresses.map(|address| Value::from(address.to_ascii_lowercase())))
 }
 

@@ -25,7 +25,8 @@ class Bucket(System):
 
     def connector(self):
         report = {"put": "/out/{input.key}.{input.n}.json", "body": {"key": "input.key", "n": "input.n"}}
-        return {"base_url": self.address(self.port), "auth": self.auth, "operations": {"report": report}}
+        calls = {"retry": {"cap": "1s"}, "breaker": {"failures": 5, "open_for": "1s"}}
+        return {"base_url": self.address(self.port), "auth": self.auth, **calls, "operations": {"report": report}}
 
     def source(self):
         return """
@@ -54,6 +55,7 @@ class Bucket(System):
 
 class Moto(Bucket):
     name = "s3"
+    has_output = False  # an object for each report takes moto too long; test_buckets.py writes some
     keeps_data = False
     auth = {"scheme": "aws_sigv4", "access_key": {"ref": "env:KEY_ID"}, "secret_key": {"ref": "env:BUCKET_KEY"}, "region": "us-east-1", "service": "s3"}
 
@@ -87,6 +89,7 @@ class Moto(Bucket):
 
 class Minio(Moto):
     name = shutil.which("minio") and "minio"
+    has_output = True
     keeps_data = True
 
     def create_server(self):
