@@ -233,7 +233,7 @@ impl<'m> OpenMailbox<'m> {
                     AttributeValue::Uid(number) => is_it = *number == uid,
                     AttributeValue::Rfc822Size(bytes) => size = *bytes,
                     AttributeValue::BodySection { data, .. } => {
-                        content = Some(data.as_deref().unwrap_or_default())
+                        content = Some(data.as_deref().unwrap_or_default());
                     }
                     _ => {}
                 }
