@@ -208,6 +208,7 @@ fn every_key_of_an_integration_file_is_in_the_reference() {
         "src/ingress/source/pull.rs",
         "src/ingress/source/watch.rs",
         "src/ingress/versions.rs",
+        "src/node/integration/streams.rs",
         "src/outbox/contract/parse.rs",
         "src/outbox/contract/parse/auth.rs",
         "src/outbox/contract/parse/files.rs",

@@ -93,6 +93,7 @@ on_every_journal! {
     daily_counters_grow_with_their_records_and_are_read_by_month
     effects_come_in_the_order_in_which_they_are_due
     progress_is_kept_and_does_not_undo_a_call_off
+    an_event_of_a_stream_leaves_without_a_record
     an_effect_that_is_issued_again_waits_once
     timers_run_are_replaced_and_cleared
     exceptions_open_close_and_page

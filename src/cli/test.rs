@@ -20,6 +20,7 @@ use super::{CliError, config_dir, differ};
 
 mod files;
 mod messages;
+mod streams;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  syncline test config\n  syncline test config --filter 'tax engine'")]
@@ -100,6 +101,10 @@ pub(super) fn check_files(texts: &BTreeMap<String, String>, integration: Option<
             rights::check_cases(&node, &reader);
             continue;
         }
+        if is_in(file, "streams") {
+            streams::check_cases(&node, &reader, integration);
+            continue;
+        }
         if is_in(file, "sources") {
             if files::is_about_files(&node) {
                 files::check(&Item::root(&node, &reader), |source| integration.sources.contains_key(source));
@@ -125,6 +130,10 @@ fn run_file(file: &str, text: &str, integration: &Integration) -> Option<TestFil
     let node = reader.read(file, text)?;
     if is_in(file, "rights") {
         let results = rights::run_cases(&node, &integration.rights, &integration.catalog);
+        return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
+    }
+    if is_in(file, "streams") {
+        let results = streams::run_cases(&node, integration);
         return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
     }
     if is_in(file, "sources") {

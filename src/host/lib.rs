@@ -46,6 +46,7 @@ mod observer;
 mod permits;
 mod quarantine;
 mod shard;
+pub mod stream;
 mod tally;
 pub mod timer;
 
@@ -98,6 +99,8 @@ pub struct HostConfig {
     pub regions: Arc<Regions>,
     /// The region of this node. It stores nothing for entities that are bound to another region, whoever sends it.
     pub region: Option<Region>,
+    /// The streams that publish the business events of processes.
+    pub streams: stream::Streams,
     /// The decision function; tests replace it.
     pub decide: Decide,
 }
@@ -124,6 +127,7 @@ impl HostConfig {
             takes_all: true,
             regions: Arc::default(),
             region: None,
+            streams: stream::Streams::new(),
             decide: Decide::default(),
         }
     }

@@ -31,6 +31,7 @@ use super::entity_table::LoadedEntity;
 use super::error::{to_broken_error, to_deliver_error};
 use super::message::PendingMessage;
 use super::observer::count;
+use super::stream::list_events;
 
 /// Longest business key that is indexed, in bytes. People type these keys.
 const TERM_BYTES_MAX: usize = 256;
@@ -112,6 +113,9 @@ impl LoadedEntity {
         append.index = core.list_changed_entries(&self.state, &record);
         let latency = pending.priority.class().latency.max(process.class.latency);
         append.rows.emitted.iter_mut().for_each(|row| row.latency = latency);
+        if let Some(streams) = core.config.streams.get(&process.name) {
+            append.rows.emitted.extend(list_events(streams, &process.mask, &self.state, &record));
+        }
         match self.count_tallies(core, &record, pending).await {
             Ok(tallies) => append.rows.tallies = tallies,
             Err(error) => return Attempt::Lost(error),
@@ -343,7 +347,9 @@ fn check_lists(state: &State, rows: &RowChanges) {
     let State { pending, timers, exceptions, .. } = state;
     let is_sent = |effect: &EffectId| rows.emitted.iter().any(|row| row.effect.id == *effect);
     debug_assert!(
-        rows.emitted.iter().all(|row| pending.contains_key(&row.effect.id)),
+        rows.emitted
+            .iter()
+            .all(|row| pending.contains_key(&row.effect.id) != journal::stream::is_event(row.effect.id)),
         "an effect is in the outbox, and its entity does not wait for it"
     );
     debug_assert!(

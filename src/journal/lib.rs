@@ -30,6 +30,7 @@ pub mod redis;
 mod rows;
 pub mod rules;
 pub mod share;
+pub mod stream;
 
 pub use history::History;
 pub use index::{INDEX, IndexRow};
@@ -374,6 +375,8 @@ pub trait OutboxStore: std::fmt::Debug + Send + Sync + 'static {
         effect: EffectId,
         progress: AttemptProgress,
     ) -> Result<bool, Error>;
+    /// Removes an event of a [`stream`] that was published, if it is still there. Refused under an old epoch.
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error>;
     /// Returns the queue length of each lane.
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error>;
     /// Returns a node's share of a connector's limits, by the store's clock. Only for a shared store ([`OperationsStore::is_shared`]).

@@ -365,6 +365,11 @@ impl OutboxStore for Redb {
         self.write(512, move |tables| apply::save_progress(tables, epoch, &entity, effect, progress)).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        let entity = entity.clone();
+        self.write(128, move |tables| apply::remove_event(tables, epoch, &entity, event)).await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.read(read::depths).await
     }

@@ -638,6 +638,15 @@ impl OutboxStore for Redis {
         Ok(matches!(said, ScriptReply::Done(_)))
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        let shard = entity.shard();
+        self.check_known_epoch(shard, epoch)?;
+        let call = FunctionCall::writing_fenced("remove_event", self.shared.names.lease(shard), epoch.0)
+            .arg(names::entity(entity))
+            .arg(names::effect(event));
+        self.check_answer("remove_event", shard, epoch, self.write_shard(shard, call).await?).map(drop)
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         let shards = self.ask_each(
             self.list_held(),

@@ -10,6 +10,7 @@
 //! DIR/people/*.yaml       people, for steps that need a second person's approval
 //! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
 //! DIR/notices/*.yaml      who is told about open exceptions, and when
+//! DIR/streams/*.yaml      which business events are published  DIR/streams/*.test.yaml  their tests
 //! DIR/tables/**.csv       lookup tables for expressions
 //! DIR/edi/**.yaml         guides: what X12 and EDIFACT documents look like
 //! ```
@@ -35,6 +36,7 @@ use syncline_actors::process::{
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::{self, Slo};
 use syncline_actors::table::{Table, Tables};
+use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
@@ -51,6 +53,7 @@ pub mod package;
 mod queues;
 mod reads;
 mod schema_versions;
+mod streams;
 mod watches;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
@@ -75,6 +78,8 @@ pub struct Integration {
     pub rights: Rights,
     /// The rules for notices about open exceptions; `None` if the integration has none.
     pub notices: Option<Notices>,
+    /// The streams of business events, by process.
+    pub streams: Streams,
     /// The lookup tables, by their path below `tables/` without its ending.
     pub tables: Tables,
     /// Identifies this set of files: the first 6 bytes of a SHA-256 over all of them, in hex.
@@ -122,7 +127,7 @@ pub enum Error {
 const LINKING: [&str; 2] = [letter::LINKED, letter::UNLINKED];
 
 /// The subdirectories of an integration.
-const PARTS: [&str; 11] = [
+const PARTS: [&str; 12] = [
     "processes",
     "sources",
     "connectors",
@@ -132,6 +137,7 @@ const PARTS: [&str; 11] = [
     "people",
     "rights",
     "notices",
+    "streams",
     "edi",
     TABLES,
 ];
@@ -339,6 +345,7 @@ impl<'l> Loader<'l> {
         let slos = self.load_slos(&catalog);
         let rights = self.load_rights(&catalog);
         let notices = self.load_notices(&connectors, &sources);
+        let streams = self.load_streams(&catalog, &connectors);
         let (tables, hash) = (self.reader.tables().clone(), hash_files(self.files));
         let integration = Integration {
             catalog,
@@ -349,6 +356,7 @@ impl<'l> Loader<'l> {
             slos,
             rights,
             notices,
+            streams,
             tables,
             hash,
             files: Arc::new(self.files.clone()),

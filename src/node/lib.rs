@@ -425,7 +425,8 @@ impl Node {
         }
         let regions = Arc::new(overrides.register_regions(&settings.cluster.regions).await?);
         check_sources(&regions, integration.sources.values())?;
-        let host = Host::start(host_config(settings, regions.clone()), host_deps).await?;
+        let config = HostConfig { streams: integration.streams, ..host_config(settings, regions.clone()) };
+        let host = Host::start(config, host_deps).await?;
         begun.host = Some(host.clone());
         let board_counts = Arc::new(BoardCounts::new(integration.slos));
         let joining = join::JoinDeps {

@@ -156,7 +156,7 @@ impl<'q> QueueWorker<'q> {
                 self.report_success(&state).await;
                 looked_at = Some(Instant::now());
             }
-            if counted_at.is_none_or(|at| at.elapsed() >= COUNT) {
+            if reader.can_count() && counted_at.is_none_or(|at| at.elapsed() >= COUNT) {
                 self.count(&mut *reader).await?;
                 counted_at = Some(Instant::now());
             }

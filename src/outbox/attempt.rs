@@ -18,6 +18,7 @@ use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::blobs::{BlobError, collect};
 use syncline_journal as journal;
+use syncline_journal::stream::is_event;
 
 use super::DispatcherDeps;
 use super::auth::{ConnectorCredentials, TokenNumber};
@@ -25,9 +26,11 @@ use super::blobs::{IN_MEMORY_MAX, RequestBlobs, load_base64, store_answer};
 use super::classify::{
     AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip,
 };
+use super::cloud::CloudService;
 use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate, UncertaintyPolicy};
 use super::renewal::Signers;
 use super::shards::{HeldShards, ShardView as _};
+use super::stream::mark_structured;
 use super::template::RelativeRequest;
 use super::wire::{WireError, WireRequest, WireResponse};
 use super::work::{PendingEffect, StepReport, StepResult, Throttle, build_outcome, first_due};
@@ -94,6 +97,7 @@ impl ConnectorContext {
                 }
             };
         if operation.must_record_attempts()
+            && !is_event(work.row.effect.id)
             && let Some(ended) = self.record_attempt(&work, &operation, attempts).await
         {
             return StepReport::without_call(work, ended);
@@ -321,6 +325,9 @@ impl ConnectorContext {
         not_before: Option<Timestamp>,
         detail: &str,
     ) -> StepResult {
+        if is_event(work.row.effect.id) {
+            return self.retry_event(work, attempts, not_before, detail).await;
+        }
         let mut row = work.row.clone();
         row.progress.attempts = attempts;
         if uncertain && operation.uncertain == UncertaintyPolicy::Hold {
@@ -387,13 +394,20 @@ impl ConnectorContext {
         if let Some(trace) = trace {
             built.headers.insert("traceparent", trace);
         }
+        if is_event(row.effect.id) {
+            mark_structured(template, &mut built);
+        }
         let blobs = std::mem::take(&mut built.blobs);
         let request = complete_request(built, &self.base, &self.contract, operation, name);
         let mut request = request.map_err(RequestError::Template)?;
+        let cloud = CloudService::of_message(&self.contract, &self.base, template);
         if !blobs.is_empty() {
             let blobs =
                 RequestBlobs { store: self.deps.blobs.clone(), region: region.map(str::to_owned), blobs };
-            Box::pin(self.attach_files(&mut request, blobs)).await?;
+            Box::pin(self.attach_files(&mut request, blobs, cloud.is_some())).await?;
+        }
+        if let Some(cloud) = cloud {
+            cloud.wrap_message(&self.contract, &self.base, &mut request).map_err(RequestError::Template)?;
         }
         let signed = self.authority.sign(&mut request, &*self.deps.wire, &self.deps.clock).await;
         let token = signed.map_err(RequestError::Unavailable)?;
@@ -408,8 +422,16 @@ impl ConnectorContext {
     }
 
     /// Adds files to a request. They are streamed, unless its protocol or its signature needs the whole body first.
-    async fn attach_files(&self, request: &mut WireRequest, blobs: RequestBlobs) -> Result<(), RequestError> {
-        if request.url.starts_with("http") && !matches!(self.contract.auth, ConnectorAuth::Aws { .. }) {
+    async fn attach_files(
+        &self,
+        request: &mut WireRequest,
+        blobs: RequestBlobs,
+        is_message: bool,
+    ) -> Result<(), RequestError> {
+        if request.url.starts_with("http")
+            && !is_message
+            && !matches!(self.contract.auth, ConnectorAuth::Aws { .. })
+        {
             blobs.check().await?;
             request.headers.insert(CONTENT_LENGTH, HeaderValue::from(request.body.len() + blobs.size()));
             request.blobs = Some(Box::new(blobs));
@@ -432,7 +454,10 @@ impl ConnectorContext {
         tracing::debug!(connector = %self.contract.name, operation = %request.operation, "calling");
         let slack = std::time::Duration::from_millis(500);
         let timeout = request.timeout + slack;
-        let answer = tokio::time::timeout(timeout, self.deps.wire.send(request)).await;
+        let mut answer = tokio::time::timeout(timeout, self.deps.wire.send(request)).await;
+        if let Some(cloud) = CloudService::of_message(&self.contract, &self.base, template) {
+            answer = answer.map(|answer| answer.map(|answer| cloud.unwrap_answer(answer)));
+        }
         if let Ok(Ok(answer)) = &answer
             && template.answer.has_blobs()
             && !answer.cut

@@ -11,6 +11,12 @@ pub enum BrokerKind {
     Kafka,
     /// NATS JetStream.
     Nats,
+    /// Amazon SQS.
+    Sqs,
+    /// Amazon SNS.
+    Sns,
+    /// Google Pub/Sub.
+    PubSub,
 }
 
 /// The keys that a section may have for one kind of broker.
@@ -82,7 +88,55 @@ const NATS: BrokerProfile = BrokerProfile {
     can_rewind: true,
 };
 
+const SQS: BrokerProfile = BrokerProfile {
+    title: "SQS",
+    consume: Some(SectionKeys { required: "queue", optional: &[], example: "queue: NAME" }),
+    publish: Some(SectionKeys { required: "queue", optional: &["key"], example: "queue: NAME, key: KEY" }),
+    takes_only_messages: false,
+    can_rewind: false,
+};
+
+const SNS: BrokerProfile = BrokerProfile {
+    title: "SNS",
+    consume: None,
+    publish: Some(SectionKeys { required: "topic", optional: &["key"], example: "topic: NAME, key: KEY" }),
+    takes_only_messages: false,
+    can_rewind: false,
+};
+
+const PUB_SUB: BrokerProfile = BrokerProfile {
+    title: "Pub/Sub",
+    consume: Some(SectionKeys { required: "subscription", optional: &[], example: "subscription: NAME" }),
+    publish: Some(SectionKeys { required: "topic", optional: &["key"], example: "topic: NAME, key: KEY" }),
+    takes_only_messages: false,
+    can_rewind: true,
+};
+
+/// Returns true if `address` is that of a project in Pub/Sub, at Google or in an emulator.
+fn is_pub_sub(address: &str) -> bool {
+    let Some((host, path)) = address.split_once("://").and_then(|(_, rest)| rest.split_once('/')) else {
+        return false;
+    };
+    let is_project =
+        path.strip_prefix("v1/projects/").is_some_and(|name| !name.trim_end_matches('/').contains('/'));
+    is_project && (host.contains("pubsub") || !host.ends_with(".googleapis.com"))
+}
+
 impl BrokerKind {
+    /// Returns the kind of broker of a connector. The queues of cloud providers are called over HTTP: AWS names the service in `auth`.
+    pub(crate) fn of_connector(address: &str, auth: &ConnectorAuth) -> Option<Self> {
+        Self::of_address(address).or_else(|| match auth {
+            ConnectorAuth::Aws { service, .. } if service == "sqs" => Some(Self::Sqs),
+            ConnectorAuth::Aws { service, .. } if service == "sns" => Some(Self::Sns),
+            _ => is_pub_sub(address).then_some(Self::PubSub),
+        })
+    }
+
+    /// Returns true if only messages with the same `key` reach subscribers in order.
+    pub fn orders_by_key(self) -> bool {
+        matches!(self, Self::Kafka | Self::PubSub)
+    }
+
     /// Returns the kind of broker that has a protocol of its own, by the scheme of its address.
     pub fn of_address(address: &str) -> Option<Self> {
         match address.split_once("://")?.0 {
@@ -99,6 +153,9 @@ impl BrokerKind {
             Self::Amqp => AMQP,
             Self::Kafka => KAFKA,
             Self::Nats => NATS,
+            Self::Sqs => SQS,
+            Self::Sns => SNS,
+            Self::PubSub => PUB_SUB,
         }
     }
 
@@ -107,6 +164,7 @@ impl BrokerKind {
         const BASIC: &str = "write `auth: {scheme: basic, username: NAME, password: {ref: env:NAME}}`";
         match (self, auth) {
             (Self::Amqp | Self::Kafka | Self::Nats, ConnectorAuth::Basic { .. })
+            | (Self::Sqs | Self::Sns | Self::PubSub, _)
             | (Self::Kafka | Self::Nats, ConnectorAuth::None)
             | (Self::Nats, ConnectorAuth::Bearer { .. }) => Ok(()),
             (Self::Amqp, _) => Err(("a message broker wants a user name and a password", BASIC)),
@@ -134,6 +192,6 @@ impl ConnectorDef {
 
     /// Returns the kind of broker; `None` if it is none, or if only the environment knows the address.
     pub fn broker_kind(&self) -> Option<BrokerKind> {
-        BrokerKind::of_address(self.base_url.as_written()?)
+        BrokerKind::of_connector(self.base_url.as_written()?, &self.auth)
     }
 }

@@ -1,4 +1,4 @@
-//! Expressions of contracts, compiled once, with errors as text. The only module of the outbox that knows the expression compiler and the JSON parser.
+//! Expressions of contracts, compiled once, with errors as text. The only module of the outbox that knows the expression compiler.
 
 use std::sync::Arc;
 

@@ -65,6 +65,11 @@ pub trait QueueReader: fmt::Debug + Send {
 
     /// Returns how many messages wait in the queue.
     async fn count_waiting(&mut self) -> Result<u64, WireError>;
+
+    /// Returns false if the broker does not tell how many messages wait.
+    fn can_count(&self) -> bool {
+        true
+    }
 }
 
 impl Dispatcher {
@@ -81,6 +86,9 @@ impl Dispatcher {
             .lanes
             .get(connector)
             .ok_or_else(|| WireError::Unsent(format!("there is no connector `{connector}`")))?;
+        if let Some(opened) = super::cloud::subscribe(site, queue).await {
+            return opened;
+        }
         let mut request = site.authority.base_request(HeaderMap::new());
         request.url.clone_from(&site.base);
         site.authority.sign(&mut request, &*site.deps.wire, &site.deps.clock).await?;

@@ -11,7 +11,8 @@
 //! ```
 //!
 //! - An effect in memory is known by its key, so it is never loaded or sent twice at a time.
-//! - An effect waits (parked) while the store has an earlier one of its entity, if the connector keeps their order.
+//! - An effect waits (parked) while the store has an earlier one of its entity, if the connector keeps their order. Events of streams
+//!   always keep theirs.
 //! - A call starts only if [`CallBudget`] allows it, the connector is not paused, and this node still holds the shard under the epoch in which
 //!   the effect was read.
 //! - Memory is bounded: a part of the effects is ready, the rest waits in the store. [`ReadyQueues`] decides which of them is next, [`RefillSchedule`] when
@@ -24,10 +25,11 @@ use std::sync::Arc;
 
 use syncline_actors::class::Latency;
 use syncline_actors::envelope::Outcome;
-use syncline_actors::id::{EntityId, Epoch, ShardId};
+use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::time::Timestamp;
 use syncline_journal::share::ShareRequest;
+use syncline_journal::stream::is_event;
 
 use super::budget::{CallBudget, WaitReason};
 use super::contract::ConnectorDef;
@@ -220,13 +222,26 @@ impl Scheduler {
                     self.settle(work, outcome);
                     return self.decided.pop_front();
                 }
-                EffectStep::Call(kind) if self.contract.ordered => {
+                EffectStep::Call(_) if self.follows_known_event(&work) => self.park(work),
+                EffectStep::Call(kind) if self.contract.ordered || is_event(work.row.effect.id) => {
                     return Some(WorkerAction::Read(StoreRead::Earlier(work, kind)));
                 }
                 EffectStep::Call(kind) => return Some(self.start(work, kind, now)),
             }
         }
         None
+    }
+
+    /// Returns true if `work` is an event of a stream and an earlier one of its entity is in memory. That saves reading the store.
+    fn follows_known_event(&self, work: &PendingEffect) -> bool {
+        let (entity, id) = (&work.row.entity, work.row.effect.id);
+        let first = || (entity.clone(), EffectId { seq: 0, n: 0 });
+        is_event(id) && self.known.range(first()..work.key()).any(|((_, earlier), _)| is_event(*earlier))
+    }
+
+    fn park(&mut self, work: PendingEffect) {
+        self.known.insert(work.key(), EffectStage::Parked);
+        self.parked.entry(work.row.entity.clone()).or_default().push(work);
     }
 
     fn start(&mut self, work: PendingEffect, kind: CallKind, now: &SchedulerContext<'_>) -> WorkerAction {

@@ -6,9 +6,11 @@ use syncline_actors::envelope::{Body, Envelope, Outcome, OutcomeClass};
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority};
+use syncline_journal::stream::is_event;
 
 use super::DispatcherDeps;
 use super::results::StoredResult;
+use super::stream::remove_event;
 use super::work::PendingEffect;
 
 /// Pause between two tries to deliver an outcome to its entity: doubled each time up to the maximum.
@@ -44,6 +46,10 @@ async fn store_result(deps: &DispatcherDeps, row: &OutboxRow, mut outcome: Outco
 /// Delivers an outcome to its entity and retries until it is recorded there. Gives up if the entity belongs to another node now, or did so
 /// meanwhile and the outcome may no longer be true: the effect is still in the store.
 pub(super) async fn deliver_outcome(deps: &DispatcherDeps, work: PendingEffect, outcome: Outcome) {
+    if is_event(work.row.effect.id) {
+        debug_assert_eq!(outcome.class, OutcomeClass::Ok, "an event of a stream is never given up");
+        return remove_event(deps, &work).await;
+    }
     let PendingEffect { row, epoch, .. } = work;
     let Some(outcome) = store_result(deps, &row, outcome).await else { return };
     let ended_at = deps.clock.now();

@@ -18,6 +18,7 @@ use super::attempt::{complete_request, outcome_label};
 use super::auth::ConnectorCredentials;
 use super::body_secrets::BodySecrets;
 use super::classify::{AnsweredEffect, AttemptResult, classify};
+use super::cloud::CloudService;
 use super::connection::ConnectionStore;
 use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, Setting};
 use super::resolve::{resolve, resolve_address};
@@ -154,7 +155,10 @@ pub async fn try_operation(
         let token = signed.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
         trial.headers.clone_from(&request.headers);
         let answer = deps.wire.send(request).await;
-        let answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
+        let mut answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
+        if let Some(cloud) = CloudService::of_message(contract, &base, &operation.request) {
+            answer = cloud.unwrap_answer(answer);
+        }
         let about = AnsweredEffect { input, key: &key, attempts: 1, now: deps.clock.now() };
         let result = classify(operation, &answer, &about);
         if matches!(result, AttemptResult::Refused { .. }) && authority.can_renew() && renewals < RENEWALS_MAX
@@ -261,7 +265,12 @@ fn build_request(
         let why = "only a running node has files by reference; try the call with a text, or with a file in `base64`";
         return Err(TrialError::Request(why.to_owned()));
     }
-    complete_request(built, base, contract, operation, &operation.name).map_err(TrialError::Request)
+    let mut request =
+        complete_request(built, base, contract, operation, &operation.name).map_err(TrialError::Request)?;
+    if let Some(cloud) = CloudService::of_message(contract, base, &operation.request) {
+        cloud.wrap_message(contract, base, &mut request).map_err(TrialError::Request)?;
+    }
+    Ok(request)
 }
 
 impl Trial {

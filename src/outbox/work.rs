@@ -8,6 +8,7 @@ use syncline_actors::outbox::{AttemptProgress, OutboxRow};
 use syncline_actors::process::ENTITY;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
+use syncline_journal::stream::is_event;
 
 use super::classify::clip;
 use super::contract::{ConnectorDef, OperationDef, UncertaintyPolicy};
@@ -113,6 +114,9 @@ impl ConnectorDef {
 
     /// Decides the next step for `row`.
     pub(super) fn plan(&self, row: &OutboxRow, shards: &dyn ShardView, now: Timestamp) -> EffectStep {
+        if is_event(row.effect.id) {
+            return EffectStep::Call(CallKind::Send);
+        }
         let Some(operation) = self.operation(row) else {
             let text = format!("connector `{}` has no operation `{}`", self.name, row.effect.operation);
             return EffectStep::Settle(build_outcome(row, OutcomeClass::Dead, Value::Null, &text, None));
@@ -154,11 +158,12 @@ impl OperationDef {
 }
 
 /// Returns true if `earlier` must be sent before `later`, given that both are of one entity: the calls to one system keep their order,
-/// and so do the messages to one entity.
+/// and so do the messages to one entity. Events of streams and effects never wait for each other.
 pub(super) fn must_precede(earlier: &OutboxRow, later: &OutboxRow) -> bool {
     let (earlier, later) = (&earlier.effect, &later.effect);
     earlier.connector == later.connector
         && earlier.id < later.id
+        && is_event(earlier.id) == is_event(later.id)
         && (*later.connector != *ENTITY || earlier.input.get("to") == later.input.get("to"))
 }
 

@@ -243,6 +243,10 @@ impl OutboxStore for Store {
         self.handle.save_progress(epoch, entity, effect, progress).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        self.handle.remove_event(epoch, entity, event).await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.handle.depths().await
     }

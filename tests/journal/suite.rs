@@ -323,6 +323,25 @@ pub(crate) async fn effects_come_in_the_order_in_which_they_are_due(journal: Sha
     assert_eq!(journal.next_effect("erp", Timestamp(i64::MAX)).await.unwrap(), None);
 }
 
+pub(crate) async fn an_event_of_a_stream_leaves_without_a_record(journal: SharedJournal) {
+    let old = take_all(&*journal).await[0].epoch;
+    let mut chain = Chain::new("order/a");
+    let event = EffectId { seq: 1, n: syncline::journal::stream::FIRST_EVENT };
+    chain
+        .write(&journal, "m1", 1, vec![emit_effect(1, 0, "erp", 5), emit_effect(1, event.n, "erp", 5)])
+        .await;
+    let epoch = take_all(&*journal).await[0].epoch;
+    assert!(is_fenced(&journal.remove_event(old, &chain.entity, event).await));
+    assert_eq!(journal.depths().await.unwrap()["erp"].waiting, 2);
+    for _ in 0..2 {
+        journal.remove_event(epoch, &chain.entity, event).await.unwrap();
+        assert_eq!(journal.depths().await.unwrap()["erp"].waiting, 1);
+        assert_eq!(journal.due_effects("erp", at(9), 9).await.unwrap().len(), 1);
+        assert_eq!(journal.outbox_of(&chain.entity).await.unwrap().len(), 1);
+    }
+    assert_eq!(journal.records(&chain.entity, 1, 9).await.unwrap().len(), 1);
+}
+
 pub(crate) async fn progress_is_kept_and_does_not_undo_a_call_off(journal: SharedJournal) {
     let epoch = take_all(&*journal).await[0].epoch;
     let mut chain = Chain::new("order/a");

@@ -339,6 +339,10 @@ impl OutboxStore for BuggyStore {
         self.store.save_progress(epoch, entity, effect, progress).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        self.store.remove_event(epoch, entity, event).await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.store.depths().await
     }

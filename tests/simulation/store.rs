@@ -277,6 +277,12 @@ impl OutboxStore for Store {
         self.write("progress", call).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        let (ground, entity) = (self.ground.clone(), entity.clone());
+        self.write("remove_event", async move { ground.memory.remove_event(epoch, &entity, event).await })
+            .await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.read("depths", self.ground.memory.depths()).await
     }

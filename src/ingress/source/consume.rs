@@ -36,8 +36,12 @@ impl ConsumeRule {
     /// Parses `consume:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let connector = fields.text("connector");
-        let names =
-            [fields.optional_text("queue"), fields.optional_text("topic"), fields.optional_text("stream")];
+        let names = [
+            fields.optional_text("queue"),
+            fields.optional_text("topic"),
+            fields.optional_text("stream"),
+            fields.optional_text("subscription"),
+        ];
         let queue = names.into_iter().flatten().next().or_else(|| fields.text("queue"));
         if let Some(queue) = queue.as_ref().filter(|queue| !(1..=255).contains(&queue.value.len())) {
             queue.refuse(

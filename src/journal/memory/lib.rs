@@ -272,6 +272,10 @@ impl OutboxStore for MemoryJournal {
         self.run("progress", |store| store.save_progress(epoch, entity, effect, progress)).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        self.run("remove_event", |store| store.remove_event(epoch, entity, event)).await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.run("depths", |store| Ok(store.depths(ALL))).await
     }

@@ -375,6 +375,19 @@ impl MemoryStore {
         Ok(true)
     }
 
+    pub(super) fn remove_event(
+        &mut self,
+        epoch: Epoch,
+        entity: &EntityId,
+        event: EffectId,
+    ) -> Result<(), Error> {
+        self.check_epoch(entity.shard(), epoch)?;
+        if self.find_effect(entity, event).is_some() {
+            self.put_effect(entity, event, None);
+        }
+        Ok(())
+    }
+
     pub(super) fn depths(&self, of: ShardFilter<'_>) -> BTreeMap<String, QueueDepth> {
         let depth = |(connector, due): (&Arc<str>, &BTreeSet<EffectDue>)| {
             let mut waiting = due.iter().filter(|(_, shard, ..)| of(*shard));

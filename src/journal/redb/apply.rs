@@ -316,6 +316,17 @@ pub(super) fn save_progress(
     Ok(true)
 }
 
+pub(super) fn remove_event(
+    tables: &mut TableBatch,
+    epoch: Epoch,
+    entity: &EntityId,
+    id: EffectId,
+) -> Result<(), TransactionFailure> {
+    debug_assert!(crate::stream::is_event(id), "only a record of {entity} may end its effect {id}");
+    check_held(tables, entity.shard(), epoch)?;
+    remove_effect(tables, &keys::effect(&keys::owner_prefix(entity, 0), id))
+}
+
 pub(super) fn save_snapshot(
     tables: &mut TableBatch,
     epoch: Epoch,

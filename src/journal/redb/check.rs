@@ -158,7 +158,8 @@ fn read_stored(view: &StoreView<'_>, id: &EntityId) -> Result<Option<EntityRows>
     Ok(Some(EntityRows {
         snapshot: view.table(TableName::Snapshots)?.get(&owned, rows::read_snapshot)?.transpose()?,
         first: first.first().copied().flatten(),
-        outbox: outbox.into_iter().collect(),
+        // No entity waits for the events of streams.
+        outbox: outbox.into_iter().filter(|id| !crate::stream::is_event(*id)).collect(),
         timers: timers.into_iter().collect(),
         exceptions: exceptions.into_iter().flatten().collect(),
         is_listed_as_ended: ended.is_some(),

@@ -559,8 +559,13 @@ impl SalvagedEntity {
             &rows::encode_snapshot(&EntitySnapshot { seq, hash: history.hash, frame }),
         );
         self.remember_ids(tables, order.at)?;
-        // The progress of some effects was found.
-        for id in history.state.pending.keys() {
+        // The progress of some effects was found. Events of streams are only in the outbox.
+        let events = self
+            .outbox
+            .values()
+            .filter_map(|value| Some(StoredEffect::read(value).ok()?.into_row().ok()?.effect.id));
+        let events: Vec<_> = events.filter(|id| crate::stream::is_event(*id) && id.seq <= seq).collect();
+        for id in history.state.pending.keys().chain(&events) {
             let key = keys::effect(&[], *id);
             let Some(value) = self.outbox.remove(&key) else { continue };
             let effect = StoredEffect::read(&value)?;

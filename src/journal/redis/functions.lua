@@ -1,4 +1,4 @@
-#!lua name=syncline_v1
+#!lua name=syncline_v2
 -- What one call of the journal does inside Redis: all of it or nothing, because every check comes before the first write.
 --
 -- KEYS[1] is the lease of a shard, `{cluster.sN}:l`. All other keys of the shard have the same hash tag and are named from it:
@@ -435,6 +435,19 @@ local function progress(keys, args)
   return {'OK'}
 end
 
+-- ARGV: epoch, entity, an event of a stream.
+local function remove_event(keys, args)
+  local refusal = fenced(keys[1], args[1])
+  if refusal then return refusal end
+  local t, entity, event = tag(keys), args[2], args[3]
+  local hash = t .. ':e:' .. entity
+  local row = redis.call('HGET', hash, 'o' .. event)
+  if not row then return {'OK'} end
+  redis.call('ZREM', t .. ':o:' .. connector_of(row), entity .. '\0' .. event)
+  redis.call('HDEL', hash, 'o' .. event)
+  return {'OK'}
+end
+
 -- ARGV: epoch, entity, seq (8 bytes), hash, value.
 local function save_snapshot(keys, args)
   local refusal = fenced(keys[1], args[1])
@@ -564,22 +577,23 @@ local function compact(keys, args)
   return {forgotten, trimmed, #ended == limit and 1 or 0, passed}
 end
 
-redis.register_function('syncline_v1_acquire', acquire)
-redis.register_function('syncline_v1_renew', renew)
-redis.register_function('syncline_v1_release', release)
-redis.register_function('syncline_v1_append', append)
-redis.register_function('syncline_v1_progress', progress)
-redis.register_function('syncline_v1_save_snapshot', save_snapshot)
-redis.register_function('syncline_v1_trim', trim)
-redis.register_function('syncline_v1_compact', compact)
-redis.register_function('syncline_v1_suspect', suspect)
-redis.register_function('syncline_v1_index', index)
-redis.register_function('syncline_v1_keep_definition', keep_definition)
-redis.register_function('syncline_v1_order', order)
-redis.register_function('syncline_v1_share', share)
+redis.register_function('syncline_v2_acquire', acquire)
+redis.register_function('syncline_v2_renew', renew)
+redis.register_function('syncline_v2_release', release)
+redis.register_function('syncline_v2_append', append)
+redis.register_function('syncline_v2_progress', progress)
+redis.register_function('syncline_v2_remove_event', remove_event)
+redis.register_function('syncline_v2_save_snapshot', save_snapshot)
+redis.register_function('syncline_v2_trim', trim)
+redis.register_function('syncline_v2_compact', compact)
+redis.register_function('syncline_v2_suspect', suspect)
+redis.register_function('syncline_v2_index', index)
+redis.register_function('syncline_v2_keep_definition', keep_definition)
+redis.register_function('syncline_v2_order', order)
+redis.register_function('syncline_v2_share', share)
 
 local function read_only(name, callback)
-  redis.register_function{function_name = 'syncline_v1_' .. name, callback = callback, flags = {'no-writes'}}
+  redis.register_function{function_name = 'syncline_v2_' .. name, callback = callback, flags = {'no-writes'}}
 end
 
 read_only('holder', holder)

@@ -10,7 +10,7 @@ use redis::Cmd;
 use sha2::{Digest as _, Sha256};
 
 /// The name of the library, with its version.
-const NAME: &str = "syncline_v1";
+const NAME: &str = "syncline_v2";
 
 const TEXT: &str = include_str!("functions.lua");
 

@@ -127,11 +127,12 @@ impl IntegrationDiff {
         }
     }
 
-    /// Compares the files of rights, people and migrations by their text.
+    /// Compares the files of rights, people, streams and migrations by their text.
     fn compare_other_files(&mut self, old: &Files, new: &Files) {
         for name in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let effect = match name.split('/').next() {
                 Some("rights" | "people") => ": check who may see and do what",
+                Some("streams") if !name.ends_with(".test.yaml") => ": check what its subscribers get",
                 Some("migrations") => "",
                 _ => continue,
             };

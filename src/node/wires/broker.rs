@@ -23,7 +23,7 @@ impl BrokerClients {
     ) -> Result<WireResponse, WireError> {
         let published = match kind {
             BrokerKind::Amqp => self.amqp.publish(request).await,
-            BrokerKind::Kafka | BrokerKind::Nats => Err(Error::Unreachable("there is no client".to_owned())),
+            _ => Err(Error::Unreachable("there is no client".to_owned())),
         };
         match published {
             Ok(()) => Ok(to_response(200, &serde_json::json!({}))),
@@ -46,7 +46,7 @@ pub(super) async fn subscribe(
     match BrokerKind::of_address(&request.url) {
         Some(BrokerKind::Amqp) => amqp::subscribe(request, queue).await,
         Some(BrokerKind::Kafka | BrokerKind::Nats) => Err(WireError::Unsent("there is no client".to_owned())),
-        None => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
+        _ => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }
 }
 

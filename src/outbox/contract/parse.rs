@@ -85,7 +85,10 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
         fields.optional("response_max").and_then(|item| item.number_within(1_usize..=64 << 20));
     let link = fields.optional("link").and_then(|item| RecordLink::read(&item));
     let formats = TemplateFormats::parse(&mut fields, &TemplateFormats::default());
-    let is_broker = base_url.as_ref().and_then(publish::is_broker) == Some(true);
+    let is_broker = base_url
+        .as_ref()
+        .and_then(|url| publish::is_broker(url, auth.auth.as_ref().unwrap_or(&super::ConnectorAuth::None)))
+        == Some(true);
     let operations =
         parse_operations(&mut fields, &formats, is_broker || files::is_folder(base_url.as_ref()));
     if let (Some(base_url), Some(scheme)) = (&base_url, &auth.auth) {

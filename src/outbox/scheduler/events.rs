@@ -5,6 +5,7 @@ use syncline_actors::id::Epoch;
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::time::Timestamp;
 use syncline_journal::share::Share;
+use syncline_journal::stream::is_event;
 
 use super::{DuePage, EffectStage, NoAnswer, Scheduler, SchedulerContext};
 use crate::ready::QUEUE_MAX;
@@ -117,14 +118,23 @@ impl Scheduler {
             self.refill.pause(now.at);
             return self.ready.push_front(work);
         };
+        // An event may have been published and removed before its hint came.
+        if is_event(work.row.effect.id) && !earlier.iter().any(|row| row.effect.id == work.row.effect.id) {
+            self.forget(&work.key(), work.epoch, now);
+            return self.unpark(&work.row.entity, now);
+        }
         earlier.retain(|row| must_precede(row, &work.row));
-        if earlier.is_empty() {
+        let Some(first) = earlier.first().cloned() else {
             let call = self.start(work, kind, now);
             return self.decided.push_back(call);
-        }
+        };
         self.raise_urgency(earlier, &work, now);
-        self.known.insert(work.key(), EffectStage::Parked);
-        self.parked.entry(work.row.entity.clone()).or_default().push(work);
+        // After a long outage, parked effects may fill the memory. No page would then bring the ones that they wait for.
+        let first = PendingEffect::new(first, work.epoch);
+        if first.row.progress.due <= now.at && !self.known.contains_key(&first.key()) {
+            self.admit(first, now);
+        }
+        self.park(work);
     }
 
     /// Takes the result of a call.

@@ -52,6 +52,23 @@ fn an_effect_goes_on_after_an_earlier_one_that_ended_without_a_word() {
 }
 
 #[test]
+fn a_retry_is_sent_although_the_effects_that_wait_for_it_fill_the_memory() {
+    let mut bench = Bench::new(|_| {});
+    let entities: Vec<String> = (0..260).map(|number| format!("E{number}")).collect();
+    for entity in &entities {
+        bench.emit(&[key(entity, 1)]);
+        bench.retry_after(&key(entity, 1), 60_000);
+    }
+    for entity in &entities {
+        let later: Vec<_> = (2..34).map(|n| key(entity, n)).collect();
+        bench.emit(&later);
+    }
+    assert_eq!(bench.calling(), "");
+    bench.wait(75_000);
+    assert_eq!(bench.calls.len(), 4);
+}
+
+#[test]
 fn calls_are_limited_in_number_and_by_the_rate() {
     let rate = Rate { calls: 10, per: Duration::from_secs(1), burst: 2 };
     let mut bench = Bench::new(|contract| contract.rate = Some(rate));

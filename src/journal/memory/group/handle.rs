@@ -514,6 +514,18 @@ impl OutboxStore for GroupHandle {
         self.call_trusted(shard, "progress", keep).await
     }
 
+    async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {
+        let (shard, id) = (entity.shard(), entity.clone());
+        self.check_known_epoch(shard, epoch)?;
+        let remove = move |group: &ReplicaGroup| {
+            group.write(move |server| {
+                server.check_trusted(shard, epoch)?;
+                server.store.remove_event(epoch, &id, event)
+            })
+        };
+        self.call_trusted(shard, "remove_event", remove).await
+    }
+
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
         self.read_held("depths", |server, of| server.store.depths(of)).await
     }

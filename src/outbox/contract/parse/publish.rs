@@ -15,14 +15,20 @@ const HEADERS: [(&str, &str); 2] = [
     ("correlation-id", "correlation_id"),
 ];
 
-pub(super) fn is_broker(base_url: &Setting) -> Option<bool> {
-    base_url.as_written().map(|address| BrokerKind::of_address(address).is_some())
+pub(super) fn is_broker(base_url: &Setting, auth: &ConnectorAuth) -> Option<bool> {
+    let has_kind = |address| BrokerKind::of_connector(address, auth).is_some();
+    base_url.as_written().map(has_kind).or_else(|| has_kind("").then_some(true))
 }
 
 /// Parses `publish:`. The destination (exchange, topic or subject) and the key become the last two parts of the address; either may be empty.
 /// [`check`] compares the keys with the kind of broker.
 pub(super) fn parse(mut fields: Fields<'_>) -> Option<(Method, Vec<PathPiece>)> {
-    let destinations = [fields.optional("exchange"), fields.optional("topic"), fields.optional("subject")];
+    let destinations = [
+        fields.optional("exchange"),
+        fields.optional("topic"),
+        fields.optional("subject"),
+        fields.optional("queue"),
+    ];
     let destination = destinations.into_iter().flatten().next();
     let key = if destination.is_some() { fields.optional("key") } else { fields.require("key") };
     fields.finish();
@@ -60,7 +66,7 @@ pub(super) fn complete(template: &mut RequestTemplate, item: &Item<'_>) {
 /// Checks that operations publish as the kind of broker wants it, and that it has a way to sign in.
 pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, has_certificate: bool) {
     let Some(address) = base_url.as_written() else { return };
-    let kind = BrokerKind::of_address(address);
+    let kind = BrokerKind::of_connector(address, auth);
     let profile = kind.map(BrokerKind::profile);
     let keys = profile.and_then(|profile| profile.publish);
     let takes_only_messages = profile.is_some_and(|profile| profile.takes_only_messages);
