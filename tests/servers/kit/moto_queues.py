@@ -1,0 +1,42 @@
+"""Runs moto on the port in the first argument, with the order that FIFO queues have at AWS.
+
+moto serves requests in threads without a lock, decides once for a whole long poll which groups are blocked, and hands out the last
+message of a group first when all have timed out. Here one request runs at a time, and each look at a queue sees one moment.
+"""
+
+import logging
+import sys
+import threading
+import time
+from unittest import mock
+
+from moto.server import DomainDispatcherApplication, create_backend_app
+from moto.sqs import models
+from werkzeug.serving import run_simple
+
+turn = threading.Condition()
+receive_at_once = models.SQSBackend.receive_message
+moto = DomainDispatcherApplication(create_backend_app)
+
+
+def receive_message(backend, name, count, wait, *others):
+    deadline = time.monotonic() + wait
+    while True:
+        now = models.unix_time_millis()
+        with mock.patch.object(models, "unix_time_millis", lambda: now):
+            pending = backend.get_queue(name).pending_messages
+            pending -= {message for message in pending if message.visible}
+            messages = receive_at_once(backend, name, count, 0, *others)
+        if messages or time.monotonic() >= deadline:
+            return messages
+        turn.wait(0.1)
+
+
+def serve(environ, start_response):
+    with turn:
+        return list(moto(environ, start_response))
+
+
+models.SQSBackend.receive_message = receive_message
+logging.getLogger("werkzeug").setLevel(logging.WARNING)
+run_simple("127.0.0.1", int(sys.argv[1]), serve, threaded=True)

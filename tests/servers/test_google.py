@@ -1,0 +1,91 @@
+"""The example for Pub/Sub against Google's emulator, behind a gate that signs a service account in as Google does."""
+
+import http.client
+import http.server
+import json
+import threading
+import urllib.parse
+
+import pytest
+
+from kit import ROOT, Node, free_port, require_module
+from systems.pubsub import PROJECT, PubSub
+
+ACCOUNT = "syncline@tests.iam.gserviceaccount.com"
+
+
+class Gate(http.server.BaseHTTPRequestHandler):
+    """Issues tokens at /token, and passes other calls to the emulator if they have the newest one."""
+
+    def do_POST(self):
+        gate, body = self.server, self.rfile.read(int(self.headers["content-length"]))
+        if self.path == "/token":
+            form = dict(urllib.parse.parse_qsl(body.decode()))
+            claims = gate.jwt.decode(form["assertion"], gate.public_key, audience=f"{gate.url}/token")
+            assert (claims["iss"], claims["scope"]) == (ACCOUNT, "https://www.googleapis.com/auth/pubsub")
+            gate.token += 1
+            return self.answer(200, json.dumps({"access_token": f"t{gate.token}", "expires_in": 3599, "token_type": "Bearer"}).encode())
+        if self.headers["authorization"] != f"Bearer t{gate.token}":
+            return self.answer(401, b'{"error": {"code": 401, "status": "UNAUTHENTICATED"}}')
+        emulator = http.client.HTTPConnection("127.0.0.1", gate.emulator_port)
+        emulator.request("POST", self.path, body, {"content-type": "application/json"})
+        answer = emulator.getresponse()
+        gate.calls.append((self.path.rpartition(":")[2], answer.status))
+        return self.answer(answer.status, answer.read())
+
+    def answer(self, status, body):
+        self.send_response(status)
+        self.send_header("content-type", "application/json")
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture(scope="module")
+def pubsub(module_folder):
+    with PubSub(module_folder) as pubsub:
+        pubsub.create_topic("orders", retain_acked_messages=True)
+        pubsub.create_topic("picking")
+        yield pubsub
+
+
+@pytest.fixture(scope="module")
+def gate(pubsub):
+    rsa, pem = (require_module(f"cryptography.hazmat.primitives.{name}") for name in ("asymmetric.rsa", "serialization"))
+    key = rsa.generate_private_key(65537, 2048)
+    with http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Gate) as gate:
+        gate.private_key = key.private_bytes(pem.Encoding.PEM, pem.PrivateFormat.PKCS8, pem.NoEncryption()).decode()
+        gate.public_key = key.public_key().public_bytes(pem.Encoding.PEM, pem.PublicFormat.SubjectPublicKeyInfo)
+        gate.jwt, gate.token, gate.calls, gate.emulator_port = require_module("google.auth.jwt"), 0, [], pubsub.port
+        gate.url, gate.handle_error = f"http://127.0.0.1:{gate.server_port}", lambda *_: None
+        threading.Thread(target=gate.serve_forever, args=[0.05], daemon=True).start()
+        yield gate
+        gate.shutdown()
+
+
+@pytest.fixture(scope="module")
+def node(gate, module_folder):
+    env = {"GOOGLE_CLIENT_EMAIL": ACCOUNT, "GOOGLE_PRIVATE_KEY": gate.private_key, "GOOGLE_TOKEN_URL": f"{gate.url}/token"}
+    with Node(module_folder, ROOT / "config/examples/pubsub", env | {"PUBSUB_URL": f"{gate.url}/v1/{PROJECT}"}) as node:
+        yield node
+
+
+def place_order(pubsub, node, key):
+    pubsub.publish("orders", [{"data": json.dumps({"number": key, "customer": "Zoë", "total": "49.90"}).encode()}])
+    node.wait_for(lambda: (node.entity(f"order/{key}") or {}).get("status") == "done", key)
+
+
+def test_an_order_leads_to_a_message_with_key_and_attributes(pubsub, node):
+    place_order(pubsub, node, "WEB-1")
+    [message] = pubsub.take_messages("picking")
+    assert (json.loads(message.data), message.ordering_key) == ({"order": "WEB-1"}, "WEB-1")
+    assert message.attributes["type"] == "picking.requested" and message.attributes["message-id"].startswith("order:WEB-1:")
+
+
+def test_a_token_that_is_refused_is_renewed_without_a_failure(pubsub, gate, node):
+    gate.token += 1
+    place_order(pubsub, node, "WEB-2")
+    node.wait_for(lambda: gate.calls.count(("acknowledge", 200)) >= 2, "the acknowledgement")
+    assert "cannot be read" not in node.read_log()
