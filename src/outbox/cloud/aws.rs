@@ -22,9 +22,6 @@ const TRANSFER_ENCODING: &str = "content-transfer-encoding";
 /// The group of messages without a key in a FIFO queue or topic.
 const ONE_GROUP: &str = "syncline";
 
-/// The longest time for which SQS holds a call until a message arrives.
-const POLL: Duration = Duration::from_secs(20);
-
 /// The shortest visibility timeout that leaves time to extend it.
 const LEASE_MIN: Duration = Duration::from_secs(2);
 
@@ -207,8 +204,7 @@ impl LeasingQueue for SqsQueue {
         self.lease
     }
 
-    async fn receive(&self, max: usize, may_wait: bool) -> Result<Vec<LeasedMessage>, WireError> {
-        let wait = if may_wait { POLL } else { Duration::ZERO };
+    async fn receive(&self, max: usize, wait: Duration) -> Result<Vec<LeasedMessage>, WireError> {
         let asked = json!({
             "MaxNumberOfMessages": max,
             "WaitTimeSeconds": wait.as_secs(),

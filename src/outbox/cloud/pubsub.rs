@@ -88,9 +88,9 @@ impl LeasingQueue for PullSubscription {
         LEASE
     }
 
-    async fn receive(&self, max: usize, may_wait: bool) -> Result<Vec<LeasedMessage>, WireError> {
-        let asked = json!({"maxMessages": max, "returnImmediately": !may_wait});
-        let pulling = self.call("pull", asked, if may_wait { POLL } else { Duration::ZERO });
+    async fn receive(&self, max: usize, wait: Duration) -> Result<Vec<LeasedMessage>, WireError> {
+        let asked = json!({"maxMessages": max, "returnImmediately": wait.is_zero()});
+        let pulling = self.call("pull", asked, if wait.is_zero() { wait } else { POLL });
         let Ok(answer) = timeout(POLL, pulling).await else { return Ok(Vec::new()) };
         let answer = answer?;
         Ok(answer["receivedMessages"].as_array().into_iter().flatten().filter_map(read_message).collect())

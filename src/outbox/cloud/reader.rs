@@ -19,6 +19,12 @@ use crate::wire::WireError;
 /// Maximum number of calls that receive at once.
 const RECEIVING_MAX: usize = 16;
 
+/// The time for which the one call of an idle reader waits for messages: the most that SQS allows.
+const IDLE_WAIT: Duration = Duration::from_secs(20);
+
+/// The time for which the calls of a busy reader wait. It is short, because a server may lease messages to a call whose reader is gone.
+const BUSY_WAIT: Duration = Duration::from_secs(1);
+
 /// Minimum time for a call that brings nothing, in case a server does not wait for messages.
 const EMPTY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -39,8 +45,8 @@ pub(super) trait LeasingQueue: fmt::Debug + Send + Sync + 'static {
 
     /// Returns the time for which a received message is hidden at least.
     fn lease(&self) -> Duration;
-    /// Receives at most `max` messages.
-    async fn receive(&self, max: usize, may_wait: bool) -> Result<Vec<LeasedMessage>, WireError>;
+    /// Receives at most `max` messages, and waits about `wait` if there are none.
+    async fn receive(&self, max: usize, wait: Duration) -> Result<Vec<LeasedMessage>, WireError>;
     /// Removes messages from the queue.
     async fn delete(&self, receipts: &[String]) -> Result<(), WireError>;
     /// Hides messages for `time` from now.
@@ -69,7 +75,7 @@ pub(super) async fn open<Q: LeasingQueue>(
         changing: JoinSet::new(),
         deliveries,
     };
-    keeper.deliver(queue.receive(keeper.batch, false).await?);
+    keeper.deliver(queue.receive(keeper.batch, Duration::ZERO).await?);
     tokio::spawn(keeper.run(settled));
     Ok(Box::new(LeasingReader { queue, delivered, settlements, failure: None }))
 }
@@ -173,14 +179,14 @@ impl<Q: LeasingQueue> LeaseKeeper<Q> {
 
     fn receive_ahead(&mut self) {
         let in_memory = self.leases.len() + self.deleting.values().sum::<usize>();
-        let calls_max = if self.is_busy { RECEIVING_MAX } else { 1 };
+        let (calls_max, wait) = if self.is_busy { (RECEIVING_MAX, BUSY_WAIT) } else { (1, IDLE_WAIT) };
         while self.receiving.len() < calls_max
             && in_memory + (self.receiving.len() + 1) * self.batch <= self.prefetch
         {
             let (queue, batch) = (self.queue.clone(), self.batch);
             self.receiving.spawn(async move {
                 let earliest = Instant::now() + EMPTY_PAUSE;
-                let messages = queue.receive(batch, true).await?;
+                let messages = queue.receive(batch, wait).await?;
                 if messages.is_empty() {
                     sleep_until(earliest).await;
                 }
@@ -228,18 +234,18 @@ impl<Q: LeasingQueue> LeaseKeeper<Q> {
         }
     }
 
-    /// Ends the leases of all messages that were not settled, so that the next reader need not wait for them. Calls that wait for messages
-    /// are not cut off, because the provider might still lease some to them.
+    /// Ends the leases of all messages that were not settled, so that the next reader need not wait for them.
     async fn give_back(mut self) {
+        // These calls would get the messages again, which counts towards the provider's limit of deliveries.
+        self.receiving.abort_all();
+        while let Some(received) = self.receiving.join_next().await {
+            self.deliver(received.into_iter().flatten().flatten().collect());
+        }
         // An extension that arrived later would hide them again.
         while self.changing.join_next().await.is_some() {}
-        let mut receipts: Vec<String> = self.leases.drain(..).map(|(receipt, _)| receipt).collect();
-        loop {
-            self.hide(&receipts, Duration::ZERO);
-            while self.changing.join_next().await.is_some() {}
-            let Some(received) = self.receiving.join_next().await else { return };
-            receipts = received.into_iter().flatten().flatten().map(|message| message.receipt).collect();
-        }
+        let receipts: Vec<String> = self.leases.drain(..).map(|(receipt, _)| receipt).collect();
+        self.hide(&receipts, Duration::ZERO);
+        while self.changing.join_next().await.is_some() {}
     }
 }
 

@@ -37,7 +37,7 @@ impl LeasingQueue for NotingQueue {
         Duration::from_secs(40)
     }
 
-    async fn receive(&self, max: usize, _may_wait: bool) -> Result<Vec<LeasedMessage>, WireError> {
+    async fn receive(&self, max: usize, _wait: Duration) -> Result<Vec<LeasedMessage>, WireError> {
         let message = QueuedMessage { headers: HeaderMap::new(), body: Bytes::new() };
         let numbers = std::iter::from_fn(|| self.waiting.lock().pop_front()).take(max);
         Ok(numbers

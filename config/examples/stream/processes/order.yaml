@@ -18,6 +18,8 @@ messages:
   order.change: {is: command}
   order.ship: {is: command}
 
+effects: {}
+
 states:
   new:
     on:
