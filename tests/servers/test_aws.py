@@ -6,8 +6,7 @@ import urllib.request
 
 import pytest
 
-from kit import ROOT, SYNCLINE, Node, make_folder, require_module, run, wait_for, write_integration
-from kit.disk import fill_disk, mount_small_disk
+from kit import ROOT, SYNCLINE, Node, require_module, run, stall, wait_for, write_integration
 from systems.sqs import ACCOUNT, REGION, Sqs
 
 EXAMPLE = ROOT / "config/examples/aws"
@@ -35,9 +34,7 @@ def aws(module_folder):
         aws.env = {"AWS_ACCESS_KEY_ID": key["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": key["SecretAccessKey"]}
         aws.sqs, aws.sns = aws.open_client("sqs"), aws.open_client("sns")
         aws.env |= {"SQS_URL": f"{aws.url}/{ACCOUNT}", "SNS_URL": f"{aws.url}/{ACCOUNT}"}
-        aws.refused, aws.picking, aws.events = map(aws.create_queue, ["refused", "picking.fifo", "events.fifo"])
-        redrive = {"deadLetterTargetArn": f"arn:aws:sqs:{REGION}:{ACCOUNT}:refused", "maxReceiveCount": 1}
-        aws.orders = aws.create_queue("orders", VisibilityTimeout="3", RedrivePolicy=json.dumps(redrive))
+        aws.orders, aws.picking, aws.events = map(aws.create_queue, ["orders", "picking.fifo", "events.fifo"])
         aws.shop = subscribe(aws, "shop", "orders")
         subscribe(aws, "order-events.fifo", "events.fifo", is_raw=True)
         request = urllib.request.Request(f"{aws.url}/moto-api/reset-auth", b"0", {"content-type": "text/plain"})
@@ -47,9 +44,7 @@ def aws(module_folder):
 
 @pytest.fixture(scope="module")
 def node(aws, module_folder):
-    node = Node(make_folder(module_folder / "example"), EXAMPLE, aws.env)
-    with mount_small_disk(node):
-        yield node.start()
+    return Node(module_folder, EXAMPLE, aws.env).start()
 
 
 def wait_until_done(node, key):
@@ -87,14 +82,20 @@ def test_an_id_counts_once_whether_it_comes_in_an_envelope_or_not(aws, node):
     assert len(node.timeline("order/WEB-2")) == 2
 
 
-def test_a_message_stays_hidden_while_the_store_fails(aws, node):
-    with fill_disk(node):
-        aws.sqs.send_message(QueueUrl=aws.orders, MessageBody=make_order("WEB-3"))
-        node.wait_for(lambda: not node.is_ready(), "the refusal of writes")
-        time.sleep(4)  # longer than the visibility timeout, after which it would be a dead letter
-        assert (aws.count_left(aws.orders), aws.count_left(aws.refused)) == (1, 0)
-    wait_until_done(node, "WEB-3")
-    wait_for(lambda: aws.count_left(aws.orders) == 0, "the deletion")
+def test_a_message_stays_hidden_until_it_is_stored(aws, folder):
+    refused = aws.create_queue("refused")
+    redrive = {"deadLetterTargetArn": f"arn:aws:sqs:{REGION}:{ACCOUNT}:refused", "maxReceiveCount": 1}
+    queue = aws.create_queue("notes", VisibilityTimeout="4", RedrivePolicy=json.dumps(redrive))
+    entries = [{"Id": str(place), "MessageBody": body} for place, body in enumerate(stall.list_bodies())]
+    for first in range(0, len(entries), 10):
+        aws.sqs.send_message_batch(QueueUrl=queue, Entries=entries[first : first + 10])
+    node = Node(folder, stall.write_stall(folder, aws, {"queue": "notes"}), aws.env).start()
+    stall.wait_until_stalled(node)
+    time.sleep(5)  # longer than the visibility timeout, after which it would be a dead letter
+    assert aws.count_left(queue) > 0 and aws.count_left(refused) == 0
+    node.wait_for(lambda: node.metric("syncline_source_waiting", source="inbox"), "the lag")
+    stall.release(node)
+    wait_for(lambda: aws.count_left(queue) == 0, "the deletion")
 
 
 def test_a_wrong_key_is_the_fault_of_the_connector_and_a_missing_queue_that_of_the_call(aws, folder):

@@ -4,11 +4,14 @@ import http.client
 import http.server
 import json
 import threading
+import time
 import urllib.parse
 
 import pytest
 
-from kit import ROOT, Node, free_port, require_module
+from kit import ROOT, Node, free_port, require_module, stall
+from kit.tally import ENV, check_tallies, make_message, write_tally
+from kit.traffic import wait_for_tallies
 from systems.pubsub import PROJECT, PubSub
 
 ACCOUNT = "syncline@tests.iam.gserviceaccount.com"
@@ -89,3 +92,41 @@ def test_a_token_that_is_refused_is_renewed_without_a_failure(pubsub, gate, node
     place_order(pubsub, node, "WEB-2")
     node.wait_for(lambda: gate.calls.count(("acknowledge", 200)) >= 2, "the acknowledgement")
     assert "cannot be read" not in node.read_log()
+
+
+def test_a_rewind_brings_known_messages_again_as_duplicates(pubsub, gate, node):
+    place_order(pubsub, node, "WEB-3")
+    assert "has no offsets" in node.cli("source", "rewind", "webshop", "--to", "7", check=False).stderr
+    before = len(gate.calls)
+    node.cli("source", "rewind", "webshop", "--to", "start")
+
+    def is_read_again():
+        calls = gate.calls[before:]
+        return ("seek", 200) in calls and ("acknowledge", 200) in calls[calls.index(("seek", 200)) :]
+
+    node.wait_for(is_read_again, "the messages")
+    assert len(node.timeline("order/WEB-3")) == 2
+
+
+def test_messages_of_one_key_keep_their_order_with_several_calls_at_once(pubsub, folder):
+    pubsub.create_topic("tallies", ack_deadline_seconds=600)
+    sent = {f"key-{number}": 120 for number in range(4)}
+    pubsub.send([make_message(key, n + 1) for key in sent for n in range(sent[key])], "tallies")
+    config = write_tally(folder, pubsub)
+    source = config / "sources/inbox.yaml"
+    source.write_text(source.read_text().replace("subscription: inbox", "subscription: tallies"))
+    node = Node(folder, config, ENV).start()
+    wait_for_tallies(node, sent)
+    check_tallies(node, sent)
+
+
+@pytest.mark.full
+def test_a_deadline_is_extended_until_the_message_is_stored(pubsub, folder):
+    pubsub.create_topic("notes", ack_deadline_seconds=10)
+    pubsub.publish("notes", [{"data": body.encode()} for body in stall.list_bodies()])
+    node = Node(folder, stall.write_stall(folder, pubsub, {"subscription": "notes", "prefetch": 65})).start()
+    stall.wait_until_stalled(node)
+    time.sleep(12)
+    with node.freeze():
+        assert pubsub.take_messages("notes") == []
+    stall.release(node)

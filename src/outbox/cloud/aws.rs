@@ -123,6 +123,8 @@ pub(super) fn build_publish(
         form.extend(parts.map(|(part, value)| (format!("MessageAttributes.entry.{number}.{part}"), value)));
     }
     let form = encode_form(form.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+    // As the libraries of AWS write spaces. Emulators check the signature against that form.
+    let form = form.replace("%20", "+");
     Ok(ApiCall::new(format!("{endpoint}/"), "application/x-www-form-urlencoded", form))
 }
 

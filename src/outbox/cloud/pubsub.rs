@@ -63,11 +63,9 @@ impl PullSubscription {
         let subscription = Self { client, url };
         let time = match options.rewind {
             None => return Ok(subscription),
-            Some(QueuePosition::Start) => Timestamp(0),
             Some(QueuePosition::Time(time)) => time,
-            Some(QueuePosition::Offset { .. }) => {
-                return Err(WireError::Unsent("Pub/Sub has no offsets: rewind to a time".to_owned()));
-            }
+            // The command accepts no other offset than the start.
+            Some(QueuePosition::Offset { .. }) => Timestamp(0),
         };
         subscription.call("seek", json!({"time": time.to_string()}), Duration::ZERO).await?;
         Ok(subscription)

@@ -4,6 +4,7 @@ The emulator needs Java. It is in Google's package google-cloud-cli-pubsub-emula
 """
 
 import json
+import warnings
 
 from kit import Server, System, find_program, free_port, require_module
 
@@ -15,6 +16,7 @@ class PubSub(System):
     name = "pubsub"
     has_output = True
     keeps_data = False
+    keeps_order = False  # unlike Google, the emulator delivers a message again after later ones of its key; see test_google.py
     size_messages = speed_messages = 20_000
 
     def __init__(self, folder):
@@ -61,14 +63,14 @@ class PubSub(System):
     def publish(self, topic, messages):
         self.publisher.publish(topic=f"{PROJECT}/topics/{topic}", messages=messages)
 
-    def send(self, messages):
+    def send(self, messages, topic="inbox"):
         # All messages of one call must have the same ordering key.
         by_key = {}
         for message in messages:
             entry = {"data": json.dumps(message).encode(), "attributes": {"message-id": message["id"]}, "ordering_key": message["key"]}
             by_key.setdefault(message["key"], []).append(entry)
         for entries in by_key.values():
-            self.publish("inbox", entries)
+            self.publish(topic, entries)
 
     def send_poison(self):
         self.publish("inbox", [{"data": b"\xff\x00{", "ordering_key": "poison-0"}])
@@ -76,6 +78,7 @@ class PubSub(System):
 
     def take_messages(self, name):
         """Pulls and acknowledges all messages of a subscription."""
+        warnings.filterwarnings("ignore", "The return_immediately flag")
         subscription, taken = f"{PROJECT}/subscriptions/{name}", []
         while received := self.subscriber.pull({"subscription": subscription, "max_messages": 1000, "return_immediately": True}).received_messages:
             taken += [one.message for one in received]
