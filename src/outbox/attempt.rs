@@ -58,8 +58,18 @@ fn with_status(ended: StepResult, status: Option<u16>) -> StepResult {
 }
 
 impl ConnectorContext {
-    /// Tries the effect once.
-    pub(super) async fn send(&self, mut work: PendingEffect) -> StepReport {
+    /// Tries an effect, or an event of a stream, once.
+    pub(super) async fn send(&self, work: PendingEffect) -> StepReport {
+        let attempts = work.row.progress.attempts.saturating_add(1);
+        let report = self.make_attempt(work).await;
+        if is_event(report.work.row.effect.id) {
+            Box::pin(self.keep_unaccepted(report, attempts)).await
+        } else {
+            report
+        }
+    }
+
+    async fn make_attempt(&self, mut work: PendingEffect) -> StepReport {
         match (&self.contract.built_in, &self.signers) {
             (Some(operation), Some(signers)) => return Box::pin(self.renew(signers, operation, work)).await,
             (Some(operation), None) => return self.post(operation, work).await,

@@ -21,10 +21,8 @@ use super::work::{PendingEffect, StepReport, StepResult};
 const REMOVE_PAUSE: Duration = Duration::from_millis(500);
 
 impl ConnectorContext {
-    /// Tries to publish an event once. It is settled only if it was accepted.
-    pub(super) async fn publish_event(&self, work: PendingEffect) -> StepReport {
-        let attempts = work.row.progress.attempts.saturating_add(1);
-        let mut report = self.send(work).await;
+    /// Schedules another attempt for an event that ended without being accepted.
+    pub(super) async fn keep_unaccepted(&self, mut report: StepReport, attempts: u32) -> StepReport {
         let row = &report.work.row;
         let why = match &report.ended {
             StepResult::Settled(outcome) if outcome.class != OutcomeClass::Ok => outcome.detail.to_string(),

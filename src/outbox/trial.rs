@@ -141,7 +141,12 @@ pub async fn try_operation(
     let key = format!("trial-{:016x}", clock::seed());
     let masks: Vec<_> =
         contract.body_secrets.iter().map(|(name, _)| (name.clone(), "(secret)".into())).collect();
-    let shown = build_request(contract, operation, &base, (input, &key), &masks)?;
+    let cloud = CloudService::of_message(contract, &base, &operation.request);
+    let wrap = |mut request: WireRequest| {
+        let wrapped = cloud.map_or(Ok(()), |cloud| cloud.wrap_message(contract, &base, &mut request));
+        wrapped.map(|()| request).map_err(TrialError::Request)
+    };
+    let shown = wrap(build_request(contract, operation, &base, (input, &key), &masks)?)?;
     if deps.is_dry {
         return Ok(Trial::from_request(&shown));
     }
@@ -149,14 +154,14 @@ pub async fn try_operation(
     let request = build_request(contract, operation, &base, (input, &key), &authority.extras().body)?;
     let mut renewals = 0;
     loop {
-        let mut request = request.clone();
+        let mut request = wrap(request.clone())?;
         let mut trial = Trial::from_request(&shown);
         let signed = authority.sign(&mut request, deps.wire, &deps.clock).await;
         let token = signed.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
         trial.headers.clone_from(&request.headers);
         let answer = deps.wire.send(request).await;
         let mut answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
-        if let Some(cloud) = CloudService::of_message(contract, &base, &operation.request) {
+        if let Some(cloud) = cloud {
             answer = cloud.unwrap_answer(answer);
         }
         let about = AnsweredEffect { input, key: &key, attempts: 1, now: deps.clock.now() };
@@ -265,12 +270,7 @@ fn build_request(
         let why = "only a running node has files by reference; try the call with a text, or with a file in `base64`";
         return Err(TrialError::Request(why.to_owned()));
     }
-    let mut request =
-        complete_request(built, base, contract, operation, &operation.name).map_err(TrialError::Request)?;
-    if let Some(cloud) = CloudService::of_message(contract, base, &operation.request) {
-        cloud.wrap_message(contract, base, &mut request).map_err(TrialError::Request)?;
-    }
-    Ok(request)
+    complete_request(built, base, contract, operation, &operation.name).map_err(TrialError::Request)
 }
 
 impl Trial {

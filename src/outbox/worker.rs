@@ -11,7 +11,6 @@ use syncline_actors::id::Epoch;
 use syncline_actors::outbox::AttemptProgress;
 use syncline_actors::time::Timestamp;
 use syncline_journal::share::{Share, ShareRequest};
-use syncline_journal::stream::is_event;
 use tokio::task::{Id, JoinError, JoinSet};
 
 use super::attempt::ConnectorContext;
@@ -194,7 +193,6 @@ impl ConnectorWorker {
         let task = self.calls.spawn(async move {
             match kind {
                 CallKind::Probe => Box::pin(site.probe(work)).await,
-                CallKind::Send if is_event(work.row.effect.id) => Box::pin(site.publish_event(work)).await,
                 CallKind::Send => Box::pin(site.send(work)).await,
             }
         });

@@ -92,7 +92,7 @@ def test_each_step_is_a_cloud_event_and_adds_no_record(folder, collector):
     assert json.loads(collector.bodies[-1], parse_float=Decimal)["data"] == {
         "process": "order", "version": 1, "key": "WEB-1", "state": "shipped", "previous": "accepted", "ended": "completed",
         "cause": "order.ship", "changed": ["tracking"],
-        "fields": {"customer": "Anna ••••3000", "iban": "••••3000", "total": Decimal("12345678901234.56"), "tracking": "1Z999"},
+        "fields": {"customer": "Anna •••• 3000", "iban": "•••• 3000", "total": Decimal("12345678901234.56"), "tracking": "1Z999"},
     }  # fmt: skip
     wait_until_published(node)
     assert len(node.timeline("order/WEB-1")) == 3

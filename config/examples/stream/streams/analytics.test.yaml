@@ -12,7 +12,7 @@ cases:
           - {type: order.entered.new}
           - type: order.entered.accepted
             subject: WEB-1
-            data: {previous: new, cause: order.place, fields: {total: 49.90, iban: "••••3000", email: null}}
+            data: {previous: new, cause: order.place, fields: {total: 49.90, iban: "•••• 3000", email: null}}
       - when: order.change
         data: {total: 59.90}
         then: [{type: order.updated, data: {state: accepted, changed: [total]}}]
