@@ -9,7 +9,7 @@ const FORMS: &str = "write `start`, an offset such as 1500, PARTITION:OFFSET for
 
 /// Returns the data of `poll.rewind` for a source that consumes: `position`, with `at_ms`, or with `offset` and maybe `partition`.
 pub(super) fn resolve_position(source: &str, consume: &ConsumeRule, data: &Value) -> Result<Value, String> {
-    if !consume.is_log() {
+    if !consume.is_log() && !consume.is_subscription() {
         return Err(format!(
             "source `{source}` reads a queue that forgets what was read, so it cannot be rewound: to get a message again, publish it again"
         ));
@@ -18,6 +18,11 @@ pub(super) fn resolve_position(source: &str, consume: &ConsumeRule, data: &Value
     let to = to.ok_or_else(|| format!("source `{source}` needs the position in `to`: {FORMS}"))?;
     let position = parse_position(&to, consume.is_topic());
     let position = position.ok_or_else(|| format!("source `{source}` has no such position: {FORMS}"))?;
+    if consume.is_subscription() && position.get("offset").is_some_and(|offset| *offset != Value::Int(0)) {
+        return Err(format!(
+            "source `{source}` has no offsets: write `start`, or a time such as 2026-11-01T08:00:00Z"
+        ));
+    }
     Ok(Value::map([("position", position)]))
 }
 

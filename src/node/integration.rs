@@ -10,6 +10,7 @@
 //! DIR/people/*.yaml       people, for steps that need a second person's approval
 //! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
 //! DIR/notices/*.yaml      who is told about open exceptions, and when
+//! DIR/streams/*.yaml      which business events are published  DIR/streams/*.test.yaml  their tests
 //! DIR/tables/**.csv       lookup tables for expressions
 //! DIR/schemas/**.avsc, **.proto   schemas of messages in Avro and Protobuf
 //! DIR/databases/**.sql    the tables and columns of databases, for checking SQL
@@ -38,6 +39,7 @@ use syncline_actors::rights::Rights;
 use syncline_actors::slo::{self, Slo};
 use syncline_actors::table::{Table, Tables};
 use syncline_encodings::SchemaLanguage;
+use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
@@ -56,6 +58,7 @@ mod queues;
 mod reads;
 mod schema_versions;
 mod statements;
+mod streams;
 mod watches;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
@@ -81,6 +84,8 @@ pub struct Integration {
     pub rights: Rights,
     /// The rules for notices about open exceptions; `None` if the integration has none.
     pub notices: Option<Notices>,
+    /// The streams of business events, by process.
+    pub streams: Streams,
     /// The lookup tables, by their path below `tables/` without its ending.
     pub tables: Tables,
     /// Identifies this set of files: the first 6 bytes of a SHA-256 over all of them, in hex.
@@ -138,6 +143,7 @@ const PARTS: [&str; 12] = [
     "people",
     "rights",
     "notices",
+    "streams",
     "edi",
     statements::DATABASES,
     TABLES,
@@ -356,6 +362,7 @@ impl<'l> Loader<'l> {
         let slos = self.load_slos(&catalog);
         let rights = self.load_rights(&catalog);
         let notices = self.load_notices(&connectors, &sources);
+        let streams = self.load_streams(&catalog, &connectors);
         let (tables, hash) = (self.reader.tables().clone(), hash_files(self.files));
         let integration = Integration {
             catalog,
@@ -366,6 +373,7 @@ impl<'l> Loader<'l> {
             slos,
             rights,
             notices,
+            streams,
             tables,
             hash,
             files: Arc::new(self.files.clone()),

@@ -262,6 +262,9 @@ impl<'q> QueueWorker<'q> {
 
     /// Counts the waiting messages, and records the count now and then.
     async fn count(&mut self, reader: &mut dyn QueueReader) -> Result<(), ReadingEnd> {
+        if !reader.can_count() {
+            return Ok(());
+        }
         let waiting = reader.count_waiting().await.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
         let now = self.queues.clock.now();
         let is_news = self.counted.is_none_or(|(before, at)| {

@@ -2,11 +2,11 @@
 
 mod amqp;
 mod broker;
+mod database;
 #[cfg(feature = "kafka")]
 mod kafka;
 mod nats;
 mod servers;
-mod database;
 
 use async_trait::async_trait;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};

@@ -67,6 +67,11 @@ pub trait QueueReader: fmt::Debug + Send {
     /// Returns how many messages wait in the queue.
     async fn count_waiting(&mut self) -> Result<u64, WireError>;
 
+    /// Returns false if the broker does not tell how many messages wait.
+    fn can_count(&self) -> bool {
+        true
+    }
+
     /// Stops reading, after the broker has learned what is settled. Dropping the reader instead may repeat some messages.
     async fn close(self: Box<Self>) {}
 }
@@ -85,6 +90,9 @@ impl Dispatcher {
             .lanes
             .get(connector)
             .ok_or_else(|| WireError::Unsent(format!("there is no connector `{connector}`")))?;
+        if let Some(opened) = super::cloud::subscribe(site, queue).await {
+            return opened;
+        }
         let mut request = site.authority.base_request(HeaderMap::new());
         request.url.clone_from(&site.base);
         site.authority.sign(&mut request, &*site.deps.wire, &site.deps.clock).await?;
@@ -93,7 +101,10 @@ impl Dispatcher {
 
     /// Returns true if the connector's broker keeps messages after they were read.
     pub fn can_rewind(&self, connector: &str) -> bool {
-        let kind = self.lanes.get(connector).and_then(|(site, _)| BrokerKind::of_address(&site.base));
+        let kind = self
+            .lanes
+            .get(connector)
+            .and_then(|(site, _)| BrokerKind::of_connector(&site.base, &site.contract.auth));
         kind.is_some_and(|kind| kind.profile().can_rewind)
     }
 

@@ -203,7 +203,10 @@ impl RequestTemplate {
             BodyTemplate::None | BodyTemplate::Form(_) => true,
             BodyTemplate::Json(tree) => !matches!(tree, FormulaTree::List(_) | FormulaTree::Literal(_)),
             BodyTemplate::Formatted(body) => matches!(body.format.kind, Json | Form | Multipart | Xml | Soap),
-            BodyTemplate::Base64(_) | BodyTemplate::Encoded(_) | BodyTemplate::Mail(_) | BodyTemplate::Sql(_) => false,
+            BodyTemplate::Base64(_)
+            | BodyTemplate::Encoded(_)
+            | BodyTemplate::Mail(_)
+            | BodyTemplate::Sql(_) => false,
         }
     }
 

@@ -19,6 +19,7 @@ use super::attempt::{complete_request, outcome_label};
 use super::auth::ConnectorCredentials;
 use super::body_secrets::BodySecrets;
 use super::classify::{AnsweredEffect, AttemptResult, classify};
+use super::cloud::CloudService;
 use super::connection::ConnectionStore;
 use super::contract::{
     BodyTemplate, ConnectorAuth, ConnectorDef, EncodedBody, OperationDef, OutgoingSchema, Setting,
@@ -158,7 +159,12 @@ pub async fn try_operation_among(
     let key = format!("trial-{:016x}", clock::seed());
     let masks: Vec<_> =
         contract.body_secrets.iter().map(|(name, _)| (name.clone(), "(secret)".into())).collect();
-    let shown = build_request(contract, operation, &base, (input, &key), &masks)?;
+    let cloud = CloudService::of_message(contract, &base, &operation.request);
+    let wrap = |mut request: WireRequest| {
+        let wrapped = cloud.map_or(Ok(()), |cloud| cloud.wrap_message(contract, &base, &mut request));
+        wrapped.map(|()| request).map_err(TrialError::Request)
+    };
+    let shown = wrap(build_request(contract, operation, &base, (input, &key), &masks)?)?;
     if deps.is_dry {
         return Ok(Trial::from_request(&shown));
     }
@@ -169,13 +175,16 @@ pub async fn try_operation_among(
     }
     let mut renewals = 0;
     loop {
-        let mut request = request.clone();
+        let mut request = wrap(request.clone())?;
         let mut trial = Trial::from_request(&shown);
         let signed = authority.sign(&mut request, deps.wire, &deps.clock).await;
         let token = signed.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
         trial.headers.clone_from(&request.headers);
         let answer = deps.wire.send(request).await;
-        let answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
+        let mut answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
+        if let Some(cloud) = cloud {
+            answer = cloud.unwrap_answer(answer);
+        }
         let about = AnsweredEffect { input, key: &key, attempts: 1, now: deps.clock.now() };
         let result = classify(operation, &answer, &about);
         if matches!(result, AttemptResult::Refused { .. }) && authority.can_renew() && renewals < RENEWALS_MAX

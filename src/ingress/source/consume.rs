@@ -50,6 +50,11 @@ impl ConsumeRule {
         self.has_key("topic")
     }
 
+    /// Returns true if it reads a subscription of Pub/Sub, which has times but no offsets.
+    pub(crate) fn is_subscription(&self) -> bool {
+        self.has_key("subscription")
+    }
+
     fn has_key(&self, name: &str) -> bool {
         self.keys.iter().any(|key| key.value == name)
     }
@@ -62,6 +67,7 @@ impl ConsumeRule {
             fields.optional_text("topic"),
             fields.optional_text("stream"),
             fields.optional_text("slot"),
+            fields.optional_text("subscription"),
         ];
         let queue = names.into_iter().flatten().next().or_else(|| fields.text("queue"));
         if let Some(queue) = queue.as_ref().filter(|queue| !(1..=255).contains(&queue.value.len())) {

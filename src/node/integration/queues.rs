@@ -73,7 +73,8 @@ impl Loader<'_> {
         let at = &consume.connector;
         let profile = kind.map(BrokerKind::profile);
         let Some((title, keys)) = profile.and_then(|profile| Some((profile.title, profile.consume?))) else {
-            let message = format!("connector `{}` is not a message broker", at.value);
+            let what = if kind.is_some() { "has nothing to read" } else { "is not a message broker" };
+            let message = format!("connector `{}` {what}", at.value);
             let fix = "name a connector whose `base_url` is that of a broker, see docs/queues.md";
             self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
             return;

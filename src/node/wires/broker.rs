@@ -41,6 +41,9 @@ impl BrokerClients {
             BrokerKind::Kafka => Err(Error::Unreachable(NO_KAFKA.join(": "))),
             BrokerKind::Nats => Box::pin(self.nats.publish(request)).await,
             BrokerKind::Postgres => Err(Error::Unreachable("a database takes no messages".to_owned())),
+            BrokerKind::Sqs | BrokerKind::Sns | BrokerKind::PubSub => {
+                Err(Error::Unreachable("it is called over HTTP".to_owned()))
+            }
         };
         match published {
             Ok(()) => Ok(to_response(200, &serde_json::json!({}))),
@@ -68,7 +71,7 @@ pub(super) async fn subscribe(
         Some(BrokerKind::Kafka) => Err(WireError::Unsent(NO_KAFKA.join(": "))),
         Some(BrokerKind::Nats) => Box::pin(nats::subscribe(request, queue)).await,
         Some(BrokerKind::Postgres) => super::database::subscribe(request, queue).await,
-        None => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
+        _ => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }
 }
 
