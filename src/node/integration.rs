@@ -133,7 +133,7 @@ pub enum Error {
 const LINKING: [&str; 2] = [letter::LINKED, letter::UNLINKED];
 
 /// The subdirectories of an integration.
-const PARTS: [&str; 12] = [
+const PARTS: [&str; 13] = [
     "processes",
     "sources",
     "connectors",
