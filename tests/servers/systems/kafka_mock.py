@@ -18,12 +18,14 @@ class Kafka(System):
         require_module("confluent_kafka")
         self.kafka = require_module("kafka")
         self.server = Server([sys.executable, ROOT / "scripts/kafka", folder / "address", "inbox", "reports"], folder / "kafka.log")
-        self.address = self.producer = None
+        self.address = self.client_options = self.producer = None
         self.output, self.reader = [], None
 
     def start(self):
         self.server.start()
         self.address = self.server.wait_for((self.folder / "address").read_text, "its address")
+        # The two libraries fail to agree on a version by themselves.
+        self.client_options = {"bootstrap_servers": self.address.split(","), "api_version": (2, 1)}
 
     def close(self):
         for client in filter(None, (self.producer, self.reader)):
@@ -46,7 +48,7 @@ class Kafka(System):
         """Publishes records, each a dict of the arguments of `KafkaProducer.send`, and returns where they are."""
         # Compressed, so that a large backlog fits into the mock cluster.
         options = {"compression_type": "gzip", "linger_ms": 20, "batch_size": 1 << 19, "max_in_flight_requests_per_connection": 1}
-        self.producer = self.producer or self.kafka.KafkaProducer(bootstrap_servers=self.address.split(","), **options)
+        self.producer = self.producer or self.kafka.KafkaProducer(**self.client_options, **options)
         sent = [self.producer.send(topic, **record) for record in records]
         self.producer.flush()
         return [future.get() for future in sent]
@@ -61,7 +63,7 @@ class Kafka(System):
 
     def open_consumer(self, topic, group=None):
         consumer = self.kafka.KafkaConsumer(
-            bootstrap_servers=self.address.split(","), group_id=group, enable_auto_commit=False, auto_offset_reset="earliest", fetch_max_wait_ms=50
+            **self.client_options, group_id=group, enable_auto_commit=False, auto_offset_reset="earliest", fetch_max_wait_ms=50
         )
         consumer.assign([self.kafka.TopicPartition(topic, number) for number in consumer.partitions_for_topic(topic)])
         return consumer
