@@ -21,5 +21,7 @@ fn main() -> ExitCode {
     let code = runtime.block_on(run(cli));
     // Tasks that still run have had their time to finish: do not wait for them.
     runtime.shutdown_background();
+    #[cfg(feature = "kafka")]
+    syncline::node::wires::wait_for_clients();
     code
 }

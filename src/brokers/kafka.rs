@@ -10,7 +10,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use parking_lot::{Condvar, Mutex};
 use rdkafka::config::RDKafkaLogLevel;
 use rdkafka::consumer::ConsumerContext;
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};
@@ -104,10 +104,42 @@ impl ConsumerContext for ErrorRecorder {
     }
 }
 
+/// Time for closing all clients. It is longer than a last commit waits for its broker.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// The number of clients whose threads run, and the signal that one has been closed.
+static OPEN_CLIENTS: Mutex<usize> = Mutex::new(0);
+static CLIENT_CLOSED: Condvar = Condvar::new();
+
+/// Blocks until all clients are closed, for some seconds at most. OpenSSL frees its tables when the program exits, which crashes a thread
+/// that still uses them.
+pub fn wait_for_clients() {
+    CLIENT_CLOSED.wait_while_for(&mut OPEN_CLIENTS.lock(), |open| *open > 0, EXIT_TIMEOUT);
+}
+
+/// Counts a client as open until it is dropped.
+struct ClientTicket {
+    _closed: oneshot::Sender<()>,
+}
+
+impl ClientTicket {
+    fn new(closed: oneshot::Sender<()>) -> Self {
+        *OPEN_CLIENTS.lock() += 1;
+        Self { _closed: closed }
+    }
+}
+
+impl Drop for ClientTicket {
+    fn drop(&mut self) {
+        *OPEN_CLIENTS.lock() -= 1;
+        CLIENT_CLOSED.notify_all();
+    }
+}
+
 /// A client that is closed on a thread of its own, because closing waits for the brokers.
 struct BlockingClient<T: Send + 'static> {
-    /// The client, and a sender that is dropped after it. `None` only while this is dropped.
-    parts: Option<(T, oneshot::Sender<()>)>,
+    /// The client, and its ticket, which is dropped after it. `None` only while this is dropped.
+    parts: Option<(T, ClientTicket)>,
 }
 
 impl<T: Send + Sync + 'static> BlockingClient<T> {
@@ -116,7 +148,8 @@ impl<T: Send + Sync + 'static> BlockingClient<T> {
         create: impl FnOnce() -> KafkaResult<T> + Send + 'static,
     ) -> Result<(Arc<Self>, oneshot::Receiver<()>), Error> {
         let (sender, closed) = oneshot::channel();
-        let created = run_blocking(move || create().map(|client| Self { parts: Some((client, sender)) }));
+        let ticket = ClientTicket::new(sender);
+        let created = run_blocking(move || create().map(|client| Self { parts: Some((client, ticket)) }));
         Ok((Arc::new(created.await?.map_err(to_setup_error)?), closed))
     }
 

@@ -17,6 +17,8 @@ use syncline_outbox::queue::{QueueOptions, QueueReader};
 use syncline_outbox::wire::{HttpWire, Wire, WireError, WireRequest, WireResponse, WireSetupError};
 
 use broker::BrokerClients;
+#[cfg(feature = "kafka")]
+pub use syncline_brokers::kafka::wait_for_clients;
 
 /// The reason why this program cannot reach Kafka, and the fix; `None` if it can.
 pub(crate) const KAFKA_MISSING: Option<[&str; 2]> =

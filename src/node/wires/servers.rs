@@ -19,7 +19,6 @@ pub(super) struct MessageUrl<'u> {
     /// The topic or subject.
     pub(super) destination: String,
     /// Empty for none.
-    #[cfg_attr(not(any(test, feature = "kafka")), expect(dead_code, reason = "only Kafka has keys"))]
     pub(super) key: String,
 }
 

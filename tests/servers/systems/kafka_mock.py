@@ -11,7 +11,6 @@ class Kafka(System):
     name = "kafka"
     has_output = True
     keeps_data = False
-    rebalances_in_quick = True
 
     def __init__(self, folder):
         super().__init__(folder)
