@@ -25,6 +25,8 @@ pub struct AlreadyStarted(#[source] tracing_subscriber::util::TryInitError);
 
 /// Starts to write the logs of this process, including panics, to standard error.
 ///
+/// A line that cannot be written, e.g. to a full disk, is dropped. The library's own report of that would panic, and end the process.
+///
 /// # Errors
 /// If logging was started before.
 pub fn start(log: LogSettings) -> Result<(), AlreadyStarted> {
@@ -70,6 +72,7 @@ where
         .with_ansi(colour)
         .with_target(false)
         .fmt_fields(PlainFields)
+        .log_internal_errors(false)
         .with_writer(writer)
         .finish()
 }
@@ -158,6 +161,7 @@ where
         .flatten_event(true)
         .with_current_span(true)
         .with_span_list(false)
+        .log_internal_errors(false)
         .with_writer(writer)
         .finish()
 }
