@@ -53,6 +53,8 @@ class Traffic:
         """Queues messages, and returns at a random moment while the node works on them."""
         target = self.count + chance.randint(1, RUN * batches // 2)
         key = chance.choice(self.keys)
+        # An entity has a limit on pending calls, which is not what is tested here.
+        self.node.wait_for(lambda: len((self.node.entity(f"tally/{key}") or {}).get("pending", [])) < 40, "earlier calls")
         self.send(batches)
         self.node.wait_for(lambda: read_count(self.node, key) >= target, f"message {target} of {key}")
         time.sleep(chance.uniform(0, 0.02))
@@ -85,10 +87,12 @@ def _wait_while_growing(measure, target):
     """Returns when `measure()` reaches `target` or has stopped growing. The check that follows says what is missing."""
     best, deadline = 0, time.monotonic() + PATIENCE
     while best < target and time.monotonic() < deadline:
+        began = time.monotonic()
         with contextlib.suppress(Exception):
             if (now := measure()) > best:
                 best, deadline = now, time.monotonic() + PATIENCE
-        time.sleep(0.1 if best < target else 0)
+        if best < target:
+            time.sleep(min(0.1 + 3 * (time.monotonic() - began), 1))  # leaves most of the processor to the node
 
 
 def wait_for_tallies(node, sent):
