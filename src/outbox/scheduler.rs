@@ -35,7 +35,7 @@ use super::control::WorkerStatus;
 use super::ready::{QUEUE_MAX, ReadyQueues, patient_slots};
 use super::refill::RefillSchedule;
 use super::shards::ShardView;
-use super::work::{CallKind, EffectKey, EffectStep, PendingEffect};
+use super::work::{CallKind, EffectKey, EffectStep, PendingEffect, must_precede};
 
 /// Number of effects loaded from the store at once.
 const PAGE: usize = 256;
@@ -220,6 +220,7 @@ impl Scheduler {
                     self.settle(work, outcome);
                     return self.decided.pop_front();
                 }
+                EffectStep::Call(_) if self.is_behind_parked(&work) => self.park(work),
                 EffectStep::Call(kind) if self.contract.ordered => {
                     return Some(WorkerAction::Read(StoreRead::Earlier(work, kind)));
                 }
@@ -426,18 +427,51 @@ impl Scheduler {
         }
     }
 
-    /// Takes the effects of `entity` that waited for an earlier one out of their place, to check again whether they may start.
+    /// Returns true if `work` waits for a parked effect, so that the store need not be asked.
+    fn is_behind_parked(&self, work: &PendingEffect) -> bool {
+        self.parked.get(&work.row.entity).into_iter().flatten().any(|parked| is_behind(work, parked))
+    }
+
+    fn park(&mut self, work: PendingEffect) {
+        self.known.insert(work.key(), EffectStage::Parked);
+        self.parked.entry(work.row.entity.clone()).or_default().push(work);
+    }
+
+    /// Takes the effects of `entity` that are next in line out of their place, to check again whether they may start. Those behind them stay
+    /// parked, because each check reads all effects of the entity from the store.
     fn unpark(&mut self, entity: &EntityId, now: &SchedulerContext<'_>) {
-        for work in self.parked.remove(entity).into_iter().flatten() {
-            self.admit(work, now);
+        let Some(mut works) = self.parked.remove(entity) else { return };
+        works.sort_by_key(|work| work.row.effect.id);
+        let (mut next, mut behind) = (Vec::new(), Vec::new());
+        for work in works {
+            if next.iter().any(|earlier| is_behind(&work, earlier)) {
+                behind.push(work);
+                continue;
+            }
+            self.admit(work.clone(), now);
+            // An effect that is forgotten never ends here, so none may wait for it.
+            if self.known.contains_key(&work.key()) {
+                next.push(work);
+            }
+        }
+        if !behind.is_empty() {
+            self.parked.insert(entity.clone(), behind);
         }
     }
 
     fn unpark_all(&mut self, now: &SchedulerContext<'_>) {
-        for work in std::mem::take(&mut self.parked).into_values().flatten() {
-            self.admit(work, now);
+        let entities: Vec<_> = self.parked.keys().cloned().collect();
+        for entity in &entities {
+            self.unpark(entity, now);
         }
     }
+}
+
+/// Returns true if `work` must wait for `earlier`, an effect of the same entity, and need not raise its urgency.
+fn is_behind(work: &PendingEffect, earlier: &PendingEffect) -> bool {
+    earlier.epoch == work.epoch
+        && earlier.row.latency <= work.row.latency
+        && must_precede(&earlier.row, &work.row)
 }
 
 /// Returns true if a call of the effect may start here, as far as its shard is concerned.

@@ -123,8 +123,7 @@ impl Scheduler {
             return self.decided.push_back(call);
         }
         self.raise_urgency(earlier, &work, now);
-        self.known.insert(work.key(), EffectStage::Parked);
-        self.parked.entry(work.row.entity.clone()).or_default().push(work);
+        self.park(work);
     }
 
     /// Takes the result of a call.

@@ -27,6 +27,20 @@ fn the_effects_of_an_entity_are_sent_in_order_those_of_others_meanwhile() {
 }
 
 #[test]
+fn a_backlog_of_one_entity_costs_one_read_for_each_call() {
+    let mut bench = Bench::new(|_| {});
+    let keys: Vec<_> = (1..=50).map(|n| key("A", n)).collect();
+    bench.emit(&keys);
+    bench.wait(15_000);
+    assert_eq!(bench.order_checks, 3, "the first, the second, and the second again after a while");
+    bench.order_checks = 0;
+    for key in &keys {
+        bench.succeed(key);
+    }
+    assert_eq!((bench.order_checks, bench.store.len()), (49, 0));
+}
+
+#[test]
 fn a_retry_waits_until_it_is_due_and_later_effects_of_its_entity_wait_for_it() {
     let mut bench = Bench::new(|_| {});
     bench.emit(&[key("A", 1), key("A", 2)]);

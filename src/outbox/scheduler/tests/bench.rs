@@ -93,6 +93,8 @@ pub(super) struct Bench {
     contract: Arc<ConnectorDef>,
     pub(super) store: BTreeMap<EffectKey, OutboxRow>,
     pub(super) store_is_down: bool,
+    /// How often the store was asked for the earlier effects of an entity.
+    pub(super) order_checks: usize,
     /// Calls under way.
     pub(super) calls: BTreeMap<EffectKey, (PendingEffect, CallKind)>,
     /// Outcomes on their way to their entities.
@@ -130,6 +132,7 @@ impl Bench {
             contract,
             store: BTreeMap::new(),
             store_is_down: false,
+            order_checks: 0,
             calls: BTreeMap::new(),
             outcomes: BTreeMap::new(),
             requests: Vec::new(),
@@ -315,6 +318,7 @@ impl Bench {
         };
         match read {
             StoreRead::Earlier(work, kind) => {
+                self.order_checks += 1;
                 let rows = of_entity(&work.row.entity);
                 self.scheduler.on_earlier(work, kind, rows, &now);
             }
