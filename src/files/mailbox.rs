@@ -117,7 +117,7 @@ impl<'m> OpenMailbox<'m> {
                 Some(ResponseCode::UidValidity(number)) => validity = Some(*number),
                 Some(ResponseCode::ReadOnly) => is_writable = false,
                 Some(ResponseCode::PermanentFlags(all)) => {
-                    is_writable &= all.iter().any(|known| keeps(known))
+                    is_writable &= all.iter().any(|known| keeps(known));
                 }
                 _ => {}
             },

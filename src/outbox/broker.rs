@@ -184,10 +184,9 @@ impl BrokerKind {
         const BASIC: &str = "write `auth: {scheme: basic, username: NAME, password: {ref: env:NAME}}`";
         match (self, auth) {
             (Self::Amqp | Self::Kafka | Self::Nats, ConnectorAuth::Basic { .. })
-            | (Self::Sqs | Self::Sns | Self::PubSub, _)
             | (Self::Kafka | Self::Nats, ConnectorAuth::None)
-            // The checks of databases report that.
-            | (Self::Postgres, _)
+            // These have checks of their own.
+            | (Self::Postgres | Self::Sqs | Self::Sns | Self::PubSub, _)
             | (Self::Nats, ConnectorAuth::Bearer { .. }) => Ok(()),
             (Self::Amqp, _) => Err(("a message broker wants a user name and a password", BASIC)),
             (Self::Kafka, _) => Err(("Kafka wants a user name and a password, or nothing", BASIC)),

@@ -295,7 +295,7 @@ impl TopicSubscription {
         // The position is also behind the markers of transactions, which are no messages.
         let positions = connection.ask(|consumer, _| read_list(&consumer.position()?)).await?;
         let count = |(partition, end): (&i32, &i64)| {
-            let next = positions.get(partition).or(self.settled.get(partition))?;
+            let next = positions.get(partition).or_else(|| self.settled.get(partition))?;
             u64::try_from(end - next).ok()
         };
         Ok(ends.iter().filter_map(count).sum())

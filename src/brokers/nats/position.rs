@@ -33,7 +33,9 @@ pub(super) async fn prepare_consumer(stream: &Stream, options: &LogOptions) -> R
     match known {
         Some(info) if start == current => return Ok(info),
         // The start of a consumer cannot be changed. After a crash at this point, the caller asks for the rewind again.
-        Some(_) => drop(stream.delete_consumer(&options.group).await.map_err(to_unreachable)?),
+        Some(_) => {
+            stream.delete_consumer(&options.group).await.map_err(to_unreachable)?;
+        }
         None => {}
     }
     let config = pull::Config {

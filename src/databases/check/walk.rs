@@ -45,7 +45,7 @@ impl<'s> StatementNames<'s> {
         self.outputs.extend(renamed.map(to_key));
         match &insert.on {
             Some(OnInsert::DuplicateKeyUpdate(assignments)) => {
-                self.add_assignments(Some(&target), assignments)
+                self.add_assignments(Some(&target), assignments);
             }
             Some(OnInsert::OnConflict(conflict)) => {
                 if let Some(ConflictTarget::Columns { columns, .. }) = &conflict.conflict_target {
@@ -75,7 +75,9 @@ impl<'s> StatementNames<'s> {
         self.add_assignments(target.as_deref(), &update.assignments);
         if let Some(UpdateTableFromKind::BeforeSet(from) | UpdateTableFromKind::AfterSet(from)) = &update.from
         {
-            from.iter().for_each(|table| self.add_joins(table));
+            for table in from {
+                self.add_joins(table);
+            }
         }
         self.add_expressions(&update.selection);
         self.add_order(&update.order_by);
@@ -128,7 +130,9 @@ impl<'s> StatementNames<'s> {
             match &assignment.target {
                 AssignmentTarget::ColumnName(column) => self.add_target(table, column),
                 AssignmentTarget::Tuple(columns) => {
-                    columns.iter().for_each(|column| self.add_target(table, column))
+                    for column in columns {
+                        self.add_target(table, column);
+                    }
                 }
             }
             self.add_expression(&assignment.value);
@@ -233,7 +237,9 @@ impl<'s> StatementNames<'s> {
             match on {
                 JoinConstraint::On(condition) => self.add_expression(condition),
                 JoinConstraint::Using(columns) => {
-                    columns.iter().for_each(|column| self.add_target(None, column))
+                    for column in columns {
+                        self.add_target(None, column);
+                    }
                 }
                 _ => {}
             }
@@ -310,7 +316,7 @@ impl<'s> StatementNames<'s> {
             | Expr::Like { expr: left, pattern: right, .. }
             | Expr::ILike { expr: left, pattern: right, .. }
             | Expr::AtTimeZone { timestamp: left, time_zone: right } => {
-                self.add_expressions([&**left, &**right])
+                self.add_expressions([&**left, &**right]);
             }
             Expr::Between { expr, low, high, .. } => self.add_expressions([&**expr, &**low, &**high]),
             Expr::In { expr, target, .. } => {

@@ -147,7 +147,7 @@ fn hostile_bytes_are_refused() {
         (r#"{"type":"fixed","name":"F","size":999999999999}"#, vec![0], "ends too early"),
         (nulls, to_longs(&[1 << 60, 0]), "body_max"),
         (nulls, to_longs(&[i64::MIN, 0, 0]), "body_max"),
-        (nulls, to_longs(&[1000; 100_000]), "body_max"),
+        (nulls, to_longs(&vec![1000; 100_000]), "body_max"),
         (chain, vec![2; 100_000], "nested deeper"),
         (r#"{"type":"record","name":"R","fields":[{"name":"r","type":"R"}]}"#, vec![], "nested deeper"),
         (
