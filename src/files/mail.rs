@@ -8,8 +8,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use lettre::Message;
-use lettre::message::header::ContentType;
-use lettre::message::{Attachment, Mailbox, MessageBuilder, MultiPart, SinglePart};
+use lettre::message::header::{ContentTransferEncoding, ContentType};
+use lettre::message::{Attachment, Body, Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::transport::smtp::Error as SmtpError;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, TlsParameters};
@@ -147,7 +147,10 @@ impl AttachedFile {
                 "the `type` of an attachment is no media type, e.g. `application/pdf`".to_owned(),
             )
         })?;
-        Ok(Attachment::new(self.name).body(content, media_type))
+        // The library would send a file of plain letters as text, whose line breaks servers change or refuse.
+        let body =
+            Body::new_with_encoding(content, ContentTransferEncoding::Base64).unwrap_or_else(Body::new);
+        Ok(Attachment::new(self.name).body(body, media_type))
     }
 }
 
@@ -266,7 +269,7 @@ mod tests {
             "attachments": [{"name": "R-1.csv", "type": "text/csv; charset=utf-8", "base64": "YSxi\n"}],
         });
         let mail = build(request.clone()).unwrap();
-        for part in ["To: a@b.example, ", "text/plain", "text/html", "filename=\"R-1.csv\"", "a,b"] {
+        for part in ["To: a@b.example, ", "text/plain", "text/html", "filename=\"R-1.csv\"", "YSxi"] {
             assert!(mail.contains(part), "{part}\n---\n{mail}");
         }
         let id = |mail: &str| mail.lines().find(|line| line.starts_with("Message-ID: ")).unwrap().to_owned();
