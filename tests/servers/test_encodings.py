@@ -273,7 +273,7 @@ def test_a_call_waits_for_the_registry_and_fails_if_its_body_does_not_fit(world)
     assert world.read_reply("late") == fit
     world.send("unfit", unfit, "note")
     assert "47114711" not in world.wait_for_exception("field `text`: it must be a text")["summary"]
-    world.node.cli("connectors", "try", "kafka", "note", '{"key": "tried", "body": {"text": "late"}}')
+    world.node.cli("connectors", "try", "kafka", "note", '{"key": "tried", "body": {"text": "late"}}', "--config-dir", world.node.config)
     assert world.read_reply("tried") == fit
 
 
