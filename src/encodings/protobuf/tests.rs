@@ -117,7 +117,7 @@ fn a_map_may_be_written_as_a_registry_prints_it() {
 fn hostile_bytes_are_refused() {
     let nest = |depth| {
         (0..depth).fold(Vec::new(), |inner: Vec<u8>, _| {
-            let mut outer = vec![13 << 3 | 2];
+            let mut outer = vec![(13 << 3) | 2];
             encode_varint(inner.len() as u64, &mut outer);
             [outer, inner].concat()
         })
