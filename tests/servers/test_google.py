@@ -49,7 +49,8 @@ class Gate(http.server.BaseHTTPRequestHandler):
 @pytest.fixture(scope="module")
 def pubsub(module_folder):
     with PubSub(module_folder) as pubsub:
-        pubsub.create_topic("orders", retain_acked_messages=True)
+        # The emulator cannot seek a subscription with ordering.
+        pubsub.create_topic("orders", retain_acked_messages=True, enable_message_ordering=False)
         pubsub.create_topic("picking")
         yield pubsub
 

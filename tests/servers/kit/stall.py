@@ -14,7 +14,7 @@ def write_stall(folder, system, consume):
         "process": "notes", "version": 1, "title": "Notes", "owner": OWNER, "initial": "closed", "fields": {"last": "number"}, "effects": {},
         "messages": {"notes.added": {"is": "event", "starts": True, "out_of_turn": "defer"}, "notes.open": {"is": "command"}, "notes.end": {"is": "command"}},
         "states": {
-            "closed": {"waits_for": ["notes.open"], "on": {"notes.open": {"to": "open"}}},
+            "closed": {"waits_for": ["notes.open"], "on": {"notes.open": {"to": "open"}, "notes.added": {"when": "data.n < 0", "to": "open"}}},
             "open": {"waits_for": ["notes.end"], "on": {"notes.added": {"set": {"last": "data.n"}}, "notes.end": {"to": "ended"}}},
             "ended": {"end": "completed"},
         },
