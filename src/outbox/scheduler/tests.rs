@@ -53,7 +53,7 @@ fn an_effect_goes_on_after_an_earlier_one_that_ended_without_a_word() {
 
 #[test]
 fn a_retry_is_sent_although_the_effects_that_wait_for_it_fill_the_memory() {
-    let mut bench = Bench::new(|_| {});
+    let mut bench = Bench::new(|contract| (contract.breaker, contract.rate) = (None, None));
     let entities: Vec<String> = (0..260).map(|number| format!("E{number}")).collect();
     for entity in &entities {
         bench.emit(&[key(entity, 1)]);
