@@ -49,8 +49,8 @@ class Gate(http.server.BaseHTTPRequestHandler):
 @pytest.fixture(scope="module")
 def pubsub(module_folder):
     with PubSub(module_folder) as pubsub:
-        # The emulator cannot seek a subscription with ordering.
-        pubsub.create_topic("orders", retain_acked_messages=True, enable_message_ordering=False)
+        # The emulator cannot seek a subscription with ordering. Pulls of a closed reader stay open behind the gate, and lease messages.
+        pubsub.create_topic("orders", retain_acked_messages=True, enable_message_ordering=False, ack_deadline_seconds=2)
         pubsub.create_topic("picking")
         yield pubsub
 
