@@ -65,11 +65,16 @@ def report_missing(what):
     pytest.skip(f"MISSING: {what}")
 
 
-def find_program(name, *folders):
-    """Returns the path of a program in `folders` (patterns), PATH or /usr/sbin, or reports it as missing."""
+def find_program(name, *folders, is_optional=False):
+    """Returns the path of a program in `folders` (patterns), PATH or /usr/sbin, or reports it as missing.
+
+    A program that `scripts/servers` cannot install is optional: without it, the test is skipped also in CI.
+    """
     found = [folder for pattern in folders for folder in sorted(glob.glob(pattern), reverse=True)]
     path = os.pathsep.join([*found, os.environ["PATH"], "/usr/sbin"])
-    return shutil.which(name, path=path) or report_missing(f"the program {name}")
+    if program := shutil.which(name, path=path):
+        return program
+    return pytest.skip(f"MISSING: the program {name}") if is_optional else report_missing(f"the program {name}")
 
 
 def require_module(name):

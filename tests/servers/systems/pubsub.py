@@ -21,7 +21,7 @@ class PubSub(System):
 
     def __init__(self, folder):
         super().__init__(folder)
-        program, self.port = find_program("cloud-pubsub-emulator", *FOLDERS), free_port()
+        program, self.port = find_program("cloud-pubsub-emulator", *FOLDERS, is_optional=True), free_port()
         self.api, self.grpc = require_module("google.pubsub_v1"), require_module("grpc")
         self.url = f"http://127.0.0.1:{self.port}"
         quick_start = {"JAVA_OPTS": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}
