@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use syncline_actors::class::Latency;
 use syncline_actors::envelope::Outcome;
-use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
+use syncline_actors::id::{EntityId, Epoch, ShardId};
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::time::Timestamp;
 use syncline_journal::share::ShareRequest;
@@ -41,6 +41,10 @@ use super::work::{CallKind, EffectKey, EffectStep, PendingEffect, must_precede};
 
 /// Number of effects loaded from the store at once.
 const PAGE: usize = 256;
+
+/// Number of effects in memory above which no event of a stream is parked. It is above the limits of [`has_room`], so that no page brings
+/// such an event back at once.
+const KNOWN_MAX: usize = QUEUE_MAX * 16;
 
 /// The time and the node's state, as the scheduler needs them for an event.
 #[derive(Clone, Copy)]
@@ -222,9 +226,7 @@ impl Scheduler {
                     self.settle(work, outcome);
                     return self.decided.pop_front();
                 }
-                EffectStep::Call(_) if self.follows_known_event(&work) || self.is_behind_parked(&work) => {
-                    self.park(work)
-                }
+                EffectStep::Call(_) if self.is_behind_parked(&work) => self.park(work),
                 EffectStep::Call(kind) if self.contract.ordered || is_event(work.row.effect.id) => {
                     return Some(WorkerAction::Read(StoreRead::Earlier(work, kind)));
                 }
@@ -232,13 +234,6 @@ impl Scheduler {
             }
         }
         None
-    }
-
-    /// Returns true if `work` is an event of a stream and an earlier one of its entity is in memory. That saves reading the store.
-    fn follows_known_event(&self, work: &PendingEffect) -> bool {
-        let (entity, id) = (&work.row.entity, work.row.effect.id);
-        let first = || (entity.clone(), EffectId { seq: 0, n: 0 });
-        is_event(id) && self.known.range(first()..work.key()).any(|((_, earlier), _)| is_event(*earlier))
     }
 
     fn start(&mut self, work: PendingEffect, kind: CallKind, now: &SchedulerContext<'_>) -> WorkerAction {
@@ -443,7 +438,13 @@ impl Scheduler {
         self.parked.get(&work.row.entity).into_iter().flatten().any(|parked| is_behind(work, parked))
     }
 
+    /// Keeps `work` in memory until an earlier effect has ended. An event that does not fit waits in the store: events are never given up,
+    /// so those behind a refused one have no other limit.
     fn park(&mut self, work: PendingEffect) {
+        if is_event(work.row.effect.id) && self.known.len() > KNOWN_MAX {
+            self.known.remove(&work.key());
+            return self.refill.expect_more(work.row.latency);
+        }
         self.known.insert(work.key(), EffectStage::Parked);
         self.parked.entry(work.row.entity.clone()).or_default().push(work);
     }

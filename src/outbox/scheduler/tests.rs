@@ -13,7 +13,8 @@ use syncline_journal::share::Share;
 use super::super::BreakerState;
 use super::super::limits::{BreakerRule, Rate};
 use super::super::work::{CallKind, StepResult, Throttle};
-use bench::{Bench, key};
+use super::KNOWN_MAX;
+use bench::{Bench, event_key, key};
 
 #[test]
 fn the_effects_of_an_entity_are_sent_in_order_those_of_others_meanwhile() {
@@ -80,6 +81,40 @@ fn a_retry_is_sent_although_the_effects_that_wait_for_it_fill_the_memory() {
     assert_eq!(bench.calling(), "");
     bench.wait(75_000);
     assert_eq!(bench.calls.len(), 4);
+}
+
+#[test]
+fn events_keep_their_order_on_any_connector_and_effects_do_not_wait_for_them() {
+    let mut bench = Bench::new(|contract| contract.ordered = false);
+    bench.emit(&[event_key("A", 1), event_key("A", 2), event_key("A", 3), key("A", 4)]);
+    assert_eq!(bench.calling(), "A1 A4");
+    bench.succeed(&event_key("A", 1));
+    assert_eq!(bench.calling(), "A2 A4");
+    bench.succeed(&event_key("A", 2));
+    assert_eq!(bench.calling(), "A3 A4");
+}
+
+#[test]
+fn an_event_does_not_wait_for_one_that_another_node_has_published() {
+    let mut bench = Bench::new(|contract| contract.ordered = false);
+    let published = [event_key("A", 1)];
+    bench.emit(&published);
+    bench.lose_and_regain(&published[0].0, &published);
+    bench.emit(&[event_key("A", 2)]);
+    bench.end(&published[0], None, |_| StepResult::NotOurs);
+    assert_eq!(bench.calling(), "A2");
+}
+
+#[test]
+fn events_behind_a_refused_one_take_limited_memory() {
+    let mut bench = Bench::new(|contract| (contract.breaker, contract.rate) = (None, None));
+    bench.emit(&[event_key("A", 1)]);
+    bench.retry_after(&event_key("A", 1), 60_000);
+    let later: Vec<_> = (2..).take(KNOWN_MAX + 10).map(|seq| event_key("A", seq)).collect();
+    bench.emit(&later);
+    assert_eq!(bench.scheduler.status(bench.around.at).queued, KNOWN_MAX);
+    bench.emit(&[event_key("B", 1)]);
+    assert_eq!(bench.calling(), "B1");
 }
 
 #[test]

@@ -13,6 +13,7 @@ use syncline_actors::outbox::{AttemptProgress, OutboxRow};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_journal::share::ShareRequest;
+use syncline_journal::stream::{FIRST_EVENT, is_event};
 
 use super::super::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
 use crate::contract::{self, ConnectorDef};
@@ -106,6 +107,11 @@ pub(super) struct Bench {
 /// Names effect number `n` of an entity.
 pub(super) fn key(entity: &str, n: u64) -> EffectKey {
     (EntityId::new("order", entity).expect("a legal key"), EffectId { seq: n, n: 0 })
+}
+
+/// Names the first event of record number `seq` of an entity.
+pub(super) fn event_key(entity: &str, seq: u64) -> EffectKey {
+    (key(entity, seq).0, EffectId { seq, n: FIRST_EVENT })
 }
 
 impl Bench {
@@ -302,7 +308,7 @@ impl Bench {
         assert!(row.progress.due <= around.at, "{key:?} is called before it is due");
         let earlier =
             self.store.values().find(|earlier| earlier.entity == row.entity && must_precede(earlier, row));
-        if self.contract.ordered {
+        if self.contract.ordered || is_event(key.1) {
             assert!(earlier.is_none(), "{key:?} is called before {earlier:?}");
         }
         assert!(self.calls.insert(key, (work, kind)).is_none(), "two calls of one effect at a time");
