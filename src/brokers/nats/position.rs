@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use async_nats::jetstream::Context;
 use async_nats::jetstream::consumer::{AckPolicy, DeliverPolicy, Info, pull};
 use async_nats::jetstream::context::ConsumerInfoErrorKind;
 use async_nats::jetstream::message::StreamMessage;
-use async_nats::jetstream::stream::{RawMessageErrorKind, RetentionPolicy, Stream};
+use async_nats::jetstream::stream::{RawMessage, RetentionPolicy, Stream};
+use async_nats::{HeaderName, HeaderValue};
+use serde_json::{Value as Json, json};
 
 use super::to_unreachable;
 use crate::Error;
@@ -14,8 +17,15 @@ use crate::log::{LogOptions, LogPosition};
 /// Time after which the server delivers a message again. A repetition is a duplicate, so a short time does no harm.
 const ACK_WAIT: Duration = Duration::from_secs(5);
 
+/// The code with which the server says that there is no such message.
+const NO_MESSAGE_FOUND: u64 = 10_037;
+
 /// Returns the consumer of the group, after creating or rewinding it if that is needed.
-pub(super) async fn prepare_consumer(stream: &Stream, options: &LogOptions) -> Result<Info, Error> {
+pub(super) async fn prepare_consumer(
+    context: &Context,
+    stream: &Stream,
+    options: &LogOptions,
+) -> Result<Info, Error> {
     let known = match stream.consumer_info(&options.group).await {
         Ok(info) => Some(info),
         Err(error) if error.kind() == ConsumerInfoErrorKind::NotFound => None,
@@ -29,7 +39,9 @@ pub(super) async fn prepare_consumer(stream: &Stream, options: &LogOptions) -> R
         None if options.starts_at_end => stream.cached_info().state.last_sequence + 1,
         None => 1,
     };
-    let start = find_rewind_target(stream, options).await?.map_or(current, |target| target.clamp(1, current));
+    let start = find_rewind_target(context, stream, options)
+        .await?
+        .map_or(current, |target| target.clamp(1, current));
     match known {
         Some(info) if start == current => return Ok(info),
         // The start of a consumer cannot be changed. After a crash at this point, the caller asks for the rewind again.
@@ -81,7 +93,11 @@ pub(super) fn find_first_unacknowledged(info: &Info) -> u64 {
     start.max(floor.stream_sequence + 1)
 }
 
-async fn find_rewind_target(stream: &Stream, options: &LogOptions) -> Result<Option<u64>, Error> {
+async fn find_rewind_target(
+    context: &Context,
+    stream: &Stream,
+    options: &LogOptions,
+) -> Result<Option<u64>, Error> {
     let Some(position) = options.rewind else { return Ok(None) };
     let info = stream.cached_info();
     if info.config.retention != RetentionPolicy::Limits {
@@ -96,7 +112,7 @@ async fn find_rewind_target(stream: &Stream, options: &LogOptions) -> Result<Opt
     let (mut low, mut high) = (info.state.first_sequence.max(1), info.state.last_sequence + 1);
     while low < high {
         let middle = low.midpoint(high);
-        match load_message(stream, None, middle).await? {
+        match load_message(context, &options.name, None, middle).await? {
             Some(message) if read_time_ms(&message) < i128::from(at_ms) => low = message.sequence + 1,
             _ => high = middle,
         }
@@ -106,17 +122,63 @@ async fn find_rewind_target(stream: &Stream, options: &LogOptions) -> Result<Opt
 
 /// Returns the first message of `subject` at or after a sequence number.
 pub(super) async fn load_message(
-    stream: &Stream,
+    context: &Context,
+    stream: &str,
     subject: Option<&str>,
     sequence: u64,
 ) -> Result<Option<StreamMessage>, Error> {
-    match stream.get_first_raw_message_by_subject(subject.unwrap_or(">"), sequence).await {
-        Ok(message) => Ok(Some(message)),
-        Err(error) if error.kind() == RawMessageErrorKind::NoMessageFound => Ok(None),
-        Err(error) => Err(to_unreachable(error)),
+    // The library's own call fails for a message with a malformed header.
+    let asked = json!({"seq": sequence, "next_by_subj": subject.unwrap_or(">")});
+    let mut answer: Json =
+        context.request(format!("STREAM.MSG.GET.{stream}"), &asked).await.map_err(to_unreachable)?;
+    if answer["error"]["err_code"].as_u64() == Some(NO_MESSAGE_FOUND) {
+        return Ok(None);
     }
+    let Some(message) = answer.get_mut("message").map(Json::take) else {
+        let why = answer["error"]["description"].as_str().unwrap_or("the answer has no message");
+        return Err(to_unreachable(why));
+    };
+    let raw =
+        serde_json::from_value(message).map_err(|_error| to_unreachable("the answer is not a message"))?;
+    decode_message(raw).map(Some)
+}
+
+/// Decodes a stored message, and leaves out its malformed headers. The server stores whatever a publisher sends.
+fn decode_message(mut raw: RawMessage) -> Result<StreamMessage, Error> {
+    if let Ok(message) = StreamMessage::try_from(raw.clone()) {
+        return Ok(message);
+    }
+    // Headers are in Base64 like the payload, so the library decodes them in its place.
+    let payload = raw.headers.take().unwrap_or_default();
+    let block = StreamMessage::try_from(RawMessage { payload, ..raw.clone() }).map_err(to_unreachable)?;
+    let mut message = StreamMessage::try_from(raw).map_err(to_unreachable)?;
+    for (name, value) in block.payload.split(|byte| *byte == b'\n').skip(1).filter_map(parse_header) {
+        message.headers.append(name, value);
+    }
+    Ok(message)
+}
+
+fn parse_header(line: &[u8]) -> Option<(HeaderName, HeaderValue)> {
+    let (name, value) = str::from_utf8(line).ok()?.split_once(':')?;
+    Some((name.parse().ok()?, value.trim().parse().ok()?))
 }
 
 pub(super) fn read_time_ms(message: &StreamMessage) -> i128 {
     message.time.unix_timestamp_nanos() / 1_000_000
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn malformed_headers_are_left_out() {
+        // `who` in Latin-1, a line without a colon, and `type: placed`.
+        let headers = "TkFUUy8xLjANCndobzogSvxyZ2VuDQphYmMNCnR5cGU6IHBsYWNlZA0KDQo=";
+        let stored = json!({"subject": "a", "seq": 1, "hdrs": headers, "data": "e30=", "time": "2026-11-02T00:00:00Z"});
+        let message = decode_message(serde_json::from_value(stored).unwrap()).unwrap();
+        assert_eq!(message.payload, "{}");
+        assert_eq!(message.headers.iter().count(), 1);
+        assert_eq!(message.headers.get("type").unwrap().as_str(), "placed");
+    }
 }

@@ -1,13 +1,16 @@
 //! Reads a stream in order, through a durable pull consumer.
 //!
 //! The server delivers an unacknowledged message again only after some time, behind newer ones. So a new subscription first reads those
-//! messages from the stream itself, and their later redelivery is a duplicate. A gap in the deliveries ends the subscription.
+//! messages from the stream itself, and acknowledges them. A gap in the deliveries ends the subscription. A message with a malformed header or
+//! subject takes this way too: the library drops the connection at each delivery of it.
 
 use std::collections::VecDeque;
 use std::fmt;
 use std::ops::Range;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use async_nats::jetstream::Context;
 use async_nats::jetstream::stream::Stream;
 use async_nats::{Client, Message, StatusCode, Subject, Subscriber};
 use bytes::Bytes;
@@ -34,7 +37,10 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A stream that is being read. After an error, open another one: it begins with the messages that were not settled.
 pub struct StreamSubscription {
+    /// The number of connections that the client had made at the start.
+    connections: u64,
     client: Client,
+    context: Context,
     stream: Stream,
     options: LogOptions,
     inbox: String,
@@ -48,7 +54,7 @@ pub struct StreamSubscription {
     /// The time of the last request or delivery.
     heard_at: Instant,
     /// Messages that were not returned yet, each with the subject that acknowledges it.
-    ready: VecDeque<(BrokerMessage, Option<Subject>)>,
+    ready: VecDeque<(BrokerMessage, Subject)>,
     unsettled: Vec<Subject>,
 }
 
@@ -65,13 +71,16 @@ impl StreamSubscription {
     /// If no server can be reached, or it refuses.
     pub async fn open(address: &ClusterAddress, options: LogOptions) -> Result<Self, Error> {
         let client = connect(address, &format!("reads {}", options.name)).await?;
-        let stream = async_nats::jetstream::new(client.clone()).get_stream(&options.name).await;
+        let context = async_nats::jetstream::new(client.clone());
+        let stream = context.get_stream(&options.name).await;
         let stream = stream.map_err(|error| to_unreachable(format!("stream {}: {error}", options.name)))?;
-        let consumer = Box::pin(prepare_consumer(&stream, &options)).await?;
+        let consumer = Box::pin(prepare_consumer(&context, &stream, &options)).await?;
         let inbox = client.new_inbox();
         let deliveries = client.subscribe(inbox.clone()).await.map_err(to_unreachable)?;
         let mut subscription = Self {
+            connections: count_connections(&client),
             client,
+            context,
             stream,
             options,
             inbox,
@@ -90,8 +99,8 @@ impl StreamSubscription {
     /// Loads the next part of the backlog. Afterwards messages are ready, or the backlog is empty.
     async fn load_backlog(&mut self) -> Result<(), Error> {
         while !self.backlog.is_empty() && self.ready.len() < usize::from(self.options.prefetch) {
-            let found =
-                load_message(&self.stream, self.options.subject.as_deref(), self.backlog.start).await?;
+            let LogOptions { name, group, subject, .. } = &self.options;
+            let found = load_message(&self.context, name, subject.as_deref(), self.backlog.start).await?;
             let Some(found) = found.filter(|found| self.backlog.contains(&found.sequence)) else {
                 self.backlog.start = self.backlog.end;
                 break;
@@ -99,7 +108,9 @@ impl StreamSubscription {
             self.backlog.start = found.sequence + 1;
             let headers =
                 self.read_headers(&found.subject, found.sequence, read_time_ms(&found), Some(&found.headers));
-            self.ready.push_back((BrokerMessage { headers, body: found.payload }, None));
+            // The server finds the delivery by the sequence number alone.
+            let reply = format!("$JS.ACK.{name}.{group}.1.{}.{}.0.0", found.sequence, self.delivered);
+            self.ready.push_back((BrokerMessage { headers, body: found.payload }, Subject::from(reply)));
         }
         Ok(())
     }
@@ -122,11 +133,15 @@ impl StreamSubscription {
             }
         }
         let (messages, replies): (Vec<_>, Vec<_>) = self.ready.drain(..max.min(self.ready.len())).unzip();
-        self.unsettled.extend(replies.into_iter().flatten());
+        self.unsettled.extend(replies);
         Ok(messages)
     }
 
     async fn pull(&mut self) -> Result<(), Error> {
+        // The library connects again by itself. If every delivery is lost on the way, no gap shows it.
+        if count_connections(&self.client) != self.connections {
+            return Err(to_lost("it was interrupted, or a message has a malformed header or subject"));
+        }
         let LogOptions { name, group, prefetch, .. } = &self.options;
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{name}.{group}");
         let request = format!(r#"{{"batch":{prefetch},"expires":{}}}"#, PULL_EXPIRY.as_nanos());
@@ -140,7 +155,8 @@ impl StreamSubscription {
         let delivery = delivery.ok_or_else(|| to_lost("the server has closed it"))?;
         self.heard_at = Instant::now();
         // A publisher can write a status into its headers, but cannot choose the subject of the acknowledgement.
-        let Some(numbers) = delivery.reply.as_deref().and_then(DeliveryNumbers::parse) else {
+        let numbers = delivery.reply.as_deref().and_then(DeliveryNumbers::parse);
+        let Some((numbers, reply)) = numbers.zip(delivery.reply) else {
             if delivery.status == Some(StatusCode::TIMEOUT) {
                 self.requested = 0;
                 return Ok(false);
@@ -156,7 +172,7 @@ impl StreamSubscription {
         let at_ms = i128::from(numbers.at_ns / 1_000_000);
         let headers =
             self.read_headers(&delivery.subject, numbers.sequence, at_ms, delivery.headers.as_ref());
-        self.ready.push_back((BrokerMessage { headers, body: delivery.payload }, delivery.reply));
+        self.ready.push_back((BrokerMessage { headers, body: delivery.payload }, reply));
         Ok(numbers.waiting > 0)
     }
 
@@ -209,6 +225,10 @@ impl StreamSubscription {
     pub async fn close(self) {
         let _ = timeout(CLOSE_TIMEOUT, self.client.flush()).await;
     }
+}
+
+fn count_connections(client: &Client) -> u64 {
+    client.statistics().connects.load(Ordering::Relaxed)
 }
 
 /// The numbers in the subject that acknowledges a delivery.
