@@ -109,6 +109,13 @@ def test_a_rewind_brings_known_messages_again_as_duplicates(pubsub, gate, node):
     assert len(node.timeline("order/WEB-3")) == 2
 
 
+def test_a_rewind_to_a_time_ahead_skips_nothing(pubsub, gate, node):
+    before = len(gate.calls)
+    node.cli("source", "rewind", "webshop", "--to", "2999-01-01")
+    node.wait_for(lambda: "not rewound" in node.read_log(), "the warning")
+    assert "seek" not in [method for method, _ in gate.calls[before:]]
+
+
 def test_messages_of_one_key_keep_their_order_with_several_calls_at_once(pubsub, folder):
     pubsub.create_topic("tallies", ack_deadline_seconds=600)
     sent = {f"key-{number}": 120 for number in range(4)}

@@ -12,7 +12,7 @@ use syncline_actors::time::Timestamp;
 
 use super::reader::{LeasedMessage, LeasingQueue};
 use super::{ApiCall, ApiClient, ApiRefusal, MESSAGE_ID, OutgoingMessage, add_header, parse_json};
-use crate::auth::encode_form;
+use crate::auth::{encode, encode_form};
 use crate::queue::{QueueOptions, QueuedMessage};
 use crate::wire::{WireError, WireResponse};
 
@@ -80,8 +80,9 @@ fn fit_id(text: &str) -> String {
 
 /// Builds the call that sends a message to a queue.
 pub(super) fn build_send(base: &str, mut message: OutgoingMessage<'_>) -> ApiCall {
-    let mut body =
-        json!({"QueueUrl": format!("{base}/{}", message.destination), "MessageBody": message.encode_body()});
+    // The name may come from the data of a message, and must not lead to another account.
+    let url = format!("{base}/{}", encode(&message.destination));
+    let mut body = json!({"QueueUrl": url, "MessageBody": message.encode_body()});
     for (name, value) in message.list_fifo_parameters() {
         body[name] = value.into();
     }
@@ -240,25 +241,26 @@ pub(super) fn read_message(message: &Json) -> Option<LeasedMessage> {
     let envelope = if body.contains("\"TopicArn\"") { parse_json(body.as_bytes()) } else { Json::Null };
     let is_notification = envelope["Type"] == "Notification" && envelope["TopicArn"].is_string();
     let mut headers = HeaderMap::new();
+    // The headers of AWS come first, so that no attribute replaces them.
+    add_header(&mut headers, "key", &message["Attributes"]["MessageGroupId"]);
+    if let Some(sent) = message["Attributes"]["SentTimestamp"].as_str().and_then(|ms| ms.parse().ok()) {
+        add_header(&mut headers, "timestamp", &Timestamp(sent).to_string().into());
+    }
     if let Some(inner) = envelope["Message"].as_str().filter(|_| is_notification) {
         body = inner;
+        add_header(&mut headers, "topic", &envelope["TopicArn"]);
+        add_header(&mut headers, "subject", &envelope["Subject"]);
         for (name, attribute) in envelope["MessageAttributes"].as_object().into_iter().flatten() {
             add_header(&mut headers, name, &attribute["Value"]);
         }
         // SNS may deliver a message twice, and SQS then has two ids for it.
-        for (name, member) in [(MESSAGE_ID, "MessageId"), ("topic", "TopicArn"), ("subject", "Subject")] {
-            add_header(&mut headers, name, &envelope[member]);
-        }
+        add_header(&mut headers, MESSAGE_ID, &envelope["MessageId"]);
     }
     for (name, attribute) in message["MessageAttributes"].as_object().into_iter().flatten() {
         add_header(&mut headers, name, &attribute["StringValue"]);
         add_header(&mut headers, name, &attribute["BinaryValue"]);
     }
     add_header(&mut headers, MESSAGE_ID, &message["MessageId"]);
-    add_header(&mut headers, "key", &message["Attributes"]["MessageGroupId"]);
-    if let Some(sent) = message["Attributes"]["SentTimestamp"].as_str().and_then(|ms| ms.parse().ok()) {
-        add_header(&mut headers, "timestamp", &Timestamp(sent).to_string().into());
-    }
     let is_encoded = headers.get(TRANSFER_ENCODING).is_some_and(|encoding| encoding == "base64");
     let decoded = if is_encoded { STANDARD.decode(body).ok() } else { None };
     let body = decoded.unwrap_or_else(|| body.as_bytes().to_vec()).into();

@@ -63,12 +63,32 @@ impl PullSubscription {
         let subscription = Self { client, url };
         let time = match options.rewind {
             None => return Ok(subscription),
-            Some(QueuePosition::Time(time)) => time,
+            Some(QueuePosition::Time(time)) => {
+                if subscription.is_behind(time).await? {
+                    tracing::warn!(subscription = %options.name, "not rewound: the time is ahead of what was read");
+                    return Ok(subscription);
+                }
+                time
+            }
             // The command accepts no other offset than the start.
             Some(QueuePosition::Offset { .. }) => Timestamp(0),
         };
         subscription.call("seek", json!({"time": time.to_string()}), Duration::ZERO).await?;
         Ok(subscription)
+    }
+
+    /// Returns true if `time` is in the future, or an older message is found waiting. A seek would acknowledge such messages unread.
+    async fn is_behind(&self, time: Timestamp) -> Result<bool, WireError> {
+        if time > self.client.site.deps.clock.now() {
+            return Ok(true);
+        }
+        let waiting = self.receive(Self::BATCH_MAX, Duration::ZERO).await?;
+        let has_older = waiting.iter().filter_map(read_time).any(|at| at < time);
+        let receipts: Vec<String> = waiting.into_iter().map(|leased| leased.receipt).collect();
+        if !receipts.is_empty() {
+            self.hide(&receipts, Duration::ZERO).await?;
+        }
+        Ok(has_older)
     }
 
     async fn call(&self, method: &str, body: Json, wait: Duration) -> Result<Json, WireError> {
@@ -108,15 +128,20 @@ impl LeasingQueue for PullSubscription {
     }
 }
 
+fn read_time(leased: &LeasedMessage) -> Option<Timestamp> {
+    Timestamp::parse(leased.message.headers.get("timestamp")?.to_str().ok()?)
+}
+
 fn read_message(received: &Json) -> Option<LeasedMessage> {
     let (receipt, message) = (received["ackId"].as_str()?.to_owned(), &received["message"]);
     let mut headers = HeaderMap::new();
+    // These come first, so that no attribute replaces them.
+    add_header(&mut headers, "key", &message["orderingKey"]);
+    add_header(&mut headers, "timestamp", &message["publishTime"]);
     for (name, value) in message["attributes"].as_object().into_iter().flatten() {
         add_header(&mut headers, name, value);
     }
-    for (name, member) in [(MESSAGE_ID, "messageId"), ("key", "orderingKey"), ("timestamp", "publishTime")] {
-        add_header(&mut headers, name, &message[member]);
-    }
+    add_header(&mut headers, MESSAGE_ID, &message["messageId"]);
     let data = message["data"].as_str().unwrap_or_default();
     let body = STANDARD.decode(data).unwrap_or_else(|_| data.as_bytes().to_vec()).into();
     Some(LeasedMessage { receipt, message: QueuedMessage { headers, body } })

@@ -92,6 +92,26 @@ fn a_body_that_only_mentions_a_topic_is_not_an_envelope() {
 }
 
 #[test]
+fn an_attribute_cannot_replace_the_topic_or_the_group() {
+    let forged = json!({"topic": {"Value": "forged"}, "key": {"Value": "forged"}});
+    let envelope =
+        json!({"Type": "Notification", "TopicArn": "arn:x", "Message": "{}", "MessageAttributes": forged});
+    let message =
+        json!({"ReceiptHandle": "r", "Body": envelope.to_string(), "Attributes": {"MessageGroupId": "g"}});
+    let headers = aws::read_message(&message).unwrap().message.headers;
+    assert_eq!(headers["topic"], "arn:x");
+    assert_eq!(headers["key"], "g");
+}
+
+#[test]
+fn the_name_of_a_queue_cannot_lead_to_another_account() {
+    let destination = "a/../../2/b".to_owned();
+    let message = OutgoingMessage { destination, key: String::new(), attributes: Vec::new(), body: b"{}" };
+    let call = aws::build_send("https://sqs/1", message);
+    assert_eq!(parse_json(&call.body)["QueueUrl"], "https://sqs/1/a%2F..%2F..%2F2%2Fb");
+}
+
+#[test]
 fn errors_of_providers_get_the_status_that_says_what_to_do() {
     use CloudService::{PubSub, Sns, Sqs};
     for (service, status, body, meant) in [
