@@ -10,7 +10,6 @@ use async_trait::async_trait;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName};
 use bytes::Bytes;
-use sha2::{Digest as _, Sha256};
 use syncline_actors::envelope::{Evidence, RawBytes};
 use syncline_actors::expr::LazyVariable;
 use syncline_actors::value::Value;
@@ -171,10 +170,7 @@ impl VerifiedRequest<'_> {
         let headers = &self.parts.headers;
         let identify = || self.receiver.identifier.identify_parsed(headers, body, &Value::Null);
         self.receiver.source.identify_tombstone(headers).or_else(identify).unwrap_or_else(|| {
-            // Messages with equal bodies may still be different ones.
-            let own_id =
-                headers.get("message-id").map(|id| Sha256::digest(id.as_bytes())).unwrap_or_default();
-            let id = hex::encode(Sha256::new().chain_update(own_id).chain_update(body).finalize());
+            let id = self.hash_unidentified(body);
             MessageIdentity { id: id.clone(), event_type: None, dedupe: id }
         })
     }

@@ -613,7 +613,7 @@ impl VerifiedRequest<'_> {
         let identity = match &message.identity {
             Ok(identity) => identity,
             Err(unidentified) => {
-                let id = hex::encode(Sha256::digest(message.raw));
+                let id = self.hash_unidentified(message.raw);
                 let reason = self.describe_unidentified(unidentified);
                 let kept = self.build_quarantined(&id, UNTYPED, "identity", &reason, message, context);
                 return vec![(UNTYPED.into(), IngressStep::Keep(kept))];
@@ -636,6 +636,17 @@ impl VerifiedRequest<'_> {
             }
             Err(unread) => vec![keep(unread)],
         }
+    }
+
+    /// Returns the id in quarantine of a message that cannot be identified. In a queue, messages with equal bodies may be different ones.
+    pub(super) fn hash_unidentified(&self, raw: &[u8]) -> String {
+        let mut hash = Sha256::new();
+        if let Some(id) =
+            self.parts.headers.get("message-id").filter(|_| self.receiver.source.consume.is_some())
+        {
+            hash.update(Sha256::digest(id.as_bytes()));
+        }
+        hex::encode(hash.chain_update(raw).finalize())
     }
 
     /// Checks and maps a message. Returns its envelopes, and the reason if some of its items were left out.

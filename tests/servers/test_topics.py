@@ -3,6 +3,7 @@
 import contextlib
 import datetime
 import json
+import socket
 import ssl
 import time
 
@@ -101,6 +102,27 @@ def test_nats_keeps_the_order_behind_a_reader_that_has_crashed(folder):
         node = start_node(folder, system, {"prefetch": 3})
         wait_for_count(node, "a", 10)
         check_tallies(node, {"a": 10})
+
+
+def test_nats_reads_past_a_malformed_header(folder):
+    head = b"NATS/1.0\r\nwho: J\xfcrgen\r\n\r\n"
+    whole = head + json.dumps(make_message("a", 1)).encode()
+    with JetStream(folder) as system, socket.create_connection(("127.0.0.1", system.port), 30) as raw:
+        # The client for Python refuses to send this.
+        raw.sendall(b'CONNECT {"headers":true}\r\nSUB a 1\r\nHPUB inbox.counted a %d %d\r\n%s\r\n' % (len(head), len(whole), whole))
+        assert any(b'"seq":1' in line for line in raw.makefile("rb"))
+        send(system, "a", [2])
+        node = start_node(folder, system)
+        wait_for_count(node, "a", 2)
+        check_tallies(node, {"a": 2})
+        node.wait_for(lambda: system.count_left() == 0, "the acknowledgements")
+
+
+def test_equal_bodies_without_a_usable_id_are_both_kept(folder):
+    with JetStream(folder) as system:
+        system.publish([("ü1", b"{}"), ("ü2", b"{}")])
+        node = start_node(folder, system)
+        node.wait_for(lambda: node.metric("syncline_ingress_events_total", source="inbox", outcome="quarantined") == 2, "both")
 
 
 def test_kafka_has_keys_headers_and_tombstones(folder):

@@ -45,6 +45,11 @@ impl ConsumeRule {
         self.is_topic() || self.has_key("stream")
     }
 
+    /// Returns the name under which the broker remembers how far `source` has read.
+    pub fn resolve_group(&self, source: &str) -> String {
+        self.group.clone().unwrap_or_else(|| format!("syncline-{source}"))
+    }
+
     /// Returns true if it reads a topic of Kafka.
     pub(crate) fn is_topic(&self) -> bool {
         self.has_key("topic")
