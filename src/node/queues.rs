@@ -164,6 +164,10 @@ impl<'q> QueueWorker<'q> {
         let Some(state) = self.find_own_state().await.filter(|state| &*state.status == "paused") else {
             return;
         };
+        // A subscription has no lag to count, and each visit would bring its messages closer to the dead-letter topic.
+        if !self.consume.is_log() && find_rewind(&state).is_none() {
+            return;
+        }
         let rewinds = state.field("rewinds").cloned();
         if self.visited.as_ref().is_some_and(|(at, known)| at.elapsed() < COUNT_PAUSED && *known == rewinds) {
             return;
@@ -250,6 +254,8 @@ impl<'q> QueueWorker<'q> {
                 Ok(is_kept) => return Ok(is_kept),
                 Err(why) => self.report_failure(&why).await,
             }
+            // Some failures come at once, e.g. that of a file on a full disk.
+            sleep(PAUSE).await;
         }
     }
 
@@ -328,7 +334,7 @@ fn build_options(source: &str, consume: &ConsumeRule) -> QueueOptions {
         name: consume.queue.clone(),
         prefetch: consume.prefetch,
         is_exclusive: consume.is_exclusive,
-        group: consume.group.clone().unwrap_or_else(|| format!("syncline-{source}")),
+        group: consume.resolve_group(source),
         subject: consume.subject.clone(),
         publication: consume.publication.clone(),
         starts_at_end: consume.starts_at_end,

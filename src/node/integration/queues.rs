@@ -49,11 +49,11 @@ impl Loader<'_> {
             Some(_) => {}
         }
         let is_same = |other: &&SourceDef| {
-            let same = |other: &ConsumeRule| {
+            let same = |rule: &ConsumeRule| {
                 // Each source of a topic or stream has a position of its own, unless two name the same group.
-                let shares_position =
-                    !consume.is_log() || (other.group.is_some() && other.group == consume.group);
-                (&other.connector.value, &other.queue) == (&at.value, &consume.queue) && shares_position
+                let shares_position = !consume.is_log()
+                    || rule.resolve_group(&other.name) == consume.resolve_group(&source.name);
+                (&rule.connector.value, &rule.queue) == (&at.value, &consume.queue) && shares_position
             };
             other.name < source.name && other.consume.as_ref().is_some_and(same)
         };
