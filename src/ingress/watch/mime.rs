@@ -25,6 +25,9 @@ const PARTS_MAX: usize = 500;
 /// Maximum depth of parts within parts.
 const DEPTH_MAX: usize = 16;
 
+/// Maximum bytes of the name of an attachment.
+const NAME_MAX: usize = 200;
+
 /// The headers that identify a mail together with its body. Servers add others on the way, differently for each delivery.
 const IDENTIFYING: [&str; 11] = [
     "cc",
@@ -155,12 +158,20 @@ impl MailContent {
             "text/plain" if !is_file => self.texts.push(to_text()),
             "text/html" if !is_file => self.pages.push(to_text()),
             _ => {
-                let name = Some(name.unwrap_or("attachment").to_owned());
+                let name = Some(sanitize_name(name.unwrap_or_default()));
                 self.attachments.push(Blob::new(content.into_owned().into(), Some(media_type), name));
             }
         }
         Ok(())
     }
+}
+
+/// Returns a sender's name for a file as one that is safe in a path and in a log. Of a long name, the end is kept.
+fn sanitize_name(name: &str) -> String {
+    let name = name.replace(|letter: char| letter.is_control() || matches!(letter, '/' | '\\'), "_");
+    let end = (name.len().saturating_sub(NAME_MAX)..name.len()).find_map(|start| name.get(start..));
+    let end = end.unwrap_or_default().trim_start_matches('.');
+    if end.is_empty() { "attachment".to_owned() } else { end.to_owned() }
 }
 
 fn parse_head(head: &[u8]) -> Option<Message<'_>> {
@@ -245,15 +256,17 @@ fn find_sender(mail: &Message<'_>, headers: &[(String, String)]) -> String {
 /// Returns true if `Authentication-Results` (RFC 8601) has one result of DMARC, which is `pass` for the domain of `from`.
 fn has_dmarc_pass(results: &str, from: &str) -> bool {
     let Some((_, domain)) = from.split_once('@') else { return false };
-    let results = remove_quotations(results).to_ascii_lowercase();
+    let Some(results) = remove_quotations(results) else { return false };
+    let results = results.to_ascii_lowercase();
     let mut found = results.split(';').map(str::trim).filter(|result| result.starts_with("dmarc="));
     let (Some(result), None) = (found.next(), found.next()) else { return false };
     let mut words = result.split_whitespace();
     words.next() == Some("dmarc=pass") && words.any(|word| word.strip_prefix("header.from=") == Some(domain))
 }
 
-/// Removes comments and quoted texts, in which a server repeats what the sender has said.
-fn remove_quotations(text: &str) -> String {
+/// Removes comments and quoted texts, in which a server repeats what the sender has said. Returns `None` if one is not closed or not opened:
+/// the sender may have written that, to hide the server's own result.
+fn remove_quotations(text: &str) -> Option<String> {
     let (mut plain, mut depth, mut is_quoted) = (String::new(), 0_usize, false);
     let mut letters = text.chars();
     while let Some(letter) = letters.next() {
@@ -263,12 +276,12 @@ fn remove_quotations(text: &str) -> String {
             }
             '"' if depth == 0 => is_quoted = !is_quoted,
             '(' if !is_quoted => depth += 1,
-            ')' if !is_quoted => depth = depth.saturating_sub(1),
+            ')' if !is_quoted => depth = depth.checked_sub(1)?,
             letter if depth == 0 && !is_quoted => plain.push(letter),
             _ => {}
         }
     }
-    plain
+    (depth == 0 && !is_quoted).then_some(plain)
 }
 
 #[cfg(test)]
@@ -306,6 +319,7 @@ mod tests {
             format!("Authentication-Results: mx; dmarc=fail header.from=globex.example\r\n{pass}"),
             format!("{pass}From: eve@evil.example\r\n"),
             pass.replace("globex", "evil"),
+            "Authentication-Results: mx; spf=none smtp.helo=a;dmarc=pass header.from=globex.example (; dmarc=fail\r\n".into(),
             "Authentication-Results: mx; spf=none smtp.mailfrom=\"; dmarc=pass header.from=globex.example \"\r\n".into(),
         ] {
             assert!(!parse(&forged).is_authenticated, "{forged}");
@@ -316,6 +330,12 @@ mod tests {
     fn a_mail_within_a_mail_is_one_attachment_at_any_depth() {
         let raw = format!("From: a@b.example\r\n{}", "Content-Type: message/rfc822\r\n\r\n".repeat(100_000));
         assert_eq!(ReceivedMail::parse(raw.as_bytes()).unwrap().attachments.len(), 1);
+    }
+
+    #[test]
+    fn the_name_of_an_attachment_is_no_path_and_adds_no_line_to_a_log() {
+        assert_eq!(["../a\\b\r\n.pdf", ".."].map(sanitize_name), ["_a_b__.pdf", "attachment"]);
+        assert_eq!(sanitize_name(&format!("{}.json", "ä".repeat(500))), format!("{}.json", "ä".repeat(97)));
     }
 
     #[test]
