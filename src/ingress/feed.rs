@@ -108,7 +108,12 @@ impl Ingress {
                 dedupe: piece.id.clone(),
             };
             let message = RawMessage::whole(&piece.raw, Ok(identity));
-            for (event_type, mut step) in request.plan_message(&message, Some(&piece.body), &context) {
+            let mut planned = request.plan_message(&message, Some(&piece.body), &context);
+            // A stranger may have written the rows of a watched file, and they bring no files.
+            if receiver.source.watch.is_some() && sender.by.is_none() {
+                request.hold_foreign_references(&mut planned, &[]);
+            }
+            for (event_type, mut step) in planned {
                 if let IngressStep::Deliver(envelope) = &mut step {
                     envelope.remember_ms = envelope.remember_ms.filter(|_| !piece.for_ever);
                 }

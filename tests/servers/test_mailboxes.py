@@ -103,6 +103,16 @@ def test_attachments_of_known_senders_are_read_as_rows(imap, folder):
     node.wait_for(lambda: len(node.exceptions()) == 3, "the exceptions")
 
 
+def test_an_attached_row_cannot_refer_to_a_stored_file(imap, folder):
+    row = b'{"key": "a", "n": 1, "file": {"blob": "%s", "size": 3}}\n' % (b"a" * 64)
+    imap.append([write_mail("any", files={"rows.ndjson": ("application/x-ndjson", row)})])
+    messages = define_messages()
+    messages["counted"]["send"][0]["map"]["file"] = "body.file"
+    node = start_node(imap, folder, {"files": "*.ndjson"}, {"batch": {"message": "counted"}, "messages": messages})
+    node.wait_for(lambda: node.exceptions() or read_count(node, "a"), "the row")
+    assert ["did not bring" in exception["summary"] for exception in node.exceptions()] == [True]
+
+
 def test_an_attached_document_is_read_in_its_own_encoding_and_a_server_needs_no_move(folder):
     document = '<?xml version="1.0" encoding="ISO-8859-1"?><r><key>ä</key></r>'.encode("latin-1")
     mail = write_mail("any", files={"r.xml": ("text/xml", document)})

@@ -60,7 +60,7 @@ impl VerifiedRequest<'_> {
 
     /// Sends messages to quarantine that refer to other files than `files`. Otherwise a sender who knows the hash of a file could have a
     /// connector send it.
-    pub(super) fn hold_foreign_references(&self, steps: &mut [(Arc<str>, IngressStep)], files: &[Blob]) {
+    pub(crate) fn hold_foreign_references(&self, steps: &mut [(Arc<str>, IngressStep)], files: &[Blob]) {
         let is_foreign = |blob: &BlobRef| files.iter().all(|file| file.reference.hash != blob.hash);
         for (event_type, step) in steps {
             if let IngressStep::Deliver(message) = &*step
