@@ -1,7 +1,7 @@
 //! Classes the errors of databases. Their texts are passed on only if they cannot contain the values of a row.
 
 use sqlx::mysql::MySqlDatabaseError;
-use sqlx::postgres::PgDatabaseError;
+use sqlx::postgres::{PgDatabaseError, PgErrorPosition};
 
 /// The reason why a call of a database failed. Unless it is [`Error::Lost`], nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -75,8 +75,13 @@ impl From<sqlx::Error> for Error {
 fn classify_postgres(error: &PgDatabaseError) -> Error {
     let code = error.code();
     let class = code.get(..2).unwrap_or_default();
-    // These classes name only objects. The values of a violated constraint are in the error's detail, which is never read.
+    // A value that is read as a name or a query (`regclass`, `tsquery`, `EXECUTE`) causes the same errors as a wrong statement, but
+    // not at a place in the statement.
+    let may_quote_value = !matches!(error.position(), Some(PgErrorPosition::Original(_)))
+        && matches!(code, "3F000" | "42601" | "42602" | "42703" | "42704" | "42883" | "42P01");
+    // Otherwise these classes name only objects. The values of a violated constraint are in the error's detail, which is never read.
     let has_no_values = error.routine() != Some("exec_stmt_raise")
+        && !may_quote_value
         && matches!(
             class,
             "08" | "0A"

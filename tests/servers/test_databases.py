@@ -107,6 +107,12 @@ def test_a_refused_call_changes_nothing_and_shows_no_value(folder, database):
     assert database.query("SELECT * FROM items") == []
 
 
+def test_a_value_that_is_read_as_a_query_is_in_no_error(folder, postgres):
+    answer = call(folder, postgres, "SELECT to_tsquery(:words)::text AS query", '{"words": "yellow bird"}')
+    assert answer["meaning"] == "failed" and "bird" not in json.dumps(answer), answer
+    assert "nowhere" in call(folder, postgres, "SELECT 1 FROM nowhere")["detail"]
+
+
 def test_a_query_cannot_write_unnoticed(folder, postgres):
     postgres.query("CREATE FUNCTION add_item() RETURNS void LANGUAGE sql AS $$ INSERT INTO items VALUES ('F') $$")
     assert "calls_table" in call(folder, postgres, "SELECT add_item()")["detail"]
@@ -244,6 +250,7 @@ def test_changes_arrive_typed_and_in_order_and_an_idle_slot_advances(folder, pos
         "DELETE FROM levels",
         "INSERT INTO strangers VALUES (1)",
         "TRUNCATE levels",
+        "INSERT INTO levels (id, big) VALUES (3, repeat('x', 1100000))",
     )
     states = {"open": {"waits_for": ["log.added", "log.close"], "on": {"log.close": {"to": "closed"}}}, "closed": {"end": "completed"}}
     states["open"]["on"]["log.added"] = {"set": {"changes": "default(log.changes, []) + [data.change]"}, "to": "open"}
@@ -268,7 +275,9 @@ def test_changes_arrive_typed_and_in_order_and_an_idle_slot_advances(folder, pos
             ("delete", {"id": 2}, None, []),
             ("truncate", None, None, []),
         ]
-        assert [exception["id"].split("/")[0] for exception in node.wait_for(node.exceptions, "the unknown table")] == ["quarantine"]
+        node.wait_for(lambda: len(node.exceptions()) == 2, "the unknown table and the large row")
+        assert [exception["id"].split("/")[0] for exception in node.exceptions()] == ["quarantine"] * 2
+        assert any("the table `levels`" in exception["summary"] for exception in node.exceptions())
         [(position,)] = postgres.query("CREATE TABLE unpublished AS SELECT generate_series(1, 1000)", "SELECT pg_current_wal_flush_lsn()")
         advanced = f"SELECT FROM pg_replication_slots WHERE slot_name = 'levels' AND confirmed_flush_lsn >= '{position}'"
         wait_for(lambda: postgres.query(f"SELECT EXISTS ({advanced})")[0][0], "the slot's advance")
