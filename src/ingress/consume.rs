@@ -76,9 +76,8 @@ impl Ingress {
         for refused in stored {
             for place in refused? {
                 is_kept[place] = false;
-                // A topic or stream has no dead-letter queue, so nobody else would tell a person.
-                if let Some(position) = requests[place].read_position() {
-                    let note = requests[place].describe_refused(position);
+                // A topic, stream or slot has no dead-letter queue, so nobody else would tell a person.
+                if let Some(note) = requests[place].describe_refused() {
                     store_steps(&requests, vec![(place, UNTYPED.into(), note)]).await?;
                 }
             }
@@ -120,14 +119,28 @@ impl VerifiedRequest<'_> {
         self.parts.headers.get("broker-position").filter(|_| is_log)?.to_str().ok()
     }
 
+    /// Returns the id and the table of a change in a replication slot.
+    fn read_change(&self) -> Option<(&str, &str)> {
+        let is_slot = self.receiver.source.consume.as_ref()?.is_slot();
+        let id = self.parts.headers.get("message-id").filter(|_| is_slot)?.to_str().ok()?;
+        let table = self.parts.headers.get("type").and_then(|table| str::from_utf8(table.as_bytes()).ok());
+        Some((id, table.unwrap_or_default()))
+    }
+
     /// Returns the step that reports a message that is too large to be stored.
     fn describe_oversized(&self, body: &Bytes) -> IngressStep {
-        let (id, fate) = match self.read_position() {
-            Some(position) => (
+        let (id, fate) = match (self.read_position(), self.read_change()) {
+            (Some(position), _) => (
                 position.to_owned(),
                 format!("it is at {position}: raise the limit and rewind the source to read it"),
             ),
-            None => (
+            (None, Some((id, table))) => (
+                id.to_owned(),
+                format!(
+                    "this change of the table `{table}` was skipped: raise the limit and update the row again"
+                ),
+            ),
+            (None, None) => (
                 hex::encode(Sha256::digest(body)),
                 "the broker has moved it to the dead-letter exchange of its queue, if there is one"
                     .to_owned(),
@@ -140,13 +153,18 @@ impl VerifiedRequest<'_> {
         IngressStep::Keep(self.build_note(&id, "schema", &reason))
     }
 
-    /// Returns the step that reports a message of which nothing may be stored here, not even its headers.
-    fn describe_refused(&self, position: &str) -> IngressStep {
-        let reason = format!(
-            "the message at {position} was not stored, because its region is not served here or it cannot be kept; correct that and rewind the source to read it"
-        );
-        let note = self.build_note(position, "undeliverable", &reason);
-        IngressStep::Keep(QuarantinedMessage { region: None, headers: Value::map::<&str>([]), ..note })
+    /// Returns the step that reports a message of which nothing may be stored here, not even its headers; `None` if its broker reports it.
+    fn describe_refused(&self) -> Option<IngressStep> {
+        let why =
+            "was not stored, because its region is not served here or it cannot be kept; correct that and";
+        let (id, reason) = if let Some(position) = self.read_position() {
+            (position, format!("the message at {position} {why} rewind the source to read it"))
+        } else {
+            let (id, table) = self.read_change()?;
+            (id, format!("a change of the table `{table}` {why} update the row again"))
+        };
+        let note = self.build_note(id, "undeliverable", &reason);
+        Some(IngressStep::Keep(QuarantinedMessage { region: None, headers: Value::map::<&str>([]), ..note }))
     }
 
     /// Returns an entry for the quarantine that stands for a message without having its body.

@@ -55,6 +55,11 @@ impl ConsumeRule {
         self.has_key("subscription")
     }
 
+    /// Returns true if it reads a replication slot of PostgreSQL.
+    pub(crate) fn is_slot(&self) -> bool {
+        self.has_key("slot")
+    }
+
     fn has_key(&self, name: &str) -> bool {
         self.keys.iter().any(|key| key.value == name)
     }
