@@ -32,7 +32,7 @@ const PAGE_MIN: usize = 20;
 pub(crate) struct TakeRequest {
     pub(crate) rules: FolderRules,
     #[serde(default)]
-    cursor: Option<String>,
+    pub(crate) cursor: Option<String>,
 }
 
 impl TakeRequest {

@@ -54,4 +54,13 @@ impl FateCounts {
             Fate::Quarantined => self.quarantined += 1,
         }
     }
+
+    /// Counts the messages of `other` too.
+    pub fn merge(&mut self, other: Self) {
+        self.accepted += other.accepted;
+        self.duplicate += other.duplicate;
+        self.ignored += other.ignored;
+        self.quarantined += other.quarantined;
+        self.rejected += other.rejected;
+    }
 }

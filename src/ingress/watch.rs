@@ -10,6 +10,7 @@ mod mime;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use axum::http::request::Parts;
 use axum::http::{HeaderValue, Request as HttpRequest, StatusCode};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -28,7 +29,7 @@ use super::Ingress;
 use super::batches::{BatchParameters, Import, RowReader};
 use super::fate::FateCounts;
 use super::feed::FeedSender;
-use super::hooks::{IngressStep, WebhookContext};
+use super::hooks::{IngressStep, VerifiedRequest, WebhookContext};
 use super::identify::{MessageIdentity, RawMessage};
 use super::poll::{PollError, page_report};
 use super::receiver::SourceReceiver;
@@ -90,6 +91,9 @@ struct WholeFile<'w> {
     files: &'w [Blob],
 }
 
+/// The headers of a whole file, and the steps for its messages, each with its type.
+type PlannedFile = (Parts, Vec<(Arc<str>, IngressStep)>);
+
 /// The result of storing a part of a file.
 struct StoredPart {
     counts: FateCounts,
@@ -131,9 +135,13 @@ impl Ingress {
             return Ok(page_report(&Value::from(cursor.to_text()), true, 0, &FateCounts::default()));
         }
         let offset = part.offset + content.len() as u64;
+        let mut stored_before = Vec::new();
         let stored = if let Some(rule) = receiver.source.watch.as_ref().and_then(|watch| watch.mail.as_ref())
         {
-            Box::pin(self.store_mail(receiver, (rule, &file), (open, content, part.is_last))).await?
+            let mut mails =
+                mail::parse_earlier(result).ok_or_else(|| PollError::Unusable(wrong.to_owned()))?;
+            mails.push((file.clone(), (open, content, part.is_last)));
+            Box::pin(self.store_mails(receiver, rule, mails, &mut stored_before)).await?
         } else if receiver.source.reads_documents() {
             self.store_whole(receiver, &file, (open, content, part.is_last)).await?
         } else {
@@ -143,7 +151,7 @@ impl Ingress {
         let read = counts.accepted + counts.duplicate + counts.ignored + counts.quarantined + counts.rejected;
         let next = FolderCursor { file: file.clone(), progress, offset, line };
         self.folders.change(source, |folder| folder.open = open.map(|open| (file, offset, open)));
-        Ok(page_report(&Value::from(next.to_text()), true, read, &counts))
+        Ok(page_report(&Value::from(mail::write_cursor(&next, stored_before)), true, read, &counts))
     }
 
     async fn store_rows(
@@ -229,6 +237,30 @@ impl Ingress {
         file: WholeFile<'_>,
         counts: &mut FateCounts,
     ) -> Result<(), String> {
+        let (parts, mut steps) = Box::pin(self.plan_file(receiver, file)).await?;
+        let request = self.build_file_request(receiver, &parts);
+        while !steps.is_empty() {
+            let some = steps.drain(..steps.len().min(STEPS)).enumerate();
+            let some: Vec<_> = some.map(|(place, (event_type, step))| (place, event_type, step)).collect();
+            let stored = Box::pin(request.store_steps(some.len(), some, &[])).await?;
+            for (fate, _) in stored {
+                counts.add(fate);
+            }
+        }
+        Ok(())
+    }
+
+    fn build_file_request<'d>(
+        &'d self,
+        receiver: &'d SourceReceiver,
+        parts: &'d Parts,
+    ) -> VerifiedRequest<'d> {
+        let sender = FeedSender { name: &receiver.source.name, by: None };
+        self.build_request(receiver, sender, (parts, &receiver.source.preset.format), batch_class(receiver))
+    }
+
+    /// Plans the steps for the messages of a whole file. The files that they refer to are durable when this returns.
+    async fn plan_file(&self, receiver: &SourceReceiver, file: WholeFile<'_>) -> Result<PlannedFile, String> {
         let id = hex::encode(&Sha256::digest(&file.body)[..16]);
         let (mut parts, ()) = HttpRequest::new(()).into_parts();
         for (name, value) in
@@ -238,20 +270,14 @@ impl Ingress {
                 parts.headers.insert(name, value);
             }
         }
-        let (sender, format) = (&receiver.source.name, &receiver.source.preset.format);
-        let request = self.build_request(
-            receiver,
-            FeedSender { name: sender, by: None },
-            (&parts, format),
-            batch_class(receiver),
-        );
+        let request = self.build_file_request(receiver, &parts);
         let steps = if file.files.is_empty() {
             request.prepare(&file.body).await
         } else {
             Box::pin(request.prepare_with_files(&file.body, file.files)).await
         };
         let steps = steps.map_err(|error| error.to_string())?;
-        let mut steps: Vec<_> = steps
+        let steps: Vec<_> = steps
             .into_iter()
             .map(|(event_type, mut step)| {
                 match &mut step {
@@ -263,15 +289,7 @@ impl Ingress {
                 (event_type, step)
             })
             .collect();
-        while !steps.is_empty() {
-            let some = steps.drain(..steps.len().min(STEPS)).enumerate();
-            let some: Vec<_> = some.map(|(place, (event_type, step))| (place, event_type, step)).collect();
-            let stored = Box::pin(request.store_steps(some.len(), some, &[])).await?;
-            for (fate, _) in stored {
-                counts.add(fate);
-            }
-        }
-        Ok(())
+        Ok((parts, steps))
     }
 
     /// Stores unreadable content in quarantine, once, however often it is read.

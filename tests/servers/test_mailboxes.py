@@ -73,6 +73,14 @@ def test_only_the_same_mail_is_a_duplicate_and_an_unreadable_one_stops_nobody(im
     assert sorted(shown) == ["", "Grüße", "Grüße"]
 
 
+def test_small_mails_are_taken_together_and_keep_their_order(imap, folder):
+    imap.append([write_mail("a", n) if n else b"no mail at all" for n in (1, 2, 0, 3, 4, 5, 0)])
+    node = start_node(imap, folder, {"every": "1h", "delete": True})
+    node.wait_for(lambda: node.fields("poll/inbox").get("done_at") and len(imap.search()) == 2, "the deletion")
+    assert [int(node.fields("tally/a")[name]) for name in ("count", "jumps")] == [5, 0]
+    assert int(node.fields("poll/inbox")["page"]) == 2
+
+
 def test_a_mailbox_that_is_numbered_anew_loses_no_mail(imap, folder):
     def create(mails):
         with imap.connect() as client:

@@ -1,15 +1,22 @@
 //! Watched mailboxes: stores a mail as one message, or its attachments like the files of a folder.
 
+use std::collections::BTreeMap;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use futures::future::join_all;
 use syncline_actors::blob::Blob;
-use syncline_base::folder::{FileProgress, FileVersion, PART_MAX};
+use syncline_actors::value::Value;
+use syncline_base::folder::{FileProgress, FileVersion, FolderCursor, FolderPart, PART_MAX};
 use syncline_base::wildcard::is_match;
 
 use super::mime::{ReceivedMail, summarize};
-use super::{OpenFile, StoredPart, UnreadablePart, WholeFile};
+use super::{OpenFile, PlannedFile, StoredPart, UnreadablePart, WholeFile};
 use crate::Ingress;
-use crate::fate::FateCounts;
-use crate::hooks::UNTYPED;
+use crate::fate::{Fate, FateCounts};
+use crate::feed::PlannedStep;
+use crate::hooks::{IngressStep, UNTYPED, VerifiedRequest};
 use crate::poll::PollError;
 use crate::receiver::SourceReceiver;
 use crate::source::MailRule;
@@ -17,13 +24,115 @@ use crate::source::MailRule;
 /// Maximum bytes of a mail, unless the source has a `body_max`. Gmail and Microsoft 365 take about as much.
 const MAIL_MAX: usize = 36 << 20;
 
+/// A part of a mail: what was read of the mail before, the content, and true if the mail ends with it.
+type MailPart = (Option<OpenFile>, Vec<u8>, bool);
+
+/// Returns the whole mails that the answer of a mailbox has before its last; `None` if they cannot be read.
+pub(super) fn parse_earlier(result: &Value) -> Option<Vec<(FileVersion, MailPart)>> {
+    let Some(before) = result.get("before") else { return Some(Vec::new()) };
+    let before: Vec<FolderPart> = serde_json::from_str(&before.to_json()).ok()?;
+    let mut mails = Vec::with_capacity(before.len() + 1);
+    for part in before {
+        mails.push((part.file?, (None, STANDARD.decode(part.data).ok()?, true)));
+    }
+    Some(mails)
+}
+
+/// Writes a cursor as one text, with the names of the mails that were stored before its own.
+pub(super) fn write_cursor(cursor: &FolderCursor, stored_before: Vec<String>) -> String {
+    if stored_before.is_empty() {
+        return cursor.to_text();
+    }
+    let mut members = serde_json::to_value(cursor).expect("it has text and numbers only");
+    members["stored_before"] = stored_before.into();
+    members.to_string()
+}
+
+/// Stores the messages for one entity, one after the other. Returns the place of each one's mail, and its fate; `None` if it must not be stored.
+async fn store_in_order(
+    requests: &[VerifiedRequest<'_>],
+    steps: Vec<PlannedStep>,
+) -> Result<Vec<(usize, Option<Fate>)>, String> {
+    let mut fates = Vec::with_capacity(steps.len());
+    for (place, event_type, step) in steps {
+        match requests[place].store_patiently(event_type, step, None).await {
+            Ok((fate, _)) => fates.push((place, Some(fate))),
+            Err(error) if error.is_transient() => return Err(error.to_string()),
+            Err(_) => fates.push((place, None)),
+        }
+    }
+    Ok(fates)
+}
+
 impl Ingress {
-    /// Collects the parts of a mail, and stores it after the last.
-    pub(super) async fn store_mail(
+    /// Stores the mails of one answer. Returns the result for the last with the counts of all, and names the others that are stored in
+    /// `stored_before`.
+    pub(super) async fn store_mails(
+        &self,
+        receiver: &SourceReceiver,
+        rule: &MailRule,
+        mails: Vec<(FileVersion, MailPart)>,
+        stored_before: &mut Vec<String>,
+    ) -> Result<StoredPart, PollError> {
+        let (mut results, mut plans) = (Vec::<(String, StoredPart)>::new(), Vec::new());
+        let mut counts = FateCounts::default();
+        for (file, part) in mails {
+            let mut plan = None;
+            let stored = Box::pin(self.take_mail(receiver, (rule, &file), part, &mut plan)).await?;
+            counts.merge(stored.counts);
+            if let Some(plan) = plan {
+                plans.push((results.len(), plan));
+            }
+            results.push((file.name, stored));
+        }
+        let (owners, plans): (Vec<usize>, Vec<PlannedFile>) = plans.into_iter().unzip();
+        for (place, fate) in Box::pin(self.store_plans(receiver, plans)).await.map_err(PollError::Later)? {
+            counts.add(fate.unwrap_or(Fate::Rejected));
+            if fate.is_none() {
+                // The mailbox has the only copy.
+                results[owners[place]].1.progress = FileProgress::Left;
+            }
+        }
+        let (_, last) = results.pop().expect("an answer has a mail");
+        let stored = results.into_iter().filter(|(_, stored)| stored.progress == FileProgress::Stored);
+        stored_before.extend(stored.map(|(name, _)| name));
+        Ok(StoredPart { counts, ..last })
+    }
+
+    /// Stores the messages of several mails together, so that they share a flush of the store. Those for one entity keep their order.
+    async fn store_plans(
+        &self,
+        receiver: &SourceReceiver,
+        plans: Vec<PlannedFile>,
+    ) -> Result<Vec<(usize, Option<Fate>)>, String> {
+        let mut heads = Vec::with_capacity(plans.len());
+        let mut queues = BTreeMap::<String, Vec<PlannedStep>>::new();
+        for (place, (parts, steps)) in plans.into_iter().enumerate() {
+            heads.push(parts);
+            for (event_type, step) in steps {
+                let queue = match &step {
+                    IngressStep::Deliver(envelope) => envelope.subject.to_string(),
+                    IngressStep::Keep(_) | IngressStep::Ignore => place.to_string(),
+                };
+                queues.entry(queue).or_default().push((place, event_type, step));
+            }
+        }
+        let requests: Vec<_> = heads.iter().map(|parts| self.build_file_request(receiver, parts)).collect();
+        let stored = join_all(queues.into_values().map(|steps| store_in_order(&requests, steps))).await;
+        let mut fates = Vec::new();
+        for queue in stored {
+            fates.extend(queue?);
+        }
+        Ok(fates)
+    }
+
+    /// Collects the parts of a mail. After the last, stores its attachments as data, or sets the `plan` for the mail as a message.
+    async fn take_mail(
         &self,
         receiver: &SourceReceiver,
         (rule, file): (&MailRule, &FileVersion),
-        (open, content, is_last): (Option<OpenFile>, Vec<u8>, bool),
+        (open, content, is_last): MailPart,
+        plan: &mut Option<PlannedFile>,
     ) -> Result<StoredPart, PollError> {
         let mut raw = if let Some(OpenFile::Whole(begun)) = open { begun } else { Vec::new() };
         raw.extend(content);
@@ -56,7 +165,7 @@ impl Ingress {
         if rule.attachments.is_none() {
             let body = mail.data.to_json().into();
             let whole = WholeFile { name: &file.name, body, headers: &headers, files: &mail.attachments };
-            self.store_document(receiver, whole, &mut stored.counts).await.map_err(PollError::Later)?;
+            *plan = Some(self.plan_file(receiver, whole).await.map_err(PollError::Later)?);
         }
         for attachment in mail.attachments.iter().filter(|attachment| rule.reads(attachment)) {
             if receiver.source.reads_documents() {
@@ -87,11 +196,7 @@ impl Ingress {
             let (part, later) = rest.split_at(rest.len().min(PART_MAX));
             let stored =
                 self.store_rows(receiver, &file, (open, part.to_vec(), later.is_empty()), line).await?;
-            counts.accepted += stored.counts.accepted;
-            counts.duplicate += stored.counts.duplicate;
-            counts.ignored += stored.counts.ignored;
-            counts.quarantined += stored.counts.quarantined;
-            counts.rejected += stored.counts.rejected;
+            counts.merge(stored.counts);
             if stored.progress != FileProgress::Reading {
                 return Ok(stored.progress == FileProgress::Stored);
             }
