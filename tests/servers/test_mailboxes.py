@@ -73,6 +73,14 @@ def test_only_the_same_mail_is_a_duplicate_and_an_unreadable_one_stops_nobody(im
     assert sorted(shown) == ["", "Grüße", "Grüße"]
 
 
+def test_small_mails_are_taken_together_and_keep_their_order(imap, folder):
+    imap.append([write_mail("a", n) if n else b"no mail at all" for n in (1, 2, 0, 3, 4, 5, 0)])
+    node = start_node(imap, folder, {"every": "1h", "delete": True})
+    node.wait_for(lambda: node.fields("poll/inbox").get("done_at") and len(imap.search()) == 2, "the deletion")
+    assert [int(node.fields("tally/a")[name]) for name in ("count", "jumps")] == [5, 0]
+    assert int(node.fields("poll/inbox")["page"]) == 2
+
+
 def test_a_mailbox_that_is_numbered_anew_loses_no_mail(imap, folder):
     def create(mails):
         with imap.connect() as client:
@@ -101,6 +109,16 @@ def test_attachments_of_known_senders_are_read_as_rows(imap, folder):
     node.wait_for(lambda: imap.search(criteria="KEYWORD Imported") == [b"4"], "the flag")
     assert [read_count(node, key) for key in ("stranger", "forged", "good")] == [0, 0, 2]
     node.wait_for(lambda: len(node.exceptions()) == 3, "the exceptions")
+
+
+def test_an_attached_row_cannot_refer_to_a_stored_file(imap, folder):
+    row = b'{"key": "a", "n": 1, "file": {"blob": "%s", "size": 3}}\n' % (b"a" * 64)
+    imap.append([write_mail("any", files={"rows.ndjson": ("application/x-ndjson", row)})])
+    messages = define_messages()
+    messages["counted"]["send"][0]["map"]["file"] = "body.file"
+    node = start_node(imap, folder, {"files": "*.ndjson"}, {"batch": {"message": "counted"}, "messages": messages})
+    node.wait_for(lambda: node.exceptions() or read_count(node, "a"), "the row")
+    assert ["did not bring" in exception["summary"] for exception in node.exceptions()] == [True]
 
 
 def test_an_attached_document_is_read_in_its_own_encoding_and_a_server_needs_no_move(folder):
