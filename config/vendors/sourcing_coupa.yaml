@@ -11,7 +11,7 @@
 # in Coupa Pay and in remit-to addresses are neither read nor restored.
 #
 # Written after Coupa's reference of the Core API; no library is run (tests/vendors/calls/sourcing_coupa.mjs). Not checked: the form of
-# errors, the names of the scopes, and the members of address and contact.
+# errors, and the members of address and contact.
 
 connector: sourcing
 title: Coupa

@@ -13,7 +13,7 @@
 # up keeps its id: cancel it, and enter it under a new number.
 #
 # Checked against Amazon's library and its description of version 2026-07-04 (tests/vendors/calls/warehouse_amazon.mjs). Not checked: the
-# role, how long a hold lasts, the policy's name (the description lists no values), and what Amazon answers to a late or repeated cancellation.
+# role, how long a hold lasts, and what Amazon answers to a late or repeated cancellation.
 
 connector: warehouse
 title: Amazon Multi-Channel Fulfillment
@@ -137,7 +137,8 @@ operations:
       after: 30s
 
   # Our orders that were shipped or given up. Pages have no order, so `newest` keeps the latest change, in seconds since 1970. The next run
-  # begins an hour before it, for orders that changed while the pages were read.
+  # begins an hour before it, for orders that changed while the pages were read. The first cursor is {since: "2026-07-04T00:00:00Z"}.
+  # Amazon may leave out an order's status and its time.
   list_orders:
     method: GET
     path: /fulfillment/outbound/2026-07-04/orders
@@ -147,15 +148,16 @@ operations:
         is: ok
         result:
           orders: >-
-            default(body.orders, []).filter(one, one.orderId.startsWith('SL-') && !(one.status in ['PROCESSING', 'CANCELLED'])).map(one,
+            default(body.orders, []).filter(one, one.orderId.startsWith('SL-') && !(default(one.status, 'PROCESSING') in ['PROCESSING', 'CANCELLED'])).map(one,
               cel.bind(sent, default(one.shipments, []).filter(shipment, shipment.status == 'SHIPPED'),
-              {'number': one.orderId.substring(3), 'status': one.status, 'changed_at': one.statusUpdateTime,
+              {'number': one.orderId.substring(3), 'status': one.status, 'changed_at': default(one.statusUpdateTime, one.receiveTime),
                'shipment': default(sent[0].amazonShipmentId, one.orderId),
                'carrier': default(sent[0].packages[0].tracking.carrier.carrierCode, 'Amazon'),
                'tracking_number': coalesce(sent[0].packages[0].tracking.carrier.trackingNumber, sent[0].packages[0].tracking.amazon.trackingNumber, '')}))
           more: "default(body.pagination.nextToken, '') != ''"
           next: >-
-            cel.bind(newest, math.greatest([default(input.cursor.newest, 0)] + default(body.orders, []).map(one, int(timestamp(one.statusUpdateTime)))),
+            cel.bind(newest, math.greatest([default(input.cursor.newest, 0)]
+              + default(body.orders, []).map(one, int(timestamp(default(one.statusUpdateTime, one.receiveTime))))),
               default(body.pagination.nextToken, '') != '' ? {'since': input.cursor.since, 'page': body.pagination.nextToken, 'newest': newest}
               : {'since': string(timestamp(math.greatest(newest - 3600, int(timestamp(input.cursor.since)))))})
       - {when: "status == 403", is: reauthenticate, detail: "body.errors[0].message"}

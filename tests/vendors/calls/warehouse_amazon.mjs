@@ -59,7 +59,8 @@ const shipments = [
   { amazonShipmentId: 'D0', amazonFacility: { facilityId: 'FC1' }, status: 'CANCELLED', items: [] },
   { amazonShipmentId: 'D1', amazonFacility: { facilityId: 'FC1' }, status: 'SHIPPED', items: [], packages: [{ packageId: '1', tracking: { carrier: { carrierCode: 'DHL', trackingNumber: 'JJD1' } } }] },
 ];
-const page = [toOrder('COMPLETE', { shipments }), toOrder('UNFULFILLABLE'), toOrder('PROCESSING'), toOrder('COMPLETE', { orderId: 'of another shop' })];
+// An order need not have a status.
+const page = [toOrder('COMPLETE', { shipments }), toOrder('UNFULFILLABLE'), toOrder('PROCESSING'), { ...request, orderId: 'of another shop', receiveTime: time }];
 const newest = Date.parse(time) / 1000;
 await vendor.call('list_orders', {
   input: { cursor: { since } }, send: () => list(undefined), answer: { body: { orders: page, pagination: { nextToken: 'a+b=' } } },
