@@ -100,7 +100,7 @@ pub(crate) enum JsonTree {
     Map(BTreeMap<String, Self>),
 }
 
-/// The library's message may quote the text.
+/// Returns the error for invalid JSON, without the library's message, which may quote the text.
 fn report_syntax(_: serde_json::Error) -> Error {
     Error::new("it is not JSON")
 }

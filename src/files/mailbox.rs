@@ -169,7 +169,8 @@ impl<'m> OpenMailbox<'m> {
         }
     }
 
-    /// Returns the first mail after `after` that is not stored yet, and how many such mails the search has met.
+    /// Returns the lowest UID above `after` of a mail without the flag for stored mails. Also returns how many mails without that flag
+    /// the search has met, whatever their UID.
     async fn choose(&mut self, after: u32) -> Result<(Option<u32>, u64), FileError> {
         let unflagged = match self.mailbox.flag.as_deref() {
             None => String::new(),

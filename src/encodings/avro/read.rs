@@ -34,6 +34,7 @@ fn take<'b>(bytes: &mut &'b [u8], size: Option<usize>) -> Result<&'b [u8], Error
     bytes.split_off(..size).ok_or_else(|| Error::new("the message ends too early"))
 }
 
+/// Takes bytes like [`take`], and fails unless there are exactly `N`.
 fn take_array<const N: usize>(bytes: &mut &[u8], size: Option<usize>) -> Result<[u8; N], Error> {
     take(bytes, size)?.try_into().map_err(|_length| Error::mismatch(&format!("{N} bytes")))
 }

@@ -87,7 +87,7 @@ impl QueueReader for ChangeQueue {
         Ok(changes.into_iter().map(to_message).collect())
     }
 
-    /// A slot cannot keep a change that was refused; the quarantine reports it.
+    /// Confirms all changes, also refused ones: a slot cannot keep those, and the quarantine reports them.
     async fn settle(&mut self, _is_kept: &[bool]) -> Result<(), WireError> {
         self.0.settle();
         Ok(())

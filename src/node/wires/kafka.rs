@@ -150,7 +150,7 @@ impl QueueReader for KafkaReader {
         self.subscription.next(max).await.map(to_queued).map_err(|error| to_wire_error(&error))
     }
 
-    /// A message that is not kept stays in the topic. Its position is in quarantine.
+    /// Moves past all messages. A refused one stays in the topic. Its position is in quarantine.
     async fn settle(&mut self, _is_kept: &[bool]) -> Result<(), WireError> {
         self.subscription.settle().map_err(|error| to_wire_error(&error))
     }

@@ -77,7 +77,7 @@ impl QueueReader for NatsReader {
         self.0.next(max).await.map(to_queued).map_err(|error| to_wire_error(&error))
     }
 
-    /// A message that is not kept is acknowledged too. Its position is in quarantine.
+    /// Acknowledges all messages, also a refused one. Its position is in quarantine.
     async fn settle(&mut self, _is_kept: &[bool]) -> Result<(), WireError> {
         self.0.settle().await.map_err(|error| to_wire_error(&error))
     }

@@ -203,7 +203,8 @@ impl<Q: LeasingQueue> LeaseKeeper<Q> {
         }
     }
 
-    /// Deletes the oldest messages if they are kept. The others come again when their lease ends, until the provider moves them aside.
+    /// Stops renewing the oldest leases, one for each entry of `is_kept`, and begins to delete the messages that the node has stored.
+    /// The others come again when their lease ends, until the provider moves them aside.
     fn settle(&mut self, is_kept: &[bool]) {
         let settled = self.leases.drain(..is_kept.len().min(self.leases.len())).zip(is_kept);
         let kept: Vec<String> =
