@@ -40,6 +40,7 @@ messages:
   poll.late: {is: event, out_of_turn: ignore}
   poll.stuck: {is: event, out_of_turn: ignore}         # the queue cannot be read
   poll.works: {is: event, out_of_turn: ignore}         # it is read again
+  poll.tried: {is: event, out_of_turn: ignore}         # how the last attempt to read it went, before that is too long
   poll.counted: {is: event, out_of_turn: ignore}
   poll.pause: {is: command}
   poll.resume: {is: command}
@@ -162,6 +163,7 @@ states:
   retired: {end: completed}
 
 anywhere:
+  poll.tried: {set: {trouble: data.trouble}}
   poll.counted: {set: {waiting: data.waiting}}
   poll.rewound:
     - {when: "data.rewinds == poll.rewinds", set: {position: "null"}}

@@ -288,6 +288,12 @@ pub(super) fn render_sources(sources: &[SourceDetails], out: Printer) -> String 
     });
     let mut rendered =
         out.render_table(&["source", "system", "owner", "class", "via", "state", "cursor"], rows);
+    for source in sources {
+        let failing = source.poll.as_ref().filter(|poll| poll.late || poll.status == "not read");
+        if let Some(trouble) = failing.and_then(|poll| poll.fields.get("trouble")) {
+            let _ = write!(rendered, "\n{}: {trouble}", source.name);
+        }
+    }
     for source in sources.iter().filter(|source| !source.ignored.is_empty()) {
         let types = source.ignored.iter().map(|(event_type, count)| format!("{count} {event_type}"));
         let types = types.collect::<Vec<_>>().join(", ");

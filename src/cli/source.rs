@@ -41,7 +41,7 @@ pub(super) enum SourceCommand {
         /// The cursor to start from. Write one with several parts as JSON; missing parts come from the source's file.
         #[arg(long)]
         cursor: Option<String>,
-        /// For Kafka and NATS: `start`, an offset, PARTITION:OFFSET, or a time such as 2026-11-01T08:00:00Z.
+        /// For Kafka and NATS: `start`, an offset, PARTITION:OFFSET, or a time such as 2026-11-01T08:00:00Z. For Pub/Sub: `start` or a time.
         #[arg(long = "to", value_name = "POSITION", conflicts_with = "cursor")]
         position: Option<String>,
         #[command(flatten)]

@@ -19,6 +19,9 @@ use syncline_ingress::source::{SourceDef, WatchRule};
 use syncline_journal::SharedJournal;
 use tokio::sync::watch;
 
+/// The first version of the process `poll` that keeps the position of a rewind, and knows `poll.tried`.
+pub(super) const LOG_VERSION: u32 = 4;
+
 /// Time between two checks of the schedules.
 const LOOK: Duration = Duration::from_millis(250);
 
@@ -239,10 +242,17 @@ pub(super) fn is_late(state: &State) -> bool {
 /// Returns the state of a source that reads a queue, in words.
 pub(super) fn describe_reading(state: &State) -> &str {
     match &*state.status {
+        "idle" if has_trouble(state) => "not read",
         "idle" => "reading",
         "stuck" => "not read",
         other => other,
     }
+}
+
+/// Returns true if the last attempt to read the queue of a source has failed. Older entities do not record that.
+pub(super) fn has_trouble(state: &State) -> bool {
+    let trouble = state.field("trouble").and_then(Value::as_text);
+    state.version >= LOG_VERSION && trouble.is_some_and(|trouble| !trouble.is_empty())
 }
 
 /// Returns the fields that are shown to people, as text.

@@ -7,10 +7,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use syncline_actors::entity::State;
+use syncline_actors::envelope::{Action, Body, Intervention, Migration};
 use syncline_actors::id::{EntityId, Epoch};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
+use syncline_base::deliver::DeliverError;
 use syncline_host::{Host, POLL};
 use syncline_ingress::Ingress;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
@@ -19,7 +21,7 @@ use syncline_outbox::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMes
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::polls::{configure, event, send};
+use super::polls::{LOG_VERSION, configure, event, has_trouble, send};
 
 /// Time between two checks whether this node may read a queue.
 const LOOK: Duration = Duration::from_millis(250);
@@ -145,15 +147,40 @@ impl<'q> QueueWorker<'q> {
     /// Returns the state of the entity if this node holds it and may call the broker.
     async fn find_own_state(&mut self) -> Option<State> {
         let host = &self.queues.host;
-        let epoch = host.epoch(self.entity.shard());
-        if epoch.is_none() || self.queues.dispatcher.is_paused(&self.consume.connector.value) {
+        let epoch = host.epoch(self.entity.shard())?;
+        if self.configured != Some(epoch) {
+            configure(host, &self.entity, &self.settings, self.queues.clock.now()).await.ok()?;
+            self.upgrade().await.ok()?;
+            self.configured = Some(epoch);
+        }
+        if self.queues.dispatcher.is_paused(&self.consume.connector.value) {
             return None;
         }
-        if self.configured != epoch {
-            configure(host, &self.entity, &self.settings, self.queues.clock.now()).await.ok()?;
-            self.configured = epoch;
-        }
         host.state(&self.entity).await.ok()?
+    }
+
+    /// Migrates the entity of a topic or stream if its version would ignore a rewind. It is that old if the source read something else before.
+    async fn upgrade(&self) -> Result<(), DeliverError> {
+        let host = &self.queues.host;
+        if !self.queues.dispatcher.can_rewind(&self.consume.connector.value) {
+            return Ok(());
+        }
+        let Some(to) = host.catalog().newest(POLL).map(|process| process.version) else { return Ok(()) };
+        let state = host.state(&self.entity).await?;
+        let Some(state) = state.filter(|state| state.version < LOG_VERSION) else { return Ok(()) };
+        let action = Action::Migrate(Migration {
+            from: state.version,
+            to,
+            at: state.seq,
+            state: state.status.clone(),
+            fields: state.fields.clone(),
+            enter: false,
+            restart_timers: false,
+            with_pending: true,
+        });
+        let reason = "the source reads a topic or stream now".into();
+        let body = Body::Intervention(Intervention { by: "syncline".into(), reason, action });
+        send(host, &self.entity, format!("upgraded:{}", state.seq), body, self.queues.clock.now()).await
     }
 
     /// Keeps the lag of a paused topic or stream up to date, and rewinds it if that was asked for.
@@ -278,21 +305,23 @@ impl<'q> QueueWorker<'q> {
         Ok(())
     }
 
-    /// Tells the owner of the source if it fails for longer than its class tolerates.
+    /// Records why the queue is not read, and tells the owner of the source if that lasts longer than its class tolerates.
     async fn report_failure(&mut self, why: &str) {
+        // The prefix is meant for calls, and would confuse here.
+        let why = why.strip_prefix("not sent: ").unwrap_or(why);
         let now = self.queues.clock.now();
         let queue = &self.consume.queue;
         if self.failing_since.is_none() {
             tracing::warn!(source = %self.source.name, queue, "the queue cannot be read; trying again: {why}");
         }
         let since = *self.failing_since.get_or_insert(now);
-        if now.since(since) <= self.source.class.tolerance() {
-            return;
-        }
         // Somebody may have closed the exception, although the problem persists.
-        if let Some(state) = self.find_state().await.filter(|state| &*state.status == "idle") {
-            let data = Value::map([("trouble", Value::from(why))]);
+        let Some(state) = self.find_state().await.filter(|state| &*state.status == "idle") else { return };
+        let data = Value::map([("trouble", Value::from(why))]);
+        if now.since(since) > self.source.class.tolerance() {
             self.notify(format!("stuck:{}", state.seq), "poll.stuck", data).await;
+        } else if state.version >= LOG_VERSION && !has_trouble(&state) {
+            self.notify(format!("tried:{}", state.seq), "poll.tried", data).await;
         }
     }
 
@@ -300,6 +329,9 @@ impl<'q> QueueWorker<'q> {
         self.failing_since = None;
         if &*state.status == "stuck" {
             self.notify(format!("works:{}", state.seq), "poll.works", Value::map::<&str>([])).await;
+        } else if has_trouble(state) {
+            let data = Value::map([("trouble", Value::from(""))]);
+            self.notify(format!("tried:{}", state.seq), "poll.tried", data).await;
         }
     }
 

@@ -11,12 +11,15 @@ use http::HeaderMap;
 use serde_json::{Value, json};
 use syncline::api::ExceptionQuery;
 use syncline::integration::{self, Files};
+use syncline::journal::SharedJournal;
+use syncline::journal::redb::{Redb, RedbOptions};
 use syncline::node::Node;
 use syncline::outbox::queue::{QueueOptions, QueueReader, QueuedMessage};
 use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
+use syncline_actors::id::EntityId;
 
 use super::polls::until;
-use super::{PROCESS, SCHEMA, fields, try_start_with_wire};
+use super::{PROCESS, SCHEMA, fields, try_start_with_journal, try_start_with_wire};
 
 const BROKER: &str = r#"
 connector: broker
@@ -228,6 +231,8 @@ fn mistakes_around_queues_are_reported_with_their_fix() {
         (connector, "amqp://127.0.0.1:5672", "https://broker.example", "`publish` is for message brokers"),
         (connector, "amqp://127.0.0.1:5672", "https://broker.example", "`rabbitmq` is not a message broker"),
         (connector, "amqp://127.0.0.1:5672", "amqp://broker.example", "is not encrypted: use amqps"),
+        (connector, "amqp://127.0.0.1:5672", "tls://broker.example", "write `natss://`"),
+        (connector, "amqp://127.0.0.1:5672", "kafak://broker.example", "one of amqps, kafkas"),
         (connector, "publish: {key: orders}", "method: GET\n    path: /", "which takes messages only"),
         (connector, "publish: {key: orders}", "publish: {key: \"{inpt.id}\"}", "inpt"),
         (
@@ -336,6 +341,53 @@ async fn a_queue_can_be_paused_and_one_that_fails_has_an_owner() {
     line.until_empty().await;
     until("the end of the exception", async || exceptions().await.is_empty().then_some(())).await;
     assert_eq!(scans(&node).await, make_expected_scans(21));
+    assert!(node.stop().await);
+}
+
+#[tokio::test]
+async fn a_queue_that_fails_is_shown_as_not_read_before_its_owner_is_told() {
+    let (directory, line) = (tempfile::tempdir().unwrap(), Line::default());
+    line.0.0.lock().unwrap().is_down = true;
+    let mut files = files();
+    files.insert("sources/scans.yaml".into(), SCANS.replace("tolerance: 1s", "tolerance: 1h"));
+    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(line.clone())).await.unwrap();
+    let source = async || node.operate().sources().await.unwrap().items.remove(0).poll.unwrap();
+    until("the failure", async || (source().await.status == "not read").then_some(())).await;
+    let failing = source().await;
+    assert_eq!((failing.late, &*failing.fields["trouble"]), (false, "nobody answers"));
+    line.0.0.lock().unwrap().is_down = false;
+    until("the reading", async || (source().await.status == "reading").then_some(())).await;
+    assert!(node.stop().await);
+}
+
+#[tokio::test]
+async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewound() {
+    let (directory, id) = (tempfile::tempdir().unwrap(), EntityId::parse("poll/scans").unwrap());
+    let journal: SharedJournal =
+        Arc::new(Redb::open(directory.path().join("journal.redb"), RedbOptions::default()).unwrap());
+    let old = include_str!("../../config/builtin/poll.yaml").replace("\nversion: 4", "\nversion: 3");
+    journal.keep_definition("poll", 3, &old).await.unwrap();
+    let wire = Arc::new(Line::default());
+    let node = try_start_with_journal(directory.path(), files(), &[], wire, Some(journal)).await.unwrap();
+    let entity = until("the first count", async || {
+        node.operate().entity(&id).await.ok().filter(|entity| entity.fields.get().contains("waiting"))
+    })
+    .await;
+    let migration = json!({
+        "entity": "poll/scans", "from": 4, "to": 3, "at": entity.seq, "state": "idle", "fields": entity.fields,
+        "reason": "as in an older store",
+    });
+    let url = format!("http://{}/v1/migrations", node.address());
+    reqwest::Client::new().post(url).json(&migration).send().await.unwrap();
+    assert_eq!(node.operate().entity(&id).await.unwrap().version, 3);
+    assert!(node.stop().await);
+
+    let mut files = files();
+    files.insert("connectors/broker.yaml".into(), BROKER.replace("amqp:", "nats:"));
+    files.insert("sources/scans.yaml".into(), SCANS.replace("queue: scans", "stream: scans"));
+    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(Line::default())).await.unwrap();
+    until("version 4", async || node.operate().entity(&id).await.ok().filter(|entity| entity.version == 4))
+        .await;
     assert!(node.stop().await);
 }
 
