@@ -366,7 +366,10 @@ pub(super) fn check_address(text: &str, insecure: bool, allow_private: bool) -> 
         "amqp" => Err(format!(
             "`{shown}` is not encrypted: use amqps, or set `insecure: true` knowing that others can read it"
         )),
-        _ => Err(format!("`{shown}` is neither https nor http, nor amqps for a message broker")),
+        "tls" => Err(format!("`{shown}` is neither https nor http: for NATS with TLS, write `natss://`")),
+        _ => Err(format!(
+            "`{shown}` is neither https nor http, nor one of amqps, kafkas, natss, postgres, mysql, sftp, file, s3, gs, azure, imaps and smtps"
+        )),
     }
 }
 

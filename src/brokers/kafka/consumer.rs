@@ -120,8 +120,13 @@ impl TopicConnection {
         let refuse =
             |why: &dyn fmt::Display| Error::Unreachable(format!("topic {}: {why}", self.options.name));
         let topic = metadata.topics().first().ok_or_else(|| refuse(&"the broker does not know it"))?;
-        if let Some(error) = topic.error() {
-            return Err(refuse(&RDKafkaErrorCode::from(error)));
+        if let Some(code) = topic.error().map(RDKafkaErrorCode::from) {
+            return Err(match code {
+                RDKafkaErrorCode::UnknownTopicOrPartition => {
+                    refuse(&"it does not exist: create it, or correct `consume.topic`")
+                }
+                other => refuse(&other),
+            });
         }
         self.partitions = topic.partitions().iter().map(rdkafka::metadata::MetadataPartition::id).collect();
         self.brokers = list_brokers(&metadata);

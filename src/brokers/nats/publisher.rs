@@ -49,7 +49,9 @@ impl StreamPublisher {
         let answer = self.0.send_request(subject.to_owned(), request).await;
         let answer = answer.map_err(|error| match error.kind() {
             // Also while a server starts or a stream elects its leader, so the call is repeated.
-            RequestErrorKind::NoResponders => Error::Unreachable("no stream takes the subject".to_owned()),
+            RequestErrorKind::NoResponders => Error::Unreachable(
+                "no stream takes the subject: create one, or correct `publish.subject`".to_owned(),
+            ),
             RequestErrorKind::InvalidSubject | RequestErrorKind::MaxPayloadExceeded => {
                 refuse(&error.to_string())
             }

@@ -75,7 +75,11 @@ impl Loader<'_> {
         let Some((title, keys)) = profile.and_then(|profile| Some((profile.title, profile.consume?))) else {
             let what = if kind.is_some() { "has nothing to read" } else { "is not a message broker" };
             let message = format!("connector `{}` {what}", at.value);
-            let fix = "name a connector whose `base_url` is that of a broker, see docs/queues.md";
+            let fix = if consume.keys.iter().any(|key| key.value == "slot") {
+                "only PostgreSQL has slots: poll the tables of other databases, see docs/databases.md"
+            } else {
+                "name a connector whose `base_url` is that of a broker, see docs/queues.md"
+            };
             self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
             return;
         };
