@@ -225,7 +225,9 @@ impl SlotRounds {
                     .store(self.sent.saturating_add(u64::try_from(all).unwrap_or(0)), Ordering::Relaxed);
                 reached = Some(until);
             }
-            for change in decoder.decode(row.try_get(1)?, row.try_get(0)?).ok_or_else(Error::malformed)? {
+            for change in
+                decoder.decode(row.try_get(1)?, row.try_get(0)?).ok_or_else(Error::from_bad_answer)?
+            {
                 bytes += change.body.len();
                 batch.push(change);
                 self.sent += 1;

@@ -41,7 +41,7 @@ impl Error {
     }
 
     /// Returns the error for an answer that does not follow the protocol.
-    pub(crate) fn malformed() -> Self {
+    pub(crate) fn from_bad_answer() -> Self {
         Self::Unavailable("the server has sent data that cannot be read".to_owned())
     }
 
@@ -66,7 +66,7 @@ impl From<sqlx::Error> for Error {
         } else if let Some(error) = reported.try_downcast_ref::<MySqlDatabaseError>() {
             classify_mysql(error.number(), error.code().unwrap_or_default(), error.message())
         } else {
-            Self::malformed()
+            Self::from_bad_answer()
         }
     }
 }

@@ -133,7 +133,7 @@ fn read_row(row: &MySqlRow) -> Result<Vec<(&str, String)>, Error> {
     let mut columns = Vec::with_capacity(row.len());
     for column in row.columns() {
         let value = match row.try_get_unchecked::<Option<&[u8]>, _>(column.ordinal())? {
-            Some(bytes) => read_value(column.type_info(), bytes).ok_or_else(Error::malformed)?,
+            Some(bytes) => read_value(column.type_info(), bytes).ok_or_else(Error::from_bad_answer)?,
             None => json::NULL.to_owned(),
         };
         columns.push((column.name(), value));

@@ -134,7 +134,7 @@ impl PostgresSession {
             casts.push(self.write_cast(place + 1, kind).await?);
         }
         if casts.len() != names.len() {
-            return Err(Error::malformed());
+            return Err(Error::from_bad_answer());
         }
         let typed = replace_parameters(sql, &uses, |parameter| casts[find(parameter.name)].clone());
         let parameters = names.iter().map(|name| (*name).to_owned()).zip(kinds).collect();

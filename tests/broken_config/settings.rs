@@ -80,8 +80,11 @@ fn every_mistake_in_the_settings_is_reported_at_its_line() {
 }
 
 /// Values that may be intentional: no retention of ended instances, an immediate stop, another kind of Redis,
-/// a node without shards, no wait for a load balancer, no warm-up, no tokens, no minimum body rate.
-const MEANT: [&str; 9] = [
+/// a node without shards, no wait for a load balancer, no warm-up, no tokens, no minimum body rate, a collector without TLS,
+/// traces only at a sender's request.
+const MEANT: [&str; 11] = [
+    "insecure = true",
+    "ratio = 0",
     "open = true",
     "body_rate_min = \"0 B\"",
     "ended = \"0s\"",
@@ -98,7 +101,8 @@ fn break_line(key: &str, value: &str) -> Vec<String> {
     let mut all = vec![
         format!("{}x = {value}", &key[..key.len() - 1]),
         format!("{key} = "),
-        format!("{key} ={value}{value}x"),
+        // Without the space, two empty texts would begin one of several lines.
+        format!("{key} ={value} {value}x"),
         format!("{key} = {{ oops = 1 }}"),
         format!("{key} = 1.5"),
         format!("{key} = true"),
