@@ -47,8 +47,12 @@ impl Loader<'_> {
         let schema = node.get("schema").and_then(|item| Some((item, self.find_schema_file(item)?)));
         let check = |dialect| {
             let mut checker = StatementChecker { dialect, schema: None, file: text, problems: Vec::new() };
-            schema.iter().for_each(|(item, text)| checker.read_schema(item, text));
-            calls.iter().for_each(|(path, call)| checker.check_call(path, call));
+            if let Some((item, text)) = &schema {
+                checker.read_schema(item, text);
+            }
+            for (path, call) in &calls {
+                checker.check_call(path, call);
+            }
             checker.problems
         };
         // If only the environment knows the kind of database, it is the one that fits best.

@@ -27,8 +27,10 @@ const RECHECK: Duration = Duration::from_mins(1);
 #[derive(Debug, Default)]
 pub(super) struct KafkaClient {
     /// The producers by connector and timeout. Each is locked while it is opened, so that all who need it wait for one.
-    publishers: Mutex<BTreeMap<(Arc<str>, Duration), Arc<KafkaSlot>>>,
+    publishers: Mutex<BTreeMap<ProducerKey, Arc<KafkaSlot>>>,
 }
+
+type ProducerKey = (Arc<str>, Duration);
 
 type KafkaSlot = tokio::sync::Mutex<Option<KafkaConnection>>;
 
