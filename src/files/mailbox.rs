@@ -365,10 +365,10 @@ impl<'m> OpenMailbox<'m> {
 }
 
 /// The UID of a mail, with its size and its content if a response has them.
-type FetchedMail<'r> = (u32, Option<u32>, Option<&'r [u8]>);
+type FetchAttributes<'r> = (u32, Option<u32>, Option<&'r [u8]>);
 
 /// Returns the mail that a response is about.
-fn read_fetch<'r>(response: &'r Response<'_>) -> Option<FetchedMail<'r>> {
+fn read_fetch<'r>(response: &'r Response<'_>) -> Option<FetchAttributes<'r>> {
     let Response::Fetch(_, attributes) = response else { return None };
     let (mut uid, mut size, mut content) = (None, None, None);
     for attribute in attributes {
