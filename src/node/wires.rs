@@ -9,6 +9,8 @@ mod nats;
 mod servers;
 
 use async_trait::async_trait;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue};
 use syncline_databases::{DatabaseClient, SqlDialect};
@@ -77,6 +79,14 @@ impl SystemWire {
             Err(_elapsed) => Err(WireError::Lost("timed out".to_owned())),
         }
     }
+}
+
+/// Returns the user name and the password of a request that signs in by the scheme `basic`.
+fn read_basic_credentials(request: &WireRequest) -> Option<(String, String)> {
+    let encoded = request.headers.get(AUTHORIZATION)?.as_bytes().strip_prefix(b"Basic ")?;
+    let plain = String::from_utf8(STANDARD.decode(encoded).ok()?).ok()?;
+    let (username, password) = plain.split_once(':')?;
+    Some((username.to_owned(), password.to_owned()))
 }
 
 fn to_response(status: u16, body: String) -> WireResponse {

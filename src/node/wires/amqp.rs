@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use http::header::AUTHORIZATION;
 use http::{HeaderValue, Uri};
 use parking_lot::Mutex;
@@ -17,6 +15,7 @@ use syncline_outbox::queue::{QueueOptions, QueueReader, QueuedMessage};
 use syncline_outbox::wire::{WireError, WireRequest, look_up};
 
 use super::broker::to_wire_error;
+use super::read_basic_credentials;
 
 /// The ports of AMQP with and without TLS.
 const PORTS: [u16; 2] = [5671, 5672];
@@ -147,12 +146,7 @@ fn decode(text: &str) -> String {
 
 /// Looks up a broker, and takes the credentials from the request.
 async fn find_address(request: &WireRequest, place: &BrokerUrl) -> Result<BrokerAddress, Error> {
-    let credentials = request.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let plain = credentials.and_then(|text| STANDARD.decode(text.strip_prefix("Basic ")?).ok());
-    let plain = plain.and_then(|plain| String::from_utf8(plain).ok());
-    let (username, password) = plain
-        .as_deref()
-        .and_then(|plain| plain.split_once(':'))
+    let (username, password) = read_basic_credentials(request)
         .ok_or_else(|| Error::Credentials("the connector has no user name and password".to_owned()))?;
     let sockets =
         look_up(&place.host, place.port, request.allow_private).await.map_err(Error::Unreachable)?;
@@ -161,8 +155,8 @@ async fn find_address(request: &WireRequest, place: &BrokerUrl) -> Result<Broker
         sockets,
         is_encrypted: place.is_encrypted,
         vhost: place.vhost.clone(),
-        username: username.to_owned(),
-        password: SecretString::from(password.to_owned()),
+        username,
+        password: SecretString::from(password),
     })
 }
 

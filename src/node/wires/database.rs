@@ -3,9 +3,6 @@
 use std::net::SocketAddr;
 
 use async_trait::async_trait;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderValue, Uri};
 use percent_encoding::percent_decode_str;
 use serde_json::json;
@@ -15,7 +12,7 @@ use syncline_outbox::database::UNVERIFIED;
 use syncline_outbox::queue::{QueueOptions, QueueReader, QueuedMessage};
 use syncline_outbox::wire::{WireError, WireRequest, WireResponse, look_up};
 
-use super::to_response;
+use super::{read_basic_credentials, to_response};
 
 /// Runs the statements of a request. The answer has the form in which connectors read answers.
 pub(super) async fn send(client: &DatabaseClient, request: &WireRequest) -> Result<WireResponse, WireError> {
@@ -60,16 +57,14 @@ async fn find_sockets(address: &DatabaseAddress, request: &WireRequest) -> Resul
 fn read_address(request: &WireRequest) -> Result<DatabaseAddress, WireError> {
     let read = || {
         let (dialect, uri) = (SqlDialect::of_address(&request.url)?, request.url.parse::<Uri>().ok()?);
-        let credentials = request.headers.get(AUTHORIZATION)?.as_bytes().strip_prefix(b"Basic ")?;
-        let credentials = String::from_utf8(STANDARD.decode(credentials).ok()?).ok()?;
-        let (username, password) = credentials.split_once(':')?;
+        let (username, password) = read_basic_credentials(request)?;
         Some(DatabaseAddress {
             dialect,
             host: uri.host()?.trim_matches(['[', ']']).to_owned(),
             port: uri.port_u16().unwrap_or_else(|| dialect.default_port()),
             is_verified: !uri.scheme_str()?.ends_with(UNVERIFIED),
             database: percent_decode_str(uri.path().trim_matches('/')).decode_utf8_lossy().into_owned(),
-            username: username.to_owned(),
+            username,
             password: password.into(),
         })
     };

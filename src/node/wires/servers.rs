@@ -1,7 +1,5 @@
 //! The addresses and options of Kafka and NATS, as their clients want them.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use http::header::AUTHORIZATION;
 use http::uri::Authority;
 use percent_encoding::percent_decode_str;
@@ -10,6 +8,8 @@ use syncline_brokers::{BrokerMessage, Error};
 use syncline_outbox::broker::MECHANISM_HEADER;
 use syncline_outbox::queue::{QueueOptions, QueuePosition, QueuedMessage};
 use syncline_outbox::wire::{WireRequest, look_up};
+
+use super::read_basic_credentials;
 
 /// The parts of a message's URL, `SCHEME://SERVER/SERVER/DESTINATION/KEY`.
 #[derive(Debug, PartialEq, Eq)]
@@ -63,15 +63,11 @@ fn read_login(request: &WireRequest) -> Result<ClusterLogin, Error> {
     if let Some(token) = header.strip_prefix("Bearer ") {
         return Ok(ClusterLogin::Token(token.into()));
     }
-    let plain =
-        header.strip_prefix("Basic ").and_then(|text| String::from_utf8(STANDARD.decode(text).ok()?).ok());
-    let (username, password) = plain
-        .as_deref()
-        .and_then(|plain| plain.split_once(':'))
+    let (username, password) = read_basic_credentials(request)
         .ok_or_else(|| Error::Credentials("the connector has no user name and password".to_owned()))?;
     let mechanism = request.headers.get(MECHANISM_HEADER).and_then(|value| value.to_str().ok());
     let mechanism = mechanism.unwrap_or("PLAIN").to_owned();
-    Ok(ClusterLogin::Password { username: username.to_owned(), password: password.into(), mechanism })
+    Ok(ClusterLogin::Password { username, password: password.into(), mechanism })
 }
 
 pub(super) fn to_log_options(queue: &QueueOptions) -> LogOptions {

@@ -5,7 +5,7 @@ export interface Move {
   invoice_line_ids?: [0, 0, { name: string; quantity: number; price_unit: number }][]; state?: string; amount_total?: number; amount_residual?: number; payment_state?: string;
 }
 
-// What config/vendors/payroll_odoo.yaml sends and reads: fields of hr.employee and hr.version, and the result of `load` in odoo/orm/models.py.
+// The types of config/vendors/payroll_odoo.yaml: fields of hr.employee and hr.version, and the result of `load` in odoo/orm/models.py.
 export interface EmployeeRow {
   id: string; active?: '0' | '1'; name?: string; company_id?: string; department_id?: string; identification_id?: string;
   contract_date_start?: string; contract_date_end?: string; wage?: string;
