@@ -12,6 +12,8 @@ mod handshakes;
 mod lists;
 #[path = "ingress/notation.rs"]
 mod notation;
+#[path = "ingress/overload.rs"]
+mod overload;
 #[path = "ingress/senders.rs"]
 mod senders;
 #[path = "ingress/world.rs"]

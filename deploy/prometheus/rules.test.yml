@@ -265,7 +265,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: More than 5 % of messages are refused with a server error
+              summary: More than 5 % of messages are refused with 429 or a server error
               runbook: docs/runbooks.md#synclinesendersrefused
 
   - name: webhooks that stay slow raise a ticket

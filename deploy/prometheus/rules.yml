@@ -137,12 +137,12 @@ groups:
           runbook: docs/runbooks.md#synclinestoredamaged
       - alert: SynclineSendersRefused
         expr: >-
-          sum(rate(syncline_http_request_duration_seconds_count{route=~"/hooks/.+|/v1/commands|/v1/events", status=~"5.."}[5m]))
+          sum(rate(syncline_http_request_duration_seconds_count{route=~"/hooks/.+|/v1/commands|/v1/events", status=~"429|5.."}[5m]))
           / sum(rate(syncline_http_request_duration_seconds_count{route=~"/hooks/.+|/v1/commands|/v1/events"}[5m])) > 0.05
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: More than 5 % of messages are refused with a server error
+          summary: More than 5 % of messages are refused with 429 or a server error
           runbook: docs/runbooks.md#synclinesendersrefused
       - alert: SynclineWebhooksSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(syncline_http_request_duration_seconds_bucket{route=~"/hooks/.+"}[5m]))) > 1

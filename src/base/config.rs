@@ -368,6 +368,8 @@ pub struct PlacementSettings {
 pub struct LimitSettings {
     /// Maximum size of all messages in progress. At the limit the answer is 503.
     pub in_flight_bytes: ByteSize,
+    /// Number of requests in progress from which a sender that has used up its share gets 429.
+    pub in_flight_requests: NonZeroUsize,
     /// Maximum number of messages in progress for one entity. At the limit the answer is 429.
     pub in_flight_per_entity: NonZeroUsize,
     /// Maximum number of entities in memory.

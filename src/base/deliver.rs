@@ -69,6 +69,15 @@ impl Priority {
     }
 }
 
+/// Messages of more bytes than this may not fill a pool of memory.
+const LARGE_BYTES: usize = 64 * 1024;
+
+/// Returns the part of `room` that may be in use once a message of `bytes` is admitted. Large messages leave an eighth of it free. Each
+/// source has only a limited number of messages in progress, so this keeps one with large messages from locking out the others.
+pub fn limit_room(room: usize, bytes: usize) -> usize {
+    if bytes > LARGE_BYTES { room - room / 8 } else { room }
+}
+
 /// The answer to a sender. The message is durable, now or since an earlier delivery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {

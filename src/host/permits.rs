@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use syncline_actors::class::Latency;
-use syncline_base::deliver::{DeliverError, InFlightLimit, Priority};
+use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, limit_room};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Divisor: the pools for work that can wait are this many times smaller.
@@ -84,7 +84,7 @@ impl Permits {
         let patient = class.latency > Latency::Realtime;
         if priority.is_external() {
             let pool = if patient { &self.patient_bytes } else { &self.bytes };
-            let held = pool.take(weight, class.criticality.share_of(pool.max as usize));
+            let held = pool.take(weight, limit_room(class.criticality.share_of(pool.max as usize), weight));
             let busy = DeliverError::Busy { limit: InFlightLimit::Node, retry_after: self.retry_after };
             return held.map(|held| self.issue(Some(held))).ok_or(busy);
         }
@@ -158,6 +158,17 @@ mod tests {
         let _second = permits.take(Priority::OUTSIDE, 300).await.expect("there is room for what is usual");
         permits.take(Priority::OUTSIDE, 10).await.expect_err("the last eighth is for what matters most");
         permits.take(high, 100).await.expect("it is");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn large_messages_leave_room_for_small_ones() {
+        let permits = Permits::new(64 << 20, 1, Duration::from_secs(2));
+        let mut held = Vec::new();
+        while let Ok(permit) = permits.take(Priority::OUTSIDE, 1 << 20).await {
+            held.push(permit);
+        }
+        assert_eq!(held.len(), 49, "seven eighths of the 56 MiB for normal criticality");
+        permits.take(Priority::OUTSIDE, 1000).await.expect("a small message fits");
     }
 
     #[tokio::test(start_paused = true)]

@@ -19,6 +19,7 @@ use http_body_util::BodyExt as _;
 use hyper::body::Body as _;
 use parking_lot::{Mutex, MutexGuard};
 use syncline_actors::class::Criticality;
+use syncline_base::deliver::limit_room;
 use syncline_base::problem::HttpProblem;
 use syncline_base::serve::places::network;
 use syncline_base::telemetry;
@@ -127,7 +128,7 @@ impl Ingress {
         let wanted = permits_for(bytes + OVERHEAD);
         let all = permits_for(self.limits.bytes_in_flight_max);
         let taken = all.saturating_sub(self.room.available_permits());
-        let fits = taken == 0 || taken + wanted <= criticality.share_of(all);
+        let fits = taken == 0 || taken + wanted <= limit_room(criticality.share_of(all), bytes);
         let room = u32::try_from(wanted)
             .ok()
             .filter(|_| fits)

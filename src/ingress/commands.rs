@@ -72,6 +72,8 @@ async fn serve(ingress: &Ingress, request: Request<Body>) -> Result<MessageOutco
     let who = (ingress.admit)(&parts.headers)?;
     let key = parse_key(&parts.headers)?;
     let body = ingress.read(&parts, body, ingress.limits.body_max, Criticality::default()).await?;
+    let caller: Arc<str> = sender_name(&who).into();
+    let _admitted = ingress.admission.admit(&caller, Criticality::default())?;
     let json = ingress.read_json(SOURCE, &parts.headers, &body.bytes).map_err(HttpProblem::bad_request)?;
     let mut command = ParsedCommand::parse(&json)?;
     if command.entity.kind() == "poll" && &*command.name == "poll.rewind" {
@@ -113,7 +115,8 @@ async fn check_same_request(
     if same { Ok(()) } else { Err(key_reused_problem(key)) }
 }
 
-fn sender_name(who: &Principal) -> String {
+/// Returns the name under which a caller of `/v1` sends commands and has its share of the node.
+pub(super) fn sender_name(who: &Principal) -> String {
     sender::name(sender::API, &who.0)
 }
 

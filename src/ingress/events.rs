@@ -1,5 +1,7 @@
 //! `POST /v1/events`: CloudEvents from senders that hold a token.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
@@ -18,7 +20,7 @@ use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry;
 
 use super::cloudevents::{self, CloudEvent};
-use super::commands::render_outcome;
+use super::commands::{render_outcome, sender_name};
 use super::{Ingress, IngressState, to_problem, traceparent};
 
 /// The source name in metrics.
@@ -39,6 +41,11 @@ async fn serve(ingress: &Ingress, request: Request<Body>) -> Result<Vec<MessageO
     let (parts, body) = request.into_parts();
     let who = (ingress.admit)(&parts.headers)?;
     let body = ingress.read(&parts, body, ingress.limits.body_max, Criticality::default()).await?;
+    let caller: Arc<str> = sender_name(&who).into();
+    let _admitted = ingress
+        .admission
+        .admit(&caller, Criticality::default())
+        .inspect_err(|_| telemetry::count_ingress_event(SOURCE, "unknown", "throttled"))?;
     let json = |body: &[u8]| ingress.read_json(SOURCE, &parts.headers, body);
     let events = cloudevents::read(&parts.headers, &body.bytes, &json).map_err(|problem| {
         telemetry::count_ingress_event(SOURCE, "unknown", "invalid");

@@ -133,6 +133,10 @@ pub(super) async fn receive(
         Box::pin(ingress.handle_click(receiver, &**clicks, (&parts, &body.bytes))).await?;
         return Ok(receiver.ack());
     }
+    let _admitted = ingress
+        .admission
+        .admit(&receiver.source.name, receiver.source.class.criticality)
+        .inspect_err(|_| telemetry::count_ingress_event(&receiver.source.name, "unknown", "throttled"))?;
     if receiver.source.preset.verify.scheme == VerifyScheme::BodyToken
         && let Some(clean) = receiver.verifier.get().remove_tokens(&body.bytes)
     {

@@ -1,13 +1,14 @@
 //! Ingress: authenticates requests, identifies their messages, maps them, and answers once they are stored.
 //!
 //! ```text
-//! POST /hooks/{source}   raw bytes ─► verify ─► identify ─► schema gate ─► map ─► entity ─► the source's own ack
+//! POST /hooks/{source}   raw bytes ─► verify ─► admit ─► identify ─► schema gate ─► map ─► entity ─► the source's own ack
 //! POST /v1/commands      token ─► Idempotency-Key ─► entity ─► the entity's answer
 //! POST /v1/events        token ─► CloudEvents (binary, structured, batch) ─► entity ─► the answers
 //! ```
 //! Success is reported only after the durable append. An authenticated message that cannot be understood is stored whole in quarantine
 //! before it is acknowledged. An unauthenticated request leaves only a metric and a log line.
 
+mod admission;
 mod ask_sender;
 pub mod batches;
 mod body;
@@ -158,7 +159,7 @@ impl SenderRights for () {
     }
 }
 
-/// Limits on request bodies, and how long ids received through `/v1` are remembered.
+/// Limits on requests and their bodies, and how long ids received through `/v1` are remembered.
 #[derive(Debug, Clone)]
 pub struct IngressLimits {
     /// Maximum size of a body, in bytes.
@@ -167,6 +168,8 @@ pub struct IngressLimits {
     pub body_rate_min: u32,
     /// Maximum bytes of all bodies in work. Another quarter may be arriving.
     pub bytes_in_flight_max: usize,
+    /// Number of authenticated requests in progress from which each sender is limited to its share.
+    pub requests_max: usize,
     /// The time for which `Idempotency-Key`s and event ids are remembered.
     pub remember: Duration,
 }
@@ -215,6 +218,7 @@ pub struct Ingress {
     limits: IngressLimits,
     room: Arc<Semaphore>,
     arrivals: body::ArrivalPool,
+    admission: admission::AdmissionControl,
     keys: commands::IdempotencyKeys,
     /// The cursors that polls have visited, to detect loops.
     trails: cursor::PageLoopDetector,
@@ -266,6 +270,7 @@ impl Ingress {
         }
         let room = Arc::new(Semaphore::new(body::permits_for(limits.bytes_in_flight_max)));
         let arrivals = body::ArrivalPool::new(limits.bytes_in_flight_max, largest);
+        let admission = admission::AdmissionControl::new(limits.requests_max);
         let keys = commands::IdempotencyKeys::default();
         let trails = cursor::PageLoopDetector::default();
         let ingress = Self {
@@ -281,6 +286,7 @@ impl Ingress {
             limits,
             room,
             arrivals,
+            admission,
             keys,
             trails,
             ignored: ignored::IgnoredMessages::default(),

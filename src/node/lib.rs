@@ -838,6 +838,7 @@ fn ingress_limits(settings: &Settings) -> ingress::IngressLimits {
         body_max: settings.http.body_max.bytes(),
         body_rate_min: u32::try_from(settings.http.body_rate_min.bytes()).unwrap_or(u32::MAX),
         bytes_in_flight_max: settings.limits.in_flight_bytes.bytes(),
+        requests_max: settings.limits.in_flight_requests.get(),
         remember: API_IDS_FOR,
     }
 }

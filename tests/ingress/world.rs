@@ -34,6 +34,7 @@ pub(super) const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 pub(super) const OLD: &str = "whsec_b2xkLW9sZC1vbGQtb2xkLW9sZC1vbGQtb2xk";
 pub(super) const GONE: &str = "whsec_Z29uZS1nb25lLWdvbmUtZ29uZS1nb25lLWdv";
 pub(super) const NOW: i64 = 1_795_428_000_000;
+pub(super) const REQUESTS_MAX: usize = 32;
 
 /// The source most tests send from.
 pub(super) const SHOP: &str = r#"
@@ -89,6 +90,8 @@ pub(super) enum NextAnswer {
 #[derive(Debug, Default)]
 pub(super) struct Entities {
     pub(super) says: Mutex<NextAnswer>,
+    /// Deliveries wait while a test holds the write lock.
+    pub(super) store: tokio::sync::RwLock<()>,
     pub(super) delivered: Mutex<Vec<Envelope>>,
     pub(super) kept: Mutex<Vec<QuarantinedRequest>>,
 }
@@ -156,6 +159,10 @@ impl Entities {
 #[async_trait]
 impl Deliver for Entities {
     async fn deliver(&self, message: Envelope, _: Priority) -> Result<Reply, DeliverError> {
+        // Waits only if it must, so that deliveries otherwise keep their order.
+        if self.store.try_read().is_err() {
+            drop(self.store.read().await);
+        }
         if message.subject.kind() == QUARANTINE {
             return self.quarantine(&message);
         }
@@ -291,6 +298,7 @@ impl World {
                 body_max,
                 body_rate_min: 1 << 20,
                 bytes_in_flight_max,
+                requests_max: REQUESTS_MAX,
                 remember: std::time::Duration::from_hours(1),
             },
         };

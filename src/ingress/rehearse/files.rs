@@ -117,6 +117,7 @@ impl Rehearsal {
             rights: Arc::new(()),
             clock: Arc::new(SystemClock),
             limits: IngressLimits {
+                requests_max: usize::MAX,
                 body_max: FILE_MAX,
                 body_rate_min: 1,
                 bytes_in_flight_max: (FILE_MAX * 4).max(body_max.saturating_mul(2)),
