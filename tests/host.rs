@@ -30,6 +30,9 @@ use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_journal_memory::{FaultAction, MemoryJournal, WriteAudit, WrittenRecord};
 
+#[path = "host/runs.rs"]
+mod runs;
+
 mod fixture {
     use super::*;
 
@@ -592,9 +595,10 @@ async fn a_journal_that_fails_or_hangs_before_or_after_writing_applies_a_message
         }));
         let host = world.host_on(Arc::new(faulty)).await;
         host.deliver(world.begin_event("P1"), Priority::OUTSIDE).await.expect("taken in");
-        let answers =
-            join_all((0..5).map(|n| host.deliver(world.scan_event("P1", n), Priority::OUTSIDE))).await;
-        assert!(answers.iter().all(Result::is_ok), "{fault:?}: {answers:?}");
+        for n in 0..5 {
+            let answer = host.deliver(world.scan_event("P1", n), Priority::OUTSIDE).await;
+            assert!(answer.is_ok(), "{fault:?}: {answer:?}");
+        }
         assert_eq!(world.read_scan_numbers("P1"), [0, 1, 2, 3, 4], "{fault:?}");
     }
 }

@@ -81,6 +81,7 @@ macro_rules! on_every_journal {
 
 on_every_journal! {
     an_old_epoch_writes_nothing
+    a_run_is_written_up_to_its_first_duplicate
     epochs_only_grow
     a_chain_has_no_gap
     a_duplicate_gets_the_first_answer

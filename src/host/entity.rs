@@ -1,4 +1,4 @@
-//! The actor of one entity: processes its messages one at a time and answers each once the result is durable.
+//! The actor of one entity: processes its messages in order and answers each once the result is durable.
 
 use std::sync::Arc;
 
@@ -11,9 +11,10 @@ use syncline_base::telemetry::trace::{self, SpanRole, TraceSpan};
 use tokio::time::Instant;
 
 use super::core::Core;
-use super::entity_table::LoadedEntity;
+use super::entity_table::{EntityTable, LoadedEntity};
 use super::loaded::Attempt;
 use super::message::{EntityMessage, PendingMessage, ShardMessage};
+use super::pipeline::Pipeline;
 
 /// The actor of one entity.
 pub(super) struct EntityActor;
@@ -22,6 +23,7 @@ pub(super) struct EntityActor;
 pub(super) struct EntityArgs {
     pub(super) core: Arc<Core>,
     pub(super) shard: ActorRef<ShardMessage>,
+    pub(super) entity_table: Arc<EntityTable>,
     pub(super) id: EntityId,
     pub(super) epoch: Epoch,
     /// The entity as its previous actor left it in memory, if it did.
@@ -35,6 +37,7 @@ pub(super) struct EntityActorState {
     resident: Option<LoadedEntity>,
     /// Set if the stored records are broken; every message is then refused with this error.
     broken: Option<DeliverError>,
+    pipeline: Pipeline,
 }
 
 impl Actor for EntityActor {
@@ -48,7 +51,7 @@ impl Actor for EntityActor {
         mut arguments: EntityArgs,
     ) -> Result<EntityActorState, ActorProcessingErr> {
         let resident = arguments.resident.take();
-        Ok(EntityActorState { arguments, resident, broken: None })
+        Ok(EntityActorState { arguments, resident, broken: None, pipeline: Pipeline::new() })
     }
 
     async fn handle(
@@ -59,12 +62,20 @@ impl Actor for EntityActor {
     ) -> Result<(), ActorProcessingErr> {
         match message {
             EntityMessage::Process(pending) => {
-                let Some(message) = pending.begin() else { return Ok(()) };
-                let answer = match begin_span(&message) {
-                    None => Box::pin(state.process(&message, &pending)).await,
-                    Some(span) => Box::pin(state.process_in_span(span, &message, &pending)).await,
-                };
-                pending.answer(answer);
+                if !pending.is_open() {
+                    return Ok(());
+                }
+                if let Some(run) = state.find_run(&pending) {
+                    Box::pin(state.process_run(&run)).await;
+                }
+                if let Some(message) = pending.begin() {
+                    let answer = match begin_span(&message) {
+                        None => Box::pin(state.process(&message, &pending)).await,
+                        Some(span) => Box::pin(state.process_in_span(span, &message, &pending)).await,
+                    };
+                    state.pipeline.widen(usize::from(answer.as_ref().is_ok_and(|reply| !reply.duplicate)));
+                    pending.answer(answer);
+                }
                 state.save_if_due().await;
                 state.offer_to_leave();
             }
@@ -98,6 +109,23 @@ impl EntityActorState {
     /// Takes the entity out of a finished actor's state; `None` if it must be rebuilt from the journal.
     pub(super) fn take_entity(mut state: BoxedState) -> Option<LoadedEntity> {
         state.take::<Self>().ok()?.resident
+    }
+
+    /// Returns `first` with the messages after it that can share its flush; `None` if there are none.
+    fn find_run(&self, first: &Arc<PendingMessage>) -> Option<Vec<Arc<PendingMessage>>> {
+        let EntityArgs { core, entity_table, .. } = &self.arguments;
+        let resident = self.resident.as_ref().filter(|_| core.journal.can_append_runs())?;
+        self.pipeline.find_run(entity_table, first, &resident.state)
+    }
+
+    /// Stores and answers the messages of `run` together. Some or all may stay unanswered.
+    async fn process_run(&mut self, run: &[Arc<PendingMessage>]) {
+        let EntityArgs { core, id, epoch, .. } = &self.arguments;
+        let Some(resident) = &mut self.resident else { return };
+        if self.pipeline.process((core.as_ref(), *epoch), resident, run).await.is_err() {
+            self.resident = None;
+            core.hints.on_missed_record(id.shard());
+        }
     }
 
     /// Processes a message within `span`. The record and its effects name that span as their parent.

@@ -87,7 +87,7 @@ pub(super) struct EntityAtRest {
 }
 
 /// An entity's state and its place in the chain of its records.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct LoadedEntity {
     pub(super) state: State,
     /// Hash of the last record.
@@ -167,6 +167,13 @@ impl Route {
 impl EntityTable {
     pub(super) fn lock(&self) -> MutexGuard<'_, TableContent> {
         self.0.lock()
+    }
+
+    /// Returns up to `limit` of the unanswered messages that an entity's actor was given, in order; none if there is only one.
+    pub(super) fn list_backlog(&self, id: &EntityId, limit: usize) -> Vec<Arc<PendingMessage>> {
+        let mut table = self.lock();
+        let Some(entry) = table.entries.get_mut(id) else { return Vec::new() };
+        if entry.in_flight() > 1 { entry.given.iter().take(limit).cloned().collect() } else { Vec::new() }
     }
 
     /// Closes the table and returns its entries, with their unanswered messages.

@@ -9,6 +9,7 @@
 //! - Permits bound the mailboxes: a message from outside gets one at once or is refused with [`DeliverError::Busy`].
 //! - An entity stays in memory while it is used. It leaves when idle, or when another needs the room, but never with a message unanswered.
 //!   Deduplication keys are in the journal, so none are forgotten with it.
+//! - Messages that wait for one entity share a flush, if the store can append them together.
 //! - A panic loses nothing: the entity is rebuilt from the journal and receives its unanswered messages again, in order. A message that
 //!   makes its actor panic twice goes into quarantine.
 //! - A [`DeliverError`] is never an acknowledgement. It is always safe to deliver the same message again.
@@ -44,6 +45,7 @@ mod message;
 mod node;
 mod observer;
 mod permits;
+mod pipeline;
 mod quarantine;
 mod shard;
 pub mod stream;

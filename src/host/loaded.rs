@@ -14,7 +14,7 @@ use syncline_actors::inbox::add_context;
 use syncline_actors::outbox::RowChanges;
 use syncline_actors::process::Process;
 use syncline_actors::quarantine::POISON;
-use syncline_actors::record::Record;
+use syncline_actors::record::{Hash, Record};
 use syncline_actors::search::IndexEntry;
 use syncline_actors::subscription::IDS;
 use syncline_actors::time::Timestamp;
@@ -82,7 +82,7 @@ impl LoadedEntity {
     }
 
     /// Appends the record of a decision and folds it into the state. Without a decision, the message is journaled as refused, because it
-    /// makes its actor panic. The calls that result have the latency class of the message or of the process, whichever is less urgent.
+    /// makes its actor panic.
     pub(super) async fn record(
         &mut self,
         (core, epoch): (&Core, Epoch),
@@ -106,21 +106,36 @@ impl LoadedEntity {
             Some(Err(rejection)) => decide_rejection(&self.state, rejection),
             None => reject_undecidable(process, &self.state, message, Rejection::Expression(POISON.into())),
         };
-        let (record, mut append) = match self.build_append(process, epoch, message, decision) {
-            Ok(append) => append,
-            Err(error) => return Attempt::Refused(error),
-        };
+        let (record, mut append) =
+            match self.prepare_append((core, epoch), process, message, pending, decision) {
+                Ok(append) => append,
+                Err(error) => return Attempt::Refused(error),
+            };
+        match self.count_tallies(core, &record, pending).await {
+            Ok(tallies) => append.rows.tallies = tallies,
+            Err(error) => return Attempt::Lost(error),
+        }
+        self.write(core, record, append).await
+    }
+
+    /// Returns the record of a decision and its append, complete but for the tallies. The calls that result have the latency class of the
+    /// message or of the process, whichever is less urgent.
+    pub(super) fn prepare_append(
+        &self,
+        (core, epoch): (&Core, Epoch),
+        process: &Process,
+        message: &Envelope,
+        pending: &PendingMessage,
+        decision: Decision,
+    ) -> Result<(Record, Append), DeliverError> {
+        let (record, mut append) = self.build_append(process, epoch, message, decision)?;
         append.index = core.list_changed_entries(&self.state, &record);
         let latency = pending.priority.class().latency.max(process.class.latency);
         append.rows.emitted.iter_mut().for_each(|row| row.latency = latency);
         if let Some(streams) = core.config.streams.get(&process.name) {
             append.rows.emitted.extend(list_events(streams, &process.mask, &self.state, &record));
         }
-        match self.count_tallies(core, &record, pending).await {
-            Ok(tallies) => append.rows.tallies = tallies,
-            Err(error) => return Attempt::Lost(error),
-        }
-        self.write(core, record, append).await
+        Ok((record, append))
     }
 
     /// Answers a retry or a resolution that another record came before. That record may be its own first delivery, if the exception stayed
@@ -236,14 +251,26 @@ impl LoadedEntity {
             }
             Err(error) => return Attempt::Lost(to_deliver_error(entity, &error)),
         }
+        Attempt::Answered(self.accept_record(core, record, &rows, hash))
+    }
+
+    /// Folds a durable record into the state, announces it, and returns the reply to its message.
+    pub(super) fn accept_record(
+        &mut self,
+        core: &Core,
+        record: Record,
+        rows: &RowChanges,
+        hash: Hash,
+    ) -> Reply {
+        let entity = &record.envelope.subject;
         debug_assert!(record.epoch >= self.epoch, "the store took a record of {entity} under an old epoch");
         let (from, since) = (self.state.status.clone(), self.state.since);
         self.state.fold(&record);
-        check_lists(&self.state, &rows);
+        check_lists(&self.state, rows);
         (self.hash, self.epoch) = (hash, record.epoch);
-        self.notify(core, &from, &record, &rows);
+        self.notify(core, &from, &record, rows);
         self.report_progress(core, &from, since, &record);
-        Attempt::Answered(Reply { answer: record.answer, duplicate: false })
+        Reply { answer: record.answer, duplicate: false }
     }
 
     /// Marks the shard as suspect, because the store has lost records of the entity. Continuing from what is left would hide the loss.

@@ -107,6 +107,11 @@ impl PendingMessage {
         Some(envelope)
     }
 
+    /// Marks the message as no longer being processed, although it has no answer yet.
+    pub(super) fn set_aside(&self) {
+        self.at_work.store(false, Ordering::Release);
+    }
+
     /// Sends the answer and frees the permit. Only the first answer counts.
     pub(super) fn answer(&self, answer: Result<Reply, DeliverError>) {
         self.at_work.store(false, Ordering::Release);
@@ -128,6 +133,11 @@ impl PendingMessage {
         } else {
             self.strikes.load(Ordering::Acquire)
         }
+    }
+
+    /// Returns true if an actor has panicked while it processed this message.
+    pub(super) fn has_strikes(&self) -> bool {
+        self.strikes.load(Ordering::Acquire) > 0
     }
 
     /// Marks the message to be journaled as refused, without a decision.

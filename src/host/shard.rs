@@ -179,6 +179,7 @@ impl ShardState {
         let arguments = EntityArgs {
             core: self.core.clone(),
             shard: myself.clone(),
+            entity_table: self.entity_table.clone(),
             id: id.clone(),
             epoch: self.epoch,
             resident,

@@ -327,6 +327,16 @@ pub trait EntityStore: std::fmt::Debug + Send + Sync + 'static {
     /// hash. If a business key is known but the message's own id is not, the id is stored with the known answer, so that the same message
     /// gets the same answer for as long as its id is remembered, even if the entity changes or ends.
     async fn append(&self, append: Append) -> Result<AppendResult, Error>;
+    /// Returns true if the store offers [`Self::append_run`].
+    fn can_append_runs(&self) -> bool {
+        false
+    }
+    /// Writes consecutive records of one entity with one flush, each as [`Self::append`] does. Stops after the first duplicate, and before a
+    /// later append that would be refused: the rest leaves no trace. Returns the results up to there, in order. [`Error::Fenced`] and
+    /// [`Error::Conflict`] concern the first append, so nothing was written.
+    async fn append_run(&self, _appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
+        Err(Error::Open("this store appends one record of an entity at a time".to_owned()))
+    }
     /// Returns everything needed to rebuild an entity; empty if it has no record.
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error>;
     /// Returns up to `limit` encoded records of an entity in order, starting with number `from`.

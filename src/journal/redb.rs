@@ -295,6 +295,16 @@ impl EntityStore for Redb {
         self.write(prepared.weight(), move |tables| apply::append(tables, &prepared)).await
     }
 
+    fn can_append_runs(&self) -> bool {
+        true
+    }
+
+    async fn append_run(&self, appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
+        let run = appends.into_iter().map(PreparedAppend::new).collect::<Result<Vec<_>, _>>()?;
+        let weight: usize = run.iter().map(PreparedAppend::weight).sum();
+        self.write(weight, move |tables| apply::append_run(tables, &run)).await
+    }
+
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {
         let entity = entity.clone();
         let is_damaged = self.shared.is_damaged();

@@ -86,6 +86,37 @@ pub(crate) async fn an_old_epoch_writes_nothing(journal: SharedJournal) {
     chain.write(&journal, "m2", 2, vec![]).await;
 }
 
+pub(crate) async fn a_run_is_written_up_to_its_first_duplicate(journal: SharedJournal) {
+    if !journal.can_append_runs() {
+        return;
+    }
+    let build_run = |mut chain: Chain, messages: &[&str]| {
+        let mut run = Vec::new();
+        for message in messages {
+            let append = chain.next(message, 1, vec![]);
+            chain.follow(&append);
+            run.push(append);
+        }
+        run
+    };
+    let mut chain = Chain::new("order/a");
+    let run = build_run(chain.clone(), &["m1", "m2", "m1", "m3"]);
+    assert!(is_fenced(&journal.append_run(run.clone()).await));
+    take_all(&*journal).await;
+    let ahead = journal.append_run(run[1..].to_vec()).await;
+    assert!(matches!(ahead, Err(Error::Conflict { expected: 1, found: 0, .. })), "{ahead:?}");
+
+    let results = journal.append_run(run.clone()).await.unwrap();
+    let duplicate = AppendResult::Duplicate(run[0].answer.clone());
+    assert_eq!(results, [AppendResult::Written, AppendResult::Written, duplicate]);
+
+    chain.follow(&run[1]);
+    let mut with_gap = build_run(chain.clone(), &["m3", "m4", "m5"]);
+    with_gap.remove(1);
+    assert_eq!(journal.append_run(with_gap).await.unwrap(), [AppendResult::Written]);
+    assert_eq!(journal.records(&chain.entity, 1, 10).await.unwrap().len(), 3);
+}
+
 pub(crate) async fn epochs_only_grow(journal: SharedJournal) {
     let node = |name: &str| NodeId(name.into());
     let mut last = 0;

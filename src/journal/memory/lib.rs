@@ -172,6 +172,28 @@ fn fault_error(operation: &str, when: &str) -> Error {
     Error::Unavailable(format!("a fault was injected {when} `{operation}`"))
 }
 
+/// Applies an append and returns its entry for the audit.
+fn apply_append(store: &mut MemoryStore, append: Append) -> Result<AckedAppend, Error> {
+    let (entity, seq, hash, dedup) = (append.entity.clone(), append.seq, append.hash, append.dedup.clone());
+    Ok(AckedAppend { entity, seq, hash, dedup, outcome: store.append(append)? })
+}
+
+/// Applies appends in order, up to the first that writes no record.
+fn apply_run(store: &mut MemoryStore, appends: Vec<Append>) -> Result<Vec<AckedAppend>, Error> {
+    let mut acked: Vec<AckedAppend> = Vec::new();
+    for append in appends {
+        if acked.last().is_some_and(|last| last.outcome != AppendResult::Written) {
+            break;
+        }
+        match apply_append(store, append) {
+            Ok(entry) => acked.push(entry),
+            Err(error) if acked.is_empty() => return Err(error),
+            Err(_) => break,
+        }
+    }
+    Ok(acked)
+}
+
 #[async_trait]
 impl EntityStore for MemoryJournal {
     async fn acquire(&self, shards: &[ShardId], node: &NodeId) -> Result<Vec<Grant>, Error> {
@@ -200,17 +222,22 @@ impl EntityStore for MemoryJournal {
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, Error> {
-        let mut acked = AckedAppend {
-            entity: append.entity.clone(),
-            seq: append.seq,
-            hash: append.hash,
-            dedup: append.dedup.clone(),
-            outcome: AppendResult::Written,
-        };
-        acked.outcome = self.run("append", |store| store.append(append)).await?;
+        let acked = self.run("append", |store| apply_append(store, append)).await?;
         let outcome = acked.outcome.clone();
         self.lock().audit.acked.push(acked);
         Ok(outcome)
+    }
+
+    fn can_append_runs(&self) -> bool {
+        true
+    }
+
+    /// Counts as one call of `append` for the choice of faults.
+    async fn append_run(&self, appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
+        let acked = self.run("append", |store| apply_run(store, appends)).await?;
+        let outcomes = acked.iter().map(|append| append.outcome.clone()).collect();
+        self.lock().audit.acked.extend(acked);
+        Ok(outcomes)
     }
 
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {

@@ -83,6 +83,25 @@ pub(super) fn append(
     Ok(AppendResult::Written)
 }
 
+/// Applies appends in order, up to the first that writes no record.
+pub(super) fn append_run(
+    tables: &mut TableBatch,
+    run: &[PreparedAppend],
+) -> Result<Vec<AppendResult>, TransactionFailure> {
+    let mut results = Vec::with_capacity(run.len());
+    for prepared in run {
+        match append(tables, prepared) {
+            Ok(result) => results.push(result),
+            Err(TransactionFailure::Refused(_)) if !results.is_empty() => break,
+            Err(failure) => return Err(failure),
+        }
+        if results.last() != Some(&AppendResult::Written) {
+            break;
+        }
+    }
+    Ok(results)
+}
+
 /// The stored entry of a deduplication key.
 enum DedupEntry {
     Nothing,
