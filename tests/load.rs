@@ -14,7 +14,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use syncline::load::{self, Distribution, Error, LoadPlan, Pace, SendFailure};
 use tokio::net::TcpListener;
-use tokio::sync::{Notify, RwLock};
+use tokio::sync::{Barrier, Notify, RwLock};
 
 const MS: Duration = Duration::from_millis(1);
 const STALL: Duration = Duration::from_millis(200);
@@ -55,9 +55,10 @@ fn make_stalling_server() -> Router {
 /// so the slowest percent waited for most of it. A closed-loop generator would see only one slow message.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stall_is_charged_for_everything_that_was_due_meanwhile() {
-    for connections in [1, 8] {
+    for (connections, connections_max) in [(1, 1), (8, 64)] {
         let address = serve(make_stalling_server()).await;
-        let plan = LoadPlan { connections, duration: 2000 * MS, ..plan(address, open(500.0)) };
+        let plan =
+            LoadPlan { connections, connections_max, duration: 2000 * MS, ..plan(address, open(500.0)) };
         let report = load::run(plan).await.expect("the server is there");
         assert_eq!((report.intended, report.acked), (1000, 1000), "{}", report.to_table());
         let latency = report.latency.expect("all were accepted");
@@ -73,6 +74,47 @@ async fn a_closed_loop_leaves_the_stall_out_of_all_but_one_message() {
     let report = load::run(plan).await.expect("the server is there");
     let latency = report.latency.expect("all were accepted");
     assert!(latency.max_us >= 199e3 && latency.p99_us < 150e3, "{}", report.to_table());
+}
+
+/// The server answers only when it holds all twenty requests at once.
+#[tokio::test]
+async fn an_open_loop_adds_connections_while_all_are_busy() {
+    let all = Arc::new(Barrier::new(20));
+    let hook = move || async move {
+        all.wait().await;
+        (StatusCode::TOO_MANY_REQUESTS, [("retry-after", "1")])
+    };
+    let address = serve(Router::new().route("/hooks/load", post(hook))).await;
+    let plan = LoadPlan { connections: 2, duration: 100 * MS, series: true, ..plan(address, open(200.0)) };
+    let report = load::run(plan).await.expect("the server is there");
+    let told = report.to_table();
+    assert_eq!(
+        (report.sent, report.refused_with_retry_after, report.connections_used),
+        (20, 20, 20),
+        "{told}"
+    );
+    let seconds: Vec<_> = report.series.iter().map(|row| (row.due, row.refused_with_retry_after)).collect();
+    assert_eq!(seconds, [(20, 20)], "{told}");
+}
+
+#[tokio::test]
+async fn a_message_that_finds_no_connection_in_time_is_reported_as_never_sent() {
+    let hook = || std::future::pending::<StatusCode>();
+    let address = serve(Router::new().route("/hooks/load", post(hook))).await;
+    let plan = LoadPlan {
+        connections: 1,
+        connections_max: 3,
+        wait_max: Some(200 * MS),
+        duration: 100 * MS,
+        timeout: 400 * MS,
+        series: true,
+        ..plan(address, open(200.0))
+    };
+    let report = load::run(plan).await.expect("the server is there");
+    let told = report.to_table();
+    assert!(report.sent <= 3 && report.unsent >= 17, "{told}");
+    assert_eq!((report.series[0].due, report.series[0].unsent), (20, report.unsent), "{told}");
+    assert!(told.contains("never left the generator"), "{told}");
 }
 
 /// The server's own record of what it did.
@@ -118,6 +160,7 @@ async fn every_message_is_counted_once_and_the_acked_file_holds_exactly_the_2xx(
         duration: 1000 * MS,
         timeout: 1000 * MS,
         connections: 32,
+        connections_max: 32,
         distribution: Distribution::Zipf(1.1),
         duplicates: 0.05,
         cpu_of: vec![std::process::id()],
@@ -187,8 +230,13 @@ async fn a_server_that_dies_costs_messages_but_not_the_run() {
 async fn a_server_that_answers_nobody_ends_the_run_after_its_time_out() {
     let hook = || std::future::pending::<StatusCode>();
     let address = serve(Router::new().route("/hooks/load", post(hook))).await;
-    let plan =
-        LoadPlan { duration: 200 * MS, timeout: 200 * MS, connections: 2, ..plan(address, open(1000.0)) };
+    let plan = LoadPlan {
+        duration: 200 * MS,
+        timeout: 200 * MS,
+        connections: 2,
+        connections_max: 2,
+        ..plan(address, open(1000.0))
+    };
     let report = load::run(plan).await.expect("the server is there");
     let failed = report.failures[&SendFailure::Timeout];
     assert!(report.unsent > 100, "{}", report.to_table());

@@ -3,7 +3,7 @@
 //! ("coordinated omission", Tene, 2013). It also measures the processor time and memory of the server's processes.
 //!
 //! ```text
-//! schedule ─► pacer (a thread) ─► queue ─► connections (a task each) ─► tally ─► report
+//! schedule ─► pacer (a thread) ─► queue ─► an idle connection, or a new one ─► tally ─► report
 //!                                          closed loop: without a queue, as fast as the answers come
 //! ```
 //!
@@ -23,6 +23,7 @@ mod process;
 mod report;
 mod run;
 mod schedule;
+mod series;
 mod tally;
 mod traffic;
 mod webhook;
@@ -33,8 +34,12 @@ pub use process::Usage;
 pub use report::LoadReport;
 pub use run::run;
 pub use schedule::{RateStep, Spike};
+pub use series::LoadSecond;
 pub use tally::{Percentiles, SendFailure};
 pub use traffic::Distribution;
+
+/// Default of [`LoadPlan::connections_max`]. It is below a node's default `http.connections_max`, at which the node closes idle ones.
+const CONNECTIONS_MAX: usize = 1000;
 
 /// The settings of a run.
 #[derive(Debug, Clone)]
@@ -53,8 +58,13 @@ pub struct LoadPlan {
     pub duration: Duration,
     /// Duration of the warm-up before it, which is not measured.
     pub warm_up: Duration,
-    /// Number of connections, each with at most one request in flight.
+    /// Number of connections at the start, each with at most one request in flight.
     pub connections: usize,
+    /// Open loop: when all connections are busy, more are opened, up to this number and within the limit of open files.
+    pub connections_max: usize,
+    /// Open loop: a message that cannot be sent within this time after it was due is never sent. Without a limit it waits until
+    /// the end of the run.
+    pub wait_max: Option<Duration>,
     /// Number of threads of the generator.
     pub threads: usize,
     /// Time limit for connecting, and for one request. After the end, the run waits at most that long for answers.
@@ -70,6 +80,8 @@ pub struct LoadPlan {
     /// File that gets a line `ID<TAB>KEY` for every 2xx answer, written before the connection sends its next message. Duplicates
     /// get a line too.
     pub acked: Option<PathBuf>,
+    /// True if the report also has the results of each second.
+    pub series: bool,
 }
 
 /// The pacing of messages.
@@ -122,7 +134,7 @@ pub enum Error {
 }
 
 impl LoadPlan {
-    /// Returns a plan for 2,000 messages per second to 10,000 entities, for ten seconds, over 64 connections.
+    /// Returns a plan for 2,000 messages per second to 10,000 entities, for ten seconds, over 64 connections or more.
     pub fn new(url: impl Into<String>, secret: SecretString, run_id: impl Into<String>) -> Self {
         Self {
             url: url.into(),
@@ -133,6 +145,8 @@ impl LoadPlan {
             duration: Duration::from_secs(10),
             warm_up: Duration::ZERO,
             connections: 64,
+            connections_max: CONNECTIONS_MAX,
+            wait_max: None,
             threads: 1,
             timeout: Duration::from_secs(10),
             entities: 10_000,
@@ -140,6 +154,7 @@ impl LoadPlan {
             duplicates: 0.0,
             cpu_of: Vec::new(),
             acked: None,
+            series: false,
         }
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_base::secret::SecretRef;
 
-use super::{Distribution, Error, LoadPlan, LoadReport, Pace, RateStep, Spike, run};
+use super::{CONNECTIONS_MAX, Distribution, Error, LoadPlan, LoadReport, Pace, RateStep, Spike, run};
 
 /// Send signed webhooks at a fixed rate and measure each latency from the time the message was due.
 #[derive(Debug, Clone, clap::Args)]
@@ -35,9 +35,15 @@ pub struct Args {
     /// Duration of the warm-up before it, which is not measured.
     #[arg(long, default_value = "0s", value_parser = humantime::parse_duration)]
     pub warm_up: Duration,
-    /// Number of connections, each with at most one request in flight.
+    /// Number of connections at the start, each with at most one request in flight.
     #[arg(long, default_value_t = 64)]
     pub connections: usize,
+    /// When all connections are busy, open more, up to this number and within the limit of open files.
+    #[arg(long, default_value_t = CONNECTIONS_MAX, conflicts_with = "closed")]
+    pub connections_max: usize,
+    /// Give up a message that cannot be sent within this time after it was due, and count it as never sent.
+    #[arg(long, value_parser = humantime::parse_duration, conflicts_with = "closed")]
+    pub wait_max: Option<Duration>,
     /// Number of threads of the generator. On the same machine, more threads take more from the target.
     #[arg(long, default_value_t = 1)]
     pub threads: usize,
@@ -59,6 +65,9 @@ pub struct Args {
     /// Write a line `ID<TAB>KEY` to this file for every 2xx answer.
     #[arg(long, value_name = "FILE")]
     pub acked: Option<PathBuf>,
+    /// Also report the results of each second.
+    #[arg(long)]
+    pub series: bool,
     /// Prefix of every message id; derived from the time by default.
     #[arg(long)]
     pub run_id: Option<String>,
@@ -88,6 +97,8 @@ impl Args {
             duration: self.duration,
             warm_up: self.warm_up,
             connections: self.connections,
+            connections_max: self.connections_max,
+            wait_max: self.wait_max,
             threads: self.threads,
             timeout: self.timeout,
             entities: self.entities,
@@ -95,6 +106,7 @@ impl Args {
             duplicates: self.duplicates,
             cpu_of: self.cpu_of.clone(),
             acked: self.acked.clone(),
+            series: self.series,
         })
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::Request;
+use http::header::RETRY_AFTER;
 use http_body_util::{BodyExt as _, Full};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
@@ -62,7 +63,7 @@ impl Connection {
         }
         let live = self.live.as_mut().expect("it was connected a moment ago");
         let failure = match timeout(self.timeout, exchange(&mut live.sender, request)).await {
-            Ok(Ok(status)) => return SendOutcome::Answered(status),
+            Ok(Ok(answer)) => return answer,
             Ok(Err(error)) if error.is_parse() => SendFailure::Protocol,
             Ok(Err(_)) => SendFailure::Closed,
             Err(_) => SendFailure::Timeout,
@@ -88,13 +89,14 @@ impl OpenConnection {
 async fn exchange(
     sender: &mut SendRequest<Full<Bytes>>,
     request: Request<Full<Bytes>>,
-) -> Result<u16, hyper::Error> {
+) -> Result<SendOutcome, hyper::Error> {
     sender.ready().await?;
     let response = sender.send_request(request).await?;
     let status = response.status().as_u16();
+    let is_deferred = !response.status().is_success() && response.headers().contains_key(RETRY_AFTER);
     let mut body = response.into_body();
     while let Some(frame) = body.frame().await {
         frame?;
     }
-    Ok(status)
+    Ok(if is_deferred { SendOutcome::Deferred(status) } else { SendOutcome::Answered(status) })
 }

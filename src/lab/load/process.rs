@@ -93,6 +93,17 @@ pub(super) fn compute_usage(before: &Sample, after: &Sample, messages: u64, elap
     }
 }
 
+/// Returns the number of files that this process may have open, or `None` if it is unlimited or unknown.
+pub(super) fn read_open_files_max() -> Option<usize> {
+    parse_open_files_max(&fs::read_to_string("/proc/self/limits").ok()?)
+}
+
+/// Parses the soft limit of open files from `/proc/PID/limits`.
+fn parse_open_files_max(limits: &str) -> Option<usize> {
+    let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
+    line.split_ascii_whitespace().next()?.parse().ok()
+}
+
 /// Parses name and processor time, in ticks, from `/proc/PID/stat`. The name is in parentheses and may contain spaces and
 /// parentheses itself. User and system time are fields 14 and 15, counted from 1.
 fn parse_stat(stat: &str) -> Option<(String, u64)> {
@@ -118,6 +129,13 @@ mod tests {
         let stat = "71 (a) b (c) S 1 2 3 4 5 6 7 8 9 10 1234 56 17 18 20 0 4 0 100 0 0";
         assert_eq!(parse_stat(stat), Some(("a) b (c".to_owned(), 1290)));
         assert_eq!(parse_stat("71 (cut off) S 1 2"), None);
+    }
+
+    #[test]
+    fn the_limit_of_open_files_is_the_soft_one() {
+        let limits = "Max processes   63000   63000   processes\nMax open files   1024   524288   files\n";
+        assert_eq!(parse_open_files_max(limits), Some(1024));
+        assert_eq!(parse_open_files_max("Max open files   unlimited   unlimited   files\n"), None);
     }
 
     #[test]

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::pacer::Window;
 use super::process::{Sample, Usage, compute_usage};
+use super::series::LoadSecond;
 use super::tally::{Latencies, LoadTally, Percentiles, SendFailure};
 use super::{LoadPlan, Pace, ratio, to_f64};
 
@@ -24,8 +25,12 @@ pub struct LoadReport {
     pub url: String,
     /// True if messages were sent at fixed times (open loop), false if they waited for answers.
     pub open_loop: bool,
-    /// Number of connections.
+    /// Number of connections at the start.
     pub connections: usize,
+    /// Number of connections at the end. An open loop adds one whenever all are busy.
+    pub connections_used: usize,
+    /// The most connections that were allowed, by the plan and by the limit of open files.
+    pub connections_max: usize,
     /// Time from the first message to the last answer, in seconds. In an open loop, at least the planned duration.
     pub elapsed_s: f64,
     /// Messages due per second. In a closed loop, messages sent per second.
@@ -40,15 +45,23 @@ pub struct LoadReport {
     pub waited: Option<Percentiles>,
     /// Delay of the generator itself. It is part of each latency.
     pub late: Option<Percentiles>,
+    /// Time from due to answered, for answers other than 2xx.
+    pub latency_refused: Option<Percentiles>,
+    /// The same from the time they were sent: how long the target took to refuse.
+    pub latency_refused_since_sent: Option<Percentiles>,
     /// Messages that were due.
     pub intended: u64,
+    /// Messages that left the generator: all that got a connection.
+    pub sent: u64,
     /// Messages answered with 2xx.
     pub acked: u64,
     /// Answers by status.
     pub statuses: BTreeMap<u16, u64>,
+    /// Answers other than 2xx that have `Retry-After`.
+    pub refused_with_retry_after: u64,
     /// Messages without an answer, by reason.
     pub failures: BTreeMap<SendFailure, u64>,
-    /// Messages that were due but never sent, because no connection was free.
+    /// Messages that were due but never sent, because no connection was free in time.
     pub unsent: u64,
     /// Messages that repeat an earlier one.
     pub duplicates: u64,
@@ -60,6 +73,9 @@ pub struct LoadReport {
     pub processes: Vec<Usage>,
     /// The generator's own cost.
     pub generator: Option<Usage>,
+    /// The results of each second; empty unless the plan asks for them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub series: Vec<LoadSecond>,
     /// Reasons to treat the results with care.
     pub warnings: Vec<String>,
 }
@@ -74,11 +90,13 @@ pub(super) struct Measurements {
     pub(super) after: Vec<Sample>,
     /// Time between the two samples.
     pub(super) sampled_for: Duration,
+    /// Memory of the measured processes at the end of each second; empty without a series.
+    pub(super) rss: Vec<Option<u64>>,
 }
 
 impl LoadReport {
     pub(super) fn new(plan: &LoadPlan, measured: &Measurements) -> Self {
-        let Measurements { window, tally, late, before, after, sampled_for } = measured;
+        let Measurements { window, tally, late, before, after, sampled_for, rss } = measured;
         let open_loop = plan.pace != Pace::Closed;
         let until_last = tally.last.map_or(Duration::ZERO, |last| last - window.measured_from);
         let elapsed = if open_loop { until_last.max(plan.duration) } else { until_last };
@@ -95,6 +113,8 @@ impl LoadReport {
             url: plan.url.clone(),
             open_loop,
             connections: plan.connections,
+            connections_used: tally.connections,
+            connections_max: plan.connections_max,
             elapsed_s: elapsed.as_secs_f64(),
             intended_per_second: ratio(
                 to_f64(tally.count_intended()),
@@ -105,9 +125,13 @@ impl LoadReport {
             latency_all: tally.all.percentiles(),
             waited: tally.waited.percentiles(),
             late: late.percentiles(),
+            latency_refused: tally.refused.percentiles(),
+            latency_refused_since_sent: tally.refused_since_sent.percentiles(),
             intended: tally.count_intended(),
+            sent: tally.count_sent(),
             acked: tally.count_acked(),
             statuses: tally.statuses.clone(),
+            refused_with_retry_after: tally.deferred,
             failures: tally.failures.clone(),
             unsent: tally.unsent,
             duplicates: tally.duplicates,
@@ -115,14 +139,15 @@ impl LoadReport {
             reconnects: tally.reconnects,
             processes,
             generator,
+            series: tally.series.to_rows(rss),
             warnings: Vec::new(),
         };
-        report.warnings = report.find_warnings(plan);
+        report.warnings = report.find_warnings(plan, tally.was_full);
         report
     }
 
     /// Returns reasons why the results may be misleading.
-    fn find_warnings(&self, plan: &LoadPlan) -> Vec<String> {
+    fn find_warnings(&self, plan: &LoadPlan, was_full: bool) -> Vec<String> {
         let mut warnings = Vec::new();
         if self.open_loop && self.achieved_per_second < 0.99 * self.intended_per_second {
             warnings
@@ -131,6 +156,15 @@ impl LoadReport {
         if self.acked < self.intended {
             let others = self.intended - self.acked;
             warnings.push(format!("{others} messages were not accepted; only `all` has their latencies"));
+        }
+        if was_full {
+            warnings.push(format!(
+                "all {} connections were busy, so messages waited in the generator; raise --connections-max or `ulimit -n`",
+                self.connections_max
+            ));
+        }
+        if self.sent < self.intended {
+            warnings.push(format!("{} messages never left the generator", self.intended - self.sent));
         }
         if self.late.is_some_and(|late| late.p99_us > LATE_MAX_US) {
             warnings.push("the generator was late itself: the machine is too busy for this rate".to_owned());
@@ -156,6 +190,7 @@ impl LoadReport {
     pub fn to_table(&self) -> String {
         let mut parts =
             vec![self.render_rates(), self.render_latencies(), self.render_results(), self.render_costs()];
+        parts.push(self.render_series());
         parts.extend(self.warnings.iter().map(|warning| format!("! {warning}")));
         parts.retain(|part| !part.is_empty());
         parts.join("\n\n")
@@ -169,14 +204,14 @@ impl LoadReport {
         };
         format!(
             "run {} to {}: {pace}, {} connections, {:.1} s\n{sent} {:.0}/s",
-            self.run_id, self.url, self.connections, self.elapsed_s, self.achieved_per_second,
+            self.run_id, self.url, self.connections_used, self.elapsed_s, self.achieved_per_second,
         )
     }
 
     fn render_latencies(&self) -> String {
         let mut table = new_table(&["latency, ms", "p50", "p90", "p99", "p99.9", "max"]);
         let waits = [("waited", self.waited), ("late", self.late)];
-        let rows = [("accepted", self.latency), ("all", self.latency_all)];
+        let rows = [("accepted", self.latency), ("refused", self.latency_refused), ("all", self.latency_all)];
         for (name, percentiles) in rows.into_iter().chain(waits.into_iter().filter(|_| self.open_loop)) {
             let Some(of) = percentiles else { continue };
             let values = [of.p50_us, of.p90_us, of.p99_us, of.p99_9_us, of.max_us];
@@ -195,6 +230,7 @@ impl LoadReport {
         self.statuses.iter().for_each(|(status, count)| row(format!("answered {status}"), *count));
         self.failures.iter().for_each(|(failure, count)| row(format!("failed: {}", failure.name()), *count));
         let others = [
+            ("refused with Retry-After", self.refused_with_retry_after),
             ("never sent", self.unsent),
             ("duplicates among them", self.duplicates),
             ("reconnects", self.reconnects),
@@ -204,6 +240,21 @@ impl LoadReport {
             .iter()
             .filter(|(_, count)| *count > 0)
             .for_each(|(name, count)| row((*name).to_owned(), *count));
+        table.to_string()
+    }
+
+    fn render_series(&self) -> String {
+        if self.series.is_empty() {
+            return String::new();
+        }
+        let mut table = new_table(&["second", "due", "sent", "accepted", "refused", "failed", "p99, ms"]);
+        for row in &self.series {
+            let refused = row.refused_with_retry_after + row.refused_without_retry_after;
+            let counts = [row.second, row.due, row.sent, row.acknowledged, refused, row.failed];
+            let mut cells: Vec<String> = counts.iter().map(u64::to_string).collect();
+            cells.extend(row.acknowledged_p99_us.map(|us| format!("{:.1}", to_f64(us) / 1000.0)));
+            table.add_row(cells);
+        }
         table.to_string()
     }
 
@@ -269,8 +320,15 @@ mod tests {
         let until = start + Duration::from_secs(10);
         let window = Window { start, measured_from: start, until, give_up: until };
         let (before, after, late) = (vec![sample(1)], vec![sample(3)], Latencies::default());
-        let measured =
-            Measurements { window, tally, late, before, after, sampled_for: Duration::from_secs(10) };
+        let measured = Measurements {
+            window,
+            tally,
+            late,
+            before,
+            after,
+            sampled_for: Duration::from_secs(10),
+            rss: Vec::new(),
+        };
         LoadReport::new(&plan(pace), &measured)
     }
 
@@ -309,6 +367,7 @@ mod tests {
     fn what_was_not_accepted_is_warned_of_and_does_not_flatter() {
         for (end, word) in [
             (SendOutcome::Answered(503), "answered 503"),
+            (SendOutcome::Deferred(429), "refused with Retry-After"),
             (SendOutcome::Failed(SendFailure::Timeout), "timed out"),
             (SendOutcome::Unsent, "never sent"),
         ] {

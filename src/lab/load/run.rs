@@ -5,26 +5,28 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use parking_lot::Mutex;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use super::pacer::{DueMessage, Window, pace};
-use super::process::ProcessSampler;
+use super::process::{ProcessSampler, read_open_files_max};
 use super::report::{LoadReport, Measurements};
 use super::schedule::LoadSchedule;
 use super::tally::{Latencies, LoadTally};
-use super::workers::{Workers, lock};
+use super::workers::{ConnectionShare, Workers};
 use super::{Error, LoadPlan, Pace};
+
+/// Open files that are not left for connections: standard streams, the runtimes, the file of acknowledged ids.
+const FILES_RESERVED: usize = 64;
 
 /// Runs a plan. Dropping the future ends the run soon.
 ///
 /// # Errors
 /// If the plan is invalid or the target is unreachable; then nothing was sent. Failures of single messages are counted in the
 /// report.
-pub async fn run(plan: LoadPlan) -> Result<LoadReport, Error> {
+pub async fn run(mut plan: LoadPlan) -> Result<LoadReport, Error> {
+    plan.connections_max = limit_connections(&plan, read_open_files_max());
     let (due, queue) = mpsc::unbounded_channel();
     let times = due_times(&plan)?;
     let workers = Arc::new(Workers::new(&plan, queue).await?);
@@ -38,8 +40,9 @@ pub async fn run(plan: LoadPlan) -> Result<LoadReport, Error> {
     let threads = plan.threads.clamp(1, plan.connections);
     let mut tallies = Vec::new();
     for index in 0..threads {
-        let connections = plan.connections / threads + usize::from(index < plan.connections % threads);
-        tallies.push(start_thread(&workers, connections, &begun, &connecting)?);
+        let divide = |all: usize| all / threads + usize::from(index < all % threads);
+        let share = ConnectionShare { initial: divide(plan.connections), max: divide(plan.connections_max) };
+        tallies.push(start_thread(&workers, share, &begun, &connecting)?);
     }
     drop(connecting);
     let _ = connected.recv().await; // returns when every connection was tried
@@ -51,6 +54,7 @@ pub async fn run(plan: LoadPlan) -> Result<LoadReport, Error> {
 
     sleep_until(window.measured_from).await;
     let (before, before_at) = (meter.sample_all(), Instant::now());
+    let rss = if plan.series { sample_rss(&plan.cpu_of, &meter, window).await } else { Vec::new() };
     let mut total = LoadTally::default();
     for tally in tallies {
         total.add(&thread_result(tally.await)?);
@@ -59,7 +63,28 @@ pub async fn run(plan: LoadPlan) -> Result<LoadReport, Error> {
     let late = thread_result(late.await)?;
     workers.check_acked()?;
     let sampled_for = after_at - before_at;
-    Ok(LoadReport::new(&plan, &Measurements { window, tally: total, late, before, after, sampled_for }))
+    Ok(LoadReport::new(&plan, &Measurements { window, tally: total, late, before, after, sampled_for, rss }))
+}
+
+/// Returns the most connections that a run may have, if the process may open `files_max` files.
+fn limit_connections(plan: &LoadPlan, files_max: Option<usize>) -> usize {
+    if plan.pace == Pace::Closed {
+        return plan.connections;
+    }
+    let room = files_max.unwrap_or(usize::MAX).saturating_sub(FILES_RESERVED);
+    plan.connections.max(plan.connections_max.min(room))
+}
+
+/// Returns the memory of the processes `pids` at the end of each second of the measurement; `None` while none of them runs.
+async fn sample_rss(pids: &[u32], meter: &ProcessSampler, window: Window) -> Vec<Option<u64>> {
+    let (mut rss, mut at) = (Vec::new(), window.measured_from);
+    while at < window.until {
+        at = window.until.min(at + Duration::from_secs(1));
+        sleep_until(at).await;
+        let samples = meter.sample_all().into_iter().filter(|sample| pids.contains(&sample.pid));
+        rss.push(samples.map(|sample| sample.rss_bytes).reduce(u64::saturating_add));
+    }
+    rss
 }
 
 /// Returns the result of a thread, or an error if it panicked.
@@ -82,24 +107,14 @@ fn due_times(plan: &LoadPlan) -> Result<Box<dyn Iterator<Item = Duration> + Send
 /// Starts a thread with its connections. The receiver gets their counts at the end.
 fn start_thread(
     workers: &Arc<Workers>,
-    connections: usize,
+    share: ConnectionShare,
     begun: &watch::Receiver<Option<Window>>,
     connecting: &mpsc::Sender<()>,
 ) -> Result<oneshot::Receiver<LoadTally>, Error> {
     let failed = |error: io::Error| Error::Worker(format!("no thread could be started: {error}"));
     let runtime: Runtime = Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let (done, tally) = oneshot::channel();
-    let (workers, begun, connecting) = (workers.clone(), begun.clone(), connecting.clone());
-    let work = async move {
-        let tally = Arc::new(Mutex::new(LoadTally::default()));
-        let mut tasks = JoinSet::new();
-        for _ in 0..connections {
-            tasks.spawn(workers.clone().run_connection(tally.clone(), begun.clone(), connecting.clone()));
-        }
-        drop(connecting);
-        tasks.join_all().await;
-        lock(&tally).clone()
-    };
+    let work = workers.clone().run_thread(share, begun.clone(), connecting.clone());
     thread::Builder::new()
         .name("load".to_owned())
         .spawn(move || {
@@ -128,6 +143,14 @@ fn start_pacer(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_open_loop_adds_connections_and_only_within_the_limit_of_open_files() {
+        let open = LoadPlan::new("http://127.0.0.1:1/", "secret".to_owned().into(), "run-1");
+        let limits = [None, Some(1024), Some(10)].map(|files| limit_connections(&open, files));
+        assert_eq!(limits, [1000, 960, 64]);
+        assert_eq!(limit_connections(&LoadPlan { pace: Pace::Closed, ..open }, None), 64);
+    }
 
     #[test]
     fn the_warm_up_comes_before_and_spikes_count_from_its_end() {

@@ -8,6 +8,8 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 use tokio::time::Instant;
 
+use super::series::LoadSeries;
+
 /// Longest latency in the histograms, in nanoseconds: an hour.
 const LATENCY_MAX: u64 = 3_600_000_000_000;
 
@@ -30,9 +32,11 @@ pub enum SendFailure {
 pub(super) enum SendOutcome {
     /// Answered with this status.
     Answered(u16),
+    /// Refused with this status and a `Retry-After` header.
+    Deferred(u16),
     /// Sent, or tried, without an answer.
     Failed(SendFailure),
-    /// Due, but no connection was free before the end of the run.
+    /// Due, but no connection was free in time.
     Unsent,
 }
 
@@ -64,14 +68,24 @@ pub(super) struct LoadTally {
     pub failures: BTreeMap<SendFailure, u64>,
     /// Messages that were due and never sent.
     pub unsent: u64,
+    /// Refusals with `Retry-After`. They are also in `statuses`.
+    pub deferred: u64,
     /// Messages of the warm-up. No other count includes them.
     pub warm_up: u64,
     /// Duplicates among the measured messages.
     pub duplicates: u64,
-    /// Connections opened after the first one of each worker.
+    /// Connections that had to be opened again.
     pub reconnects: u64,
+    /// Connections at the end, including those that were added because all were busy.
+    pub connections: usize,
+    /// True if a message had to wait because all connections were busy and no more could be added.
+    pub was_full: bool,
     /// Time from due to answered, for messages answered with 2xx.
     pub accepted: Latencies,
+    /// Time from due to answered, for all other answers.
+    pub refused: Latencies,
+    /// The same from the time they were sent.
+    pub refused_since_sent: Latencies,
     /// Time from due to the result, for all messages. For those never sent it is the time they waited, which is less than the true
     /// latency.
     pub all: Latencies,
@@ -79,6 +93,8 @@ pub(super) struct LoadTally {
     pub waited: Latencies,
     /// The time of the last result.
     pub last: Option<Instant>,
+    /// The results of each second; empty unless the plan asks for them.
+    pub series: LoadSeries,
 }
 
 impl SendFailure {
@@ -143,10 +159,14 @@ impl LoadTally {
             self.waited.record(sent.saturating_duration_since(intended));
         }
         match end {
-            SendOutcome::Answered(status) => {
+            SendOutcome::Answered(status) | SendOutcome::Deferred(status) => {
                 *self.statuses.entry(status).or_default() += 1;
+                self.deferred += u64::from(matches!(end, SendOutcome::Deferred(_)));
                 if (200..300).contains(&status) {
                     self.accepted.record(latency);
+                } else {
+                    self.refused.record(latency);
+                    self.refused_since_sent.record(ended.saturating_duration_since(sent.unwrap_or(intended)));
                 }
             }
             SendOutcome::Failed(failure) => *self.failures.entry(failure).or_default() += 1,
@@ -168,7 +188,13 @@ impl LoadTally {
         self.warm_up += other.warm_up;
         self.duplicates += other.duplicates;
         self.reconnects += other.reconnects;
+        self.deferred += other.deferred;
+        self.connections += other.connections;
+        self.was_full |= other.was_full;
+        self.series.add(&other.series);
         self.accepted.add(&other.accepted);
+        self.refused.add(&other.refused);
+        self.refused_since_sent.add(&other.refused_since_sent);
         self.all.add(&other.all);
         self.waited.add(&other.waited);
         self.last = self.last.max(other.last);
@@ -187,6 +213,12 @@ impl LoadTally {
     /// Returns the number of messages without an answer, except those never sent.
     pub(super) fn count_failed(&self) -> u64 {
         self.failures.values().sum()
+    }
+
+    /// Returns the number of messages that left the generator: all that got a connection.
+    pub(super) fn count_sent(&self) -> u64 {
+        let unconnected = self.failures.get(&SendFailure::Connect).copied().unwrap_or(0);
+        self.count_answered() + self.count_failed() - unconnected
     }
 
     /// Returns the number of messages that were due.

@@ -1,4 +1,4 @@
-//! The connections: each takes the next message, sends it, and records the result.
+//! The connections of the generator's threads: they send the messages and record the results.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -12,6 +12,7 @@ use parking_lot::{Mutex, MutexGuard};
 use syncline_base::clock::{Clock as _, SystemClock};
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
+use tokio::task::{JoinError, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::connection::Connection;
@@ -29,14 +30,35 @@ const RECONNECT_AFTER: Duration = Duration::from_millis(10);
 pub(super) struct Workers {
     address: SocketAddr,
     timeout: Duration,
+    wait_max: Option<Duration>,
     is_open: bool,
+    has_series: bool,
     webhook: WebhookBuilder,
     traffic: Traffic,
     acked: Option<AckedFile>,
     /// Closed loop: the index of the next message.
     next: AtomicU64,
-    /// Open loop: the messages that are due. The connections take turns.
+    /// Open loop: the messages that are due. The threads take turns.
     queue: tokio::sync::Mutex<mpsc::UnboundedReceiver<DueMessage>>,
+}
+
+/// The number of connections of one thread.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ConnectionShare {
+    /// Opened before the run starts.
+    pub(super) initial: usize,
+    /// The most in an open loop; at least `initial`.
+    pub(super) max: usize,
+}
+
+/// The state shared by the connections of one thread.
+#[derive(Debug)]
+struct LoadThread {
+    workers: Arc<Workers>,
+    window: Window,
+    /// The run ends when the sender is dropped.
+    begun: watch::Receiver<Option<Window>>,
+    tally: Mutex<LoadTally>,
 }
 
 /// The file of acknowledged ids.
@@ -70,7 +92,9 @@ impl Workers {
         Ok(Self {
             address,
             timeout: plan.timeout,
+            wait_max: plan.wait_max,
             is_open,
+            has_series: plan.series,
             webhook,
             traffic,
             acked: acked.transpose()?,
@@ -79,33 +103,41 @@ impl Workers {
         })
     }
 
-    /// Runs one connection until the end of the run. Drops `connecting` after the first attempt to connect. The run starts when
-    /// `begun` has a window, and ends when its sender is dropped.
-    pub(super) async fn run_connection(
+    /// Runs the connections of one thread until the end of the run, and returns their counts. Drops `connecting` after the first
+    /// attempts to connect. The run starts when `begun` has a window, and ends when its sender is dropped.
+    pub(super) async fn run_thread(
         self: Arc<Self>,
-        tally: Arc<Mutex<LoadTally>>,
+        share: ConnectionShare,
         mut begun: watch::Receiver<Option<Window>>,
         connecting: mpsc::Sender<()>,
-    ) {
-        let mut connection = Connection::new(self.address, self.timeout);
-        let _ = connection.connect().await; // on failure the first message tries again
-        drop(connecting);
-        let Some(window) = begun.wait_for(Option::is_some).await.ok().and_then(|window| *window) else {
-            return;
-        };
-        while begun.has_changed().is_ok() {
-            let next = if self.is_open { self.next_due().await } else { self.next_now(window) };
-            let Some(due) = next else { break };
-            let now = Instant::now();
-            if now >= window.give_up {
-                lock(&tally).record_due(due, false, SendOutcome::Unsent, due.at, None, now);
-            } else if self.send(due, &mut connection, &tally).await
-                == SendOutcome::Failed(SendFailure::Connect)
-            {
-                sleep(RECONNECT_AFTER).await;
-            }
+    ) -> LoadTally {
+        let mut opening = JoinSet::new();
+        for _ in 0..share.initial {
+            let mut connection = Connection::new(self.address, self.timeout);
+            opening.spawn(async move {
+                let _ = connection.connect().await; // on failure the first message tries again
+                connection
+            });
         }
-        lock(&tally).reconnects += connection.made.saturating_sub(1);
+        let connections = opening.join_all().await;
+        drop(connecting);
+        let window = begun.wait_for(Option::is_some).await.ok().and_then(|window| *window);
+        let Some(window) = window else { return LoadTally::default() };
+        let thread = Arc::new(LoadThread { workers: self, window, begun, tally: Mutex::default() });
+        let connections = if thread.workers.is_open {
+            // As a task it takes turns with the connections, so it does not add new ones while answers wait to be read.
+            expect_finished(tokio::spawn(thread.clone().run_open_loop(connections, share.max)).await)
+        } else {
+            let mut loops = JoinSet::new();
+            for connection in connections {
+                loops.spawn(thread.clone().run_closed_loop(connection));
+            }
+            loops.join_all().await
+        };
+        let mut tally = lock(&thread.tally).clone();
+        tally.connections = connections.len();
+        tally.reconnects = connections.iter().map(|connection| connection.made.saturating_sub(1)).sum();
+        tally
     }
 
     /// Open loop: waits for the next message that is due, or returns `None` after the last one.
@@ -120,30 +152,90 @@ impl Workers {
         (at < window.until).then_some(DueMessage { place, at, is_measured: at >= window.measured_from })
     }
 
-    async fn send(
-        &self,
-        due: DueMessage,
-        connection: &mut Connection,
-        tally: &Mutex<LoadTally>,
-    ) -> SendOutcome {
-        let message = self.traffic.message_at(due.place);
-        let request = self.webhook.build_request(&message, SystemClock.now().0);
-        let sent = Instant::now();
-        let end = connection.send(request.expect("the id is set and the secret always valid")).await;
-        let ended = Instant::now();
-        if let (Some(acked), SendOutcome::Answered(200..300)) = (&self.acked, end) {
-            acked.write(&self.webhook.id(message.number), &message);
-        }
-        let intended = if self.is_open { due.at } else { sent };
-        lock(tally).record_due(due, message.number != due.place, end, intended, Some(sent), ended);
-        end
-    }
-
     /// Returns an error if an acknowledged id could not be written.
     pub(super) fn check_acked(&self) -> Result<(), Error> {
         let Some(acked) = &self.acked else { return Ok(()) };
         lock(&acked.failed).take().map_or(Ok(()), |error| Err(Error::Acked(acked.path.clone(), error)))
     }
+}
+
+impl LoadThread {
+    /// Sends each message when it is due, on an idle connection or on a new one, and returns all connections at the end. Takes the
+    /// connection that was used last, so that those added in a spike stay idle afterwards.
+    async fn run_open_loop(self: Arc<Self>, mut idle: Vec<Connection>, max: usize) -> Vec<Connection> {
+        let mut busy: JoinSet<Connection> = JoinSet::new();
+        while self.begun.has_changed().is_ok() {
+            let Some(due) = self.workers.next_due().await else { break };
+            while let Some(finished) = busy.try_join_next() {
+                idle.push(expect_finished(finished));
+            }
+            if busy.len() >= max {
+                lock(&self.tally).was_full |= due.is_measured;
+                let finished = busy.join_next().await;
+                idle.extend(finished.map(expect_finished));
+            }
+            let now = Instant::now();
+            if now >= self.window.give_up || self.workers.wait_max.is_some_and(|most| now - due.at > most) {
+                self.record(due, false, SendOutcome::Unsent, None, now);
+                continue;
+            }
+            let mut connection =
+                idle.pop().unwrap_or_else(|| Connection::new(self.workers.address, self.workers.timeout));
+            let thread = self.clone();
+            busy.spawn(async move {
+                thread.send(due, &mut connection).await;
+                connection
+            });
+        }
+        let rest = busy.join_all().await;
+        idle.extend(rest);
+        idle
+    }
+
+    /// Sends one message after the other on one connection, and returns it at the end.
+    async fn run_closed_loop(self: Arc<Self>, mut connection: Connection) -> Connection {
+        while self.begun.has_changed().is_ok() {
+            let Some(due) = self.workers.next_now(self.window) else { break };
+            self.send(due, &mut connection).await;
+        }
+        connection
+    }
+
+    async fn send(&self, due: DueMessage, connection: &mut Connection) {
+        let workers = &self.workers;
+        let message = workers.traffic.message_at(due.place);
+        let request = workers.webhook.build_request(&message, SystemClock.now().0);
+        let sent = Instant::now();
+        let end = connection.send(request.expect("the id is set and the secret always valid")).await;
+        let ended = Instant::now();
+        if let (Some(acked), SendOutcome::Answered(200..300)) = (&workers.acked, end) {
+            acked.write(&workers.webhook.id(message.number), &message);
+        }
+        self.record(due, message.number != due.place, end, Some(sent), ended);
+        if end == SendOutcome::Failed(SendFailure::Connect) {
+            sleep(RECONNECT_AFTER).await;
+        }
+    }
+
+    /// Records a message. Those of the warm-up are only counted.
+    fn record(&self, due: DueMessage, again: bool, end: SendOutcome, sent: Option<Instant>, ended: Instant) {
+        let mut tally = lock(&self.tally);
+        if !due.is_measured {
+            tally.warm_up += 1;
+            return;
+        }
+        let intended = if self.workers.is_open { due.at } else { sent.unwrap_or(due.at) };
+        tally.duplicates += u64::from(again);
+        tally.record(end, intended, sent, ended);
+        if self.workers.has_series {
+            tally.series.record((due.at - self.window.measured_from).as_secs(), end, ended - intended);
+        }
+    }
+}
+
+/// Returns the result of a task. If the task panicked, so does its thread, and the run ends with an error.
+fn expect_finished<T>(result: Result<T, JoinError>) -> T {
+    result.expect("no task of the generator panics or is aborted")
 }
 
 impl AckedFile {
@@ -156,27 +248,7 @@ impl AckedFile {
     }
 }
 
-impl LoadTally {
-    /// Records a message. Those of the warm-up are only counted.
-    fn record_due(
-        &mut self,
-        due: DueMessage,
-        again: bool,
-        end: SendOutcome,
-        intended: Instant,
-        sent: Option<Instant>,
-        ended: Instant,
-    ) {
-        if due.is_measured {
-            self.duplicates += u64::from(again);
-            self.record(end, intended, sent, ended);
-        } else {
-            self.warm_up += 1;
-        }
-    }
-}
-
 /// Ignores poisoning: every change is complete, even after a panic.
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock()
 }
