@@ -149,7 +149,7 @@ fn open_azure(
 impl ObjectBucket {
     /// Prepares the calls of a bucket; no connection is made yet.
     pub(crate) fn open(call: &PlaceCall<'_>, service: BucketService) -> Result<Self, FileError> {
-        let credentials = PlaceCredentials::parse(call.authorization);
+        let credentials = PlaceCredentials::of(call);
         let region = if let PlaceCredentials::Aws(keys) = &credentials { &*keys.region } else { "us-east-1" };
         let address = BucketAddress::parse(call.location, service, region).map_err(FileError::Invalid)?;
         let transport = BucketTransport::new(call.http.clone());

@@ -4,6 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 
+use super::PlaceCall;
+
 /// The credentials of a call.
 pub(crate) enum PlaceCredentials {
     None,
@@ -29,18 +31,16 @@ pub(crate) struct AwsKeys {
 }
 
 impl PlaceCredentials {
-    /// Parses the header. Anything unknown counts as no credentials.
-    pub(crate) fn parse(authorization: Option<&str>) -> Self {
+    /// Returns the credentials of a call. Anything unknown counts as no credentials.
+    pub(crate) fn of(call: &PlaceCall<'_>) -> Self {
+        if let Some((user, password)) = call.login.cloned() {
+            return Self::Password { user, password };
+        }
         let parse = |(scheme, rest): (&str, &str)| match scheme {
             "Bearer" => Some(Self::Token(rest.to_owned())),
             "Aws" => serde_json::from_slice(&STANDARD.decode(rest).ok()?).ok().map(Self::Aws),
-            "Basic" => {
-                let plain = String::from_utf8(STANDARD.decode(rest).ok()?).ok()?;
-                let (user, password) = plain.split_once(':')?;
-                Some(Self::Password { user: user.to_owned(), password: password.to_owned() })
-            }
             _ => None,
         };
-        authorization.and_then(|header| header.split_once(' ')).and_then(parse).unwrap_or(Self::None)
+        call.authorization.and_then(|header| header.split_once(' ')).and_then(parse).unwrap_or(Self::None)
     }
 }

@@ -38,6 +38,8 @@ pub struct PlaceCall<'c> {
     pub addresses: &'c [SocketAddr],
     /// The credentials, as in the header `Authorization`.
     pub authorization: Option<&'c str>,
+    /// The user name and the password in `authorization`, if its scheme is `basic`.
+    pub login: Option<&'c (String, String)>,
     /// The client for buckets. It must follow no redirects, and refuse the addresses that the connector may not call.
     pub http: &'c reqwest::Client,
     /// The media type of the body.

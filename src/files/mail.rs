@@ -191,7 +191,7 @@ async fn connect(
             "the server offers no encryption: use another port, e.g. `smtps://`, or set `insecure: true` knowing that others can read the mails".to_owned(),
         ));
     }
-    if let PlaceCredentials::Password { user, password } = PlaceCredentials::parse(call.authorization) {
+    if let PlaceCredentials::Password { user, password } = PlaceCredentials::of(call) {
         if !connection.is_encrypted() && !is_here {
             return Err(FileError::Unsent("a password is not sent without encryption".to_owned()));
         }

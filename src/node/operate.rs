@@ -236,26 +236,7 @@ impl api::Operate for OperationsService {
         }
         let (entity, exception) = parse_exception_id(&ask.id)?;
         let retry = Action::Retry { exception, set: parse_argument("set", ask.set.as_deref())? };
-        for _ in 0..CHECKS_MAX {
-            let state = self.load_state(&entity).await?;
-            if let Some(proposed) = self.admit(who, (&entity, &state), &ask.reason, &retry).await? {
-                return Ok(proposed);
-            }
-            if entity.kind() == QUARANTINE {
-                return self.release_quarantined(who, &entity, &state, &ask).await;
-            }
-            let reply = self.send_action(who, &entity, &state, &ask.reason, retry.clone()).await?;
-            if is_stale(&reply) {
-                continue;
-            }
-            telemetry::count_replays("manual", 1);
-            let outcome = reply.to_outcome(&entity);
-            if outcome.verdict == "rejected" {
-                return Ok(outcome);
-            }
-            return Ok(self.follow_retry(&entity, &state, outcome).await);
-        }
-        Err(refuse_as_busy(&entity))
+        Box::pin(self.act_on_exception(who, &entity, &ask, &retry)).await
     }
 
     async fn resolve(
@@ -277,24 +258,7 @@ impl api::Operate for OperationsService {
             None if ask.cancel => Action::Cancel { exception },
             None => Action::Resolve { exception, result: parse_argument("result", ask.result.as_deref())? },
         };
-        for _ in 0..CHECKS_MAX {
-            let state = self.load_state(&entity).await?;
-            if let Some(proposed) = self.admit(who, (&entity, &state), &ask.reason, &action).await? {
-                return Ok(proposed);
-            }
-            if entity.kind() == QUARANTINE {
-                if ask.to.is_some() {
-                    let why = "a quarantined message can only be retried or discarded; leave out the state";
-                    return Err(Refusal::Malformed(why.to_owned()));
-                }
-                return self.send_command(who, &entity, &state, "discard", &ask.reason).await;
-            }
-            let reply = self.send_action(who, &entity, &state, &ask.reason, action.clone()).await?;
-            if !is_stale(&reply) {
-                return Ok(reply.to_outcome(&entity));
-            }
-        }
-        Err(refuse_as_busy(&entity))
+        Box::pin(self.act_on_exception(who, &entity, &ask, &action)).await
     }
 
     async fn migrate(&self, who: &Principal, ask: api::MigrationRequest) -> Result<MessageOutcome, Refusal> {
@@ -727,6 +691,46 @@ impl OperationsService {
         let Some(change) = ProposedChange::of(action) else { return Ok(None) };
         let request = ChangeRequest { who, reason, key: None, shown: None };
         self.approvals.admit_change(request, about, &change).await
+    }
+
+    /// Retries or resolves an exception. The rights are checked again if another message has come before the action.
+    async fn act_on_exception(
+        &self,
+        who: &Principal,
+        entity: &EntityId,
+        ask: &api::InterventionRequest,
+        action: &Action,
+    ) -> Result<MessageOutcome, Refusal> {
+        let is_retry = matches!(action, Action::Retry { .. });
+        for _ in 0..CHECKS_MAX {
+            let state = self.load_state(entity).await?;
+            if let Some(proposed) = self.admit(who, (entity, &state), &ask.reason, action).await? {
+                return Ok(proposed);
+            }
+            if entity.kind() == QUARANTINE {
+                if is_retry {
+                    return self.release_quarantined(who, entity, &state, ask).await;
+                }
+                if ask.to.is_some() {
+                    let why = "a quarantined message can only be retried or discarded; leave out the state";
+                    return Err(Refusal::Malformed(why.to_owned()));
+                }
+                return self.send_command(who, entity, &state, "discard", &ask.reason).await;
+            }
+            let reply = self.send_action(who, entity, &state, &ask.reason, action.clone()).await?;
+            if is_stale(&reply) {
+                continue;
+            }
+            let outcome = reply.to_outcome(entity);
+            if is_retry {
+                telemetry::count_replays("manual", 1);
+                if outcome.verdict != "rejected" {
+                    return Ok(self.follow_retry(entity, &state, outcome).await);
+                }
+            }
+            return Ok(outcome);
+        }
+        Err(refuse_as_busy(entity))
     }
 
     async fn intervene(

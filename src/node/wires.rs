@@ -62,11 +62,13 @@ impl SystemWire {
             None => Vec::new(),
         };
         let http = self.http.find_client(&request)?;
+        let login = read_basic_credentials(&request);
         let call = PlaceCall {
             method: &request.method,
             location: &location,
             addresses: &addresses,
             authorization: request.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()),
+            login: login.as_ref(),
             http: &http,
             media_type: request.headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()),
             body: &request.body,

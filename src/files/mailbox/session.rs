@@ -69,8 +69,7 @@ impl ImapSession {
     ) -> Result<Self, FileError> {
         let connecting = async {
             let client = Box::pin(open(call, security)).await?;
-            let (mut session, user) =
-                Box::pin(sign_in(client, PlaceCredentials::parse(call.authorization), user)).await?;
+            let (mut session, user) = Box::pin(sign_in(client, PlaceCredentials::of(call), user)).await?;
             let capabilities = session.capabilities().await.map_err(|error| describe_unsent(&error))?;
             Ok(Self { session, capabilities, account: format!("{} {user}", call.location.address) })
         };

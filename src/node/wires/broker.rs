@@ -1,6 +1,6 @@
 //! Chooses the client for a broker by the kind of its address.
 
-use http::HeaderMap;
+use serde_json::json;
 use syncline_brokers::Error;
 use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::queue::{QueueOptions, QueueReader};
@@ -10,6 +10,7 @@ use super::amqp::{self, AmqpClient};
 #[cfg(feature = "kafka")]
 use super::kafka::{self, KafkaClient};
 use super::nats::{self, NatsClient};
+use super::to_response;
 
 /// The error of a program without the feature `kafka`, and its fix.
 pub(super) const NO_KAFKA: [&str; 2] = [
@@ -46,13 +47,13 @@ impl BrokerClients {
             }
         };
         match published {
-            Ok(()) => Ok(to_response(200, &serde_json::json!({}))),
+            Ok(()) => Ok(to_response(200, "{}".to_owned())),
             Err(Error::Unreachable(why)) => Err(WireError::Unsent(why)),
             Err(Error::Lost(why)) => Err(WireError::Lost(why)),
-            Err(Error::Credentials(why)) => Ok(to_response(401, &serde_json::json!({"error": why}))),
+            Err(Error::Credentials(why)) => Ok(to_response(401, json!({"error": why}).to_string())),
             // Codes of brokers are not those of HTTP, but all of these mean that the message is refused for good.
             Err(Error::Refused { code, text }) => {
-                Ok(to_response(422, &serde_json::json!({"error": text, "code": code})))
+                Ok(to_response(422, json!({"error": text, "code": code}).to_string()))
             }
         }
     }
@@ -73,10 +74,6 @@ pub(super) async fn subscribe(
         Some(BrokerKind::Postgres) => super::database::subscribe(request, queue).await,
         _ => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
     }
-}
-
-fn to_response(status: u16, body: &serde_json::Value) -> WireResponse {
-    WireResponse { status, headers: HeaderMap::new(), body: body.to_string().into(), cut: false }
 }
 
 pub(super) fn to_wire_error(error: &Error) -> WireError {
