@@ -18,6 +18,7 @@ use syncline_ingress::Ingress;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
 use syncline_outbox::Dispatcher;
 use syncline_outbox::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMessage};
+use syncline_outbox::wire::WireError;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -83,6 +84,16 @@ enum ReadingEnd {
     Failed(String),
 }
 
+impl From<WireError> for ReadingEnd {
+    fn from(error: WireError) -> Self {
+        Self::Failed(match error {
+            // "Not sent" is meant for calls, and would confuse here.
+            WireError::Unsent(why) => why,
+            lost @ WireError::Lost(_) => lost.to_string(),
+        })
+    }
+}
+
 /// Reads the queue of one source.
 struct QueueWorker<'q> {
     queues: &'q QueueConsumers,
@@ -125,12 +136,9 @@ impl<'q> QueueWorker<'q> {
     async fn run(mut self) {
         let mut pause = PAUSE;
         loop {
-            while self.find_state().await.is_none() {
-                self.count_paused().await;
-                sleep(LOOK).await;
-            }
+            let state = self.wait_until_readable().await;
             let started_at = Instant::now();
-            if let Err(ReadingEnd::Failed(why)) = self.read().await {
+            if let Err(ReadingEnd::Failed(why)) = self.read(&state).await {
                 self.report_failure(&why).await;
                 // After a long successful run, start with a short pause again.
                 pause = if started_at.elapsed() > PAUSE_MAX { PAUSE } else { (pause * 2).min(PAUSE_MAX) };
@@ -139,9 +147,21 @@ impl<'q> QueueWorker<'q> {
         }
     }
 
+    /// Waits until this node may read the queue, and returns the state of the entity.
+    async fn wait_until_readable(&mut self) -> State {
+        loop {
+            match self.find_own_state().await {
+                Some(state) if is_readable(&state) => return state,
+                Some(state) if &*state.status == "paused" => self.count_paused(&state).await,
+                _ => {}
+            }
+            sleep(LOOK).await;
+        }
+    }
+
     /// Returns the state of the entity if this node may read the queue now.
     async fn find_state(&mut self) -> Option<State> {
-        self.find_own_state().await.filter(|state| matches!(&*state.status, "idle" | "stuck"))
+        self.find_own_state().await.filter(is_readable)
     }
 
     /// Returns the state of the entity if this node holds it and may call the broker.
@@ -184,15 +204,12 @@ impl<'q> QueueWorker<'q> {
     }
 
     /// Keeps the lag of a paused topic or stream up to date, and rewinds it if that was asked for.
-    async fn count_paused(&mut self) {
+    async fn count_paused(&mut self, state: &State) {
         if !self.queues.dispatcher.can_rewind(&self.consume.connector.value) {
             return;
         }
-        let Some(state) = self.find_own_state().await.filter(|state| &*state.status == "paused") else {
-            return;
-        };
         // A subscription has no lag to count, and each visit would bring its messages closer to the dead-letter topic.
-        if !self.consume.is_log() && find_rewind(&state).is_none() {
+        if !self.consume.is_log() && find_rewind(state).is_none() {
             return;
         }
         let rewinds = state.field("rewinds").cloned();
@@ -201,7 +218,7 @@ impl<'q> QueueWorker<'q> {
         }
         self.visited = Some((Instant::now(), rewinds));
         // A failure is reported once the source is resumed.
-        if let Ok(mut reader) = self.open(&state).await {
+        if let Ok(mut reader) = self.open(state).await {
             let _ = self.count(&mut *reader).await;
             reader.close().await;
         }
@@ -213,8 +230,7 @@ impl<'q> QueueWorker<'q> {
         let rewind = find_rewind(state);
         let options =
             QueueOptions { rewind: rewind.clone(), ..build_options(&self.source.name, self.consume) };
-        let subscribed = self.queues.dispatcher.subscribe(connector, &options).await;
-        let reader = subscribed.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+        let reader = self.queues.dispatcher.subscribe(connector, &options).await?;
         if let Some(position) = rewind {
             tracing::info!(source = %self.source.name, ?position, "rewound");
             let data = Value::map([("rewinds", state.field("rewinds").cloned().unwrap_or_default())]);
@@ -225,9 +241,8 @@ impl<'q> QueueWorker<'q> {
         Ok(reader)
     }
 
-    async fn read(&mut self) -> Result<(), ReadingEnd> {
-        let state = self.find_state().await.ok_or(ReadingEnd::NotOurs)?;
-        let mut reader = self.open(&state).await?;
+    async fn read(&mut self, state: &State) -> Result<(), ReadingEnd> {
+        let mut reader = self.open(state).await?;
         let (connector, queue) = (&self.consume.connector.value, &self.consume.queue);
         tracing::info!(source = %self.source.name, connector, queue, "reading the queue");
         self.visited = None;
@@ -257,13 +272,13 @@ impl<'q> QueueWorker<'q> {
                 counted_at = Some(Instant::now());
             }
             let Ok(messages) = timeout(LOOK, reader.next(together)).await else { continue };
-            let messages = messages.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+            let messages = messages?;
             let is_kept = self.store(&messages).await?;
             let refused = is_kept.iter().filter(|is_kept| !**is_kept).count();
             if refused > 0 {
                 tracing::warn!(source = %self.source.name, queue, refused, "messages refused: see the quarantine, or the broker's dead-letter queue");
             }
-            reader.settle(&is_kept).await.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+            reader.settle(&is_kept).await?;
         }
     }
 
@@ -298,7 +313,7 @@ impl<'q> QueueWorker<'q> {
         if !reader.can_count() {
             return Ok(());
         }
-        let waiting = reader.count_waiting().await.map_err(|error| ReadingEnd::Failed(error.to_string()))?;
+        let waiting = reader.count_waiting().await?;
         let now = self.queues.clock.now();
         let is_news = self.counted.is_none_or(|(before, at)| {
             before != waiting && (before == 0 || waiting == 0 || now.since(at) >= RECORD)
@@ -313,8 +328,6 @@ impl<'q> QueueWorker<'q> {
 
     /// Records why the queue is not read, and tells the owner of the source if that lasts longer than its class tolerates.
     async fn report_failure(&mut self, why: &str) {
-        // The prefix is meant for calls, and would confuse here.
-        let why = why.strip_prefix("not sent: ").unwrap_or(why);
         let now = self.queues.clock.now();
         let queue = &self.consume.queue;
         if self.failing_since.is_none() {
@@ -348,6 +361,11 @@ impl<'q> QueueWorker<'q> {
             tracing::debug!(entity = %self.entity, %error, "not recorded; trying again");
         }
     }
+}
+
+/// Returns true if the source of `state` is neither paused nor retired.
+fn is_readable(state: &State) -> bool {
+    matches!(&*state.status, "idle" | "stuck")
 }
 
 /// Returns the position that somebody has asked to go back to.
