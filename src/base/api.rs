@@ -673,6 +673,9 @@ pub struct PollState {
     /// The connector whose queue is read, if it is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub broker: Option<String>,
+    /// The broker's word for the queue: `queue`, `topic`, `stream`, `subscription` or `replication slot`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub queue_kind: Option<String>,
     /// The state of the entity `poll/<source>`; empty before the first poll. For a queue: `reading`, `not read` or `paused`.
     pub status: String,
     /// True if it has failed for longer than its class tolerates.

@@ -388,6 +388,8 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
     let node = try_start_with_wire(directory.path(), files, &[], Arc::new(Line::default())).await.unwrap();
     until("version 4", async || node.operate().entity(&id).await.ok().filter(|entity| entity.version == 4))
         .await;
+    let source = node.operate().sources().await.unwrap().items.remove(0).poll.unwrap();
+    assert_eq!(source.queue_kind.as_deref(), Some("stream"));
     assert!(node.stop().await);
 }
 

@@ -211,13 +211,14 @@ fn render_system<'s>(
     }
 }
 
-/// Shows a queue that a source reads.
+/// Shows a queue, topic, stream or slot that a source reads.
 fn render_waiting_messages(source: &SourceDetails, poll: &PollState) -> Markup {
     let waiting = poll.fields.get("waiting").and_then(|count| count.parse::<u64>().ok());
     let name = poll.call.split_once(": ").map_or(&*poll.call, |(_, name)| name);
     html! {
         p {
-            "Queue " a href={ "/entities/poll/" (source.name) } { (name) } " for " (source.title) ": "
+            "Reads the " (poll.queue_kind.as_deref().unwrap_or("queue")) " "
+            a href={ "/entities/poll/" (source.name) } { (name) } " for " (source.title) ": "
             @match waiting {
                 None => "not counted yet",
                 Some(0) => "no messages wait",

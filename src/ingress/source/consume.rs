@@ -50,6 +50,14 @@ impl ConsumeRule {
         self.group.clone().unwrap_or_else(|| format!("syncline-{source}"))
     }
 
+    /// Returns the broker's word for the queue, such as `topic`.
+    pub fn describe_kind(&self) -> &'static str {
+        if self.is_slot() {
+            return "replication slot";
+        }
+        ["topic", "stream", "subscription"].into_iter().find(|key| self.has_key(key)).unwrap_or("queue")
+    }
+
     /// Returns true if it reads a topic of Kafka.
     pub(crate) fn is_topic(&self) -> bool {
         self.has_key("topic")
