@@ -14,6 +14,8 @@ mod lists;
 mod notation;
 #[path = "ingress/senders.rs"]
 mod senders;
+#[path = "ingress/watched.rs"]
+mod watched;
 #[path = "ingress/world.rs"]
 mod world;
 

@@ -209,6 +209,8 @@ pub(super) struct Import<'i> {
     /// Rows that are not stored yet, by line. An error is the reason to reject the row.
     pending: Vec<(u64, Result<FeedItem, String>)>,
     pub(super) report: BatchReport,
+    /// Rows that were read, but are stored nowhere.
+    pub(super) refused: usize,
 }
 
 impl<'i> Import<'i> {
@@ -229,6 +231,7 @@ impl<'i> Import<'i> {
             found: 0,
             pending: Vec::new(),
             report: BatchReport::default(),
+            refused: 0,
         }
     }
 
@@ -349,13 +352,14 @@ impl<'i> Import<'i> {
     }
 
     fn count(&mut self, line: u64, (fate, why): (Fate, Option<String>)) {
+        self.refused += usize::from(fate == Fate::Refused);
         let report = &mut self.report;
         let count = match fate {
             Fate::Accepted => &mut report.accepted,
             Fate::Duplicate => &mut report.duplicate,
             Fate::Ignored => &mut report.ignored,
             Fate::Quarantined => &mut report.quarantined,
-            Fate::Rejected => return report.reject(line, why.unwrap_or_default()),
+            Fate::Rejected | Fate::Refused => return report.reject(line, why.unwrap_or_default()),
         };
         *count += 1;
         report.rows += 1;

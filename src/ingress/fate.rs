@@ -9,10 +9,12 @@ pub enum Fate {
     Ignored,
     /// Stored in the journal; it has taken effect or will.
     Accepted,
-    /// Rejected by its entity, or its region is not served.
+    /// Rejected by its entity.
     Rejected,
     /// Not understood; kept whole in quarantine.
     Quarantined,
+    /// Stored nowhere, not even in quarantine: its region is not served, or it cannot be kept. Reports call it rejected.
+    Refused,
 }
 
 impl Fate {
@@ -22,7 +24,7 @@ impl Fate {
             Self::Duplicate => "duplicate",
             Self::Ignored => "ignored",
             Self::Accepted => "accepted",
-            Self::Rejected => "rejected",
+            Self::Rejected | Self::Refused => "rejected",
             Self::Quarantined => "quarantined",
         }
     }
@@ -41,6 +43,8 @@ pub struct FateCounts {
     pub quarantined: usize,
     /// Rejected.
     pub rejected: usize,
+    /// Those of the rejected that are stored nowhere.
+    pub refused: usize,
 }
 
 impl FateCounts {
@@ -52,6 +56,10 @@ impl FateCounts {
             Fate::Accepted => self.accepted += 1,
             Fate::Rejected => self.rejected += 1,
             Fate::Quarantined => self.quarantined += 1,
+            Fate::Refused => {
+                self.rejected += 1;
+                self.refused += 1;
+            }
         }
     }
 
@@ -62,5 +70,6 @@ impl FateCounts {
         self.ignored += other.ignored;
         self.quarantined += other.quarantined;
         self.rejected += other.rejected;
+        self.refused += other.refused;
     }
 }

@@ -201,13 +201,7 @@ impl VerifiedRequest<'_> {
         id: Option<&str>,
     ) -> Result<(Fate, Option<String>), String> {
         match self.store_patiently(event_type, step, id).await {
-            // Nobody reads the report of a watched file, which would be archived or deleted with its row stored nowhere.
-            Err(error @ DeliverError::Region(_))
-                if self.receiver.source.watch.is_some() && self.by.is_none() =>
-            {
-                Err(error.to_string())
-            }
-            Err(error) if !error.is_transient() => Ok((Fate::Rejected, Some(error.to_string()))),
+            Err(error) if !error.is_transient() => Ok((Fate::Refused, Some(error.to_string()))),
             stored => stored.map_err(|error| error.to_string()),
         }
     }

@@ -564,7 +564,8 @@ impl VerifiedRequest<'_> {
             Ok(Reply { duplicate: true, .. }) => "duplicate",
             Ok(_) => outcome,
             Err(DeliverError::Region(why)) => {
-                tracing::warn!(source = %self.receiver.source.name, "message refused and not kept: {why}");
+                let source = &self.receiver.source.name;
+                sampled!(warn, source, %source, "message refused and not kept: {why}");
                 "invalid"
             }
             Err(_) => "throttled",

@@ -27,7 +27,7 @@ use syncline_base::folder::{FileProgress, FileVersion, FolderCursor, FolderPart}
 
 use super::Ingress;
 use super::batches::{BatchParameters, Import, RowReader};
-use super::fate::FateCounts;
+use super::fate::{Fate, FateCounts};
 use super::feed::FeedSender;
 use super::hooks::{IngressStep, VerifiedRequest, WebhookContext};
 use super::identify::{MessageIdentity, RawMessage};
@@ -142,16 +142,45 @@ impl Ingress {
                 mail::parse_earlier(result).ok_or_else(|| PollError::Unusable(wrong.to_owned()))?;
             mails.push((file.clone(), (open, content, part.is_last)));
             Box::pin(self.store_mails(receiver, rule, mails, &mut stored_before)).await?
-        } else if receiver.source.reads_documents() {
-            self.store_whole(receiver, &file, (open, content, part.is_last)).await?
         } else {
-            self.store_rows(receiver, &file, (open, content, part.is_last), from_line).await?
+            let mut stored = if receiver.source.reads_documents() {
+                self.store_whole(receiver, &file, (open, content, part.is_last)).await?
+            } else {
+                self.store_rows(receiver, &file, (open, content, part.is_last), from_line).await?
+            };
+            self.leave_if_refused(receiver, &file, &mut stored).await?;
+            stored
         };
         let StoredPart { counts, progress, line, open } = stored;
         let read = counts.accepted + counts.duplicate + counts.ignored + counts.quarantined + counts.rejected;
         let next = FolderCursor { file: file.clone(), progress, offset, line };
         self.folders.change(source, |folder| folder.open = open.map(|open| (file, offset, open)));
         Ok(page_report(&Value::from(mail::write_cursor(&next, stored_before)), true, read, &counts))
+    }
+
+    /// Leaves a file or a mail where it is if one of its messages is stored nowhere, because it is the only copy, and tells a person.
+    async fn leave_if_refused(
+        &self,
+        receiver: &SourceReceiver,
+        file: &FileVersion,
+        stored: &mut StoredPart,
+    ) -> Result<(), PollError> {
+        if stored.counts.refused == 0 {
+            return Ok(());
+        }
+        let why = "a message in it was not stored, because its region is not served here or it cannot be kept. It was left where it is: \
+                   correct it, or add the region to `cluster.regions`";
+        // Its content may belong to another region, so none is kept.
+        let part = UnreadablePart {
+            file,
+            line: 0,
+            raw: &[],
+            why: why.to_owned(),
+            event_type: super::hooks::UNTYPED,
+        };
+        self.quarantine_unreadable(receiver, part).await?;
+        *stored = StoredPart { counts: stored.counts, progress: FileProgress::Left, line: 1, open: None };
+        Ok(())
     }
 
     async fn store_rows(
@@ -337,7 +366,10 @@ impl Ingress {
         let content = Value::map([("file", Value::from(&*file.name)), detail]);
         let step = IngressStep::Keep(QuarantinedMessage { content, remember_ms: None, ..kept });
         let stored = Box::pin(request.store_with_retry(event_type.into(), step, Some(&id))).await;
-        stored.map(drop).map_err(PollError::Later)
+        match stored.map_err(PollError::Later)? {
+            (Fate::Refused, why) => Err(PollError::Later(why.unwrap_or_default())),
+            _ => Ok(()),
+        }
     }
 }
 
@@ -361,5 +393,6 @@ fn count_rows(import: &Import<'_>) -> FateCounts {
         ignored: count(report.ignored),
         quarantined: count(report.quarantined),
         rejected: count(report.rejected),
+        refused: import.refused,
     }
 }

@@ -85,7 +85,7 @@ pub(super) enum NextAnswer {
     Rejected,
 }
 
-/// A stand-in for all entities.
+/// A stand-in for all entities. The region `jp` is not served.
 #[derive(Debug, Default)]
 pub(super) struct Entities {
     pub(super) says: Mutex<NextAnswer>,
@@ -158,6 +158,9 @@ impl Deliver for Entities {
     async fn deliver(&self, message: Envelope, _: Priority) -> Result<Reply, DeliverError> {
         if message.subject.kind() == QUARANTINE {
             return self.quarantine(&message);
+        }
+        if message.subject.region() == Some("jp") {
+            return Err(DeliverError::Region("region `jp` is not served here".into()));
         }
         let mut delivered = self.delivered.lock().unwrap();
         let known = delivered.iter().position(|known| {

@@ -48,18 +48,15 @@ pub(super) fn write_cursor(cursor: &FolderCursor, stored_before: Vec<String>) ->
     members.to_string()
 }
 
-/// Stores the messages for one entity, one after the other. Returns the place of each one's mail, and its fate; `None` if it must not be stored.
+/// Stores the messages for one entity, one after the other. Returns the place of each one's mail, and its fate.
 async fn store_in_order(
     requests: &[VerifiedRequest<'_>],
     steps: Vec<PlannedStep>,
-) -> Result<Vec<(usize, Option<Fate>)>, String> {
+) -> Result<Vec<(usize, Fate)>, String> {
     let mut fates = Vec::with_capacity(steps.len());
     for (place, event_type, step) in steps {
-        match requests[place].store_patiently(event_type, step, None).await {
-            Ok((fate, _)) => fates.push((place, Some(fate))),
-            Err(error) if error.is_transient() => return Err(error.to_string()),
-            Err(_) => fates.push((place, None)),
-        }
+        let (fate, _) = requests[place].store_with_retry(event_type, step, None).await?;
+        fates.push((place, fate));
     }
     Ok(fates)
 }
@@ -74,28 +71,27 @@ impl Ingress {
         mails: Vec<(FileVersion, MailPart)>,
         stored_before: &mut Vec<String>,
     ) -> Result<StoredPart, PollError> {
-        let (mut results, mut plans) = (Vec::<(String, StoredPart)>::new(), Vec::new());
-        let mut counts = FateCounts::default();
+        let (mut results, mut plans) = (Vec::<(FileVersion, StoredPart)>::new(), Vec::new());
         for (file, part) in mails {
             let mut plan = None;
             let stored = Box::pin(self.take_mail(receiver, (rule, &file), part, &mut plan)).await?;
-            counts.merge(stored.counts);
             if let Some(plan) = plan {
                 plans.push((results.len(), plan));
             }
-            results.push((file.name, stored));
+            results.push((file, stored));
         }
         let (owners, plans): (Vec<usize>, Vec<PlannedFile>) = plans.into_iter().unzip();
         for (place, fate) in Box::pin(self.store_plans(receiver, plans)).await.map_err(PollError::Later)? {
-            counts.add(fate.unwrap_or(Fate::Rejected));
-            if fate.is_none() {
-                // The mailbox has the only copy.
-                results[owners[place]].1.progress = FileProgress::Left;
-            }
+            results[owners[place]].1.counts.add(fate);
+        }
+        let mut counts = FateCounts::default();
+        for (file, stored) in &mut results {
+            self.leave_if_refused(receiver, file, stored).await?;
+            counts.merge(stored.counts);
         }
         let (_, last) = results.pop().expect("an answer has a mail");
         let stored = results.into_iter().filter(|(_, stored)| stored.progress == FileProgress::Stored);
-        stored_before.extend(stored.map(|(name, _)| name));
+        stored_before.extend(stored.map(|(file, _)| file.name));
         Ok(StoredPart { counts, ..last })
     }
 
@@ -104,7 +100,7 @@ impl Ingress {
         &self,
         receiver: &SourceReceiver,
         plans: Vec<PlannedFile>,
-    ) -> Result<Vec<(usize, Option<Fate>)>, String> {
+    ) -> Result<Vec<(usize, Fate)>, String> {
         let mut heads = Vec::with_capacity(plans.len());
         let mut queues = BTreeMap::<String, Vec<PlannedStep>>::new();
         for (place, (parts, steps)) in plans.into_iter().enumerate() {
