@@ -4,7 +4,7 @@
 # The same process stands for a source that reads a queue: it is `idle` while the queue is read, and `stuck` if that fails for too long.
 
 process: poll
-version: 4
+version: 5
 title: Polled source
 owner: {team: integration}
 class: {latency: minutes, criticality: normal}
@@ -26,6 +26,8 @@ fields:
   more: bool                   # there was more than a run may read: the next one goes on
   done_at: text                # when the last run ended well
   trouble: text                # what went wrong
+  first_trouble: text          # `trouble` when the failures began; later ones may differ in a time or a request id
+  trying: bool                 # a call is under way although the source is `failed`
   waiting: number              # messages that were in the queue when it was last counted
   position: any                # where a topic or stream must go back to; null once the broker knows it
   rewinds: number              # how often that was asked for
@@ -138,18 +140,52 @@ states:
     always:
       - when: poll.pausing
         to: paused
-      - to: failed
+      - set: {first_trouble: poll.trouble, trying: false}
+        to: failed
 
+  # A scheduled run makes its first call from here, so that one exception lasts until the source works again.
   failed:
     hold:
-      reason: "'polling ' + entity.key + ' failed: ' + poll.trouble"
+      reason: "'polling ' + entity.key + ' failed: ' + default(poll.first_trouble, poll.trouble)"
       owner_by: poll.owner
     on:
-      retry: {set: {run: now}, to: beginning}
-      poll.due: {set: {run: data.at}, to: beginning}
-      poll.now: {set: {run: now}, to: beginning}
-      poll.rewind: {set: {cursor: "default(data.cursor, null)", run: now}, to: beginning}
-      poll.pause: {to: paused}
+      retry:
+        - {when: "default(poll.trying, false)", to: failed}
+        - {set: {run: now}, to: beginning}
+      poll.due:
+        when: "!default(poll.trying, false)"
+        set: {trying: true, run: data.at, pausing: false, page: 0, read: 0, accepted: 0, duplicate: 0, quarantined: 0, rejected: 0, more: false}
+        call: [ask]
+      poll.now:
+        - {when: "default(poll.trying, false)"}
+        - {set: {run: now}, to: beginning}
+      poll.rewind:
+        when: "!default(poll.trying, false)"
+        set: {cursor: "default(data.cursor, null)", run: now}
+        to: beginning
+      ask.ok:
+        set:
+          cursor: result.cursor
+          page: "1"
+          read: result.read
+          accepted: result.accepted
+          duplicate: result.duplicate
+          quarantined: result.quarantined
+          rejected: result.rejected
+          more: result.more
+          trouble: "''"
+        to: turning
+      ask.failed:
+        - {when: poll.pausing, set: {trouble: error.detail}, to: paused}
+        - {set: {trouble: error.detail, trying: false}}
+      ask.dead:
+        - {when: poll.pausing, set: {trouble: error.detail}, to: paused}
+        - {set: {trouble: error.detail, trying: false}}
+      ask.cancelled: {to: idle}
+      poll.pause:
+        - {when: "default(poll.trying, false)", set: {pausing: true}}
+        - {to: paused}
+      poll.resume: {when: "default(poll.trying, false)", set: {pausing: false}}
 
   paused:
     waits_for: [poll.resume, poll.rewind, poll.retire]

@@ -174,6 +174,40 @@ cases:
         assert_passes("deployment", INTEGRATION, 2);
     }
 
+    const FAILING_SOURCE: &str = r#"
+process: poll
+data:
+  poll.configured: {connector: mail, operation: take, owner: desk, pages_max: 9, start: ~}
+  poll.due: {at: "2026-12-23T08:00:00Z"}
+answers:
+  ask: {cursor: c, more: false, read: 1, accepted: 1, duplicate: 0, quarantined: 0, rejected: 0}
+cases:
+  - name: scheduled runs do not leave the hold until one works
+    steps:
+      - {when: poll.configured}
+      - {when: poll.due}
+      - {when: ask.failed, then: {state: failed, exceptions: [{class: hold}]}}
+      - {when: poll.due, then: {state: failed, calls: {ask: {page: 0}}, exceptions: [{class: hold}]}}
+      - {when: poll.due, then: {calls: []}}
+      - {when: ask.failed, then: {state: failed, exceptions: [{class: hold}]}}
+      - {when: poll.due, then: {state: failed, calls: [ask]}}
+      - {when: ask.ok, then: {state: idle, exceptions: [], fields: {cursor: c, page: 1, trouble: ""}}}
+  - name: a pause and a retry wait for the call under way
+    steps:
+      - {when: poll.configured}
+      - {when: poll.due}
+      - {when: ask.failed}
+      - {when: poll.due}
+      - {when: retry, then: {state: failed, calls: []}}
+      - {when: poll.pause, then: {state: failed}}
+      - {when: ask.failed, then: {state: paused, exceptions: []}}
+"#;
+
+    #[test]
+    fn a_source_that_keeps_failing_has_one_exception() {
+        assert_passes("poll", FAILING_SOURCE, 2);
+    }
+
     const SECOND_PERSON: &str = r#"
 process: approval
 data:

@@ -365,7 +365,7 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
     let (directory, id) = (tempfile::tempdir().unwrap(), EntityId::parse("poll/scans").unwrap());
     let journal: SharedJournal =
         Arc::new(Redb::open(directory.path().join("journal.redb"), RedbOptions::default()).unwrap());
-    let old = include_str!("../../config/builtin/poll.yaml").replace("\nversion: 4", "\nversion: 3");
+    let old = include_str!("../../config/builtin/poll.yaml").replace("\nversion: 5", "\nversion: 3");
     journal.keep_definition("poll", 3, &old).await.unwrap();
     let wire = Arc::new(Line::default());
     let node = try_start_with_journal(directory.path(), files(), &[], wire, Some(journal)).await.unwrap();
@@ -374,7 +374,7 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
     })
     .await;
     let migration = json!({
-        "entity": "poll/scans", "from": 4, "to": 3, "at": entity.seq, "state": "idle", "fields": entity.fields,
+        "entity": "poll/scans", "from": 5, "to": 3, "at": entity.seq, "state": "idle", "fields": entity.fields,
         "reason": "as in an older store",
     });
     let url = format!("http://{}/v1/migrations", node.address());
@@ -386,7 +386,7 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
     files.insert("connectors/broker.yaml".into(), BROKER.replace("amqp:", "nats:"));
     files.insert("sources/scans.yaml".into(), SCANS.replace("queue: scans", "stream: scans"));
     let node = try_start_with_wire(directory.path(), files, &[], Arc::new(Line::default())).await.unwrap();
-    until("version 4", async || node.operate().entity(&id).await.ok().filter(|entity| entity.version == 4))
+    until("version 5", async || node.operate().entity(&id).await.ok().filter(|entity| entity.version == 5))
         .await;
     let source = node.operate().sources().await.unwrap().items.remove(0).poll.unwrap();
     assert_eq!(source.queue_kind.as_deref(), Some("stream"));
