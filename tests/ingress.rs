@@ -16,6 +16,8 @@ mod notation;
 mod overload;
 #[path = "ingress/senders.rs"]
 mod senders;
+#[path = "ingress/watched.rs"]
+mod watched;
 #[path = "ingress/world.rs"]
 mod world;
 

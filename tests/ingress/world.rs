@@ -86,7 +86,7 @@ pub(super) enum NextAnswer {
     Rejected,
 }
 
-/// A stand-in for all entities.
+/// A stand-in for all entities. The region `jp` is not served.
 #[derive(Debug, Default)]
 pub(super) struct Entities {
     pub(super) says: Mutex<NextAnswer>,
@@ -165,6 +165,9 @@ impl Deliver for Entities {
         }
         if message.subject.kind() == QUARANTINE {
             return self.quarantine(&message);
+        }
+        if message.subject.region() == Some("jp") {
+            return Err(DeliverError::Region("region `jp` is not served here".into()));
         }
         let mut delivered = self.delivered.lock().unwrap();
         let known = delivered.iter().position(|known| {
