@@ -251,8 +251,13 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
         }
         // A duplicate takes the same way through the cluster, and starts no further calls to wait for.
         for _ in 0..4 {
-            let answer = client.send(order, Message::Confirmed).await;
-            assert!(answer == Some(200), "{}: {answer:?}\n{}", order.order_number(), world.log_tails());
+            let (status, text) = client.exchange(order, Message::Confirmed).await;
+            assert!(
+                status == Some(200),
+                "{}: {status:?} {text}\n{}",
+                order.order_number(),
+                world.log_tails()
+            );
             // Leave the machine time to start and stop four programs.
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

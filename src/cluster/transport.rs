@@ -366,6 +366,13 @@ impl Transport {
         ended
     }
 
+    /// Lets the next call to `node` try to connect at once, also if earlier attempts failed. Call it when the node has come up.
+    pub fn end_backoff(&self, node: &NodeId) {
+        if let Some(link) = self.links.lock().get(node) {
+            link.end_backoff();
+        }
+    }
+
     /// Rejects new requests and waits, at most `within`, until those in progress are answered. Returns false if some are not.
     ///
     /// Connections stay open, so that callers get an answer, and this node can still make calls.

@@ -211,6 +211,7 @@ impl ClusterMembership {
             gossip: gossip.clone(),
             transport: transport.clone(),
             table,
+            regions: config.regions.clone(),
             gained: deps.gained,
             leaving: deps.leaving,
             overrides: deps.overrides,

@@ -106,16 +106,24 @@ impl Client {
 
     /// Sends a message once and returns the response's status.
     pub(crate) async fn send(&self, order: &Opportunity, what: OrderMessage) -> Option<u16> {
+        self.exchange(order, what).await.0
+    }
+
+    /// Sends a message once. Returns the response's status, and its body or the reason why there is no response.
+    pub(crate) async fn exchange(&self, order: &Opportunity, what: OrderMessage) -> (Option<u16>, String) {
         let now = SystemClock.now();
         let body = match what {
             OrderMessage::Confirmed => order.confirmation_body(now),
             OrderMessage::Amended => order.amendment_body(now),
         };
         let (message, begun) = (what.id(order), Instant::now());
-        let status = self.emitter.send("crm", &body, &message).await.ok();
+        let (status, text) = match self.emitter.exchange("crm", body.to_string().into(), &message).await {
+            Ok((status, body)) => (Some(status), String::from_utf8_lossy(&body).into_owned()),
+            Err(error) => (None, error.to_string()),
+        };
         let (order, answered) = (order.order_number(), Instant::now());
         self.asked.lock().unwrap().push(RecordedRequest { order, message, begun, answered, status });
-        status
+        (status, text)
     }
 
     async fn send_until_acked(&self, order: &Opportunity, what: OrderMessage) {

@@ -192,6 +192,17 @@ async fn calls_to_a_closed_port_fail_at_once_and_reconnects_back_off() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_node_that_is_reported_up_is_tried_without_a_pause() {
+    let net = Net::new();
+    let one = plan("n1").start(net.clone()).await;
+    let nobody = Peer { node: NodeId("n9".into()), address: "127.0.0.1:9".parse().unwrap() };
+    one.ask_within(&nobody, "x", SECOND).await.unwrap_err();
+    one.transport.end_backoff(&nobody.node);
+    one.ask_within(&nobody, "x", SECOND).await.unwrap_err();
+    assert_eq!(net.attempts(), 2);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_node_that_comes_back_is_found_again() {
     let net = Net::new();
     let (one, two) = pair(&net).await;

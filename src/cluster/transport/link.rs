@@ -73,6 +73,15 @@ impl PeerLink {
         outgoing.call(payload, deadline).await
     }
 
+    /// Forgets the attempts that failed.
+    pub(super) fn end_backoff(&self) {
+        let mut route = self.lock_route();
+        route.failures = 0;
+        if matches!(route.state, LinkState::Down { .. }) {
+            route.state = LinkState::Idle;
+        }
+    }
+
     /// Returns true if the link can be dropped without loss.
     pub(super) fn is_unused(&self) -> bool {
         let is_up = |state: &LinkState| matches!(state, LinkState::Up(_) | LinkState::Opening(_));

@@ -126,6 +126,14 @@ impl Emitter {
     /// # Errors
     /// As for [`Emitter::send`].
     pub async fn send_bytes(&self, source: &str, body: Bytes, message_id: &str) -> Result<u16, Error> {
+        self.exchange(source, body, message_id).await.map(|(status, _)| status)
+    }
+
+    /// Like [`Emitter::send_bytes`], but also returns the body of the answer, which is empty if it cannot be read.
+    ///
+    /// # Errors
+    /// As for [`Emitter::send`].
+    pub async fn exchange(&self, source: &str, body: Bytes, message_id: &str) -> Result<(u16, Bytes), Error> {
         let key = self.keys.get(source).ok_or_else(|| Error::UnknownSource(source.to_owned()))?;
         let now = self.clock.now().0;
         let kind = if source == FORM.0 { "application/x-www-form-urlencoded" } else { "application/json" };
@@ -158,9 +166,9 @@ impl Emitter {
         let call = async {
             let answer = self.client.request(request).await.map_err(|error| no_answer_error(&error))?;
             let status = answer.status().as_u16();
-            // Read the whole answer, so that the connection can be reused. Its content does not matter.
-            let _ = Limited::new(answer.into_body(), ANSWER_MAX).collect().await;
-            Ok(status)
+            // Read the whole answer, so that the connection can be reused.
+            let read = Limited::new(answer.into_body(), ANSWER_MAX).collect().await;
+            Ok((status, read.map(http_body_util::Collected::to_bytes).unwrap_or_default()))
         };
         tokio::time::timeout(TIMEOUT, call)
             .await

@@ -15,7 +15,7 @@ use syncline_actors::id::{NodeId, ShardId};
 use syncline_actors::placement::planner::{
     Move, PlacementOverrides, PlacementPlan, Planner, PlannerInput, Release, ShardOwner,
 };
-use syncline_actors::placement::{Candidate, Error as Unplaced, Region, Zone};
+use syncline_actors::placement::{Candidate, Error as Unplaced, Region, Regions, Zone};
 use syncline_actors::time::Timestamp;
 use syncline_base::telemetry;
 use syncline_cluster::gossip::{Gossip, GossipMember, GossipMembers};
@@ -53,6 +53,7 @@ pub(super) struct DriverDeps {
     pub(super) gossip: Gossip,
     pub(super) transport: Transport,
     pub(super) table: Arc<HolderTable>,
+    pub(super) regions: Arc<Regions>,
     pub(super) gained: ShardsGainedHook,
     pub(super) leaving: HandOverHook,
     pub(super) overrides: watch::Receiver<Arc<PlacementOverrides>>,
@@ -73,6 +74,8 @@ pub(super) struct PlacementDriver {
     stale: bool,
     /// The time of the last store read.
     looked_at: Option<Instant>,
+    /// The members of the last plan.
+    members: Arc<GossipMembers>,
 }
 
 impl PlacementDriver {
@@ -93,6 +96,7 @@ impl PlacementDriver {
             holdings: Vec::new(),
             stale: true,
             looked_at: None,
+            members: Arc::default(),
         }
     }
 
@@ -124,6 +128,8 @@ impl PlacementDriver {
         let heard = self.deps.gossip.epochs();
         let heard: Vec<_> = heard.into_iter().map(|(shard, epoch)| Grant { shard, epoch }).collect();
         self.deps.journal.raise_epochs(&heard);
+        // Events that follow each other closely must not put off the regular read.
+        self.stale |= self.looked_at.is_some_and(|at| at.elapsed() >= LOOK_EVERY);
         if !self.stale || self.next_read_in() > Duration::ZERO {
             return;
         }
@@ -158,6 +164,7 @@ impl PlacementDriver {
     async fn plan_and_start(&mut self, members: &mut watch::Receiver<Arc<GossipMembers>>) -> Duration {
         let now = self.now();
         let members = members.borrow_and_update().clone();
+        self.note_members(&members);
         let overrides = self.deps.overrides.borrow().clone();
         let observed = PlacementInput::of(&self.deps, &self.holdings, &members);
         let view = PlannerInput {
@@ -167,10 +174,12 @@ impl PlacementDriver {
             lapsed: &observed.lapsed,
             overrides: &overrides,
         };
-        let plan = self.planner.plan(now, &view);
+        let mut plan = self.planner.plan(now, &view);
+        let delayed = take_delayed(&mut plan.unplaced, &self.deps.regions, &observed.candidates);
+        let awaits_taker = delayed.iter().any(|shard| self.deps.host.epoch(*shard).is_some());
         let draining = members.get(self.deps.host.node()).is_some_and(|own| own.card.draining);
         self.release(&plan, &members);
-        let settled = draining && plan.releases.is_empty() && self.moving.is_empty();
+        let settled = draining && plan.releases.is_empty() && self.moving.is_empty() && !awaits_taker;
         // A region without nodes must not keep nodes elsewhere from becoming ready.
         let barred = |shard: &ShardId| matches!(plan.unplaced.get(shard), Some(Unplaced::NoNodeOf(_)));
         // Messages only reach a holder that is a known member.
@@ -189,6 +198,16 @@ impl PlacementDriver {
         let planned = plan.again_at.map_or(LOOK_EVERY, |at| at.since(now).max(PLAN_PAUSE));
         let look = if self.stale { self.next_read_in().max(PLAN_PAUSE) } else { LOOK_EVERY };
         planned.min(look)
+    }
+
+    /// Lets calls reach the nodes that have come up since the last plan, however often they could not be reached before.
+    fn note_members(&mut self, members: &Arc<GossipMembers>) {
+        for member in members.iter() {
+            if self.members.get(&member.card.node).is_none_or(|known| known.boot != member.boot) {
+                self.deps.transport.end_backoff(&member.card.node);
+            }
+        }
+        self.members = members.clone();
     }
 
     async fn claim(&mut self, shards: &[ShardId]) -> Vec<Grant> {
@@ -268,6 +287,19 @@ impl PlacementDriver {
     fn now(&self) -> Timestamp {
         Timestamp(0).plus(self.started_at.elapsed())
     }
+}
+
+/// Removes from `unplaced` the shards that one of `members` can hold, and returns them. They are only delayed: a planner counts a node
+/// when it has known it for a while, so right after its own start it counts none.
+fn take_delayed(
+    unplaced: &mut BTreeMap<ShardId, Unplaced>,
+    regions: &Regions,
+    members: &[Candidate],
+) -> BTreeSet<ShardId> {
+    let delayed: BTreeSet<ShardId> =
+        unplaced.keys().copied().filter(|shard| regions.list_eligible(*shard, members).is_ok()).collect();
+    unplaced.retain(|shard, _| !delayed.contains(shard));
+    delayed
 }
 
 /// Hands over a shard and makes the next holder claim it at once.
@@ -364,5 +396,33 @@ fn to_candidate(member: &GossipMember, failed: bool) -> Candidate {
         region: card.region.as_deref().map(|region| Region(region.into())),
         zone: card.zone.as_deref().map(|zone| Zone(zone.into())),
         draining: card.draining || failed,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use syncline_actors::placement::planner::PlannerSettings;
+
+    use super::*;
+
+    /// Returns the shards that node `a` reports as unplaced in its first plan.
+    fn list_unplaced_at_start(members: &[Candidate]) -> BTreeMap<ShardId, Unplaced> {
+        let view = PlannerInput {
+            members,
+            owned: &BTreeMap::new(),
+            moving: &BTreeMap::new(),
+            lapsed: &BTreeSet::new(),
+            overrides: &PlacementOverrides::default(),
+        };
+        let mut planner = Planner::new(NodeId("a".into()), PlannerSettings::default(), Regions::default());
+        let mut unplaced = planner.plan(Timestamp(0), &view).unplaced;
+        take_delayed(&mut unplaced, &Regions::default(), members);
+        unplaced
+    }
+
+    #[test]
+    fn a_node_that_has_just_started_bars_no_shard_that_a_member_can_hold() {
+        assert!(list_unplaced_at_start(&[Candidate::new("a", 0), Candidate::new("b", 1)]).is_empty());
+        assert_eq!(list_unplaced_at_start(&[Candidate::new("a", 0)]).len(), ShardId::all().count());
     }
 }

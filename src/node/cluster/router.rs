@@ -37,6 +37,10 @@ use crate::monitor::BoardSnapshot;
 /// after that.
 const PATIENCE: Duration = Duration::from_secs(2);
 
+/// The longest search in all. [`PATIENCE`] begins anew whenever the holder answers that it is still handing the shard over, which takes long on
+/// a busy machine. Shorter than the default time limit of a request.
+const SEARCH_MAX: Duration = Duration::from_secs(8);
+
 /// The first pause between attempts if no change is reported; doubled each time.
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(100);
@@ -113,7 +117,10 @@ impl Router {
         loop {
             let outcome = match search.locate(&self.host) {
                 // Cloning is cheap: it only counts references.
-                ShardLocation::Ours => self.host.deliver(message.clone(), priority).await,
+                ShardLocation::Ours => {
+                    let delivered = self.host.deliver(message.clone(), priority).await;
+                    delivered.inspect_err(|error| search.note_own_refusal(error))
+                }
                 ShardLocation::Of(peer) => {
                     let span = begin_forwarding(&message, &peer);
                     let bytes = match (&span, &asked) {
@@ -127,7 +134,7 @@ impl Router {
                             asked.insert(encode(&PeerRequest::deliver(message.clone(), priority))?).clone()
                         }
                     };
-                    match end_span(span, others.ask(shard, &peer, bytes).await) {
+                    match end_span(span, search.ask(&peer, bytes).await) {
                         Ok(PeerResponse::Reply { answer, duplicate }) => Ok(Reply { answer, duplicate }),
                         Ok(_) => Err(wrong_answer_error(&peer)),
                         Err(error) => Err(error),
@@ -154,9 +161,11 @@ impl Router {
         let mut search = HolderSearch::new(others, shard);
         loop {
             let outcome = match search.locate(&self.host) {
-                ShardLocation::Ours => self.host.state(entity).await,
+                ShardLocation::Ours => {
+                    self.host.state(entity).await.inspect_err(|error| search.note_own_refusal(error))
+                }
                 ShardLocation::Of(peer) => {
-                    match others.ask(shard, &peer, encode(&PeerRequest::State(entity.clone()))?).await {
+                    match search.ask(&peer, encode(&PeerRequest::State(entity.clone()))?).await {
                         Ok(PeerResponse::State(state)) => Ok(state.map(|state| *state)),
                         Ok(_) => Err(wrong_answer_error(&peer)),
                         Err(error) => Err(error),
@@ -284,14 +293,18 @@ struct HolderSearch<'a> {
     others: &'a PeerClient,
     shard: ShardId,
     changes: ChangeSubscription,
-    until: Instant,
+    began: Instant,
+    /// The end of the search; `None` until an attempt has failed, so that a slow first attempt leaves time for another.
+    until: Option<Instant>,
+    /// True if the last attempt found the shard being handed over.
+    is_moving: bool,
     pause: Duration,
 }
 
 impl<'a> HolderSearch<'a> {
     fn new(others: &'a PeerClient, shard: ShardId) -> Self {
         let changes = others.table.subscribe();
-        Self { others, shard, changes, until: Instant::now() + PATIENCE, pause: PAUSE }
+        Self { others, shard, changes, began: Instant::now(), until: None, is_moving: false, pause: PAUSE }
     }
 
     fn locate(&mut self, host: &Host) -> ShardLocation {
@@ -314,12 +327,62 @@ impl<'a> HolderSearch<'a> {
         }
     }
 
-    /// Waits briefly for a change. Returns false when the search has taken too long.
+    /// Notes why this node's host refused a request for a shard that was located here.
+    fn note_own_refusal(&mut self, error: &DeliverError) {
+        self.is_moving = matches!(error, DeliverError::NotOwner { .. });
+    }
+
+    /// Waits briefly for a change, after which the caller tries again. Returns false, without waiting, when the search has taken too long.
     async fn wait_for_change(&mut self) -> bool {
-        let wait = self.pause.min(self.until.saturating_duration_since(Instant::now()));
+        let now = Instant::now();
+        if std::mem::take(&mut self.is_moving) {
+            self.until = None;
+        }
+        let until = *self.until.get_or_insert((now + PATIENCE).min(self.began + SEARCH_MAX));
+        if now >= until {
+            return false;
+        }
+        let wait = self.pause.min(until.saturating_duration_since(now));
         let _ = tokio::time::timeout(wait, self.changes.wait_for_change()).await;
         self.pause = (self.pause * 2).min(PAUSE_MAX);
-        Instant::now() < self.until
+        true
+    }
+
+    /// Sends a request to the holder of the shard. If that node is not the holder, the table is corrected.
+    async fn ask(&mut self, peer: &Peer, ask: Bytes) -> Result<PeerResponse, DeliverError> {
+        let shard = self.shard;
+        let answered = self.others.transport.call(peer, ask, CALL_FOR).await;
+        let response = match answered {
+            Ok(bytes) => PeerResponse::decode(&bytes).map_err(|error| {
+                DeliverError::Unavailable(format!("the answer of {} cannot be read: {error}", peer.node))
+            }),
+            Err(error) => Err(to_delivery_error(shard, &error)),
+        };
+        let outcome = match response {
+            Ok(PeerResponse::Elsewhere(holder)) => {
+                // A node that names no other holder is about to hand the shard over and will know soon, so it is asked again.
+                match holder {
+                    Some((node, epoch)) => self.others.table.learn(shard, &ShardOwner { node, epoch }),
+                    None => self.is_moving = true,
+                }
+                Err(DeliverError::NotOwner { shard })
+            }
+            // The node is stopping, and its shards move to others.
+            Ok(PeerResponse::Refused(PeerDeliverError::Stopping)) => Err(DeliverError::NotOwner { shard }),
+            Ok(PeerResponse::Refused(trouble)) => Err(trouble.into()),
+            Ok(PeerResponse::NotUnderstood(why)) => Err(DeliverError::Unavailable(format!(
+                "{} does not understand this node: {why}; let all nodes run the same version",
+                peer.node
+            ))),
+            Ok(response) => Ok(response),
+            Err(error) => Err(error),
+        };
+        telemetry::count_forwarded(match &outcome {
+            Ok(_) => "answered",
+            Err(error) if error.is_misrouted() => "elsewhere",
+            Err(_) => "refused",
+        });
+        outcome
     }
 }
 
@@ -357,41 +420,6 @@ impl PeerClient {
         let members = self.members.borrow();
         let card = &members.get(&owned.node)?.card;
         Some(Peer { node: owned.node.clone(), address: card.transport })
-    }
-
-    /// Sends a request to the holder of `shard`. If that node is not the holder, the table is corrected.
-    async fn ask(&self, shard: ShardId, peer: &Peer, ask: Bytes) -> Result<PeerResponse, DeliverError> {
-        let answered = self.transport.call(peer, ask, CALL_FOR).await;
-        let response = match answered {
-            Ok(bytes) => PeerResponse::decode(&bytes).map_err(|error| {
-                DeliverError::Unavailable(format!("the answer of {} cannot be read: {error}", peer.node))
-            }),
-            Err(error) => Err(to_delivery_error(shard, &error)),
-        };
-        let outcome = match response {
-            Ok(PeerResponse::Elsewhere(holder)) => {
-                // A node that names no other holder is about to hand the shard over and will know soon, so it is asked again.
-                if let Some((node, epoch)) = holder {
-                    self.table.learn(shard, &ShardOwner { node, epoch });
-                }
-                Err(DeliverError::NotOwner { shard })
-            }
-            // The node is stopping, and its shards move to others.
-            Ok(PeerResponse::Refused(PeerDeliverError::Stopping)) => Err(DeliverError::NotOwner { shard }),
-            Ok(PeerResponse::Refused(trouble)) => Err(trouble.into()),
-            Ok(PeerResponse::NotUnderstood(why)) => Err(DeliverError::Unavailable(format!(
-                "{} does not understand this node: {why}; let all nodes run the same version",
-                peer.node
-            ))),
-            Ok(response) => Ok(response),
-            Err(error) => Err(error),
-        };
-        telemetry::count_forwarded(match &outcome {
-            Ok(_) => "answered",
-            Err(error) if error.is_misrouted() => "elsewhere",
-            Err(_) => "refused",
-        });
-        outcome
     }
 }
 
