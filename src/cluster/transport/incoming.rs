@@ -229,20 +229,26 @@ impl QueuedFrame for PendingReply {
     }
 }
 
-/// Counts a request from its arrival until its answer is written.
+/// Counts a request from its arrival until its answer is written. Only a count of zero is announced, as nobody waits for another.
 #[derive(Debug)]
 struct InFlightGuard(watch::Sender<usize>);
 
 impl InFlightGuard {
     fn start(count: &watch::Sender<usize>) -> Self {
-        count.send_modify(|count| *count += 1);
+        count.send_if_modified(|count| {
+            *count += 1;
+            false
+        });
         Self(count.clone())
     }
 }
 
 impl Drop for InFlightGuard {
     fn drop(&mut self) {
-        self.0.send_modify(|count| *count -= 1);
+        self.0.send_if_modified(|count| {
+            *count -= 1;
+            *count == 0
+        });
     }
 }
 

@@ -95,6 +95,10 @@ pub(super) async fn write_queue<P: QueuedFrame>(
 ) -> Result<(), CloseReason> {
     let (mut frames, mut receipts, mut buffer) = (Vec::new(), Vec::new(), BytesMut::new());
     while queue.recv_many(&mut frames, GATHER_FRAMES).await > 0 {
+        // The runtime runs a woken task next, so without this each write would carry only the frame that woke the writer.
+        tokio::task::yield_now().await;
+        let room = GATHER_FRAMES.saturating_sub(frames.len());
+        frames.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(room));
         for frame in frames.drain(..) {
             let before = buffer.len();
             receipts.push(frame.encode_into(&mut buffer));
@@ -176,6 +180,21 @@ mod tests {
             assert_eq!(reader.read_frame().await.expect("it was written").id, id);
         }
         assert!(matches!(reader.read_frame().await, Err(CloseReason::Closed)));
+    }
+
+    #[tokio::test]
+    async fn a_frame_that_is_queued_just_after_the_writer_woke_leaves_in_the_same_write() {
+        let counters = Counters::default();
+        let (here, _there) = tokio::io::duplex(1 << 20);
+        let (queue, waiting) = mpsc::channel(2);
+        queue.send(TestFrame(Frame::bare(FrameKind::Ping, 0))).await.expect("it is open");
+        let mut writing = std::pin::pin!(write_queue(waiting, here, Duration::from_secs(1), &counters));
+        assert!(futures::FutureExt::now_or_never(writing.as_mut()).is_none());
+        queue.send(TestFrame(Frame::bare(FrameKind::Ping, 1))).await.expect("it is open");
+        drop(queue);
+        writing.await.expect("there is room");
+        let stats = counters.snapshot(0);
+        assert_eq!((stats.frames_sent, stats.writes), (2, 1));
     }
 
     #[tokio::test(start_paused = true)]

@@ -87,6 +87,10 @@ impl RedisWriter {
     async fn run(self, mut jobs: mpsc::Receiver<RedisJob>) {
         let mut group = Vec::with_capacity(GROUP_MAX);
         while jobs.recv_many(&mut group, GROUP_MAX).await > 0 {
+            // Let the tasks that are ready add their calls, which would otherwise wait for a round trip of their own.
+            tokio::task::yield_now().await;
+            let room = GROUP_MAX.saturating_sub(group.len());
+            group.extend(std::iter::from_fn(|| jobs.try_recv().ok()).take(room));
             while !group.is_empty() {
                 self.send_group(&mut group).await;
             }
