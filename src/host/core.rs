@@ -185,6 +185,11 @@ impl Core {
         }
     }
 
+    /// Returns true if any entity waits for room.
+    pub(super) fn is_room_awaited(&self) -> bool {
+        self.wanting.load(Ordering::Acquire) > 0
+    }
+
     /// Returns true if more entities wait for room than are leaving memory.
     pub(super) fn is_short_of_room(&self) -> bool {
         self.wanting.load(Ordering::Acquire) > self.leaving.load(Ordering::Acquire)

@@ -285,6 +285,11 @@ impl TableContent {
         order.ids().find(|id| entries.get_mut(*id).is_some_and(EntitySlot::may_leave)).cloned()
     }
 
+    /// Returns the entity that has been at rest for the longest time.
+    pub(super) fn find_longest_at_rest(&self) -> Option<EntityId> {
+        self.order.at_rest.values().next().cloned()
+    }
+
     /// Returns the entities at rest that were unused for `time`, and how long until the next one will have been.
     pub(super) fn find_idle_at_rest(&mut self, time: Duration) -> (Vec<EntityId>, Duration) {
         find_unused(&self.order.at_rest, &mut self.entries, time)

@@ -129,7 +129,7 @@ impl ShardState {
         myself: &ActorRef<ShardMessage>,
         id: EntityId,
     ) -> Result<(), ActorProcessingErr> {
-        if let Ok(room) = self.core.room.clone().try_acquire_owned() {
+        if let Some(room) = self.take_room() {
             return self.enter(myself, id, room).await;
         }
         self.core.find_room(self.id, myself.clone(), id);
@@ -137,6 +137,17 @@ impl ShardState {
             self.core.make_room(self.id, ASKED_MAX);
         }
         Ok(())
+    }
+
+    /// Returns free room, or that of an entity at rest in this shard, which needs no waiting. Entities that wait already come first.
+    fn take_room(&self) -> Option<OwnedSemaphorePermit> {
+        let take = || self.core.room.clone().try_acquire_owned().ok();
+        take().or_else(|| {
+            let mut table = self.entity_table.lock();
+            let id = table.find_longest_at_rest().filter(|_| !self.core.is_room_awaited())?;
+            self.evict(&mut table, &id);
+            take()
+        })
     }
 
     /// Activates an entity for which there is room.
