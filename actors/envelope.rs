@@ -27,7 +27,8 @@ pub struct Envelope {
     pub correlation_id: Arc<str>,
     /// The id of the message that caused this one.
     pub causation_id: Option<Arc<str>>,
-    /// W3C trace context of the whole transmission, as received.
+    /// W3C trace context: the sender's at first; if the trace is sampled, that of the latest span on the message's way, which effects and
+    /// events continue.
     pub traceparent: Option<Arc<str>>,
     /// Time of the event, according to the sender.
     pub time: Option<Timestamp>,
