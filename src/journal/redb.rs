@@ -2,7 +2,7 @@
 //! waiting writes (group commit).
 //!
 //! An answered write is durable: it survives the end of the process and a power failure, if the disk honours flushes. Writes go into the log
-//! (`log`), are laid over the tables in memory (`layers`), and reach the tables in large parts. A third file (`control`) identifies the two, and
+//! (`log`), are laid over the tables in memory (`layers`), and reach the tables a region of the log at a time (`paced`). A third file (`control`) identifies the two, and
 //! shows whether the log has lost its end. Keys and values are plain bytes (`journal::keys`, `rows`), so the database library does not determine
 //! the stored format.
 
@@ -11,7 +11,7 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -34,10 +34,12 @@ mod apply;
 mod backup;
 mod check;
 mod control;
+mod inline;
 mod layers;
 mod log;
 mod offline;
 mod open;
+mod paced;
 mod pages;
 mod prepared;
 mod read;
@@ -48,6 +50,7 @@ mod untouched;
 mod writer;
 
 pub use backup::BackupFile;
+use inline::InlineLoads;
 use layers::StoreView;
 pub use offline::{VerifyReport, exists, verify};
 use open::{OpenedStore, SharedStore};
@@ -61,6 +64,9 @@ const DROP_WAIT: Duration = Duration::from_secs(5);
 
 /// Pause before the writer is asked again for a consistent view of the store.
 const VIEW_PAUSE: Duration = Duration::from_millis(50);
+
+/// Pause between two parts of a compaction. Without it, removals would fill the log faster than the tables take them, and appends would wait.
+const COMPACTION_PAUSE: Duration = Duration::from_millis(10);
 
 /// The settings with which a store is opened.
 #[derive(Debug, Clone)]
@@ -101,6 +107,7 @@ impl RedbOptions {
 /// The journal in one database file, which only one process at a time can open.
 pub struct Redb {
     shared: Arc<SharedStore>,
+    loads: Arc<InlineLoads>,
     queue: Option<mpsc::Sender<WriterMessage>>,
     thread: Mutex<Option<JoinHandle<Result<(), Error>>>>,
     /// Disconnected when the thread ends.
@@ -222,7 +229,7 @@ impl Redb {
         });
         let thread = thread.map_err(|error| Error::Open(format!("no thread for the journal: {error}")))?;
         let thread = Mutex::new(Some(thread));
-        Ok(Self { shared, queue: Some(queue), thread, ended: Mutex::new(ended) })
+        Ok(Self { shared, loads: Arc::default(), queue: Some(queue), thread, ended: Mutex::new(ended) })
     }
 
     fn queue(&self) -> &mpsc::Sender<WriterMessage> {
@@ -245,7 +252,11 @@ impl Redb {
     ) -> Result<T, Error> {
         let shared = self.shared.clone();
         let read = tokio::task::spawn_blocking(move || shared.read(work)).await;
-        let outcome = read.map_err(|error| Error::Unavailable(error.to_string()))?;
+        self.finish_read(read.map_err(|error| Error::Unavailable(error.to_string()))?)
+    }
+
+    /// Converts the outcome of a read, and has the store reopened if its file failed.
+    fn finish_read<T>(&self, outcome: Result<T, TransactionFailure>) -> Result<T, Error> {
         if let Err(TransactionFailure::Io(_)) = outcome {
             // The writer reopens a failed store before it writes, even if the job writes nothing.
             let _ = self.queue().try_send(WriterMessage::Job(writer::new_job(0, |_| Ok(())).0));
@@ -306,9 +317,18 @@ impl EntityStore for Redb {
     }
 
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {
-        let entity = entity.clone();
-        let is_damaged = self.shared.is_damaged();
-        self.read(move |read| read::load(read, &entity, is_damaged)).await
+        let (entity, loads, is_damaged) = (entity.clone(), self.loads.clone(), self.shared.is_damaged());
+        let load = move |view: &StoreView<'_>| {
+            let began = Instant::now();
+            let loaded = read::load(view, &entity, is_damaged);
+            loads.note(began.elapsed());
+            loaded
+        };
+        let workers = tokio::runtime::Handle::current().metrics().num_workers();
+        match self.loads.try_run(workers, || self.shared.read(&load)) {
+            Some(outcome) => self.finish_read(outcome),
+            None => self.read(load).await,
+        }
     }
 
     async fn records(&self, entity: &EntityId, from: u64, limit: usize) -> Result<Vec<Bytes>, Error> {
@@ -500,11 +520,14 @@ impl OperationsStore for Redb {
 
     async fn compact(&self, now: Timestamp, ended_before: Timestamp) -> Result<CompactionCounts, Error> {
         let mut cursor = apply::CompactionCursor::start();
-        while !cursor.is_done() {
+        loop {
             cursor =
                 self.write(1 << 20, move |tables| apply::compact(tables, now, ended_before, cursor)).await?;
+            if cursor.is_done() {
+                return Ok(cursor.compacted);
+            }
+            tokio::time::sleep(COMPACTION_PAUSE).await;
         }
-        Ok(cursor.compacted)
     }
 
     async fn close(&self) -> Result<(), Error> {

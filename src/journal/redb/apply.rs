@@ -14,7 +14,7 @@ use crate::rules::{call_off, definition_changed_error, merge_progress};
 use crate::{AppendResult, CompactionCounts, EntitySnapshot, Error, Grant, keys};
 
 /// Maximum number of rows deleted by one part of a compaction, so that appends do not wait long.
-const COMPACTED_MAX: usize = 2_048;
+const COMPACTED_MAX: usize = 512;
 
 pub(super) fn acquire(
     tables: &mut TableBatch,
@@ -244,8 +244,8 @@ fn write_rows(tables: &mut TableBatch, prepared: &PreparedAppend) -> Result<(), 
             keys::read_time(value).is_some_and(|(stored, _)| stored == *due),
             "a timer must be listed under its stored time"
         );
-        tables.put(TableName::Timers, key, value);
-        tables.put(TableName::TimersDue, &keys::time_key(*due, key), &[]);
+        tables.insert(TableName::Timers, key, value)?;
+        tables.insert(TableName::TimersDue, &keys::time_key(*due, key), &[])?;
     }
     for id in &prepared.closed {
         tables.remove(TableName::Exceptions, id.as_bytes());
@@ -267,10 +267,6 @@ fn read_due(value: &[u8], key: &[u8]) -> Result<DueEffect, Error> {
 
 fn remove_effect(tables: &mut TableBatch, key: &[u8]) -> Result<(), TransactionFailure> {
     let old = tables.take(TableName::Outbox, key, |value| read_due(value, key))?.transpose()?;
-    remove_due(tables, old)
-}
-
-fn remove_due(tables: &mut TableBatch, old: Option<DueEffect>) -> Result<(), TransactionFailure> {
     let Some((connector, due)) = old else { return Ok(()) };
     tables.remove_listed(TableName::OutboxDue, &due)?;
     tables.count(TableName::Depths, keys::connector(&connector), -1);
@@ -283,11 +279,9 @@ pub(super) fn insert_effect(tables: &mut TableBatch, row: &EffectRow) -> Result<
             .is_some_and(|(due, lane, _)| due == row.due && lane == row.connector),
         "an effect must be listed under its stored lane and time"
     );
-    let old = tables
-        .replace(TableName::Outbox, &row.key, &row.value, |value| read_due(value, &row.key))?
-        .transpose()?;
-    remove_due(tables, old)?;
-    tables.put(TableName::OutboxDue, &keys::effect_due(&row.connector, row.due, &row.key), &[]);
+    remove_effect(tables, &row.key)?;
+    tables.insert(TableName::Outbox, &row.key, &row.value)?;
+    tables.insert(TableName::OutboxDue, &keys::effect_due(&row.connector, row.due, &row.key), &[])?;
     tables.count(TableName::Depths, keys::connector(&row.connector), 1);
     Ok(())
 }
@@ -305,7 +299,7 @@ fn rewrite_effect(
     if effect.due != effect.progress.due {
         tables.remove_listed(TableName::OutboxDue, &keys::effect_due(&effect.connector, effect.due, key))?;
         let due = keys::effect_due(&effect.connector, effect.progress.due, key);
-        tables.put(TableName::OutboxDue, &due, &[]);
+        tables.insert(TableName::OutboxDue, &due, &[])?;
     }
     tables.put(TableName::Outbox, key, &effect.encode()?);
     Ok(())
@@ -418,8 +412,9 @@ pub(super) fn keep_definition(
 /// The position and result of a compaction.
 #[derive(Debug, Clone, Default)]
 pub(super) struct CompactionCursor {
-    /// True once all expired deduplication entries are deleted.
-    pub(super) dedup_done: bool,
+    /// The next key in the index of expiring deduplication entries; `None` once all expired ones are deleted. Starting again at the first
+    /// key would step over all removals that are not in the tables yet.
+    pub(super) dedup: Option<Vec<u8>>,
     /// The next key in the index of ended entities; `None` at its end.
     pub(super) ended: Option<Vec<u8>>,
     /// The entries deleted so far.
@@ -428,11 +423,11 @@ pub(super) struct CompactionCursor {
 
 impl CompactionCursor {
     pub(super) fn start() -> Self {
-        Self { ended: Some(Vec::new()), ..Self::default() }
+        Self { dedup: Some(Vec::new()), ended: Some(Vec::new()), ..Self::default() }
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.dedup_done && self.ended.is_none()
+        self.dedup.is_none() && self.ended.is_none()
     }
 }
 
@@ -443,14 +438,15 @@ pub(super) fn compact(
     ended_before: Timestamp,
     mut cursor: CompactionCursor,
 ) -> Result<CompactionCursor, TransactionFailure> {
-    if !cursor.dedup_done {
-        let expired = tables.keys(TableName::DedupExpiry, &[], &keys::time_bytes(now), COMPACTED_MAX)?;
+    if let Some(from) = cursor.dedup.take() {
+        let mut expired =
+            tables.keys(TableName::DedupExpiry, &from, &keys::time_bytes(now), COMPACTED_MAX)?;
         for key in &expired {
             tables.remove(TableName::DedupExpiry, key);
             tables.remove(TableName::Dedup, &key[8..]);
         }
         cursor.compacted.dedup += expired.len() as u64;
-        cursor.dedup_done = expired.len() < COMPACTED_MAX;
+        cursor.dedup = (expired.len() == COMPACTED_MAX).then(|| expired.pop()).flatten();
         return Ok(cursor);
     }
     let Some(from) = cursor.ended.take() else { return Ok(cursor) };

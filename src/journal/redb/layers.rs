@@ -17,8 +17,50 @@ use crate::{keys, rows};
 /// A key. Most fit into the tree's nodes: a search compares many keys, and would otherwise wait for memory at each.
 type LayerKey = SmallVec<[u8; 64]>;
 
-/// Writes to one table; `None`: the key was removed.
-type TableWrites = BTreeMap<LayerKey, Option<Box<[u8]>>>;
+/// Writes to one table.
+type TableWrites = BTreeMap<LayerKey, RowWrite>;
+
+/// A table, a key, and its value; `None`: the key was removed.
+pub(super) type LayerRow<'l> = (TableName, &'l [u8], Option<&'l [u8]>);
+
+/// The last write to a key.
+#[derive(Debug)]
+pub(super) enum RowWrite {
+    /// A value for a key that is known not to exist below this layer.
+    Insert(Box<[u8]>),
+    /// A value for a key that may exist below this layer.
+    Put(Box<[u8]>),
+    Remove,
+}
+
+impl RowWrite {
+    /// Returns the value; `None`: the key was removed.
+    pub(super) fn value(&self) -> Option<&[u8]> {
+        match self {
+            Self::Insert(value) | Self::Put(value) => Some(value),
+            Self::Remove => None,
+        }
+    }
+}
+
+/// Adds a write to those of a table. A row that comes and goes within one layer, as most effects and timers do, leaves nothing behind:
+/// every search for what is due would have to step over its removal.
+fn add_write(table: &mut TableWrites, key: LayerKey, later: RowWrite) {
+    let mut earlier = match table.entry(key) {
+        btree_map::Entry::Vacant(place) => {
+            place.insert(later);
+            return;
+        }
+        btree_map::Entry::Occupied(earlier) => earlier,
+    };
+    let is_new = matches!(earlier.get(), RowWrite::Insert(_));
+    match later {
+        RowWrite::Remove if is_new => earlier.remove(),
+        RowWrite::Remove => earlier.insert(RowWrite::Remove),
+        RowWrite::Insert(value) | RowWrite::Put(value) if is_new => earlier.insert(RowWrite::Insert(value)),
+        RowWrite::Insert(value) | RowWrite::Put(value) => earlier.insert(RowWrite::Put(value)),
+    };
+}
 
 /// A sequence of writes, reduced to the last one for each key.
 #[derive(Debug, Default)]
@@ -33,16 +75,29 @@ impl Layer {
 
     /// Returns the writes to a table in the order of their keys; `None`: the key was removed.
     pub(super) fn iter_writes(&self, name: TableName) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
-        self.tables[name as usize].iter().map(|(key, value)| (key.as_slice(), value.as_deref()))
+        self.tables[name as usize].iter().map(|(key, value)| (key.as_slice(), value.value()))
     }
 
-    /// Returns the last write to `key`, if there is one: a value, or `None` if the key was removed.
-    pub(super) fn get(&self, name: TableName, key: &[u8]) -> Option<&Option<Box<[u8]>>> {
+    /// Returns all writes, table by table in the order of their keys.
+    pub(super) fn iter_rows(&self) -> impl Iterator<Item = LayerRow<'_>> {
+        let rows_of = |name| self.iter_writes(name).map(move |(key, value)| (name, key, value));
+        TableName::ALL.into_iter().flat_map(rows_of)
+    }
+
+    /// Returns the last write to `key`, if there is one.
+    pub(super) fn get(&self, name: TableName, key: &[u8]) -> Option<&RowWrite> {
         self.tables[name as usize].get(key)
     }
 
+    /// Writes a value, or removes the key.
     pub(super) fn put(&mut self, name: TableName, key: &[u8], value: Option<&[u8]>) {
-        self.tables[name as usize].insert(LayerKey::from_slice(key), value.map(Into::into));
+        let write = value.map_or(RowWrite::Remove, |value| RowWrite::Put(value.into()));
+        add_write(&mut self.tables[name as usize], LayerKey::from_slice(key), write);
+    }
+
+    /// Writes a value for a key that does not exist.
+    pub(super) fn insert(&mut self, name: TableName, key: &[u8], value: &[u8]) {
+        add_write(&mut self.tables[name as usize], LayerKey::from_slice(key), RowWrite::Insert(value.into()));
     }
 
     /// Adds later writes, which replace earlier ones.
@@ -51,17 +106,17 @@ impl Layer {
             if table.is_empty() {
                 *table = later;
             } else {
-                table.extend(later);
+                for (key, write) in later {
+                    add_write(table, key, write);
+                }
             }
         }
     }
 
     /// Appends the layer to `bytes`: for each write the table, the key, and the value or its absence, with their lengths.
     pub(super) fn encode(&self, bytes: &mut Vec<u8>) {
-        for name in TableName::ALL {
-            for (key, value) in self.iter_writes(name) {
-                encode_row(bytes, name, key, value);
-            }
+        for (name, key, value) in self.iter_rows() {
+            encode_row(bytes, name, key, value);
         }
     }
 
@@ -162,7 +217,7 @@ impl<'v> TableView<'v> {
         make: impl FnOnce(&[u8]) -> R,
     ) -> Result<Option<R>, TransactionFailure> {
         if let Some(written) = self.layers.iter().flatten().find_map(|layer| layer.get(key)) {
-            return Ok(written.as_deref().map(make));
+            return Ok(written.value().map(make));
         }
         Ok(self.disk.get(key)?.map(|value| make(value.value())))
     }
@@ -224,7 +279,7 @@ impl<'v> TableView<'v> {
     }
 }
 
-type LayerIter<'v> = Peekable<btree_map::Range<'v, LayerKey, Option<Box<[u8]>>>>;
+type LayerIter<'v> = Peekable<btree_map::Range<'v, LayerKey, RowWrite>>;
 
 /// Returns the smallest next key in any layer, with its newest write.
 fn find_next_write<'v>(laid: &mut [LayerIter<'v>]) -> Option<(&'v [u8], Option<&'v [u8]>)> {
@@ -233,7 +288,7 @@ fn find_next_write<'v>(laid: &mut [LayerIter<'v>]) -> Option<(&'v [u8], Option<&
         if let Some((key, value)) = layer.peek()
             && least.is_none_or(|(least, _)| key.as_slice() < least)
         {
-            least = Some((key.as_slice(), value.as_deref()));
+            least = Some((key.as_slice(), value.value()));
         }
     }
     least
@@ -254,7 +309,41 @@ mod tests {
         layer
     }
 
+    #[test]
+    fn a_row_that_comes_and_goes_leaves_nothing_behind() {
+        let mut active = Layer::default();
+        active.insert(TableName::Records, &[1], &[1]);
+        active.absorb(layer(&[(1, Some(2))]));
+        active.absorb(layer(&[(1, None)]));
+        assert!(active.is_empty(), "{active:?}");
+    }
+
     proptest! {
+        #[test]
+        fn groups_with_inserts_read_the_same_in_memory_and_from_the_log(
+            below in prop::collection::btree_map(0..4_u8, any::<u8>(), 0..4),
+            groups in prop::collection::vec(prop::collection::vec((0..4_u8, any::<Option<u8>>()), 0..6), 0..6),
+        ) {
+            let (mut model, mut active, mut replayed) = (below.clone(), Layer::default(), Layer::default());
+            for writes in groups {
+                let (mut group, mut bytes) = (Layer::default(), Vec::new());
+                for (key, value) in writes {
+                    match (model.remove(&key), value) {
+                        (None, Some(value)) => group.insert(TableName::Records, &[key], &[value]),
+                        _ => group.put(TableName::Records, &[key], value.as_ref().map(std::slice::from_ref)),
+                    }
+                    model.extend(value.map(|value| (key, value)));
+                }
+                group.encode(&mut bytes);
+                replayed.decode(&bytes).unwrap();
+                active.absorb(group);
+            }
+            for (layer, key) in [&active, &replayed].into_iter().flat_map(|layer| (0..4).map(move |key| (layer, key))) {
+                let written = layer.get(TableName::Records, &[key]).map(|write| write.value().map(|value| value[0]));
+                prop_assert_eq!(written.unwrap_or_else(|| below.get(&key).copied()), model.get(&key).copied());
+            }
+        }
+
         #[test]
         fn what_is_laid_over_the_tables_reads_as_if_it_were_written_there(
             disk in prop::collection::vec((0..12_u8, any::<u8>()), 0..8),

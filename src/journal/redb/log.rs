@@ -246,6 +246,11 @@ impl WriteAheadLog {
         self.place + group_size(self.frame.len() - HEADER) <= self.region
     }
 
+    /// Returns the bytes that are written in the current region, and its size.
+    pub(super) fn measure_region(&self) -> (u64, u64) {
+        (self.place, self.region)
+    }
+
     /// Writes and flushes the prepared group, and returns its identity. After an error the log must be reopened.
     pub(super) fn write(&mut self) -> Result<LastGroup, TransactionFailure> {
         assert!(self.frame.starts_with(&[0; HEADER]), "a group must be prepared, and written only once");

@@ -14,11 +14,13 @@ use parking_lot::RwLock;
 use syncline_actors::id::SHARDS;
 use syncline_base::clock;
 use syncline_base::secret::private;
+use syncline_base::telemetry::sample::sampled;
 
 use super::backup::BackupView;
 use super::control::{ControlFile, ControlFileState, ExpectedFiles, control_path, find_mismatch};
 use super::layers::{Layer, PendingLayers, StoreView};
 use super::log::{LastGroup, LogMark, UnappliedWrites, WriteAheadLog};
+use super::paced::{RegionFill, settle_in_slices};
 use super::refusal::{
     explain_damage, explain_error, explain_io_error, refuse, refuse_incomplete, refuse_missing,
 };
@@ -37,6 +39,8 @@ type Opener = Box<dyn Fn() -> Result<OpenedStore, Error> + Send + Sync>;
 /// A store that was just opened.
 pub(super) struct OpenedStore {
     database: Database,
+    /// The file of the tables, opened a second time to flush it.
+    file: Option<File>,
     log: WriteAheadLog,
     held: UnappliedWrites,
     control: ControlFile,
@@ -47,6 +51,8 @@ pub(super) struct OpenedStore {
 /// A store in use: the tables, and the writes that only the log holds.
 struct LayeredStore {
     database: Arc<Database>,
+    /// The file of the tables, opened a second time to flush it.
+    file: Option<Arc<File>>,
     layers: PendingLayers,
     /// `None` in a store that is only read.
     control: Option<ControlFile>,
@@ -72,7 +78,7 @@ impl SharedStore {
     /// Shares a store that was just opened; `opener` opens it again. Also returns the log and, if the last process ended while it was writing
     /// a part of the log to the tables, the mark up to which that part goes. Until it is written, that part is laid over the tables.
     pub(super) fn new(opened: OpenedStore, opener: Opener) -> (Self, WriteAheadLog, Option<LogMark>) {
-        let OpenedStore { database, log, held, control, is_damaged } = opened;
+        let OpenedStore { database, file, log, held, control, is_damaged } = opened;
         if is_damaged {
             tracing::error!(
                 alarm = true,
@@ -88,7 +94,12 @@ impl SharedStore {
                 (layers.frozen, under_way) = (Some(Arc::new(layer)), Some(mark));
             }
         }
-        let store = LayeredStore { database: Arc::new(database), layers, control: Some(control) };
+        let store = LayeredStore {
+            database: Arc::new(database),
+            file: file.map(Arc::new),
+            layers,
+            control: Some(control),
+        };
         (Self::from_store(store, opener, is_damaged), log, under_way)
     }
 
@@ -183,13 +194,14 @@ impl SharedStore {
         })
     }
 
-    /// Writes the frozen layer to the tables: everything that the log holds up to `mark`.
-    pub(super) fn settle_frozen(&self, mark: LogMark) -> Result<(), TransactionFailure> {
-        let (database, frozen) =
-            self.with_store(|store| Ok((store.database.clone(), store.layers.frozen.clone())))?;
+    /// Writes the frozen layer to the tables: everything that the log holds up to `mark`. Keeps pace with `fill`.
+    pub(super) fn settle_frozen(&self, mark: LogMark, fill: &RegionFill) -> Result<(), TransactionFailure> {
+        let (database, file, frozen) = self.with_store(|store| {
+            Ok((store.database.clone(), store.file.clone(), store.layers.frozen.clone()))
+        })?;
         debug_assert!(frozen.is_some(), "a region must be frozen before it is marked as applied");
         let layer = frozen.unwrap_or_default();
-        settle(&database, &layer, mark)?;
+        settle_in_slices(&database, file.as_deref(), &layer, mark, fill)?;
         drop(database); // whoever closes the store must hold the last reference
         self.change_store(|store| {
             let settled = store.layers.frozen.take();
@@ -221,7 +233,7 @@ impl SharedStore {
     /// Creates a store for reading only: `layer` is laid over the contents of `database`. It is not reopened when it fails.
     pub(super) fn read_only(database: Database, layer: Layer) -> Self {
         let layers = PendingLayers { active: layer, frozen: None };
-        let store = LayeredStore { database: Arc::new(database), layers, control: None };
+        let store = LayeredStore { database: Arc::new(database), file: None, layers, control: None };
         Self::from_store(store, Box::new(|| Err(not_open_error().into_error())), false)
     }
 
@@ -235,21 +247,22 @@ impl SharedStore {
     /// without having written the data, so it must be written elsewhere.
     pub(super) fn reopen(&self) -> Option<WriteAheadLog> {
         drop(self.replace_store(None));
-        let opened = (self.opener)().and_then(|OpenedStore { database, mut log, held, control, .. }| {
-            for (mark, layer) in held {
-                settle(&database, &layer, mark).map_err(TransactionFailure::into_error)?;
-            }
-            log.switch_region();
-            let (database, control) = (Arc::new(database), Some(control));
-            Ok((LayeredStore { database, layers: PendingLayers::default(), control }, log))
-        });
+        let opened =
+            (self.opener)().and_then(|OpenedStore { database, file, mut log, held, control, .. }| {
+                for (mark, layer) in held {
+                    settle(&database, &layer, mark).map_err(TransactionFailure::into_error)?;
+                }
+                log.switch_region();
+                let (database, file, control) = (Arc::new(database), file.map(Arc::new), Some(control));
+                Ok((LayeredStore { database, file, layers: PendingLayers::default(), control }, log))
+            });
         match opened {
             Ok((store, log)) => {
                 self.replace_store(Some(store));
                 Some(log)
             }
             Err(error) => {
-                tracing::error!(%error, "the store did not open again; the next call tries once more");
+                sampled!(error, "", %error, "the store did not open again; the next call tries once more");
                 None
             }
         }
@@ -292,7 +305,9 @@ pub(super) fn open_file(path: &Path, options: &RedbOptions) -> Result<OpenedStor
         let _ = private::restrict(file);
     }
     flush_directory(path)?;
-    attach_log(path, database, files, options)
+    // On other systems a flush through this file could hide a failure from the database library.
+    let file = cfg!(target_os = "linux").then(|| File::open(path).ok()).flatten();
+    Ok(OpenedStore { file, ..attach_log(path, database, files, options)? })
 }
 
 /// Returns the path of the log that belongs to the store at `path`.
@@ -354,7 +369,7 @@ fn attach_log(
         settle(&database, &identity, LogMark { in_use: true, ..mark }).map_err(refuse_failed)?;
     }
     let is_damaged = contents.is_some_and(|contents| contents.is_damaged);
-    Ok(OpenedStore { database, log, held, control, is_damaged })
+    Ok(OpenedStore { database, file: None, log, held, control, is_damaged })
 }
 
 /// Reads the store's id and log mark from `database`; the log and the control file must match them.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ::redb::{Database, Durability, TableDefinition, WriteTransaction};
 
 use super::TransactionFailure;
-use super::layers::{Layer, StoreView, TableView};
+use super::layers::{Layer, LayerRow, StoreView, TableView};
 use super::log::LogMark;
 
 /// Keys and values are plain bytes, so that no release of the database library can change the stored format.
@@ -131,22 +131,22 @@ impl<'t> TableBatch<'t> {
         read: impl FnOnce(&[u8]) -> R,
     ) -> Result<Option<R>, TransactionFailure> {
         match self.group.get(name, key) {
-            Some(written) => Ok(written.as_deref().map(read)),
+            Some(written) => Ok(written.value().map(read)),
             None => self.open_rows(name)?.get(key, read),
         }
     }
 
-    /// Writes `value` and returns the replaced value, converted by `read`.
-    pub(super) fn replace<R>(
+    /// Writes a value for a key that does not exist.
+    pub(super) fn insert(
         &mut self,
         name: TableName,
         key: &[u8],
         value: &[u8],
-        read: impl FnOnce(&[u8]) -> R,
-    ) -> Result<Option<R>, TransactionFailure> {
-        let old = self.get(name, key, read)?;
-        self.put(name, key, value);
-        Ok(old)
+    ) -> Result<(), TransactionFailure> {
+        let is_new = !cfg!(debug_assertions) || self.get(name, key, |_| ())?.is_none();
+        debug_assert!(is_new, "a removal would leave the old row in table `{}`", name.table_name());
+        self.group.insert(name, key, value);
+        Ok(())
     }
 
     /// Writes a value.
@@ -248,27 +248,33 @@ pub(super) fn write(
 ) -> Result<(), TransactionFailure> {
     let mut transaction = database.begin_write()?;
     make_durable(&mut transaction);
-    for name in TableName::ALL {
-        let mut written = layer.iter_writes(name).peekable();
-        let mark = mark.filter(|_| matches!(name, TableName::Meta));
-        if written.peek().is_none() && mark.is_none() {
-            continue;
-        }
+    write_rows(&transaction, layer.iter_rows())?;
+    if let Some(mark) = mark {
+        let mut meta = transaction.open_table(TableName::Meta.definition())?;
+        let before = meta.insert(MARK, mark.to_bytes().as_slice())?;
+        let before = before.and_then(|before| LogMark::read(before.value())).unwrap_or_default();
+        let is_later = (mark.generation, mark.number) >= (before.generation, before.number);
+        assert!(is_later, "what the tables have of the log would be applied a second time");
+    }
+    transaction.commit()?;
+    Ok(())
+}
+
+/// Writes `rows` within `transaction`. A table is opened once for all its rows that follow each other.
+pub(super) fn write_rows<'l>(
+    transaction: &WriteTransaction,
+    rows: impl Iterator<Item = LayerRow<'l>>,
+) -> Result<(), TransactionFailure> {
+    let mut rows = rows.peekable();
+    while let Some(&(name, ..)) = rows.peek() {
         let mut table = transaction.open_table(name.definition())?;
-        for (key, value) in written {
+        while let Some((_, key, value)) = rows.next_if(|(next, ..)| *next == name) {
             match value {
                 Some(value) => drop(table.insert(key, value)?),
                 None => drop(table.remove(key)?),
             }
         }
-        if let Some(mark) = mark {
-            let before = table.insert(MARK, mark.to_bytes().as_slice())?;
-            let before = before.and_then(|before| LogMark::read(before.value())).unwrap_or_default();
-            let is_later = (mark.generation, mark.number) >= (before.generation, before.number);
-            assert!(is_later, "what the tables have of the log would be applied a second time");
-        }
     }
-    transaction.commit()?;
     Ok(())
 }
 

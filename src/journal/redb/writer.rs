@@ -3,12 +3,13 @@
 //! Each call sees the writes of earlier calls in its group, and is answered after the flush. A refused call writes nothing and does not
 //! affect others. If the group cannot be written, all its calls fail as unavailable, and the store is reopened before the next group, which
 //! settles what was written. When a region of the log is full, its contents go into the tables on a separate thread while new groups are
-//! written.
+//! written (`paced`).
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
+use syncline_base::telemetry::sample::sampled;
 use tokio::sync::{mpsc, oneshot};
 
 use super::TransactionFailure;
@@ -16,6 +17,7 @@ use super::backup::BackupView;
 use super::layers::Layer;
 use super::log::{LogMark, WriteAheadLog};
 use super::open::SharedStore;
+use super::paced::RegionFill;
 use super::tables::TableBatch;
 use crate::Error;
 
@@ -102,6 +104,8 @@ pub(super) struct Writer {
     log: Option<WriteAheadLog>,
     /// The thread that writes a full region of the log to the tables.
     settling: Option<JoinHandle<Result<(), TransactionFailure>>>,
+    /// Sets the pace of that thread.
+    fill: Arc<RegionFill>,
 }
 
 fn collect_message(
@@ -129,7 +133,7 @@ fn collect_message(
 
 impl Writer {
     pub(super) fn new(shared: Arc<SharedStore>, log: WriteAheadLog) -> Self {
-        Self { shared, log: Some(log), settling: None }
+        Self { shared, log: Some(log), settling: None, fill: Arc::default() }
     }
 
     /// Runs jobs until the queue is closed. First starts to write the part of the log up to `under_way` to the tables. Returns the result
@@ -171,7 +175,7 @@ impl Writer {
             group.drain(..).for_each(|job| job.answer(None));
             return;
         };
-        tracing::error!(%failure, jobs = group.len(), "group not written");
+        sampled!(error, "", %failure, jobs = group.len(), "group not written");
         // Reopen before answering, so that callers that replay at once read what was really written.
         self.reopen();
         for (place, job) in group.drain(..).enumerate() {
@@ -214,7 +218,10 @@ impl Writer {
         if !log.has_room() {
             self.switch_region()?;
         }
-        let last = self.log.as_mut().expect("switching regions keeps it").write()?;
+        let log = self.log.as_mut().expect("switching regions keeps it");
+        let last = log.write()?;
+        let (used, size) = log.measure_region();
+        self.fill.set(used, size);
         self.shared.publish(group, last)
     }
 
@@ -254,9 +261,10 @@ impl Writer {
     /// Starts a thread that writes the frozen part to the tables.
     fn settle(&mut self, mark: LogMark) -> Result<(), TransactionFailure> {
         assert!(self.settling.is_none(), "regions must be applied to the tables one at a time");
-        let shared = self.shared.clone();
+        self.fill = Arc::default();
+        let (shared, fill) = (self.shared.clone(), self.fill.clone());
         let work = move || {
-            catch_unwind(AssertUnwindSafe(|| shared.settle_frozen(mark)))
+            catch_unwind(AssertUnwindSafe(|| shared.settle_frozen(mark, &fill)))
                 .unwrap_or_else(|panic| Err(TransactionFailure::from_panic(panic.as_ref())))
         };
         let thread = std::thread::Builder::new().name("journal-tables".to_owned()).spawn(work);
@@ -269,6 +277,7 @@ impl Writer {
     /// Waits until the frozen part is in the tables.
     fn wait_until_settled(&mut self) -> Result<(), TransactionFailure> {
         let Some(thread) = self.settling.take() else { return Ok(()) };
+        self.fill.hurry();
         thread.join().unwrap_or_else(|panic| Err(TransactionFailure::from_panic(panic.as_ref())))
     }
 }
