@@ -25,6 +25,10 @@ use super::cluster::Router;
 /// Time between two rounds of deletion.
 const EVERY: Duration = Duration::from_mins(1);
 
+/// Time between two compactions of the metrics. Until then histograms keep every value, and a thread that serves requests counts them all at
+/// once.
+const METRICS_EVERY: Duration = Duration::from_secs(2);
+
 /// Delay of the first check after the start, when the node has more important work.
 const CHECK_AFTER: Duration = Duration::from_mins(10);
 
@@ -99,12 +103,12 @@ impl Maintenance {
 
     /// Runs until `stop`.
     pub(super) async fn run(self: Arc<Self>, metrics: Arc<Metrics>, stop: watch::Receiver<bool>) {
-        tokio::join!(self.delete(&metrics, stop.clone()), self.check(stop));
+        tokio::join!(compact_metrics(&metrics, stop.clone()), self.delete(stop.clone()), self.check(stop));
     }
 
     // ---- deletion ----
 
-    async fn delete(&self, metrics: &Metrics, mut stop: watch::Receiver<bool>) {
+    async fn delete(&self, mut stop: watch::Receiver<bool>) {
         // Report a disagreement at the start, not a minute later.
         if let Err(error) = self.check_clocks(true).await {
             tracing::debug!(%error, "clocks not compared yet");
@@ -114,7 +118,6 @@ impl Maintenance {
                 () = tokio::time::sleep(EVERY) => {}
                 _ = stop.wait_for(|stop| *stop) => return,
             }
-            metrics.run_upkeep();
             if let Err(error) = self.delete_once().await {
                 tracing::warn!(%error, "old data not deleted; trying again in the next round");
             }
@@ -268,6 +271,17 @@ impl Maintenance {
         if let Err(error) = router.deliver(envelope, Priority::INSIDE).await {
             tracing::error!(%error, "exception about the store not written");
         }
+    }
+}
+
+/// Compacts the values that histograms have recorded, until `stop`.
+async fn compact_metrics(metrics: &Metrics, mut stop: watch::Receiver<bool>) {
+    loop {
+        tokio::select! {
+            () = tokio::time::sleep(METRICS_EVERY) => {}
+            _ = stop.wait_for(|stop| *stop) => return,
+        }
+        metrics.run_upkeep();
     }
 }
 
