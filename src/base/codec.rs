@@ -31,6 +31,9 @@ pub const RECORD: &[u8] = b"SYNL\x01\x01";
 const HEADER: usize = 12;
 const CHECKSUM: usize = 4;
 
+/// Bytes that most frames fit into, apart from the evidence of a record.
+const USUAL_SIZE: usize = 512;
+
 /// Limit for the decoder's memory. bincode counts an integer by its size in memory, up to eight times its bytes here; with a lower limit,
 /// some valid frames could not be read.
 const CLAIM_MAX: usize = 8 * PAYLOAD_MAX;
@@ -154,9 +157,11 @@ pub enum Error {
 
 /// Encodes a record. Also returns its hash, which the next record stores as `prev`.
 pub fn encode_record(record: &Record) -> Result<(Bytes, Hash), Error> {
-    let frame = encode(FrameSchema::Record, record)?;
+    let evidence = record.envelope.evidence.as_ref().map_or(0, |evidence| evidence.body.0.len());
+    let mut frame = Vec::with_capacity(USUAL_SIZE + evidence);
+    encode_into(&mut frame, FrameSchema::Record, record)?;
     let hash = Hash::of(&frame[HEADER..frame.len() - CHECKSUM]);
-    Ok((frame, hash))
+    Ok((frame.into(), hash))
 }
 
 /// Decodes a record. Hostile bytes cause an error, never a panic.
@@ -181,7 +186,7 @@ pub fn decode_state<T: DeserializeOwned>(frame: &[u8]) -> Result<T, Error> {
 
 /// Encodes `value` as a frame of type `schema`, in one growing allocation.
 pub fn encode<T: Serialize>(schema: FrameSchema, value: &T) -> Result<Bytes, Error> {
-    let mut frame = Vec::with_capacity(512);
+    let mut frame = Vec::with_capacity(USUAL_SIZE);
     encode_into(&mut frame, schema, value)?;
     Ok(frame.into())
 }

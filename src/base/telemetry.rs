@@ -17,6 +17,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use http::StatusCode;
 use metrics::{Label, counter, gauge};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
 use parking_lot::Mutex;
@@ -483,7 +484,8 @@ pub fn record_http_request(route: &str, method: &str, status: u16, took: Duratio
         "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE" | "OPTIONS" => method,
         _ => "other",
     };
-    HTTP_REQUESTS.record(&[route, method, &status.to_string()], took);
+    let status = StatusCode::from_u16(status).ok();
+    HTTP_REQUESTS.record(&[route, method, status.as_ref().map_or("other", StatusCode::as_str)], took);
 }
 
 /// Counts that a limit was reached and logs it, sampled. `room` is one of `connections`, `peers`, `arriving`, `messages`.

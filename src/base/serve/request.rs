@@ -1,17 +1,21 @@
 //! Handles one request: timeout, panics of its handler, metrics and its span.
 
+use std::convert::Infallible;
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::{MatchedPath, Request, State};
+use axum::extract::{MatchedPath, Request};
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, X_CONTENT_TYPE_OPTIONS};
-use axum::http::{HeaderValue, StatusCode};
-use axum::middleware::{self, Next};
+use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use axum::routing::Route;
+use axum::routing::future::RouteFuture;
 use futures::FutureExt as _;
 use tokio::time::{Instant, timeout};
+use tower::layer::layer_fn;
+use tower::{Service as _, service_fn};
 
 use super::guesses;
 use crate::problem::HttpProblem;
@@ -25,22 +29,34 @@ const LONG: [&str; 1] = ["/v1/batches/{source}"];
 
 /// Adds a timeout and metrics to every request of `router`, matched or not.
 pub(super) fn add_limits(router: Router, request_timeout: Duration) -> Router {
-    router.layer(middleware::from_fn_with_state(request_timeout, answer))
+    // A plain service: axum's `middleware::from_fn` would copy and box the route and its future again for each request.
+    router.layer(layer_fn(move |mut next: Route| {
+        service_fn(move |request: Request| {
+            let route = request.extensions().get::<MatchedPath>().cloned();
+            let method = request.method().clone();
+            answer(route, method, request_timeout, next.call(request))
+        })
+    }))
 }
 
-async fn answer(State(request_timeout): State<Duration>, request: Request, next: Next) -> Response {
-    let route = request.extensions().get::<MatchedPath>().cloned();
+/// Runs `handler`, which does nothing before it is polled.
+async fn answer(
+    route: Option<MatchedPath>,
+    method: Method,
+    request_timeout: Duration,
+    handler: RouteFuture<Infallible>,
+) -> Result<Response, Infallible> {
     let route = route.as_ref().map_or("unmatched", MatchedPath::as_str);
-    let method = request.method().clone();
     let began = Instant::now();
     // Nothing of a request that panicked is used again, so no inconsistent state can be seen.
-    let answering = AssertUnwindSafe(next.run(request)).catch_unwind();
+    let answering = AssertUnwindSafe(handler).catch_unwind();
     let time = if LONG.contains(&route) { Duration::from_hours(24) } else { request_timeout };
     let answering = pin!(timeout(time, answering));
     let (answered, span) =
         if trace::is_on() { trace::follow_request(began, answering).await } else { (answering.await, None) };
     let mut response = match answered {
-        Ok(Ok(response)) => response,
+        Ok(Ok(Ok(response))) => response,
+        Ok(Ok(Err(never))) => match never {},
         Ok(Err(_panic)) => panic_response(route),
         Err(_elapsed) => timeout_problem(time).into_response(),
     };
@@ -54,7 +70,7 @@ async fn answer(State(request_timeout): State<Duration>, request: Request, next:
         }
         None => record(),
     }
-    if response.status() == StatusCode::UNAUTHORIZED { guesses::delay(response).await } else { response }
+    Ok(if response.status() == StatusCode::UNAUTHORIZED { guesses::delay(response).await } else { response })
 }
 
 /// Forbids caching and content sniffing of JSON answers, which contain business data. Handlers can set other values.
