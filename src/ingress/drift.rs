@@ -3,8 +3,11 @@
 //!
 //! A message without drift costs one pass over its keys, compared with names sorted in advance.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::iter::Peekable;
+use std::slice;
 
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use parking_lot::Mutex;
@@ -167,8 +170,7 @@ impl Shape {
                 let Some(known) = &self.known else { return };
                 let mut known = known.iter().peekable();
                 for (name, inner) in map.iter() {
-                    while known.next_if(|(own, _)| own < name).is_some() {}
-                    if let Some((_, shape)) = known.next_if(|(own, _)| own == name) {
+                    if let Some(shape) = advance_to(&mut known, name) {
                         shape.find_undeclared(inner, Some(&MessagePath { above: at, part: name }), found);
                     } else {
                         let part = name.replace('~', "~0").replace('/', "~1");
@@ -202,6 +204,17 @@ impl Shape {
             is_held: policy.holds(DriftKind::NewField, false),
         };
         found.into_iter().map(drift).collect()
+    }
+}
+
+/// Skips the sorted properties before `name`, and takes the one with that name if it is next. Compares each name once.
+fn advance_to<'s>(known: &mut Peekable<slice::Iter<'s, (String, Shape)>>, name: &str) -> Option<&'s Shape> {
+    loop {
+        match known.peek()?.0.as_str().cmp(name) {
+            Ordering::Less => known.next(),
+            Ordering::Equal => return known.next().map(|(_, shape)| shape),
+            Ordering::Greater => return None,
+        };
     }
 }
 

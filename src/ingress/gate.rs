@@ -3,6 +3,7 @@
 //! Nothing is dropped and nothing is guessed. A message that does not pass gets a reason, written for the person who will fix it, and the
 //! caller keeps it whole.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -441,16 +442,15 @@ fn build_envelope(
             format!("`{}` gives {}, but a key must be text or a number", send.key.source(), key.kind_name());
         return Err(GateError::Key { event_type: event_type.to_owned(), problem });
     }
-    let key = key.to_plain_text();
     let subject = send
-        .subject(&source.name, &key)
+        .subject(&source.name, &borrow_text(&key))
         .map_err(|error| GateError::Key { event_type: event_type.to_owned(), problem: error.to_string() })?;
     let data = send.map.eval(scope).map_err(|error| GateError::Mapping {
         event_type: event_type.to_owned(),
         problem: describe_with_fix(&error, error.hint.as_deref()),
     })?;
     let time = match &send.time {
-        Some(time) => Timestamp::parse(&evaluate(time, scope, event_type)?.to_plain_text()),
+        Some(time) => Timestamp::parse(&borrow_text(&evaluate(time, scope, event_type)?)),
         None => None,
     };
     let correlation_id = match &send.correlation {
@@ -481,6 +481,11 @@ fn build_envelope(
         body,
         evidence: Some(received.evidence.clone()),
     }))
+}
+
+/// Returns [`Value::to_plain_text`], without a copy if the value is text.
+fn borrow_text(value: &Value) -> Cow<'_, str> {
+    value.as_text().map_or_else(|| Cow::Owned(value.to_plain_text()), Cow::Borrowed)
 }
 
 fn evaluate(expr: &Expr, scope: &Scope<'_>, event_type: &str) -> Result<Value, GateError> {

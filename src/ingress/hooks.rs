@@ -60,6 +60,9 @@ const CONCURRENT_MAX: usize = 32;
 /// Maximum weight of the content that is shown of a message in quarantine, so that its record always fits.
 const CONTENT_MAX: usize = 4 << 20;
 
+/// Maximum length of the content type that evidence keeps, in bytes.
+const CONTENT_TYPE_MAX: usize = 128;
+
 /// A refused webhook request.
 pub(super) struct WebhookProblem(HttpProblem);
 
@@ -692,7 +695,9 @@ impl VerifiedRequest<'_> {
 
     fn content_type(&self) -> Option<Arc<str>> {
         let text = self.parts.headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
-        Some(sanitize_content_type(text).chars().take(128).collect::<String>().into())
+        let text = sanitize_content_type(text);
+        // The text of a header is ASCII, so it can be cut anywhere.
+        Some(text.get(..CONTENT_TYPE_MAX).unwrap_or(text).into())
     }
 
     fn build_evidence(&self, message: &RawMessage<'_>, context: &WebhookContext<'_>) -> Evidence {

@@ -53,11 +53,14 @@ impl AckCounter {
     /// Counts an acknowledged message of `source`.
     pub(super) fn count(&self, source: &str, duplicate: bool) {
         let mut all = self.lock();
-        let one = all.entry(source_label(source).to_owned()).or_default();
-        if duplicate {
-            one.duplicate += 1;
-        } else {
-            one.new += 1;
+        let add = |one: &mut AckCounts| {
+            one.duplicate += u64::from(duplicate);
+            one.new += u64::from(!duplicate);
+        };
+        // Only the first message of a source copies its name.
+        match all.get_mut(source_label(source)) {
+            Some(one) => add(one),
+            None => add(all.entry(source_label(source).to_owned()).or_default()),
         }
     }
 

@@ -30,6 +30,13 @@ impl Json for BorrowedJson {
 /// A number with all its digits.
 pub(super) struct Number<'a>(&'a Value);
 
+/// Converts a decimal of few digits to the nearest double without writing and parsing it: both operands are exact, so the division rounds once.
+fn divide_out(number: &Value) -> Option<f64> {
+    let Value::Decimal(decimal) = number else { return None };
+    let digits = i32::try_from(decimal.mantissa()).ok()?;
+    Some(f64::from(digits) / f64::from(10_u32.checked_pow(decimal.scale())?))
+}
+
 impl JsonNumber for Number<'_> {
     fn as_u64(&self) -> Option<u64> {
         if let Value::Int(int) = self.0 { u64::try_from(*int).ok() } else { None }
@@ -40,7 +47,7 @@ impl JsonNumber for Number<'_> {
     }
 
     fn as_f64(&self) -> Option<f64> {
-        self.to_number().as_f64()
+        divide_out(self.0).or_else(|| self.to_number().as_f64())
     }
 
     fn as_str(&self) -> Cow<'_, str> {
@@ -255,6 +262,14 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn a_short_decimal_becomes_the_double_that_its_text_names(whole in -99_999..99_999_i32, fraction in "[0-9]{0,3}[1-9]") {
+            let text = format!("{whole}.{fraction}");
+            let number = Value::from_json(text.as_bytes(), 64).unwrap();
+            let parsed = text.parse::<f64>().unwrap();
+            prop_assert_eq!(divide_out(&number).map(f64::to_bits), Some(parsed.to_bits()));
+        }
+
         #[test]
         fn a_value_of_ours_is_judged_as_the_json_it_was_read_from(instance in instance()) {
             let value = Value::from_json(instance.to_string().as_bytes(), 1 << 20).unwrap();
