@@ -34,8 +34,10 @@ const IDLE_MAX: Duration = Duration::from_mins(5);
 /// Mails that are searched at once, so that no answer grows with the mailbox.
 const SEARCH_MAX: u32 = 5000;
 
-/// Maximum number of mails in one answer. Together they have at most [`PART_MAX`] bytes.
-const MAILS_MAX: usize = 128;
+/// Maximum number of mails in one answer, which takes up to six round trips. Together they have at most [`PART_MAX`] bytes.
+///
+/// A command with all their UIDs must stay below 8,192 bytes (RFC 7162, 4), and the answer below the default `response_max`.
+const MAILS_MAX: usize = 512;
 
 /// The answer to a call.
 #[derive(Serialize)]

@@ -24,6 +24,9 @@ use crate::source::MailRule;
 /// Maximum bytes of a mail, unless the source has a `body_max`. Gmail and Microsoft 365 take about as much.
 const MAIL_MAX: usize = 36 << 20;
 
+/// Maximum bytes of a mail that is parsed without a change of threads.
+const INLINE_MAX: usize = 16 << 10;
+
 /// A part of a mail: what was read of the mail before, the content, and true if the mail ends with it.
 type MailPart = (Option<OpenFile>, Vec<u8>, bool);
 
@@ -46,6 +49,19 @@ pub(super) fn write_cursor(cursor: &FolderCursor, stored_before: Vec<String>) ->
     let mut members = serde_json::to_value(cursor).expect("it has text and numbers only");
     members["stored_before"] = stored_before.into();
     members.to_string()
+}
+
+/// Parses a whole mail. The error says why it cannot be read, also if the parser panics.
+async fn parse_mail(raw: &Bytes) -> Result<ReceivedMail, String> {
+    let parsed = if raw.len() <= INLINE_MAX {
+        let content: &[u8] = raw;
+        std::panic::catch_unwind(|| ReceivedMail::parse(content)).ok()
+    } else {
+        // Decoding and hashing many megabytes would hold up other requests.
+        let shared = raw.clone();
+        tokio::task::spawn_blocking(move || ReceivedMail::parse(&shared)).await.ok()
+    };
+    parsed.unwrap_or_else(|| Err("it cannot be read".to_owned()))
 }
 
 /// Stores the messages for one entity, one after the other. Returns the place of each one's mail, and its fate.
@@ -147,10 +163,7 @@ impl Ingress {
             });
         }
         let raw = Bytes::from(raw);
-        let shared = raw.clone();
-        // Decoding and hashing many megabytes would hold up other requests.
-        let mail = tokio::task::spawn_blocking(move || ReceivedMail::parse(&shared)).await;
-        let mail = mail.unwrap_or_else(|_panic| Err("it cannot be read".to_owned()));
+        let mail = parse_mail(&raw).await;
         let mail = match mail.and_then(|mail| rule.check(&mail).map(|()| mail)) {
             Ok(mail) => mail,
             Err(why) => return self.leave_mail(receiver, file, &raw, &why).await,
