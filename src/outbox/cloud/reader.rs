@@ -178,10 +178,12 @@ impl<Q: LeasingQueue> LeaseKeeper<Q> {
     }
 
     fn receive_ahead(&mut self) {
-        let in_memory = self.leases.len() + self.deleting.values().sum::<usize>();
+        // Only the receipt of a stored message is in memory, so receiving waits for deletions only when they fall behind.
+        let behind = self.deleting.values().sum::<usize>().saturating_sub(self.prefetch);
+        let taken = self.leases.len() + behind;
         let (calls_max, wait) = if self.is_busy { (RECEIVING_MAX, BUSY_WAIT) } else { (1, IDLE_WAIT) };
         while self.receiving.len() < calls_max
-            && in_memory + (self.receiving.len() + 1) * self.batch <= self.prefetch
+            && taken + (self.receiving.len() + 1) * self.batch <= self.prefetch
         {
             let (queue, batch) = (self.queue.clone(), self.batch);
             self.receiving.spawn(async move {

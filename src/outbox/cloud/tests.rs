@@ -15,6 +15,8 @@ use crate::queue::QueuedMessage;
 struct NotingQueue {
     waiting: Arc<Mutex<VecDeque<u32>>>,
     changes: Arc<Mutex<Vec<String>>>,
+    /// True if no deletion ever ends.
+    is_stuck: bool,
 }
 
 impl NotingQueue {
@@ -47,6 +49,9 @@ impl LeasingQueue for NotingQueue {
 
     async fn delete(&self, receipts: &[String]) -> Result<(), WireError> {
         self.changes.lock().push(format!("delete {}", receipts.join(" ")));
+        if self.is_stuck {
+            std::future::pending::<()>().await;
+        }
         Ok(())
     }
 
@@ -81,6 +86,20 @@ async fn no_more_than_prefetch_messages_are_in_memory() {
     reader.settle(&[true; 5]).await.unwrap();
     sleep(Duration::from_secs(1)).await;
     assert_eq!(reader.count_waiting().await, Ok(85));
+}
+
+#[tokio::test(start_paused = true)]
+async fn receiving_waits_for_deletions_only_when_they_fall_behind() {
+    let mut reader =
+        open(NotingQueue { is_stuck: true, ..NotingQueue::with_messages(100) }, 9).await.unwrap();
+    for waiting in [91, 82] {
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(reader.count_waiting().await, Ok(waiting));
+        assert_eq!(reader.next(9).await.unwrap().len(), 9);
+        reader.settle(&[true; 9]).await.unwrap();
+    }
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(reader.count_waiting().await, Ok(82));
 }
 
 #[test]
