@@ -2,6 +2,8 @@
 
 moto serves requests in threads without a lock, decides once for a whole long poll which groups are blocked, and hands out the last
 message of a group first when all have timed out. Here one request runs at a time, and each look at a queue sees one moment.
+
+moto also counts a whole queue several times for each message that is sent or received. Here it counts only when it is asked to.
 """
 
 import logging
@@ -16,6 +18,9 @@ from werkzeug.serving import run_simple
 
 turn = threading.Condition()
 receive_at_once = models.SQSBackend.receive_message
+get_any_attributes = models.SQSBackend.get_queue_attributes
+ALL_ATTRIBUTES = models.Queue.BASE_ATTRIBUTES
+COUNTS = {name for name in ALL_ATTRIBUTES if name.startswith("ApproximateNumberOf")}
 moto = DomainDispatcherApplication(create_backend_app)
 
 
@@ -32,11 +37,21 @@ def receive_message(backend, name, count, wait, *others):
         turn.wait(0.1)
 
 
+def get_queue_attributes(backend, queue_name, attribute_names):
+    if not {"All", *COUNTS}.intersection(attribute_names or []):
+        return get_any_attributes(backend, queue_name, attribute_names)
+    with mock.patch.object(models.Queue, "BASE_ATTRIBUTES", ALL_ATTRIBUTES):
+        return get_any_attributes(backend, queue_name, attribute_names)
+
+
 def serve(environ, start_response):
     with turn:
         return list(moto(environ, start_response))
 
 
 models.SQSBackend.receive_message = receive_message
+models.SQSBackend.get_queue_attributes = get_queue_attributes
+models.Queue.BASE_ATTRIBUTES = [name for name in ALL_ATTRIBUTES if name not in COUNTS]
+models.unix_time_millis = lambda: time.time() * 1000
 logging.getLogger("werkzeug").setLevel(logging.WARNING)
 run_simple("127.0.0.1", int(sys.argv[1]), serve, threaded=True)

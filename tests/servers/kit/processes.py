@@ -203,6 +203,14 @@ class Server:
         finally:
             _signal_all(family, signal.SIGCONT)
 
+    def measure_cpu_seconds(self):
+        """Returns the processor time of its processes so far, with that of their children that have ended."""
+        ticks = 0
+        for pid in _list_family(self.process.pid):
+            with contextlib.suppress(OSError):
+                ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
+        return ticks / os.sysconf("SC_CLK_TCK")
+
     def read_log(self):
         return self.log.read_text(errors="replace")
 

@@ -52,7 +52,7 @@ class Imap(System):
     name = "imap"
     body = "body.headers"
     size_messages = 20_000
-    speed_messages = 5_000
+    speed_messages = 10_000
 
     def __init__(self, folder, more_config=""):
         super().__init__(folder)

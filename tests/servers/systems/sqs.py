@@ -12,8 +12,8 @@ REGION, ACCOUNT = "eu-central-1", "123456789012"
 class Sqs(System):
     name = "sqs"
     keeps_data = False
-    # moto looks at every message of a queue for each call.
-    size_messages = speed_messages = 3_000
+    # moto looks at every message of a queue for each message that is sent or deleted.
+    size_messages = speed_messages = 2_000
     has_output = True
 
     def __init__(self, folder):
@@ -65,6 +65,11 @@ class Sqs(System):
         entries = [self.build_entry(message["id"], message["key"], json.dumps(message)) for message in messages]
         for first in range(0, len(entries), 10):
             assert not self.sqs.send_message_batch(QueueUrl=self.inbox, Entries=entries[first : first + 10]).get("Failed")
+
+    def send_bulk(self, messages):
+        # With a backlog, moto can take longer than the timeout to serve the calls that wait, and would deliver the same messages for ever.
+        self.sqs.set_queue_attributes(QueueUrl=self.inbox, Attributes={"VisibilityTimeout": "60"})
+        self.send(messages)
 
     def send_poison(self):
         self.sqs.send_message_batch(QueueUrl=self.inbox, Entries=[self.build_entry("broken", "poison-0", "{")])
