@@ -118,7 +118,12 @@ impl Maintenance {
                 () = tokio::time::sleep(EVERY) => {}
                 _ = stop.wait_for(|stop| *stop) => return,
             }
-            if let Err(error) = self.delete_once().await {
+            // A round takes minutes if much has expired. What it leaves is deleted after the next start.
+            let deleted = tokio::select! {
+                deleted = self.delete_once() => deleted,
+                _ = stop.wait_for(|stop| *stop) => return,
+            };
+            if let Err(error) = deleted {
                 tracing::warn!(%error, "old data not deleted; trying again in the next round");
             }
         }
