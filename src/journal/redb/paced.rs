@@ -1,8 +1,9 @@
 //! Writes a full region of the log to the tables in small slices, at the pace at which the other region fills.
 //!
 //! Written at once, a region takes a whole core for seconds and ends with a flush of hundreds of megabytes, behind which the flushes of the
-//! log wait. Slices spread both over the time that there is. Only the last commit is durable, so after a crash the tables have all of the
-//! region or none of it.
+//! log wait. Slices spread both over the time that there is. Only the last commit is durable, and only it moves the mark. Earlier slices
+//! become durable too if the database is closed after a failure. That is harmless: the log still has the region, and writing its rows again
+//! gives the same tables.
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -68,8 +69,8 @@ impl RegionFill {
     }
 }
 
-/// Writes `layer` and the mark up to which the log is applied: both or neither. Durable when it returns. `file` is the file of the tables,
-/// opened a second time.
+/// Writes `layer`, then the mark up to which the log is applied. Durable when it returns. `file` is the file of the tables, opened a second
+/// time.
 pub(super) fn settle_in_slices(
     database: &Database,
     file: Option<&File>,
