@@ -8,6 +8,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
 
 use syncline_base::telemetry::sample::sampled;
 use tokio::sync::{mpsc, oneshot};
@@ -26,6 +27,11 @@ const GROUP_MAX: usize = 512;
 
 /// Approximate maximum size of a group, in bytes.
 const GROUP_BYTES_MAX: usize = 8 << 20;
+
+/// The least time between the beginnings of two groups while several callers write at once (commit delay). A fast disk would otherwise be
+/// flushed for every one or two calls, and the flushes and wake-ups would fill the CPU at half of the highest rate. A caller that is alone
+/// never waits, nor does anyone on a disk whose flush takes this long.
+const GROUP_INTERVAL: Duration = Duration::from_millis(1);
 
 /// A message to the writing thread.
 pub(super) enum WriterMessage {
@@ -148,11 +154,16 @@ impl Writer {
             self.log = None;
         }
         let (mut group, mut asking) = (Vec::with_capacity(GROUP_MAX), ViewRequests::new());
+        let mut next_group_at = Instant::now();
         while let Some(message) = queue.blocking_recv() {
+            std::thread::sleep(next_group_at.saturating_duration_since(Instant::now()));
             let mut bytes = collect_message(&mut group, &mut asking, message, queue);
             while group.len() < GROUP_MAX && bytes < GROUP_BYTES_MAX {
                 let Ok(message) = queue.try_recv() else { break };
                 bytes += collect_message(&mut group, &mut asking, message, queue);
+            }
+            if (2..GROUP_MAX).contains(&group.len()) && bytes < GROUP_BYTES_MAX {
+                next_group_at = Instant::now() + GROUP_INTERVAL;
             }
             self.write(&mut group);
             for reply in asking.drain(..) {
