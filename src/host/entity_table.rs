@@ -40,7 +40,7 @@ pub(super) struct TableContent {
 struct LruOrder {
     /// Entities with an actor, including one that is finishing.
     hot: BTreeMap<u64, EntityId>,
-    /// Entities at rest. All were used less recently than those in `hot`.
+    /// Entities at rest. They leave memory before those in `hot`.
     at_rest: BTreeMap<u64, EntityId>,
     ticks: u64,
 }
@@ -302,7 +302,7 @@ impl TableContent {
 }
 
 impl LruOrder {
-    /// Returns all entities, least recently used first.
+    /// Returns the entities at rest and then those with an actor, each least recently used first.
     fn ids(&self) -> impl Iterator<Item = &EntityId> {
         self.at_rest.values().chain(self.hot.values())
     }

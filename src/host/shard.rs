@@ -28,6 +28,10 @@ pub(super) struct ShardActor;
 /// Maximum number of sweeps within the time after which an unused entity rests.
 const SWEEPS: u32 = 16;
 
+/// With more actors than this in a shard, an entity that was just loaded rests as soon as it has answered. Most of those get no second
+/// message soon, and their idle actors would take more memory than all states together.
+const MANY_ACTORS: usize = 16;
+
 /// The state of a shard's actor.
 pub(super) struct ShardState {
     core: Arc<Core>,
@@ -187,6 +191,7 @@ impl ShardState {
         room: OwnedSemaphorePermit,
         resident: Option<LoadedEntity>,
     ) -> Result<(), ActorProcessingErr> {
+        let is_new_in_memory = resident.is_none();
         let arguments = EntityArgs {
             core: self.core.clone(),
             shard: myself.clone(),
@@ -203,6 +208,8 @@ impl ShardState {
         self.core.set_in_memory(self.id, table.count_in_memory());
         if self.draining.is_some() {
             self.evict(&mut table, &id);
+        } else if is_new_in_memory && self.children.len() > MANY_ACTORS {
+            table.deactivate(&id);
         }
         drop(table);
         self.schedule_sweep(myself, self.core.config.rest_after.min(self.core.config.idle));
@@ -300,7 +307,11 @@ impl ShardState {
         {
             let awaited =
                 self.entity_table.lock().set_at_rest(&id, EntityAtRest { resident, room: child.room });
-            return if awaited { self.reactivate(myself, &id).await } else { Ok(()) };
+            if awaited {
+                return self.reactivate(myself, &id).await;
+            }
+            self.evict_if_idle(&id);
+            return Ok(());
         }
         self.remove_from_order(&mut self.entity_table.lock(), tick);
         match end {
