@@ -327,6 +327,34 @@ async fn an_entity_at_rest_wakes_unchanged_and_loses_no_message() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_shard_with_many_actors_keeps_only_those_of_entities_that_come_back() {
+    let mut world = World::new();
+    world.config.snapshot_tail = 1; // an actor that ends leaves a snapshot
+    let host = world.host().await;
+    let keys = (0..).map(|n| format!("P{n}")).filter(|key| parcel(key).shard() == parcel("P0").shard());
+    let keys: Vec<String> = keys.take(40).collect();
+    let count_snapshots = async |seq| {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        let mut count = 0;
+        for key in &keys {
+            let stored = world.memory.load(&parcel(key)).await.expect("it is read");
+            count += usize::from(stored.snapshot.is_some_and(|snapshot| snapshot.seq == seq));
+        }
+        count
+    };
+    for key in &keys {
+        host.deliver(world.begin_event(key), Priority::OUTSIDE).await.expect("taken in");
+    }
+    assert_eq!(count_snapshots(1).await, 24, "all but 16 rest after their first message");
+    for key in &keys {
+        host.deliver(world.scan_event(key, 1), Priority::OUTSIDE).await.expect("taken in");
+    }
+    assert_eq!(count_snapshots(2).await, 0, "after the second, all keep their actors");
+    let stats = host.stats();
+    assert_eq!((stats.resident, stats.kinds["parcel"].recorded, stats.kinds["parcel"].rebuilt), (40, 80, 0));
+}
+
+#[tokio::test(start_paused = true)]
 async fn entities_at_rest_are_evicted_for_room_or_when_idle_and_are_handed_over() {
     let mut world = World::new();
     world.config.rest_after = Duration::from_millis(50);
