@@ -1,12 +1,17 @@
-"""What scripts/bench and scripts/compare share: servers that are started and stopped, and loads that are measured. For Linux."""
+"""The parts that scripts/bench, compare, spike and soak share: servers, loads, tables and pictures. For Linux; standard library only."""
 
 import base64
 import collections
 import contextlib
 import hmac
+import html
+import http.client
 import itertools
 import json
+import math
 import os
+import re
+import resource
 import select
 import shutil
 import signal
@@ -15,7 +20,6 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -23,7 +27,7 @@ KEY = os.urandom(32)
 SECRET = "whsec_" + base64.b64encode(KEY).decode()
 RUNS = itertools.count(1)
 PORTS = set()
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+MIB = 1 << 20
 
 
 class Failure(Exception):
@@ -34,6 +38,30 @@ def say(text):
     print(text, file=sys.stderr, flush=True)
 
 
+def read_setting(name, default=None):
+    return os.environ.get(name) or default
+
+
+def parse_seconds(text):
+    """Parses `90`, `90s`, `10m` or `1h30m`."""
+    if not re.fullmatch(r"(\d+[hms] ?)+|\d+", text):
+        sys.exit(f"{text!r} is not a duration; write e.g. 90s, 10m or 2h")
+    return sum(int(count) * {"h": 3600, "m": 60}.get(unit, 1) for count, unit in re.findall(r"(\d+)([hms]?)", text))
+
+
+def run_main(main):
+    """Exits with the code that `main` returns, or with the text of its failure."""
+    try:
+        sys.exit(main())
+    except Failure as error:
+        sys.exit(str(error))
+
+
+def build_production(*packages):
+    command = "cargo build --profile production --locked --quiet --bins".split()
+    subprocess.run([*command, *(f"--package={name}" for name in packages)], cwd=ROOT, check=True)
+
+
 def run_git(*arguments):
     """Returns the output of git, or an empty text if it fails."""
     try:
@@ -41,6 +69,9 @@ def run_git(*arguments):
     except OSError:
         return ""
     return done.stdout.strip() if done.returncode == 0 else ""
+
+
+# ---- servers ----
 
 
 def find_port():
@@ -61,7 +92,7 @@ def wait_until(condition, what, seconds=60):
         try:
             if condition():
                 return
-        except OSError as error:
+        except (OSError, http.client.HTTPException) as error:
             last = f": {error}"
         time.sleep(0.02)
     raise Failure(f"waited {seconds} s in vain until {what}{last}")
@@ -82,38 +113,49 @@ class Place(contextlib.ExitStack):
 class Server:
     """A process that answers on a port."""
 
-    def __init__(self, place, port, command, variables=None):
-        self.port, self.command, self.log = port, [str(word) for word in command], place.folder / f"{port}.log"
-        self.folder = place.folder
+    def __init__(self, place, port, command, variables=None, name=None):
+        self.place, self.port, self.command = place, port, [str(word) for word in command]
+        self.log = place.folder / f"{name or port}.log"
         self.variables = {**os.environ, "SYNCLINE_LOAD_SECRET": SECRET, **(variables or {})}
+        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
         self.start()
         place.callback(self.stop)
 
     def start(self):
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                self.command, cwd=self.folder, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                self.command, cwd=self.place.folder, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
 
     def stop(self):
+        self.connection.close()
         self.process.terminate()  # A program that records a profile writes it when it ends by itself.
         try:
             self.process.wait(10)
         except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+            self.kill()
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+        self.connection.close()
+
+    def fail(self, reason):
+        raise Failure(f"{self.command[0]} {reason}; the end of its log:\n{self.log.read_text(errors='replace')[-4000:]}")
+
+    def check_running(self):
+        if self.process.poll() is not None:
+            self.fail(f"ended with code {self.process.returncode}")
 
     def wait_until_ready(self, path=None):
         def answers():
-            if self.process.poll() is not None:
-                raise Failure(f"{self.command[0]} ended:\n{self.log.read_text(errors='replace')[-2000:]}")
+            self.check_running()
             if path:
-                self.ask(path)
-            else:
-                socket.create_connection(("127.0.0.1", self.port)).close()
+                return self.request(path)[0] == 200
+            socket.create_connection(("127.0.0.1", self.port)).close()
             return True
 
-        wait_until(answers, f"{self.command[0]} is ready")
+        wait_until(answers, f"{self.command[0]} is ready", 120)
         return self
 
     def build_url(self, path=""):
@@ -122,9 +164,30 @@ class Server:
     def build_headers(self):
         return {}
 
-    def ask(self, path):
-        with HTTP.open(urllib.request.Request(self.build_url(path), headers=self.build_headers()), timeout=30) as answer:
-            return answer.read().decode()
+    def request(self, path):
+        """Returns the status and body of a GET. Tries twice, because servers close idle connections. For one thread at a time."""
+        for is_last in (False, True):
+            try:
+                self.connection.request("GET", path, headers=self.build_headers())
+                answer = self.connection.getresponse()
+                return answer.status, answer.read().decode()
+            except (OSError, http.client.HTTPException):
+                self.connection.close()
+                if is_last:
+                    raise
+
+    def ask(self, path, may_be_missing=False):
+        """Returns the body of a GET, or None if it may be missing and is. Waits while the server is busy."""
+        for _ in range(100):
+            status, body = self.request(path)
+            if status not in (429, 503):
+                break
+            time.sleep(0.2)
+        if status == 404 and may_be_missing:
+            return None
+        if status != 200:
+            self.fail(f"answered {path} with {status} {body[:300]}")
+        return body
 
     def read_cpu(self):
         """Returns the CPU time so far, in seconds."""
@@ -139,15 +202,21 @@ class Server:
                     return int(line.split()[1])
         return 0
 
+    def read_memory(self, name):
+        """Returns `VmRSS` or `VmHWM`, in bytes."""
+        size = self.read_number("status", name) * 1024
+        self.check_running()
+        return size
+
 
 class Node(Server):
     """A node with an empty data directory."""
 
-    def __init__(self, place, program, settings=(), config=ROOT / "benches/load", variables=None):
-        port = find_port()
+    def __init__(self, place, program, settings=(), config=ROOT / "benches/load", variables=None, port=None, name=None):
+        port = port or find_port()
         self.data = place.folder / f"data-{port}"
         settings = [f"node.config_dir={config}", f"node.data_dir={self.data}", f"http.listen=127.0.0.1:{port}", *settings]
-        super().__init__(place, port, [program, "run", *(word for one in settings for word in ("--set", one))], variables)
+        super().__init__(place, port, [program, "run", *(word for one in settings for word in ("--set", one))], variables, name)
 
     def wait_until_ready(self, path="/readyz"):
         return super().wait_until_ready(path)
@@ -161,31 +230,89 @@ class Node(Server):
         lines = (line for line in self.ask("/metrics").splitlines() if line.startswith((name + "{", name + " ")))
         return sum(float(line.rpartition(" ")[2]) for line in lines if label in line)
 
+    def measure_store(self):
+        """Returns the bytes that the store takes on disk."""
+        size = 0
+        for file in self.data.rglob("*"):
+            with contextlib.suppress(FileNotFoundError):
+                size += file.stat().st_blocks * 512
+        return size
+
+    def list_exceptions(self):
+        return json.loads(self.ask("/v1/exceptions"))["items"]
+
     def check_applied(self):
         """Fails if messages were put aside instead of applied: the figures would not be those of the node's work."""
-        items = json.loads(self.ask("/v1/exceptions"))["items"]
-        if items:
+        if items := self.list_exceptions():
             raise Failure(f"the node has exceptions, e.g. {items[0]}")
 
 
-def run_load(generator, servers, seconds, rate=None, connections=256, entities=10_000, source="load", options=()):
-    """Runs `syncline load` against each server at once, in a closed loop unless there is a rate. Returns the reports."""
-    loads = []
-    try:
-        for server in servers:
-            run = next(RUNS)
-            command = [generator, "load", server.build_url(f"/hooks/{source}"), "--json", "--run-id", f"run{run}", "--seed", run]
-            command += ["--duration", f"{round(seconds * 1000)}ms", "--connections", connections, "--entities", entities, *options]
-            command += ["--closed"] if rate is None else ["--rate", max(1, round(rate))]
-            variables = {**os.environ, "SYNCLINE_LOAD_SECRET": SECRET}
-            loads.append(subprocess.Popen([str(word) for word in command], env=variables, stdout=subprocess.PIPE, text=True))
-        return [json.loads(load.communicate(timeout=seconds + 120)[0]) for load in loads]
-    except (ValueError, subprocess.TimeoutExpired) as error:
-        raise Failure(f"the generator made no report: {error}") from error
-    finally:
-        for load in loads:
-            load.kill()
-            load.wait()
+class Lab(Place):
+    """A place with a copy of benches/load, for a script that has the variables SYNCLINE, SET, PORT and KEEP."""
+
+    def __init__(self):
+        if not read_setting("SYNCLINE"):
+            build_production("syncline")
+        self.program = Path(read_setting("SYNCLINE", ROOT / "target/production/syncline")).resolve()
+        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        super().__init__()
+        self.config = shutil.copytree(ROOT / "benches/load", self.folder / "config")
+        if keep := read_setting("KEEP"):
+            self.callback(self.copy_reports, keep)
+
+    def copy_reports(self, to):
+        os.makedirs(to, exist_ok=True)
+        for file in [*self.folder.glob("*.json"), *self.folder.glob("*.log")]:
+            shutil.copy(file, to)
+
+    def start_node(self, *settings):
+        """Returns a ready node with these settings and those of $SET."""
+        settings = ["log.level=warn", *settings, *read_setting("SET", "").split()]
+        if port := int(read_setting("PORT", 0)):
+            socket.create_server(("127.0.0.1", port)).close()  # Fails if another server would answer instead.
+        return Node(self, self.program, settings, self.config, port=port, name="node").wait_until_ready()
+
+
+# ---- loads ----
+
+
+class Load:
+    """A run of `syncline load` against a source of a server. It begins at once."""
+
+    def __init__(self, program, server, name, source, *arguments):
+        self.server, self.name, self.file = server, name, server.place.folder / f"{name}.json"
+        command = [program, "load", server.build_url(f"/hooks/{source}"), "--json", "--run-id", name, *arguments]
+        with self.file.open("w") as report:
+            self.process = subprocess.Popen(map(str, command), env={**os.environ, "SYNCLINE_LOAD_SECRET": SECRET}, stdout=report)
+        server.place.callback(self.kill)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def read_report(self, seconds=None):
+        """Waits for the end, at most `seconds`, and returns the report."""
+        try:
+            code = self.process.wait(seconds)
+        except subprocess.TimeoutExpired as error:
+            raise Failure(f"the generator `{self.name}` did not end within {seconds} s") from error
+        self.server.check_running()
+        if code != 0:
+            raise Failure(f"the generator `{self.name}` ended with code {code}")
+        return json.loads(self.file.read_text())
+
+
+def run_load(generator, servers, seconds, rate=None, connections=256, entities=10_000, options=()):
+    """Loads each server at once, in a closed loop unless there is a rate. Returns the reports.
+
+    An open loop adds no connections either. So it stays below `limits.in_flight_requests`, and a stall of the server shows as latency
+    instead of as refusals, which no percentile includes.
+    """
+    arguments = ["--duration", f"{round(seconds * 1000)}ms", "--connections", connections, "--entities", entities, *options]
+    arguments += ["--closed"] if rate is None else ["--rate", max(1, round(rate)), "--connections-max", connections]
+    loads = [Load(generator, server, f"run{run}", "load", "--seed", run, *arguments) for server, run in zip(servers, RUNS)]
+    return [load.read_report(seconds + 120) for load in loads]
 
 
 BODY = (
@@ -276,3 +403,122 @@ def send(server, path, entities, seconds=float("inf"), rate=None, connections=25
         for connection in [*idle, *busy]:
             connection.close()
     return latencies
+
+
+# ---- tables ----
+
+
+def format_ms(us):
+    return "–" if us is None else f"{us / 1000:,.1f} ms"
+
+
+def format_latency(percentiles, *keys):
+    return ", ".join(format_ms((percentiles or {}).get(f"{key}_us")) for key in keys)
+
+
+def format_counts(counts):
+    return ", ".join(f"{count:,} × {name}" for name, count in counts.items()) or "none"
+
+
+Row = collections.namedtuple("Row", "title value goal is_met", defaults=("", None))
+# In the goal of a row that is neither met nor missed for this reason. scripts/bench looks for it.
+TOO_SHORT = "run too short to judge"
+
+
+def print_table(title, rows):
+    """Prints rows as Markdown, and returns the exit code: 1 if a goal is missed."""
+    print(f"| {title} | measured | goal | |\n| --- | ---: | ---: | --- |")
+    for row in rows:
+        print(f"| {row.title} | {row.value} | {row.goal} | { {True: 'met', False: '**missed**', None: ''}[row.is_met] } |")
+    return int(any(row.is_met is False for row in rows))
+
+
+# ---- pictures ----
+
+
+BLUE, ORANGE, RED, GREEN, GREY = "#3366cc", "#e69f00", "#c0392b", "#00876c", "#b8bec6"
+# `style` is "area" (stacked on the areas before it), "line" or "dashes". `values` has None where nothing was measured.
+Curve = collections.namedtuple("Curve", "name colour style values")
+Panel = collections.namedtuple("Panel", "title curves is_log", defaults=(False,))
+WIDTH, LEFT, RIGHT, PANEL_HEIGHT = 860, 64, 836, 140
+
+
+def choose_step(span, count):
+    """Returns a round step that divides `span` into at most `count` parts."""
+    power = 10 ** math.floor(math.log10(span / count))
+    return next(power * factor for factor in (1, 2, 5, 10) if power * factor * count >= span)
+
+
+def draw_text(x, y, text, more=""):
+    return f'<text x="{x:.1f}" y="{y:.1f}" {more}>{html.escape(text)}</text>'
+
+
+def draw_panel(panel, top, xs):
+    """Returns the elements of a panel. Value n is drawn from xs[n] to xs[n + 1]."""
+    stack, curves = [0] * (len(xs) - 1), []
+    for curve in panel.curves:
+        if curve.style == "area":
+            stack = [below + value for below, value in zip(stack, curve.values)]
+            curves.insert(0, curve._replace(values=stack))
+        else:
+            curves.append(curve)
+    values = [value for curve in curves for value in curve.values if value] or [1]
+    if panel.is_log:
+        low = math.floor(math.log10(min(values)))
+        ticks, scale = [10**n for n in range(low, math.floor(math.log10(max(values))) + 2)], math.log10
+    else:
+        step = choose_step(max(values), 5)
+        ticks, scale = [step * n for n in range(math.ceil(max(values) / step) + 1)], float
+
+    def to_y(value):
+        return top + PANEL_HEIGHT * (scale(ticks[-1]) - scale(max(value, ticks[0]))) / (scale(ticks[-1]) - scale(ticks[0]))
+
+    parts = [draw_text(LEFT, top - 12, panel.title, 'font-weight="bold"')]
+    for tick in ticks:
+        parts.append(f'<path d="M{LEFT} {to_y(tick):.1f}H{RIGHT}" stroke="#dde1e6"/>')
+        parts.append(draw_text(LEFT - 8, to_y(tick) + 4, f"{tick:,g}", 'text-anchor="end"'))
+    for curve in curves:
+        path, is_joined = "", False
+        for n, value in enumerate(curve.values):
+            if value is not None:
+                path += f"V{to_y(value):.1f}" if is_joined else f"M{xs[n]:.1f} {to_y(value):.1f}"
+                path += f"H{xs[n + 1]:.1f}"
+            is_joined = value is not None
+        if curve.style == "area":
+            parts.append(f'<path d="{path}V{top + PANEL_HEIGHT}H{xs[0]:.1f}Z" fill="{curve.colour}"/>')
+        elif path:
+            dashes = ' stroke-dasharray="4 3"' if curve.style == "dashes" else ""
+            parts.append(f'<path d="{path}" fill="none" stroke="{curve.colour}" stroke-width="1.5"{dashes}/>')
+    x = RIGHT
+    for curve in reversed([curve for curve in panel.curves if curve.name]):
+        x -= 6.8 * len(curve.name) + 32
+        height = 10 if curve.style == "area" else 2
+        parts.append(f'<rect x="{x + 8:.1f}" y="{top - 16 - height / 2}" width="12" height="{height}" fill="{curve.colour}"/>')
+        parts.append(draw_text(x + 24, top - 12, curve.name))
+    return parts
+
+
+def write_picture(out, name, title, edges, unit, shade, panels):
+    """Writes panels over one time axis as SVG to the file `out`, or to `name` if `out` is a directory.
+
+    Value n of each curve lasts from edges[n] to edges[n + 1]. `shade` is a span of time to highlight.
+    """
+    def to_x(at):
+        return LEFT + (RIGHT - LEFT) * at / edges[-1]
+
+    height, step = 70 + len(panels) * (PANEL_HEIGHT + 60), choose_step(edges[-1], 12)
+    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" '
+             'font-family="sans-serif" font-size="12" fill="#222">',
+             f'<title>{html.escape(title)}</title><rect width="100%" height="100%" fill="#fff"/>',
+             draw_text(LEFT, 28, title, 'font-size="15" font-weight="bold"')]
+    for n, panel in enumerate(panels):
+        top, left, right = 72 + n * (PANEL_HEIGHT + 60), to_x(shade[0]), to_x(shade[1])
+        parts.append(f'<rect x="{left:.1f}" y="{top}" width="{right - left:.1f}" height="{PANEL_HEIGHT}" fill="#f4f5f7"/>')
+        parts += draw_panel(panel, top, [to_x(edge) for edge in edges])
+        for tick in (step * k for k in range(int(edges[-1] / step) + 1)):
+            parts.append(draw_text(to_x(tick), top + PANEL_HEIGHT + 16, f"{tick:g}", 'text-anchor="middle"'))
+    parts += [draw_text((LEFT + RIGHT) / 2, height - 20, unit, 'text-anchor="middle"'), "</svg>\n"]
+    file = Path(out) / name if Path(out).is_dir() else Path(out)
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text("\n".join(parts), encoding="utf-8")
+    say(f"wrote {file}")
