@@ -34,7 +34,7 @@ struct Running {
 
 impl Running {
     async fn start(router: Router, limits: HttpLimits, drain_for: Duration) -> Self {
-        Self::serve(listener(None).await, router, limits, drain_for)
+        Self::serve(listener(None), router, limits, drain_for)
     }
 
     fn serve(listener: HttpListener, router: Router, limits: HttpLimits, drain_for: Duration) -> Self {
@@ -55,8 +55,8 @@ impl Running {
     }
 }
 
-async fn listener(tls: Option<(&Path, &Path)>) -> HttpListener {
-    HttpListener::bind(([127, 0, 0, 1], 0).into(), tls).await.expect("a port is free")
+fn listener(tls: Option<(&Path, &Path)>) -> HttpListener {
+    HttpListener::bind(([127, 0, 0, 1], 0).into(), tls).expect("a port is free")
 }
 
 fn hello() -> Router {
@@ -205,8 +205,8 @@ async fn a_request_carries_the_address_of_its_peer() {
 
 #[tokio::test]
 async fn an_address_in_use_is_explained() {
-    let first = listener(None).await;
-    let error = HttpListener::bind(first.address(), None).await.unwrap_err().to_string();
+    let first = listener(None);
+    let error = HttpListener::bind(first.address(), None).unwrap_err().to_string();
     assert_eq!(
         error,
         format!(
@@ -214,7 +214,7 @@ async fn an_address_in_use_is_explained() {
             first.address()
         )
     );
-    let error = HttpListener::bind("192.0.2.1:7171".parse().unwrap(), None).await.unwrap_err().to_string();
+    let error = HttpListener::bind("192.0.2.1:7171".parse().unwrap(), None).unwrap_err().to_string();
     assert!(
         error.starts_with("192.0.2.1:7171 is not an address of this machine; set http.listen"),
         "{error}"
@@ -259,7 +259,7 @@ impl Pair {
 #[tokio::test]
 async fn tls_speaks_http_2_and_http_1() {
     let pair = Pair::new();
-    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem")))).await;
+    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem"))));
     let running = Running::serve(listener, hello(), LIMITS, LONG);
     let name = ServerName::try_from("localhost").unwrap();
 
@@ -286,7 +286,7 @@ async fn tls_speaks_http_2_and_http_1() {
 #[tokio::test]
 async fn a_handshake_that_never_starts_is_cut() {
     let pair = Pair::new();
-    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem")))).await;
+    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem"))));
     let limits = HttpLimits { header_timeout: Duration::from_millis(50), ..LIMITS };
     let running = Running::serve(listener, hello(), limits, LONG);
     assert_eq!(rest(&mut running.connect().await).await, "");
@@ -295,7 +295,7 @@ async fn a_handshake_that_never_starts_is_cut() {
 #[tokio::test]
 async fn unfinished_handshakes_make_room_for_others() {
     let pair = Pair::new();
-    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem")))).await;
+    let listener = listener(Some((&pair.path("cert.pem"), &pair.path("key.pem"))));
     let running = Running::serve(listener, hello(), HttpLimits { connections_max: 4, ..LIMITS }, LONG);
     let mut silent = Vec::new();
     for _ in 0..16 {
@@ -328,7 +328,7 @@ async fn invalid_certificate_or_key_files_are_explained() {
         (&empty, &key, "http.tls.cert", "no PEM block `BEGIN CERTIFICATE`"),
     ] {
         let address = ([127, 0, 0, 1], 0).into();
-        let error = HttpListener::bind(address, Some((cert, key))).await.unwrap_err().to_string();
+        let error = HttpListener::bind(address, Some((cert, key))).unwrap_err().to_string();
         let file = if place.ends_with("key") { key } else { cert };
         assert!(error.starts_with(&format!("{place} = {}: ", file.display())), "{error}");
         assert!(error.contains(said), "{said}: {error}");
@@ -377,4 +377,15 @@ async fn an_unknown_token_is_answered_late_and_others_are_not() {
     let ((guessed, late), (right, at_once)) = tokio::join!(guess(), known());
     assert!(guessed.starts_with("HTTP/1.1 401") && late >= Duration::from_secs(1), "{late:?}: {guessed}");
     assert!(right.ends_with("hello") && at_once < late, "{at_once:?}");
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_burst_of_connections_waits_to_be_accepted() {
+    let listener = listener(None);
+    let mut waiting = Vec::new();
+    while waiting.len() < 300 {
+        let connected = timeout(LONG, TcpStream::connect(listener.address())).await;
+        waiting.push(connected.expect("the queue has room").expect("it listens"));
+    }
 }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 
 use crate::secret::renew::Renewal;
@@ -28,6 +28,10 @@ use tls::HttpCertificate;
 
 /// Pause after a failed `accept`, e.g. for lack of file descriptors. Some will be free soon.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(500);
+
+/// The number of connections that may wait to be accepted. With the usual 128, a burst of new connections overflows the queue, and the
+/// clients try again only after a second.
+const BACKLOG: u32 = 4_096;
 
 /// The limits for clients.
 #[derive(Debug, Clone, Copy)]
@@ -102,7 +106,7 @@ impl HttpListener {
     ///
     /// # Errors
     /// If the address cannot be bound or a file cannot be used. The message names the fix.
-    pub async fn bind(address: SocketAddr, tls: Option<(&Path, &Path)>) -> Result<Self, Error> {
+    pub fn bind(address: SocketAddr, tls: Option<(&Path, &Path)>) -> Result<Self, Error> {
         let tls = tls.map(|(cert, key)| HttpCertificate::load(cert, key).map(Arc::new)).transpose()?;
         let refused = |source: io::Error| match source.kind() {
             io::ErrorKind::AddrInUse => Error::InUse(address),
@@ -110,7 +114,7 @@ impl HttpListener {
             io::ErrorKind::AddrNotAvailable => Error::Elsewhere(address),
             _ => Error::Bind { address, source },
         };
-        let socket = TcpListener::bind(address).await.map_err(refused)?;
+        let socket = listen(address).map_err(refused)?;
         let address = socket.local_addr().map_err(|source| Error::Bind { address, source })?;
         Ok(Self { socket, address, tls })
     }
@@ -183,6 +187,13 @@ impl HttpListener {
         stage.send_replace(ListenerPhase::Over);
         all_ended
     }
+}
+
+fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?; // a restart must not wait for the connections of the last process to time out
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }
 
 /// Accepts the next connection.

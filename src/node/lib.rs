@@ -405,7 +405,7 @@ impl Node {
         let is_same_process = port.is_some();
         let listener = match port {
             Some(port) => HttpListener::adopt(port, tls)?,
-            None => HttpListener::bind(settings.http.listen, tls).await?,
+            None => HttpListener::bind(settings.http.listen, tls)?,
         };
         let (address, port) = (listener.address(), Some(listener.duplicate()?));
         let metrics = Metrics::of_process();
