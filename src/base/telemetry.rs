@@ -124,7 +124,7 @@ const HTTP_REQUESTS: Metric = Metric::histogram(
 const ROOM_FULL: Metric = Metric::counter(
     "syncline_room_full_total",
     &["room"],
-    "How often a limit was reached: connections (an idle one was closed, or the next one waits), peers (the same between nodes), arriving (an incomplete body was cut off), messages (a sender got a 429 or 503)",
+    "How often a limit was reached: connections (an idle one was closed, or the next one waits), peers (the same between nodes), arriving (an incomplete body was cut off), messages (a sender got a 429 or 503 because the node was full)",
 );
 const MESSAGES: Metric = Metric::counter(
     "syncline_messages_total",
