@@ -33,7 +33,7 @@ struct Running {
 }
 
 impl Running {
-    async fn start(router: Router, limits: HttpLimits, drain_for: Duration) -> Self {
+    fn start(router: Router, limits: HttpLimits, drain_for: Duration) -> Self {
         Self::serve(listener(None), router, limits, drain_for)
     }
 
@@ -93,7 +93,7 @@ async fn ask(stream: &mut TcpStream) -> String {
 #[tokio::test]
 async fn a_client_that_is_slow_with_its_headers_is_cut() {
     let limits = HttpLimits { header_timeout: Duration::from_millis(100), ..LIMITS };
-    let running = Running::start(hello(), limits, LONG).await;
+    let running = Running::start(hello(), limits, LONG);
     for sent in ["", "P", "PRI * HTTP/2.0\r\n", "GET /hello HTTP/1.1\r\nX-Slow: ", "GET"] {
         let mut stream = running.connect().await;
         stream.write_all(sent.as_bytes()).await.unwrap();
@@ -108,7 +108,7 @@ async fn a_client_that_is_slow_with_its_headers_is_cut() {
 async fn connections_over_the_cap_wait_and_are_then_served() {
     let (router, asked, told) = make_gated_route();
     let limits = HttpLimits { connections_max: 1, ..LIMITS };
-    let running = Running::start(router, limits, LONG).await;
+    let running = Running::start(router, limits, LONG);
     let mut first = running.connect().await;
     first.write_all(REQUEST).await.unwrap();
     asked.notified().await;
@@ -126,7 +126,7 @@ async fn connections_over_the_cap_wait_and_are_then_served() {
 async fn a_request_past_its_deadline_is_answered_with_503() {
     let (router, asked, _told) = make_gated_route();
     let limits = HttpLimits { request_timeout: Duration::from_millis(50), ..LIMITS };
-    let running = Running::start(router, limits, LONG).await;
+    let running = Running::start(router, limits, LONG);
     let answer = ask(&mut running.connect().await).await.to_ascii_lowercase();
     asked.notified().await;
     assert!(answer.starts_with("http/1.1 503"), "{answer}");
@@ -141,7 +141,7 @@ async fn a_handler_that_panics_answers_500_and_the_listener_keeps_serving() {
         panic!("on purpose")
     }
     let router = hello().route("/broken", get(panics));
-    let running = Running::start(router, LIMITS, LONG).await;
+    let running = Running::start(router, LIMITS, LONG);
     let mut stream = running.connect().await;
     stream.write_all(b"GET /broken HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n").await.unwrap();
     let answer = rest(&mut stream).await;
@@ -152,7 +152,7 @@ async fn a_handler_that_panics_answers_500_and_the_listener_keeps_serving() {
 #[tokio::test]
 async fn draining_finishes_requests_in_flight_and_refuses_new_ones() {
     let (router, asked, told) = make_gated_route();
-    let running = Running::start(router, LIMITS, LONG).await;
+    let running = Running::start(router, LIMITS, LONG);
     let mut stream = running.connect().await;
     stream.write_all(b"GET /hello HTTP/1.1\r\nHost: here\r\n\r\n").await.unwrap();
     asked.notified().await;
@@ -168,7 +168,7 @@ async fn draining_finishes_requests_in_flight_and_refuses_new_ones() {
 #[tokio::test]
 async fn before_shutdown_all_requests_are_served_and_each_answer_closes_its_connection() {
     const KEPT: &[u8] = b"GET /hello HTTP/1.1\r\nHost: here\r\n\r\n";
-    let running = Running::start(hello(), LIMITS, LONG).await;
+    let running = Running::start(hello(), LIMITS, LONG);
     let mut before = running.connect().await;
     before.write_all(KEPT).await.unwrap();
     let mut answer = [0; 256];
@@ -186,7 +186,7 @@ async fn before_shutdown_all_requests_are_served_and_each_answer_closes_its_conn
 #[tokio::test]
 async fn a_request_that_outlasts_the_drain_is_cut() {
     let (router, asked, _told) = make_gated_route();
-    let running = Running::start(router, LIMITS, Duration::from_millis(50)).await;
+    let running = Running::start(router, LIMITS, Duration::from_millis(50));
     let mut stream = running.connect().await;
     stream.write_all(REQUEST).await.unwrap();
     asked.notified().await;
@@ -197,7 +197,7 @@ async fn a_request_that_outlasts_the_drain_is_cut() {
 #[tokio::test]
 async fn a_request_carries_the_address_of_its_peer() {
     let handler = async |ConnectInfo(peer): ConnectInfo<SocketAddr>| peer.to_string();
-    let running = Running::start(Router::new().route("/hello", get(handler)), LIMITS, LONG).await;
+    let running = Running::start(Router::new().route("/hello", get(handler)), LIMITS, LONG);
     let mut stream = running.connect().await;
     let own = stream.local_addr().unwrap().to_string();
     assert!(ask(&mut stream).await.ends_with(&own));
@@ -344,7 +344,7 @@ fn host() -> Router {
 
 #[tokio::test]
 async fn the_authority_of_a_request_is_its_host() {
-    let running = Running::start(host(), LIMITS, LONG).await;
+    let running = Running::start(host(), LIMITS, LONG);
     let (mut send, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(running.connect().await))
             .await
@@ -366,7 +366,7 @@ async fn an_unknown_token_is_answered_late_and_others_are_not() {
     use axum::response::IntoResponse as _;
     use syncline::problem::HttpProblem;
     let refused = async || HttpProblem::not_authenticated().mark_wrong_token().into_response();
-    let running = Running::start(hello().route("/guess", get(refused)), LIMITS, LONG).await;
+    let running = Running::start(hello().route("/guess", get(refused)), LIMITS, LONG);
     let began = tokio::time::Instant::now();
     let guess = async || {
         let mut stream = running.connect().await;

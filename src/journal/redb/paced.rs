@@ -7,9 +7,10 @@
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use ::redb::{Database, Durability};
+use tokio::time::Instant;
 
 use super::TransactionFailure;
 use super::layers::{Layer, LayerRow};

@@ -8,10 +8,11 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use syncline_base::telemetry::sample::sampled;
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use super::TransactionFailure;
 use super::backup::BackupView;

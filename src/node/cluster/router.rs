@@ -338,7 +338,7 @@ impl<'a> HolderSearch<'a> {
         if std::mem::take(&mut self.is_moving) {
             self.until = None;
         }
-        let until = *self.until.get_or_insert((now + PATIENCE).min(self.began + SEARCH_MAX));
+        let until = *self.until.get_or_insert_with(|| (now + PATIENCE).min(self.began + SEARCH_MAX));
         if now >= until {
             return false;
         }
