@@ -372,12 +372,27 @@ pub(super) fn trim(
     let Some(head) = read_head(tables, &keys::entity(entity))? else { return Ok(0) };
     let owned = keys::owner_prefix(entity, 0);
     let last = head.seq.saturating_sub(keep).min(read_snapshot_seq(tables, &owned)?.unwrap_or(0));
-    let (from, to) = (keys::record(&owned, 0), keys::record(&owned, last + 1));
+    let first = find_first_record(tables, &owned, last + 1)?;
+    let (from, to) = (keys::record(&owned, first), keys::record(&owned, last + 1));
     let old = tables.keys(TableName::Records, &from, &to, TRIMMED_MAX)?;
     for key in &old {
         tables.remove(TableName::Records, key);
     }
     Ok(old.len() as u64)
+}
+
+/// Returns the number of an entity's oldest record, or `end` if it has none before that. Bisects, because a scan would step over every
+/// removal of earlier trims that is not in the tables yet.
+fn find_first_record(tables: &mut TableBatch, owned: &[u8], end: u64) -> Result<u64, TransactionFailure> {
+    let (mut low, mut high) = (1, end);
+    while low < high {
+        let middle = low.midpoint(high);
+        match tables.get(TableName::Records, &keys::record(owned, middle), |_| ())? {
+            Some(()) => high = middle,
+            None => low = middle + 1,
+        }
+    }
+    Ok(low)
 }
 
 fn read_snapshot_seq(tables: &mut TableBatch, key: &[u8]) -> Result<Option<u64>, TransactionFailure> {
