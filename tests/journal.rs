@@ -43,6 +43,15 @@ macro_rules! on_every_journal {
                 super::suite::$law(std::sync::Arc::new(redb.unwrap())).await;
             })*
         }
+        /// With a log so small that every few appends become a sorted run.
+        mod redb_in_runs {
+            $(#[tokio::test]
+            async fn $law() {
+                let disk = super::sim::Disk::default();
+                let redb = syncline::journal::redb::Redb::open_on(move || disk.plugs(), super::sim::tiny());
+                super::suite::$law(std::sync::Arc::new(redb.unwrap())).await;
+            })*
+        }
         mod redis {
             $(#[tokio::test]
             async fn $law() {

@@ -22,6 +22,11 @@ pub(super) fn owner_prefix(entity: &EntityId, room: usize) -> Vec<u8> {
     key
 }
 
+/// Returns the [`owner_prefix`] with which `key` begins, without checking it.
+pub(super) fn find_owner_prefix(key: &[u8]) -> Option<&[u8]> {
+    key.get(..2 + key.get(2..)?.iter().position(|byte| *byte == 0)? + 1)
+}
+
 fn push_entity(key: &mut Vec<u8>, entity: &EntityId) {
     let has_zero = |text: &str| text.as_bytes().contains(&0);
     debug_assert!(

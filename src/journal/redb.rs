@@ -2,7 +2,7 @@
 //! waiting writes (group commit).
 //!
 //! An answered write is durable: it survives the end of the process and a power failure, if the disk honours flushes. Writes go into the log
-//! (`log`), are laid over the tables in memory (`layers`), and reach the tables a region of the log at a time (`paced`). A third file (`control`) identifies the two, and
+//! (`log`), are laid over the tables in memory (`layers`), and reach the tables a region of the log at a time (`paced`); the largest tables keep them in sorted `runs`. A third file (`control`) identifies the two, and
 //! shows whether the log has lost its end. Keys and values are plain bytes (`journal::keys`, `rows`), so the database library does not determine
 //! the stored format.
 
@@ -35,6 +35,7 @@ mod apply;
 mod backup;
 mod check;
 mod control;
+mod cursor;
 mod inline;
 mod layers;
 mod log;
@@ -45,6 +46,7 @@ mod pages;
 mod prepared;
 mod read;
 mod refusal;
+mod runs;
 mod salvage;
 mod tables;
 mod untouched;
@@ -93,7 +95,7 @@ impl Default for RedbOptions {
             queue_max: 4_096,
             cluster: None,
             checked_bytes: 1 << 30,
-            log_bytes: 64 << 20,
+            log_bytes: 32 << 20,
         }
     }
 }

@@ -131,7 +131,7 @@ impl ComparedStore {
         match self {
             Self::Disk(disk) => {
                 let disk = disk.clone();
-                Arc::new(Redb::open_on(move || disk.plugs(), super::sim::small()).unwrap())
+                Arc::new(Redb::open_on(move || disk.plugs(), super::sim::tiny()).unwrap())
             }
             Self::Redis(server) => {
                 assert_eq!(server.say(&["FLUSHALL"]), "OK");

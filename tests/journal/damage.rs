@@ -84,8 +84,13 @@ async fn write(journal: &SharedJournal, count: i64) {
 /// Writes such entities to a file and closes it. Half of the ended ones have been compacted, as happens over
 /// time.
 async fn write_store(place: &tempfile::TempDir, count: i64) -> PathBuf {
+    write_store_with(place, count, RedbOptions::default()).await
+}
+
+/// Like [`write_store`]. With a small log, most rows end up in sorted runs instead of B-trees.
+async fn write_store_with(place: &tempfile::TempDir, count: i64, options: RedbOptions) -> PathBuf {
     let path = place.path().join("store.redb");
-    let journal: SharedJournal = Arc::new(open(&path).unwrap());
+    let journal: SharedJournal = Arc::new(Redb::open(&path, options).unwrap());
     write(&journal, count / 2).await;
     journal.compact(at(10), at(10)).await.unwrap();
     write_more(&journal, count / 2, count).await;
@@ -163,9 +168,18 @@ async fn an_intact_store_is_reported_as_intact() {
 
 #[tokio::test]
 async fn one_flipped_bit_is_harmless_or_named_and_costs_no_entity() {
+    flip_bits(RedbOptions::default()).await;
+}
+
+#[tokio::test]
+async fn one_flipped_bit_in_sorted_runs_costs_no_entity_either() {
+    flip_bits(super::sim::small()).await;
+}
+
+async fn flip_bits(options: RedbOptions) {
     const ENTITIES: i64 = 24;
     let place = tempfile::tempdir().unwrap();
-    let path = write_store(&place, ENTITIES).await;
+    let path = write_store_with(&place, ENTITIES, options).await;
     let whole = fs::read(&path).unwrap();
     let before = states(&open(&path).unwrap(), ENTITIES).await;
     let (damaged, mended) = (place.path().join("damaged.redb"), place.path().join("mended.redb"));
@@ -240,6 +254,70 @@ async fn salvage_saves_everything_readable_from_a_badly_damaged_store_and_names_
             );
         }
     }
+}
+
+/// Returns the places of the blocks of sorted runs in the bytes of a store.
+fn find_blocks(bytes: &[u8]) -> Vec<usize> {
+    (0..bytes.len()).filter(|at| bytes[*at..].starts_with(b"SYNR")).collect()
+}
+
+#[tokio::test]
+async fn a_destroyed_block_costs_only_its_entities_and_none_starts_over() {
+    const ENTITIES: i64 = 120;
+    let place = tempfile::tempdir().unwrap();
+    let path = write_store_with(&place, ENTITIES, super::sim::small()).await;
+    let whole = fs::read(&path).unwrap();
+    let before = states(&open(&path).unwrap(), ENTITIES).await;
+    let (damaged, mended) = (place.path().join("damaged.redb"), place.path().join("mended.redb"));
+    let (blocks, mut found) = (find_blocks(&whole), 0);
+    for block in blocks.iter().step_by(blocks.len().div_ceil(24)) {
+        let mut bytes = whole.clone();
+        bytes[block + 20] ^= 0xa5;
+        remove_store(&damaged);
+        fs::write(&damaged, &bytes).unwrap();
+        if verify(&damaged).unwrap().damage.is_empty() {
+            continue; // A page that is no longer in use.
+        }
+        found += 1;
+        let salvaged = run_salvage(&damaged, &mended);
+        let lost: BTreeSet<_> = salvaged.lost.iter().filter_map(|damage| damage.entity.clone()).collect();
+        let after = states(&open(&mended).unwrap(), ENTITIES).await;
+        let changed: BTreeSet<_> =
+            before.keys().filter(|entity| after[*entity] != before[*entity]).cloned().collect();
+        assert!(changed.is_subset(&lost), "block at {block}: {changed:?} {salvaged:?}");
+        assert!(changed.len() < before.len() / 2, "block at {block}: {changed:?}");
+        remove_store(&mended);
+        let unchecked =
+            Redb::open(&damaged, RedbOptions { checked_bytes: 0, ..RedbOptions::default() }).unwrap();
+        for (entity, state) in states(&unchecked, ENTITIES).await {
+            assert!(state.is_err() || state == before[&entity], "block at {block}: {entity} is at {state:?}");
+        }
+    }
+    assert!(found > 3, "{found} of the blocks were in use");
+}
+
+#[tokio::test]
+async fn a_merge_that_meets_a_destroyed_block_stops_no_other_entity() {
+    let place = tempfile::tempdir().unwrap();
+    let path = write_store_with(&place, 24, super::sim::small()).await;
+    let mut bytes = fs::read(&path).unwrap();
+    for block in find_blocks(&bytes) {
+        bytes[block + 20] ^= 0xa5;
+    }
+    fs::write(&path, bytes).unwrap();
+    let options = RedbOptions { checked_bytes: 0, ..super::sim::small() };
+    let journal: SharedJournal = Arc::new(Redb::open(&path, options).unwrap());
+    let mut written = 0;
+    for n in 0..600 {
+        // About one key in a hundred passes each filter by chance, and then meets the damage too.
+        match journal.append(Chain::new(&format!("invoice/{n}")).next("m", 1, vec![])).await {
+            Ok(_) => written += 1,
+            Err(error) => assert!(matches!(error, Error::Corrupt(_)), "{error}"),
+        }
+    }
+    assert!(written > 500, "{written} of 600");
+    assert!(journal.is_damaged());
+    journal.close().await.unwrap();
 }
 
 /// Removes rows from a table of a closed store.

@@ -365,3 +365,33 @@ async fn a_store_that_may_not_be_written_is_refused() {
         assert!(refusal(&path, RedbOptions::default()).contains("may not read and write it"));
     }
 }
+
+#[tokio::test]
+async fn a_store_from_before_sorted_runs_is_checked_as_it_is_and_upgraded_when_it_is_opened() {
+    let place = tempfile::tempdir().unwrap();
+    let path = write_store(&place).await;
+    let database = redb::Database::open(&path).unwrap();
+    let write = database.begin_write().unwrap();
+    let table = TableDefinition::<&[u8], &[u8]>::new;
+    write.open_table(table("meta")).unwrap().insert(&b"format"[..], &2_u32.to_be_bytes()[..]).unwrap();
+    for runs in ["records.runs", "heads.runs", "dedup.runs"] {
+        assert!(write.delete_table(table(runs)).unwrap());
+    }
+    write.commit().unwrap();
+    drop(database);
+    let verified = syncline::journal::redb::verify(&path).unwrap();
+    assert_eq!((verified.entities, verified.damage), (50, vec![]));
+
+    let journal: SharedJournal = Arc::new(Redb::open(&path, super::sim::tiny()).unwrap());
+    for n in 0..50 {
+        let mut chain = Chain::new(&format!("order/{n}"));
+        let first = chain.next("m1", 1, vec![emit_effect(1, 0, "erp", 5), timer("t", 9)]);
+        chain.follow(&first);
+        let again = journal.append(chain.next("m1", 2, vec![])).await.unwrap();
+        assert!(matches!(again, syncline::journal::AppendResult::Duplicate(_)), "{again:?}");
+        chain.write(&journal, "m2", 2, vec![]).await;
+    }
+    for n in 0..50 {
+        assert_eq!(journal.load(&id(&format!("order/{n}"))).await.unwrap().tail.len(), 2, "order/{n}");
+    }
+}

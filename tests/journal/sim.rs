@@ -16,6 +16,11 @@ pub(crate) fn small() -> RedbOptions {
     RedbOptions { log_bytes: 32 << 10, ..RedbOptions::default() }
 }
 
+/// Returns options for a log that fills after a few appends, so that most rows are read from sorted runs.
+pub(crate) fn tiny() -> RedbOptions {
+    RedbOptions { log_bytes: 4 << 10, ..RedbOptions::default() }
+}
+
 /// The disk, with the three files of a store. Clones are the same disk.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Disk(Arc<Mutex<State>>);

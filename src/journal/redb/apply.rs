@@ -138,7 +138,7 @@ pub(super) fn write(
         before.is_none_or(|head| head.seq + 1 == append.seq && head.hash == append.prev),
         "a record must continue its entity's hash chain"
     );
-    tables.put(TableName::Records, &prepared.record_key, &append.frame);
+    tables.insert(TableName::Records, &prepared.record_key, &append.frame)?;
     tables.put(TableName::Heads, &prepared.head_key, &prepared.head);
     let status = &*append.answer.status;
     if before.is_none_or(|before| before.status != status) {

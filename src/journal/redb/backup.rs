@@ -22,6 +22,7 @@ use tokio::time::Instant;
 use super::layers::{Layer, PendingLayers, StoreView, encode_row};
 use super::offline::{self, VerifyReport};
 use super::refusal::{explain_error, refuse};
+use super::runs::RunCache;
 use super::tables::{ID, MARK, TableName, write};
 use super::{RedbOptions, TransactionFailure, open};
 use crate::Error;
@@ -69,7 +70,8 @@ impl BackupView {
     }
 
     fn try_send(self, out: &mpsc::Sender<Result<Bytes, Error>>) -> Result<(), TransactionFailure> {
-        let view = StoreView::new(self.disk, &self.layers);
+        let cache = RunCache::default();
+        let view = StoreView::new(self.disk, &self.layers, &cache);
         let (mut part, mut payload, mut rows) = (MAGIC.to_vec(), Vec::with_capacity(2 * PART), 0_u64);
         let mut began = Instant::now();
         for name in TableName::ALL {

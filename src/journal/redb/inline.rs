@@ -12,7 +12,7 @@ const SLOW: Duration = Duration::from_micros(500);
 /// The number of fast loads on other threads after which a slow one is forgotten.
 const FAST_NEEDED: u32 = 16;
 
-/// What is known of the latest loads.
+/// Counts the loads that run on callers' threads, and the fast ones that are still needed before the next may.
 #[derive(Debug, Default)]
 pub(super) struct InlineLoads {
     fast_needed: AtomicU32,

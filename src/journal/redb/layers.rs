@@ -3,19 +3,20 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map;
-use std::iter::Peekable;
-use std::ops::Bound;
+use std::ops::{Bound, Range};
 use std::sync::Arc;
 
 use ::redb::{ReadOnlyTable, ReadTransaction};
 use smallvec::SmallVec;
 
 use super::TransactionFailure;
+use super::cursor::{MergedRows, RowCursor};
+use super::runs::{RunCache, RunReader};
 use super::tables::TableName;
 use crate::{keys, rows};
 
 /// A key. Most fit into the tree's nodes: a search compares many keys, and would otherwise wait for memory at each.
-type LayerKey = SmallVec<[u8; 64]>;
+pub(super) type LayerKey = SmallVec<[u8; 64]>;
 
 /// Writes to one table.
 type TableWrites = BTreeMap<LayerKey, RowWrite>;
@@ -122,23 +123,24 @@ impl Layer {
 
     /// Adds the writes that [`Layer::encode`] encoded.
     pub(super) fn decode(&mut self, mut bytes: &[u8]) -> Result<(), TransactionFailure> {
-        let broken = || rows::corruption_error("a group of the log");
-        while let [name, holds, rest @ ..] = bytes {
-            let name = *TableName::ALL.get(usize::from(*name)).ok_or_else(broken)?;
-            let (key, rest) = split_prefixed(rest).ok_or_else(broken)?;
-            let (value, rest) = match *holds {
-                0 => (None, rest),
-                _ => split_prefixed(rest).map(|(value, rest)| (Some(value), rest)).ok_or_else(broken)?,
-            };
+        while let Some(((name, key, value), rest)) = split_row(bytes) {
             self.put(name, key, value);
             bytes = rest;
         }
-        if bytes.is_empty() { Ok(()) } else { Err(broken().into()) }
+        if bytes.is_empty() { Ok(()) } else { Err(rows::corruption_error("a group of the log").into()) }
     }
 }
 
-/// Appends one write in the format of [`Layer::decode`]; `None`: the key was removed.
-pub(super) fn encode_row(bytes: &mut Vec<u8>, name: TableName, key: &[u8], value: Option<&[u8]>) {
+/// The most bytes that an encoded row has besides its key and its value.
+pub(super) const ROW_OVERHEAD: usize = 10;
+
+/// Appends one write in the format of [`Layer::decode`]; `None`: the key was removed. Returns the place of the key in `bytes`.
+pub(super) fn encode_row(
+    bytes: &mut Vec<u8>,
+    name: TableName,
+    key: &[u8],
+    value: Option<&[u8]>,
+) -> Range<usize> {
     debug_assert_eq!(
         TableName::ALL.get(name as usize),
         Some(&name),
@@ -147,8 +149,21 @@ pub(super) fn encode_row(bytes: &mut Vec<u8>, name: TableName, key: &[u8], value
     bytes.push(name as u8);
     bytes.push(u8::from(value.is_some()));
     push(bytes, key);
+    let key_place = bytes.len() - key.len()..bytes.len();
     if let Some(value) = value {
         push(bytes, value);
+    }
+    key_place
+}
+
+/// Reads a row that [`encode_row`] wrote at the start of `bytes`, and returns the rest too.
+pub(super) fn split_row(bytes: &[u8]) -> Option<(LayerRow<'_>, &[u8])> {
+    let [name, has_value, rest @ ..] = bytes else { return None };
+    let name = *TableName::ALL.get(usize::from(*name))?;
+    let (key, rest) = split_prefixed(rest)?;
+    match *has_value {
+        0 => Some(((name, key, None), rest)),
+        _ => split_prefixed(rest).map(|(value, rest)| ((name, key, Some(value)), rest)),
     }
 }
 
@@ -176,12 +191,13 @@ pub(super) struct PendingLayers {
 pub(super) struct StoreView<'v> {
     disk: ReadTransaction,
     layers: &'v PendingLayers,
+    cache: &'v RunCache,
 }
 
 impl<'v> StoreView<'v> {
     /// Creates a view. `disk` must have been started while `layers` could not change.
-    pub(super) fn new(disk: ReadTransaction, layers: &'v PendingLayers) -> Self {
-        Self { disk, layers }
+    pub(super) fn new(disk: ReadTransaction, layers: &'v PendingLayers, cache: &'v RunCache) -> Self {
+        Self { disk, layers, cache }
     }
 
     /// Opens one table of the view.
@@ -189,15 +205,17 @@ impl<'v> StoreView<'v> {
         let frozen = self.layers.frozen.as_deref();
         let layers = [None, Some(&self.layers.active), frozen];
         let layers = layers.map(|layer| layer.map(|layer| &layer.tables[name as usize]));
-        Ok(TableView { disk: self.disk.open_table(name.definition())?, layers })
+        let runs = RunReader::open(&self.disk, name, self.cache)?;
+        Ok(TableView { layers, runs, tree: self.disk.open_table(name.definition())? })
     }
 }
 
-/// The rows of one table, with all layers applied.
+/// The rows of one table. A write in the layers hides those in the runs, and these hide the rows of the B-tree.
 pub(super) struct TableView<'v> {
-    disk: ReadOnlyTable<&'static [u8], &'static [u8]>,
     /// Newest first.
     layers: [Option<&'v TableWrites>; 3],
+    runs: Option<RunReader>,
+    tree: ReadOnlyTable<&'static [u8], &'static [u8]>,
 }
 
 impl<'v> TableView<'v> {
@@ -207,7 +225,8 @@ impl<'v> TableView<'v> {
         'v: 'l,
     {
         let [_, active, frozen] = self.layers;
-        TableView { disk: self.disk, layers: [Some(&layer.tables[name as usize]), active, frozen] }
+        let layers = [Some(&layer.tables[name as usize]), active, frozen];
+        TableView { layers, runs: self.runs, tree: self.tree }
     }
 
     /// Returns the value of `key`, converted by `make`.
@@ -219,7 +238,12 @@ impl<'v> TableView<'v> {
         if let Some(written) = self.layers.iter().flatten().find_map(|layer| layer.get(key)) {
             return Ok(written.value().map(make));
         }
-        Ok(self.disk.get(key)?.map(|value| make(value.value())))
+        if let Some(runs) = &self.runs
+            && let Some(found) = runs.find(key)?
+        {
+            return Ok(found.row().and_then(|(_, value)| value).map(make));
+        }
+        Ok(self.tree.get(key)?.map(|value| make(value.value())))
     }
 
     /// Returns up to `limit` rows with keys from `from` up to but excluding `to`, converted by `make`. Rows for which it returns `None` are
@@ -237,31 +261,20 @@ impl<'v> TableView<'v> {
         }
         let end = to.map_or(Bound::Unbounded, Bound::Excluded);
         let range = (Bound::Included(from), end);
-        let mut laid: Vec<_> =
-            self.layers.iter().flatten().map(|layer| layer.range::<[u8], _>(range).peekable()).collect();
-        let mut disk = self.disk.range::<&[u8]>(range)?;
-        let mut below = disk.next().transpose()?;
-        while made.len() < limit {
-            let newest = find_next_write(&mut laid);
-            let result = match (newest, &below) {
-                (None, None) => break,
-                (newest, Some((key, value))) if newest.is_none_or(|(laid, _)| key.value() < laid) => {
-                    let result = make(key.value(), value.value())?;
-                    below = disk.next().transpose()?;
-                    result
-                }
-                (None, Some(_)) => unreachable!("a row with nothing over it was taken above"),
-                (Some((key, value)), _) => {
-                    for layer in &mut laid {
-                        layer.next_if(|(other, _)| other.as_slice() == key);
-                    }
-                    if below.as_ref().is_some_and(|(row, _)| row.value() == key) {
-                        below = disk.next().transpose()?;
-                    }
-                    value.map(|value| make(key, value)).transpose()?.flatten()
-                }
-            };
-            made.extend(result);
+        let layers = self.layers.iter().flatten();
+        let mut cursors: Vec<_> =
+            layers.map(|layer| RowCursor::from_layer(layer.range::<[u8], _>(range))).collect();
+        if let Some(runs) = &self.runs {
+            cursors.extend(runs.seek(from, to)?.into_iter().map(RowCursor::Run));
+        }
+        cursors.push(RowCursor::from_tree(self.tree.range::<&[u8]>(range)?)?);
+        let mut rows = MergedRows::new(cursors);
+        while let Some((key, value)) = rows.row().filter(|(key, _)| to.is_none_or(|to| *key < to)) {
+            made.extend(value.map(|value| make(key, value)).transpose()?.flatten());
+            if made.len() == limit {
+                break;
+            }
+            rows.advance()?;
         }
         Ok(made)
     }
@@ -277,21 +290,6 @@ impl<'v> TableView<'v> {
             make(&key[prefix.len()..], value).map(Some)
         })
     }
-}
-
-type LayerIter<'v> = Peekable<btree_map::Range<'v, LayerKey, RowWrite>>;
-
-/// Returns the smallest next key in any layer, with its newest write.
-fn find_next_write<'v>(laid: &mut [LayerIter<'v>]) -> Option<(&'v [u8], Option<&'v [u8]>)> {
-    let mut least: Option<(&'v [u8], Option<&'v [u8]>)> = None;
-    for layer in laid {
-        if let Some((key, value)) = layer.peek()
-            && least.is_none_or(|(least, _)| key.as_slice() < least)
-        {
-            least = Some((key.as_slice(), value.value()));
-        }
-    }
-    least
 }
 
 #[cfg(test)]
@@ -353,6 +351,7 @@ mod tests {
             let database = ::redb::Builder::new()
                 .create_with_backend(::redb::backends::InMemoryBackend::new()).unwrap();
             let write = database.begin_write().unwrap();
+            crate::redb::runs::create_lists(&write).unwrap();
             let mut model: BTreeMap<u8, u8> = BTreeMap::new();
             {
                 let mut table = write.open_table(TableName::Records.definition()).unwrap();
@@ -370,7 +369,8 @@ mod tests {
             }
             let layers = PendingLayers { frozen: Some(Arc::new(layer(&writes[0]))), active: layer(&writes[1]) };
             let group = layer(&writes[2]);
-            let view = StoreView::new(database.begin_read().unwrap(), &layers);
+            let cache = RunCache::default();
+            let view = StoreView::new(database.begin_read().unwrap(), &layers, &cache);
             let rows = view.table(TableName::Records).unwrap().with_layer(&group, TableName::Records);
             let end = to.map(|to| vec![to]);
             let found = rows.scan(&[from], end.as_deref(), limit, |key, value| Ok(Some((key[0], value[0])))).unwrap();

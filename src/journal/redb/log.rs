@@ -32,6 +32,8 @@ const SECTOR: usize = 512;
 const SCANNED: usize = 1 << 20;
 /// Growth step of the file in bytes, so that most writes do not change its length.
 const GROWTH: u64 = 1 << 20;
+/// The size of a region in the releases before sorted runs, in bytes.
+const FORMER_REGION: u64 = 64 << 20;
 
 /// The position up to which the log was applied to the tables: all generations up to `generation`, the last group of which is `number`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -325,6 +327,17 @@ impl WriteAheadLog {
 }
 
 impl WriteAheadLog {
+    /// Sets the size of a region when the tables do not state it: `usual`, unless the log looks like one of an earlier release.
+    pub(super) fn guess_region(&mut self, usual: u64) -> Result<(), TransactionFailure> {
+        self.region = usual;
+        let has_second = self.read_header(1, 0)?.is_some_and(|(generation, _)| generation & 1 == 1);
+        if !has_second {
+            // If only the first region is written, the larger size reads it just as well.
+            self.region = FORMER_REGION;
+        }
+        Ok(())
+    }
+
     /// Continues with the oldest group in the file, because it is unknown how far the tables are applied. Returns false if there is none.
     pub(super) fn rewind(&mut self) -> Result<bool, TransactionFailure> {
         let Some((generation, number)) = self.read_starts()?.first().copied() else { return Ok(false) };
@@ -549,6 +562,22 @@ mod tests {
             let refused = open_after(&file, fresh(), last).unwrap_err().to_string();
             assert!(refused.contains("has lost its end") && refused.contains("to 11)"), "{refused}");
             file.write(at, &was).unwrap();
+        }
+    }
+
+    #[test]
+    fn without_the_tables_a_log_is_read_with_the_usual_regions_or_with_the_former_ones() {
+        for (region, generation) in [(REGION, 0), (REGION, 1), (FORMER_REGION, 0), (FORMER_REGION, 1)] {
+            let file = File(Arc::new(InMemoryBackend::new()));
+            let (mut log, _) = open(&file, LogMark { region, generation, ..LogMark::default() }).unwrap();
+            let last = write(&mut log, 1..=3);
+            let mut guessed = WriteAheadLog::new(Box::new(file), LogMark::default()).unwrap();
+            guessed.guess_region(REGION).unwrap();
+            assert_eq!(
+                guessed.find_last_group().unwrap(),
+                last,
+                "{region} bytes, after generation {generation}"
+            );
         }
     }
 

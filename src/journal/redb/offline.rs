@@ -11,9 +11,10 @@ use super::TransactionFailure;
 use super::check;
 use super::control::{ControlFileState, ExpectedFiles, find_mismatch};
 use super::layers::{Layer, PendingLayers, StoreView};
-use super::log::{GroupRemains, LogMark, WriteAheadLog, describe_lost_end};
+use super::log::{GroupRemains, WriteAheadLog, describe_lost_end};
 use super::open::{self, SharedStore};
 use super::refusal::{refuse, refuse_missing};
+use super::runs::RunCache;
 use super::tables::TableName;
 use super::untouched::CopyOnWriteFile;
 use crate::{CheckCursor, CheckProgress, DamageFinding, Error};
@@ -175,10 +176,12 @@ fn read_log(
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Box::new(InMemoryBackend::new()),
         Err(error) => return Err(refuse(&beside, &error.to_string())),
     };
-    // Without the mark, assume the default size of a region; the second region may not be written yet.
-    let usual = LogMark { region: super::RedbOptions::default().log_bytes, ..LogMark::default() };
     let mark = stated.and_then(|stated| stated.mark);
-    let mut log = WriteAheadLog::new(file, mark.unwrap_or(usual)).map_err(TransactionFailure::into_error)?;
+    let mut log =
+        WriteAheadLog::new(file, mark.unwrap_or_default()).map_err(TransactionFailure::into_error)?;
+    if mark.is_none() {
+        log.guess_region(super::RedbOptions::default().log_bytes).map_err(TransactionFailure::into_error)?;
+    }
     let control = ControlFileState::load(path);
     match stated {
         Some(stated) => {
@@ -244,5 +247,7 @@ pub(super) fn read_tables<T>(
     database: &Database,
     work: impl FnOnce(&StoreView<'_>) -> Result<T, TransactionFailure>,
 ) -> Result<T, TransactionFailure> {
-    catch_panic(|| work(&StoreView::new(database.begin_read()?, &PendingLayers::default())))
+    catch_panic(|| {
+        work(&StoreView::new(database.begin_read()?, &PendingLayers::default(), &RunCache::default()))
+    })
 }

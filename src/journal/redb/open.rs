@@ -9,7 +9,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ::redb::backends::FileBackend;
-use ::redb::{Builder, Database, DatabaseError, ReadableDatabase as _, StorageBackend, TableHandle as _};
+use ::redb::{
+    Builder, Database, DatabaseError, ReadTransaction, ReadableDatabase as _, StorageBackend,
+    TableHandle as _,
+};
 use parking_lot::RwLock;
 use syncline_actors::id::SHARDS;
 use syncline_base::clock;
@@ -20,19 +23,22 @@ use super::backup::BackupView;
 use super::control::{ControlFile, ControlFileState, ExpectedFiles, control_path, find_mismatch};
 use super::layers::{Layer, PendingLayers, StoreView};
 use super::log::{LastGroup, LogMark, UnappliedWrites, WriteAheadLog};
-use super::paced::{RegionFill, settle_in_slices};
+use super::offline::catch_panic;
+use super::paced::{PacedWrite, RegionFill};
 use super::refusal::{
     explain_damage, explain_error, explain_io_error, refuse, refuse_incomplete, refuse_missing,
 };
+use super::runs::{self, RunCache};
 use super::tables::{ID, MARK, TableName, make_durable, settle};
 use super::{RedbOptions, TransactionFailure};
 use crate::Error;
 
 /// The version of the store's layout.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 
-/// The layout before there was a log. The tables are the same, so a store with it is upgraded when it is opened.
-const WITHOUT_LOG: u32 = 1;
+/// The layouts before there were runs; the first had no log either. Their rows stay where they are, so such a store is upgraded when it is
+/// opened.
+const WITHOUT_RUNS: [u32; 2] = [1, 2];
 
 type Opener = Box<dyn Fn() -> Result<OpenedStore, Error> + Send + Sync>;
 
@@ -54,8 +60,26 @@ struct LayeredStore {
     /// The file of the tables, opened a second time to flush it.
     file: Option<Arc<File>>,
     layers: PendingLayers,
+    runs: RunCache,
     /// `None` in a store that is only read.
     control: Option<ControlFile>,
+}
+
+impl LayeredStore {
+    fn new(
+        database: Database,
+        file: Option<File>,
+        layers: PendingLayers,
+        control: Option<ControlFile>,
+    ) -> Self {
+        Self {
+            database: Arc::new(database),
+            file: file.map(Arc::new),
+            layers,
+            runs: RunCache::default(),
+            control,
+        }
+    }
 }
 
 /// The store shared by readers and the writer, and the function that reopens it after an I/O error.
@@ -94,12 +118,7 @@ impl SharedStore {
                 (layers.frozen, under_way) = (Some(Arc::new(layer)), Some(mark));
             }
         }
-        let store = LayeredStore {
-            database: Arc::new(database),
-            file: file.map(Arc::new),
-            layers,
-            control: Some(control),
-        };
+        let store = LayeredStore::new(database, file, layers, Some(control));
         (Self::from_store(store, opener, is_damaged), log, under_way)
     }
 
@@ -131,8 +150,11 @@ impl SharedStore {
         work: impl FnOnce(&StoreView<'_>) -> Result<T, TransactionFailure>,
     ) -> Result<T, TransactionFailure> {
         // The database library trusts pages that pass its own checks, and panics if their content is impossible.
-        let read =
-            || self.with_store(|store| work(&StoreView::new(store.database.begin_read()?, &store.layers)));
+        let read = || {
+            self.with_store(|store| {
+                work(&StoreView::new(store.database.begin_read()?, &store.layers, &store.runs))
+            })
+        };
         let outcome = catch_unwind(AssertUnwindSafe(read))
             .unwrap_or_else(|panic| Err(TransactionFailure::from_panic(panic.as_ref())));
         if outcome.as_ref().is_err_and(TransactionFailure::is_corrupt) {
@@ -194,22 +216,28 @@ impl SharedStore {
         })
     }
 
-    /// Writes the frozen layer to the tables: everything that the log holds up to `mark`. Keeps pace with `fill`.
+    /// Writes the frozen layer to the tables: everything that the log holds up to `mark`. Then merges runs. Keeps pace with `fill`.
     pub(super) fn settle_frozen(&self, mark: LogMark, fill: &RegionFill) -> Result<(), TransactionFailure> {
         let (database, file, frozen) = self.with_store(|store| {
             Ok((store.database.clone(), store.file.clone(), store.layers.frozen.clone()))
         })?;
         debug_assert!(frozen.is_some(), "a region must be frozen before it is marked as applied");
         let layer = frozen.unwrap_or_default();
-        settle_in_slices(&database, file.as_deref(), &layer, mark, fill)?;
-        drop(database); // whoever closes the store must hold the last reference
+        let mut work = PacedWrite::plan(&database, file.as_deref(), fill, &layer, mark)?;
+        work.settle(&layer)?;
         self.change_store(|store| {
             let settled = store.layers.frozen.take();
             assert!(
                 settled.is_none_or(|settled| Arc::ptr_eq(&settled, &layer)),
                 "another part of the log is dropped than was written"
             );
-        })
+        })?;
+        drop(layer);
+        if let Some(failure) = work.merge()? {
+            sampled!(error, "", %failure, "damaged rows are left as they are; `syncline store verify` names what is concerned");
+            self.set_damaged();
+        }
+        Ok(())
     }
 
     /// Writes `group` directly to the tables, which already have everything that the log holds.
@@ -233,7 +261,7 @@ impl SharedStore {
     /// Creates a store for reading only: `layer` is laid over the contents of `database`. It is not reopened when it fails.
     pub(super) fn read_only(database: Database, layer: Layer) -> Self {
         let layers = PendingLayers { active: layer, frozen: None };
-        let store = LayeredStore { database: Arc::new(database), file: None, layers, control: None };
+        let store = LayeredStore::new(database, None, layers, None);
         Self::from_store(store, Box::new(|| Err(not_open_error().into_error())), false)
     }
 
@@ -253,8 +281,7 @@ impl SharedStore {
                     settle(&database, &layer, mark).map_err(TransactionFailure::into_error)?;
                 }
                 log.switch_region();
-                let (database, file, control) = (Arc::new(database), file.map(Arc::new), Some(control));
-                Ok((LayeredStore { database, file, layers: PendingLayers::default(), control }, log))
+                Ok((LayeredStore::new(database, file, PendingLayers::default(), Some(control)), log))
             });
         match opened {
             Ok((store, log)) => {
@@ -275,8 +302,13 @@ impl SharedStore {
         if let Some(log) = log {
             assert!(layers.frozen.is_none(), "the log is cleared, and a part of it is not in the tables");
             let mark = LogMark { in_use: false, ..log.mark() };
-            let settled = catch_unwind(AssertUnwindSafe(|| settle(&database, &layers.active, mark)))
-                .unwrap_or_else(|panic| Err(TransactionFailure::from_panic(panic.as_ref())));
+            let settled = catch_panic(|| {
+                // Each close adds a run, so a store whose regions never fill must merge here.
+                let fill = RegionFill::default();
+                fill.hurry();
+                PacedWrite::plan(&database, None, &fill, &layers.active, mark)?.merge()?;
+                settle(&database, &layers.active, mark)
+            });
             let cleared = settled.and_then(|()| log.clear());
             cleared.map_err(|failure| unclean(failure.to_string()))?;
         }
@@ -402,7 +434,7 @@ fn open_tables(path: &Path, options: &RedbOptions) -> Result<Database, Error> {
     if is_checked {
         read_ahead(path);
     }
-    let database = catch_panic(path, || builder(options, is_checked).open(path))?;
+    let database = open_database(path, || builder(options, is_checked).open(path))?;
     check_or_initialise(path, database, options)
 }
 
@@ -426,7 +458,7 @@ fn create(path: &Path, options: &RedbOptions) -> Result<Database, Error> {
         .create(true)
         .open(&new)
         .map_err(|error| refuse(path, &explain_io_error(path, &error)))?;
-    let database = catch_panic(&new, || builder(options, true).create(&new))?;
+    let database = open_database(&new, || builder(options, true).create(&new))?;
     let database = check_or_initialise(&new, database, options)?;
     // Any other process creating a store must hold the lock on the new file, so this check and the renaming are one step.
     if path.exists() {
@@ -461,13 +493,13 @@ pub(super) fn open_backend<B: StorageBackend>(
     options: &RedbOptions,
 ) -> Result<OpenedStore, Error> {
     let is_checked = options.should_verify(tables.len().unwrap_or(u64::MAX), false);
-    let database = catch_panic(place, || builder(options, is_checked).create_with_backend(tables))?;
+    let database = open_database(place, || builder(options, is_checked).create_with_backend(tables))?;
     let database = check_or_initialise(place, database, options)?;
     attach_log(place, database, [Box::new(log), Box::new(control)], options)
 }
 
 /// Opens a database and turns a panic into an error: the database library may panic on a file that was damaged.
-fn catch_panic(
+fn open_database(
     path: &Path,
     open: impl FnOnce() -> Result<Database, DatabaseError>,
 ) -> Result<Database, Error> {
@@ -510,15 +542,8 @@ fn find_problem(database: &Database, options: &RedbOptions) -> Result<Option<Str
     let value = |name: &str| -> Result<Option<Vec<u8>>, TransactionFailure> {
         Ok(meta.get(name.as_bytes())?.map(|value| value.value().to_vec()))
     };
-    let format = value("format")?;
-    if format.as_deref() == Some(&WITHOUT_LOG.to_be_bytes()[..]) {
-        let mut transaction = database.begin_write()?;
-        make_durable(&mut transaction);
-        transaction
-            .open_table(TableName::Meta.definition())?
-            .insert(&b"format"[..], &FORMAT.to_be_bytes()[..])?;
-        transaction.commit()?;
-    } else if format.as_deref() != Some(&FORMAT.to_be_bytes()[..]) {
+    let (format, is_older) = (value("format")?, is_without_runs(&read)?);
+    if !is_older && format.as_deref() != Some(&FORMAT.to_be_bytes()[..]) {
         let found = format.unwrap_or_default();
         return Ok(Some(format!(
             "its store format is {found:?}, this program reads {FORMAT}: use the release that wrote it, or migrate it"
@@ -537,8 +562,26 @@ fn find_problem(database: &Database, options: &RedbOptions) -> Result<Option<Str
             "it belongs to cluster `{}`, not to `{wanted}`: correct the path or the cluster's name",
             String::from_utf8_lossy(&cluster)
         ))),
+        _ if is_older => upgrade(database).map(|()| None),
         _ => Ok(None),
     }
+}
+
+/// Returns true if the store has a layout from before there were runs.
+pub(super) fn is_without_runs(disk: &ReadTransaction) -> Result<bool, TransactionFailure> {
+    let format = disk.open_table(TableName::Meta.definition())?.get(&b"format"[..])?;
+    Ok(format.is_some_and(|format| WITHOUT_RUNS.iter().any(|older| format.value() == older.to_be_bytes())))
+}
+
+/// Gives a store the current layout. Older releases refuse it from then on.
+fn upgrade(database: &Database) -> Result<(), TransactionFailure> {
+    let mut transaction = database.begin_write()?;
+    make_durable(&mut transaction);
+    runs::create_lists(&transaction)?;
+    transaction
+        .open_table(TableName::Meta.definition())?
+        .insert(&b"format"[..], &FORMAT.to_be_bytes()[..])?;
+    Ok(transaction.commit()?)
 }
 
 pub(super) fn initialise(database: &Database, options: &RedbOptions) -> Result<(), TransactionFailure> {
@@ -547,6 +590,7 @@ pub(super) fn initialise(database: &Database, options: &RedbOptions) -> Result<(
     for name in TableName::ALL {
         transaction.open_table(name.definition())?;
     }
+    runs::create_lists(&transaction)?;
     {
         let mut meta = transaction.open_table(TableName::Meta.definition())?;
         meta.insert(&b"format"[..], &FORMAT.to_be_bytes()[..])?;

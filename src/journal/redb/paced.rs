@@ -1,30 +1,36 @@
-//! Writes a full region of the log to the tables in small slices, at the pace at which the other region fills.
+//! Writes a full region of the log to the tables and then merges their runs, in small slices, at the pace at which the other region fills.
 //!
-//! Written at once, a region takes a whole core for seconds and ends with a flush of hundreds of megabytes, behind which the flushes of the
-//! log wait. Slices spread both over the time that there is. Only the last commit is durable, and only it moves the mark. Earlier slices
+//! Written at once, a region takes a whole core for seconds and ends with a large flush, behind which the flushes of the
+//! log wait. Slices spread both over the time that there is. Only the region's last commit is durable, and only it moves the mark. Earlier slices
 //! become durable too if the database is closed after a failure. That is harmless: the log still has the region, and writing its rows again
-//! gives the same tables.
+//! gives the same tables. Merges become durable with the next region; a crash before that only loses their progress.
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use ::redb::{Database, Durability};
+use ::redb::{Database, Durability, WriteTransaction};
 use tokio::time::Instant;
 
 use super::TransactionFailure;
-use super::layers::{Layer, LayerRow};
+use super::layers::Layer;
 use super::log::LogMark;
-use super::tables::{settle, write_rows};
+use super::offline::catch_panic;
+use super::runs::{self, SEGMENT_BYTES, TABLES_WITH_RUNS};
+use super::tables::{TableName, settle, write_tree_rows};
 
 /// The unit of progress: a whole region.
 const WHOLE: u64 = 1 << 16;
 
-/// The cost of a row besides its value, in bytes of a value that take as long to write.
-const ROW_COST: u64 = 256;
+/// The cost of a row in a B-tree besides its value. The unit of cost is the time that one byte of a run takes; a slice costs as much as a segment.
+const TREE_ROW_COST: u64 = 768;
 
-/// The cost of a slice: about a millisecond of CPU.
-const SLICE_COST: u64 = 96 << 10;
+/// The cost of each byte of a value in a B-tree.
+const TREE_BYTE_COST: u64 = 3;
+
+/// For each byte that a region adds to a table's runs, at least this many are merged if merges are due. The factor grows with the number of
+/// runs, so that merges keep up at any size.
+const MERGE_FACTOR: u64 = 4;
 
 /// A slice is followed by a pause of at most this many times its duration, so that a region is also written when nothing else is.
 const PAUSE_FACTOR: u32 = 4;
@@ -70,49 +76,145 @@ impl RegionFill {
     }
 }
 
-/// Writes `layer`, then the mark up to which the log is applied. Durable when it returns. `file` is the file of the tables, opened a second
-/// time.
-pub(super) fn settle_in_slices(
-    database: &Database,
-    file: Option<&File>,
-    layer: &Layer,
+/// Returns the cost of writing a row to its table.
+fn estimate_cost(name: TableName, key: &[u8], value: Option<&[u8]>) -> u64 {
+    if TABLES_WITH_RUNS.contains(&name) {
+        return runs::weigh_row(key, value);
+    }
+    TREE_ROW_COST + TREE_BYTE_COST * value.map_or(0, |value| value.len() as u64)
+}
+
+/// The work that one region of the log causes in the tables, and how much of it is done.
+pub(super) struct PacedWrite<'w> {
+    database: &'w Database,
+    /// The file of the tables, opened a second time to flush it.
+    file: Option<&'w File>,
+    fill: &'w RegionFill,
     mark: LogMark,
-    fill: &RegionFill,
-) -> Result<(), TransactionFailure> {
-    let cost = |(_, _, value): &LayerRow<'_>| ROW_COST + value.map_or(0, |value| value.len() as u64);
-    let total: u64 = layer.iter_rows().map(|row| cost(&row)).sum();
-    let slice_cost = SLICE_COST.min(mark.region / 8);
-    let (mut rows, mut done) = (layer.iter_rows(), 0);
-    while done < total {
-        let (began, end) = (Instant::now(), done + slice_cost);
-        let slice = std::iter::from_fn(|| {
-            let row = (done <= end).then(|| rows.next())??;
-            done += cost(&row);
-            Some(row)
-        });
-        let mut transaction = database.begin_write()?;
-        transaction.set_durability(Durability::None).expect("no savepoints are made here");
-        write_rows(&transaction, slice)?;
-        transaction.commit()?;
+    /// The most bytes to merge in each table.
+    merges: Vec<(TableName, u64)>,
+    done: u64,
+    total: u64,
+}
+
+impl<'w> PacedWrite<'w> {
+    /// Plans the work for `layer`, which is the log up to `mark`.
+    pub(super) fn plan(
+        database: &'w Database,
+        file: Option<&'w File>,
+        fill: &'w RegionFill,
+        layer: &Layer,
+        mark: LogMark,
+    ) -> Result<Self, TransactionFailure> {
+        let mut work = Self { database, file, fill, mark, merges: Vec::new(), done: 0, total: 0 };
+        let transaction = database.begin_write()?;
+        for name in TableName::ALL {
+            let cost: u64 = layer.iter_writes(name).map(|(key, value)| estimate_cost(name, key, value)).sum();
+            let runs = runs::count_runs(&transaction, name)? as u64;
+            if runs > 0 {
+                work.merges.push((name, cost.max(work.slice_cost()) * MERGE_FACTOR.max(runs / 2)));
+            }
+            work.total += cost;
+        }
+        transaction.abort()?;
+        work.total += work.merges.iter().map(|(_, bytes)| bytes).sum::<u64>();
+        Ok(work)
+    }
+
+    fn slice_cost(&self) -> u64 {
+        SEGMENT_BYTES.min(self.mark.region / 8)
+    }
+
+    /// Writes `layer`, then the mark. Durable when it returns.
+    pub(super) fn settle(&mut self, layer: &Layer) -> Result<(), TransactionFailure> {
+        let cost_max = self.slice_cost();
+        for name in TableName::ALL {
+            let (mut rows, mut is_first) = (layer.iter_writes(name).peekable(), true);
+            while rows.peek().is_some() {
+                self.write_slice(|transaction| {
+                    if TABLES_WITH_RUNS.contains(&name) {
+                        return runs::add_segment(transaction, name, &mut rows, is_first, cost_max);
+                    }
+                    let mut cost = 0;
+                    let slice = std::iter::from_fn(|| {
+                        let (key, value) = rows.next_if(|_| cost <= cost_max)?;
+                        cost += estimate_cost(name, key, value);
+                        Some((key, value))
+                    });
+                    write_tree_rows(transaction, name, slice).map(|()| cost)
+                })?;
+                is_first = false;
+            }
+        }
+        settle(self.database, &Layer::default(), self.mark)
+    }
+
+    /// Merges runs as far as planned, the newest first. Returns the damage that it met: that merge stays unfinished, and the others go on.
+    pub(super) fn merge(&mut self) -> Result<Option<TransactionFailure>, TransactionFailure> {
+        let (cost_max, mut damage) = (self.slice_cost(), None);
+        for (name, bytes) in std::mem::take(&mut self.merges) {
+            let end = self.done + bytes;
+            for target in self.commit(|transaction| runs::start_merges(transaction, name))? {
+                while self.done < end {
+                    let merge = |transaction: &WriteTransaction| {
+                        runs::merge_segment(transaction, name, target, cost_max)
+                    };
+                    match catch_panic(|| self.write_slice(merge)) {
+                        Ok(0) => break,
+                        Ok(_) => {}
+                        Err(failure) if failure.is_corrupt() => {
+                            damage = Some(failure);
+                            break;
+                        }
+                        Err(failure) => return Err(failure),
+                    }
+                }
+            }
+        }
+        Ok(damage)
+    }
+
+    /// Commits `write`, which returns its cost, and then pauses if there is time.
+    fn write_slice(
+        &mut self,
+        write: impl FnOnce(&WriteTransaction) -> Result<u64, TransactionFailure>,
+    ) -> Result<u64, TransactionFailure> {
+        let began = Instant::now();
+        let cost = self.commit(write)?;
+        self.done += cost;
         let pause_max = began.elapsed() * PAUSE_FACTOR;
-        if let Some(file) = file.filter(|_| fill.compare(done, total) != SettlePace::Late) {
-            // Only to spread the disk's work. Linux reports a failure to each opening of a file, so the last commit meets it too.
+        let pace = || self.fill.compare(self.done, self.total);
+        if let Some(file) = self.file.filter(|_| pace() != SettlePace::Late) {
+            // Only to spread the disk's work. Linux reports a failure to each opening of a file, so the next durable commit meets it too.
             let _ = file.sync_data();
         }
-        while began.elapsed() < pause_max && fill.compare(done, total) == SettlePace::Ahead {
+        while began.elapsed() < pause_max && pace() == SettlePace::Ahead {
             std::thread::sleep(PAUSE_STEP);
         }
+        Ok(cost)
     }
-    settle(database, &Layer::default(), mark)
+
+    /// Runs `write` in a transaction that is not made durable.
+    fn commit<T>(
+        &self,
+        write: impl FnOnce(&WriteTransaction) -> Result<T, TransactionFailure>,
+    ) -> Result<T, TransactionFailure> {
+        let mut transaction = self.database.begin_write()?;
+        transaction.set_durability(Durability::None).expect("no savepoints are made here");
+        let result = write(&transaction)?;
+        transaction.commit()?;
+        Ok(result)
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use ::redb::backends::InMemoryBackend;
-    use ::redb::{ReadableDatabase as _, ReadableTableMetadata as _};
 
     use super::*;
-    use crate::redb::tables::{MARK, TableName};
+    use crate::redb::offline::read_tables;
+    use crate::redb::tables::MARK;
+    use crate::redb::{RedbOptions, open};
 
     #[test]
     fn the_tables_are_planned_to_be_written_when_the_log_is_two_thirds_full() {
@@ -127,16 +229,19 @@ mod tests {
     #[test]
     fn every_row_of_every_slice_reaches_its_table() {
         let database = ::redb::Builder::new().create_with_backend(InMemoryBackend::new()).unwrap();
+        open::initialise(&database, &RedbOptions::default()).unwrap();
         let mut layer = Layer::default();
         let names = [TableName::Records, TableName::Heads, TableName::Timers];
         for (name, n) in names.into_iter().flat_map(|name| (0..100_u8).map(move |n| (name, n))) {
             layer.put(name, &[n], Some(&vec![n; usize::from(n) * 50]));
         }
         let mark = LogMark { generation: 1, number: 7, region: 32 << 10, in_use: true };
-        settle_in_slices(&database, None, &layer, mark, &RegionFill::default()).unwrap();
-        let read = database.begin_read().unwrap();
-        let table = |name: TableName| read.open_table(name.definition()).unwrap();
-        assert_eq!(names.map(|name| table(name).len().unwrap()), [100; 3]);
-        assert_eq!(LogMark::read(table(TableName::Meta).get(MARK).unwrap().unwrap().value()), Some(mark));
+        let fill = RegionFill::default();
+        PacedWrite::plan(&database, None, &fill, &layer, mark).unwrap().settle(&layer).unwrap();
+        let count =
+            |name| read_tables(&database, |view| view.table(name)?.scan_prefix(&[], 999, |_, _| Ok(())));
+        assert_eq!(names.map(|name| count(name).unwrap().len()), [100; 3]);
+        let stored = read_tables(&database, |view| view.table(TableName::Meta)?.get(MARK, LogMark::read));
+        assert_eq!(stored.unwrap().flatten(), Some(mark));
     }
 }

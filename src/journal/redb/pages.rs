@@ -12,8 +12,8 @@ use syncline_base::codec;
 const PAGE: u64 = 4096;
 const LEAF: u8 = 1;
 
-/// Maximum size of a leaf page: one row with the largest payload.
-const LEAF_MAX: usize = codec::PAYLOAD_MAX + (64 << 10);
+/// Maximum size of a leaf page: one row with the largest payload, which grows a little in a block if it does not compress.
+const LEAF_MAX: usize = codec::PAYLOAD_MAX + (256 << 10);
 
 /// Bytes searched at a time for records.
 const SCANNED: usize = 1 << 20;
@@ -59,7 +59,7 @@ pub(super) fn scan_rows(file: &File, mut each: impl FnMut(&[u8], &[u8])) -> io::
 
 /// Calls `each` with every possible record frame in `bytes`, up to the length that it states.
 pub(super) fn scan_records(bytes: &[u8], mut each: impl FnMut(&[u8])) {
-    for start in find_records(bytes) {
+    for start in find_frames(bytes, codec::RECORD) {
         let stated = bytes.get(start + 8..start + 12).and_then(|length| length.first_chunk());
         let length = stated.map_or(0, |length| u32::from_be_bytes(*length) as usize);
         if let Some(frame) = bytes.get(start..start + length + codec::OVERHEAD) {
@@ -68,8 +68,8 @@ pub(super) fn scan_records(bytes: &[u8], mut each: impl FnMut(&[u8])) {
     }
 }
 
-/// Like [`scan_records`], for all of `file`, with one frame in memory at a time.
-pub(super) fn scan_file_records(file: &File, mut each: impl FnMut(&[u8])) -> io::Result<()> {
+/// Calls `each` with every possible frame in `file` that begins with `magic`: records, or blocks of runs. Holds one in memory at a time.
+pub(super) fn scan_file_frames(file: &File, magic: &[u8], mut each: impl FnMut(&[u8])) -> io::Result<()> {
     let length = file.metadata()?.len();
     let (mut part, mut frame) = (Vec::new(), Vec::new());
     for start in (0..length).step_by(SCANNED) {
@@ -77,7 +77,7 @@ pub(super) fn scan_file_records(file: &File, mut each: impl FnMut(&[u8])) -> io:
         let left = usize::try_from(length - start).unwrap_or(usize::MAX);
         part.resize((SCANNED + codec::OVERHEAD).min(left), 0);
         file.read_exact_at(&mut part, start)?;
-        for place in find_records(&part).take_while(|place| *place < SCANNED) {
+        for place in find_frames(&part, magic).take_while(|place| *place < SCANNED) {
             let Some(stated) = part.get(place + 8..place + 12).and_then(|length| length.first_chunk()) else {
                 break;
             };
@@ -92,10 +92,6 @@ pub(super) fn scan_file_records(file: &File, mut each: impl FnMut(&[u8])) -> io:
     Ok(())
 }
 
-fn find_records(bytes: &[u8]) -> impl Iterator<Item = usize> {
-    bytes
-        .windows(codec::RECORD.len())
-        .enumerate()
-        .filter(|(_, window)| *window == codec::RECORD)
-        .map(|(place, _)| place)
+fn find_frames(bytes: &[u8], magic: &[u8]) -> impl Iterator<Item = usize> {
+    bytes.windows(magic.len()).enumerate().filter(move |(_, window)| *window == magic).map(|(place, _)| place)
 }

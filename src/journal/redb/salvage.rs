@@ -21,11 +21,11 @@ use syncline_actors::value::Value;
 use syncline_base::codec::{self, FrameSchema};
 
 use super::backup::TargetStore;
-use super::layers::StoreView;
+use super::layers::{StoreView, split_row};
 use super::offline::{self, OfflineStore, VerifyReport, catch_panic, read_tables};
 use super::prepared::{DedupRow, EffectRow, PreparedAppend};
 use super::tables::{TableBatch, TableName, read_count, write};
-use super::{TransactionFailure, apply, pages};
+use super::{TransactionFailure, apply, pages, runs};
 use crate::rows::{self, StoredEffect, StoredHead, decode_error};
 use crate::{Append, DamageFinding, DedupKey, EntitySnapshot, Error, FLOW, History, INDEX, keys};
 
@@ -286,7 +286,10 @@ impl Salvage {
                 outcome = salvage.add_if_newer(name, key, value);
             }
         };
-        pages::scan_file_records(&file, |frame| keep(self, TableName::Records, &[], frame)).map_err(io)?;
+        let is_forgotten =
+            |value: &[u8]| rows::read_dedup(value).is_some_and(|(at, _)| at.is_some_and(|at| at < order.at));
+        pages::scan_file_frames(&file, codec::RECORD, |frame| keep(self, TableName::Records, &[], frame))
+            .map_err(io)?;
         let kinds = [
             TableName::Snapshots,
             TableName::Heads,
@@ -298,17 +301,26 @@ impl Salvage {
             TableName::Meta,
         ];
         pages::scan_rows(&file, |key, value| {
-            let is_forgotten =
-                || rows::read_dedup(value).is_some_and(|(at, _)| at.is_some_and(|at| at < order.at));
             // A row does not name its table, but only one table has rows of its form.
             let kind = kinds.into_iter().find(|name| repair_row(*name, key, value).is_some());
             let is_wanted = |name: &TableName| match name {
-                TableName::Dedup => !is_forgotten(),
+                TableName::Dedup => !is_forgotten(value),
                 TableName::Meta => !has_notes,
                 _ => true,
             };
             if let Some(name) = kind.filter(is_wanted) {
                 keep(self, name, key, value);
+            }
+        })
+        .map_err(io)?;
+        pages::scan_file_frames(&file, runs::BLOCK_MAGIC, |block| {
+            let block = runs::decode_block(block).or_else(|| runs::decode_block(&codec::repair(block)?));
+            let mut rest = block.as_deref().unwrap_or_default();
+            while let Some(((name, key, value), after)) = split_row(rest) {
+                if let Some(value) = value.filter(|value| name != TableName::Dedup || !is_forgotten(value)) {
+                    keep(self, name, key, value);
+                }
+                rest = after;
             }
         })
         .map_err(io)?;

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use ::redb::{Database, Durability, TableDefinition, WriteTransaction};
 
 use super::TransactionFailure;
-use super::layers::{Layer, LayerRow, StoreView, TableView};
+use super::layers::{Layer, StoreView, TableView};
 use super::log::LogMark;
+use super::runs::{self, SEGMENT_BYTES};
 
 /// Keys and values are plain bytes, so that no release of the database library can change the stored format.
-type Definition = TableDefinition<'static, &'static [u8], &'static [u8]>;
+pub(super) type Definition = TableDefinition<'static, &'static [u8], &'static [u8]>;
 
 /// The tables. Keys are made in `journal::keys`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -248,7 +249,19 @@ pub(super) fn write(
 ) -> Result<(), TransactionFailure> {
     let mut transaction = database.begin_write()?;
     make_durable(&mut transaction);
-    write_rows(&transaction, layer.iter_rows())?;
+    for name in TableName::ALL {
+        let mut rows = layer.iter_writes(name).peekable();
+        let mut is_first = true;
+        // Only a full region starts the runs of a table. After that, its B-tree is for older rows.
+        while rows.peek().is_some() {
+            if runs::count_runs(&transaction, name)? == 0 {
+                write_tree_rows(&transaction, name, &mut rows)?;
+            } else {
+                runs::add_segment(&transaction, name, &mut rows, is_first, SEGMENT_BYTES)?;
+            }
+            is_first = false;
+        }
+    }
     if let Some(mark) = mark {
         let mut meta = transaction.open_table(TableName::Meta.definition())?;
         let before = meta.insert(MARK, mark.to_bytes().as_slice())?;
@@ -260,19 +273,17 @@ pub(super) fn write(
     Ok(())
 }
 
-/// Writes `rows` within `transaction`. A table is opened once for all its rows that follow each other.
-pub(super) fn write_rows<'l>(
+/// Writes `rows` to the B-tree of a table.
+pub(super) fn write_tree_rows<'r>(
     transaction: &WriteTransaction,
-    rows: impl Iterator<Item = LayerRow<'l>>,
+    name: TableName,
+    rows: impl Iterator<Item = (&'r [u8], Option<&'r [u8]>)>,
 ) -> Result<(), TransactionFailure> {
-    let mut rows = rows.peekable();
-    while let Some(&(name, ..)) = rows.peek() {
-        let mut table = transaction.open_table(name.definition())?;
-        while let Some((_, key, value)) = rows.next_if(|(next, ..)| *next == name) {
-            match value {
-                Some(value) => drop(table.insert(key, value)?),
-                None => drop(table.remove(key)?),
-            }
+    let mut table = transaction.open_table(name.definition())?;
+    for (key, value) in rows {
+        match value {
+            Some(value) => drop(table.insert(key, value)?),
+            None => drop(table.remove(key)?),
         }
     }
     Ok(())

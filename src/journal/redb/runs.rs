@@ -1,0 +1,122 @@
+//! Sorted runs: how the tables that get a row with every message are stored.
+//!
+//! A B-tree writes a page for each row that has no changed neighbour, and its pages are about half full. So the rows of a full region of the
+//! log are written side by side instead: sorted and compressed, as one *run* for each table. A reader looks through the runs from the newest
+//! to the oldest, and last in the table's B-tree, which has the rows from before the first run. Runs of similar size are merged, so that
+//! there are few. This is a log-structured merge tree with size-tiered compaction. It lives in a table of the database, which gives it
+//! transactions, a cache and the reuse of space:
+//!
+//! ```text
+//! (empty key)                               the list of runs
+//! run u64 | 0 | last key of a segment       the segment's Bloom filter
+//! run u64 | 1 | last key of a block         the block: compressed rows that fill a page
+//! ```
+//! A *segment* is what one transaction adds to a run. The runs are valid after every transaction, so a merge continues after a restart, and
+//! frees the space of its sources as it goes.
+
+use ::redb::{ReadableTable, TableDefinition, WriteTransaction};
+
+use super::TransactionFailure;
+use super::tables::{Definition, TableName};
+use crate::{keys, rows};
+
+mod block;
+mod filter;
+mod list;
+mod read;
+mod write;
+
+pub(super) use block::{BLOCK_MAGIC, decode_block};
+use list::RunList;
+pub(super) use read::{RunCache, RunCursor, RunReader};
+pub(super) use write::{add_segment, merge_segment, start_merges, weigh_row};
+
+/// The tables that have runs. The others are small or used as queues, where a search would have to step over removed rows.
+pub(super) const TABLES_WITH_RUNS: [TableName; 3] = [TableName::Records, TableName::Heads, TableName::Dedup];
+
+/// The usual size of a segment's rows in bytes. Writing it takes about a millisecond of CPU.
+pub(super) const SEGMENT_BYTES: u64 = 256 << 10;
+
+/// The key of the list of runs.
+const LIST: &[u8] = b"";
+
+/// The two kinds of rows that a run has in the database.
+#[derive(Debug, Clone, Copy)]
+enum RunPart {
+    Filters = 0,
+    Blocks = 1,
+}
+
+impl RunPart {
+    /// Returns the key of the filter or block of `run` that ends with the row `last`.
+    fn build_key(self, run: u64, last: &[u8]) -> Vec<u8> {
+        [&run.to_be_bytes()[..], &[self as u8], last].concat()
+    }
+
+    /// Returns the smallest key after all filters or blocks of `run`.
+    fn build_end(self, run: u64) -> Vec<u8> {
+        [&run.to_be_bytes()[..], &[self as u8 + 1]].concat()
+    }
+}
+
+/// Bytes of a key in the database before the key of its last row.
+const KEY_PREFIX: usize = 9;
+
+/// Returns the table of the database that holds the runs of `name`, if it has any.
+fn find_definition(name: TableName) -> Option<Definition> {
+    match name {
+        TableName::Records => Some(TableDefinition::new("records.runs")),
+        TableName::Heads => Some(TableDefinition::new("heads.runs")),
+        TableName::Dedup => Some(TableDefinition::new("dedup.runs")),
+        _ => None,
+    }
+}
+
+/// Returns the owner with which a key of `Records` begins. Filters know these owners too, so that a load skips the runs without its entity.
+fn find_owner(name: TableName, key: &[u8]) -> Option<&[u8]> {
+    (name == TableName::Records).then(|| keys::find_owner_prefix(key)).flatten()
+}
+
+fn broken_list_error() -> TransactionFailure {
+    rows::corruption_error("a list of runs").into()
+}
+
+fn read_list(
+    table: &impl ReadableTable<&'static [u8], &'static [u8]>,
+) -> Result<RunList, TransactionFailure> {
+    table.get(LIST)?.and_then(|list| RunList::decode(list.value())).ok_or_else(broken_list_error)
+}
+
+/// Returns the number of runs of a table.
+pub(super) fn count_runs(
+    transaction: &WriteTransaction,
+    name: TableName,
+) -> Result<usize, TransactionFailure> {
+    let Some(definition) = find_definition(name) else { return Ok(0) };
+    Ok(read_list(&transaction.open_table(definition)?)?.runs.len())
+}
+
+/// Gives every table an empty list of runs, unless it has a list. From then on a missing list is damage.
+pub(super) fn create_lists(transaction: &WriteTransaction) -> Result<(), TransactionFailure> {
+    for definition in TABLES_WITH_RUNS.into_iter().filter_map(find_definition) {
+        let mut table = transaction.open_table(definition)?;
+        if table.get(LIST)?.is_none() {
+            table.insert(LIST, RunList::default().encode().as_slice())?;
+        }
+    }
+    Ok(())
+}
+
+fn append_checksum(bytes: &mut Vec<u8>) {
+    let checksum = crc32c::crc32c(bytes);
+    bytes.extend_from_slice(&checksum.to_be_bytes());
+}
+
+/// Returns `bytes` without the checksum at their end; `None` if it does not match.
+fn strip_checksum(bytes: &[u8]) -> Option<&[u8]> {
+    let (content, checksum) = bytes.split_last_chunk()?;
+    (crc32c::crc32c(content).to_be_bytes() == *checksum).then_some(content)
+}
+
+#[cfg(test)]
+mod tests;
