@@ -240,8 +240,7 @@ impl LoadedEntity {
         match core.call_journal("append", core.journal.append(append)).await {
             Ok(AppendResult::Written) => {}
             Ok(AppendResult::Duplicate(answer)) => {
-                core.count(entity.kind(), |kind| count(&kind.duplicates));
-                return Attempt::Answered(Reply { answer, duplicate: true });
+                return Attempt::Answered(answer_duplicate(core, entity, answer));
             }
             Err(journal::Error::Conflict { found, expected, .. }) if found < expected => {
                 return self.report_lost_records(core, entity, expected, found).await;
@@ -366,6 +365,12 @@ impl LoadedEntity {
             Err(problem) => tracing::warn!(%entity, seq, problem, "snapshot not saved"),
         }
     }
+}
+
+/// Counts a message to `entity` that the store has found to be a duplicate, and returns its reply: the first `answer`.
+pub(super) fn answer_duplicate(core: &Core, entity: &EntityId, answer: Answer) -> Reply {
+    core.count(entity.kind(), |kind| count(&kind.duplicates));
+    Reply { answer, duplicate: true }
 }
 
 /// Checks that the lists which an append has written agree with the state to which its record has led. Both follow from the same changes, and

@@ -16,15 +16,14 @@ use syncline_actors::envelope::Envelope;
 use syncline_actors::id::Epoch;
 use syncline_actors::outbox::RowChanges;
 use syncline_actors::record::{Hash, Record};
-use syncline_base::deliver::Reply;
 use syncline_base::telemetry::trace::{self, TraceContext};
 use syncline_journal::{self as journal, Append, AppendResult};
 use tokio::time::Instant;
 
 use super::core::Core;
 use super::entity_table::{EntityTable, LoadedEntity};
+use super::loaded::answer_duplicate;
 use super::message::PendingMessage;
-use super::observer::count;
 
 /// Maximum number of messages in a run.
 const RUN_MAX: usize = 64;
@@ -114,10 +113,7 @@ impl TentativeRecord<'_> {
         pending.begin();
         let reply = match result {
             AppendResult::Written => entity.accept_record(core, record, &rows, hash),
-            AppendResult::Duplicate(answer) => {
-                core.count(message.subject.kind(), |kind| count(&kind.duplicates));
-                Reply { answer, duplicate: true }
-            }
+            AppendResult::Duplicate(answer) => answer_duplicate(core, &message.subject, answer),
         };
         core.observer.on_answered(&message, &reply.answer, reply.duplicate, started_at.elapsed());
         pending.answer(Ok(reply));
