@@ -7,7 +7,7 @@
 //!                                          closed loop: without a queue, as fast as the answers come
 //! ```
 //!
-//! It runs on its own threads, one by default, with the lightest HTTP client available, because a server on the same machine loses
+//! It runs on its own threads, one by default, with a minimal HTTP client of its own, because a server on the same machine loses
 //! whatever the generator uses. The report includes the generator's own cost.
 
 use std::io;
@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use secrecy::SecretString;
 
+mod answer;
 mod args;
 mod connection;
 mod pacer;

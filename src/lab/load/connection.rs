@@ -1,19 +1,22 @@
-//! A keep-alive HTTP/1.1 connection that reconnects after a failure.
+//! A keep-alive HTTP/1.1 connection that reconnects after a failure. It never sends a request twice.
 
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::Request;
-use http::header::RETRY_AFTER;
-use http_body_util::{BodyExt as _, Full};
-use hyper::client::conn::http1::{self, SendRequest};
-use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio::task::JoinHandle;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
+use super::answer::{LoadAnswer, parse_answer};
 use super::tally::{SendFailure, SendOutcome};
+
+/// A connection that was idle for this long is replaced. A node closes it after `http.header_timeout`, 5 s by default, and a request
+/// that is sent at that moment gets no answer.
+const IDLE_MAX: Duration = Duration::from_secs(3);
+
+/// The room for one read, in bytes. A node's answers are shorter.
+const READ_ROOM: usize = 1024;
 
 /// Sends one request at a time to one address.
 #[derive(Debug)]
@@ -25,17 +28,11 @@ pub(super) struct Connection {
     pub made: u64,
 }
 
-/// An open connection: its sender, and the task that drives it.
+/// An open connection without a request in progress.
 #[derive(Debug)]
 struct OpenConnection {
-    sender: SendRequest<Full<Bytes>>,
-    driver: JoinHandle<()>,
-}
-
-impl Drop for OpenConnection {
-    fn drop(&mut self) {
-        self.driver.abort(); // ignore an answer that arrives after the time-out
-    }
+    stream: TcpStream,
+    idle_since: Instant,
 }
 
 impl Connection {
@@ -44,9 +41,9 @@ impl Connection {
         Self { address, timeout, live: None, made: 0 }
     }
 
-    /// Connects, unless the connection is open.
+    /// Connects, unless the connection is open and can be used.
     pub(super) async fn connect(&mut self) -> Result<(), SendFailure> {
-        if self.live.as_ref().is_some_and(|live| !live.sender.is_closed()) {
+        if self.live.as_ref().is_some_and(|live| live.is_usable(Instant::now())) {
             return Ok(());
         }
         self.live = None;
@@ -56,47 +53,69 @@ impl Connection {
         Ok(())
     }
 
-    /// Sends a request and reads the whole answer. After a failure the next request opens a new connection.
-    pub(super) async fn send(&mut self, request: Request<Full<Bytes>>) -> SendOutcome {
+    /// Sends the bytes of a request and reads the whole answer. After a failure the next request opens a new connection.
+    pub(super) async fn send(&mut self, request: &[u8]) -> SendOutcome {
         if let Err(failure) = self.connect().await {
             return SendOutcome::Failed(failure);
         }
-        let live = self.live.as_mut().expect("it was connected a moment ago");
-        let failure = match timeout(self.timeout, exchange(&mut live.sender, request)).await {
-            Ok(Ok(answer)) => return answer,
-            Ok(Err(error)) if error.is_parse() => SendFailure::Protocol,
-            Ok(Err(_)) => SendFailure::Closed,
-            Err(_) => SendFailure::Timeout,
-        };
-        self.live = None;
-        SendOutcome::Failed(failure)
+        let mut stream = self.live.take().expect("it was connected a moment ago").stream;
+        let answered = timeout(self.timeout, exchange(&mut stream, request)).await;
+        match answered {
+            Ok(Ok(LoadAnswer { outcome, is_reusable })) => {
+                if is_reusable {
+                    self.live = Some(OpenConnection { stream, idle_since: Instant::now() });
+                }
+                outcome
+            }
+            Ok(Err(failure)) => SendOutcome::Failed(failure),
+            Err(_elapsed) => SendOutcome::Failed(SendFailure::Timeout),
+        }
     }
 }
 
 impl OpenConnection {
-    async fn open(address: SocketAddr) -> Result<Self, std::io::Error> {
+    async fn open(address: SocketAddr) -> io::Result<Self> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
-        let (sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(std::io::Error::other)?;
-        let driver = tokio::spawn(async move {
-            let _ = connection.await; // the request in flight gets the error
-        });
-        Ok(Self { sender, driver })
+        Ok(Self { stream, idle_since: Instant::now() })
+    }
+
+    /// Returns false if the server has closed the connection, or may be about to.
+    fn is_usable(&self, now: Instant) -> bool {
+        now.duration_since(self.idle_since) < IDLE_MAX
+            && self.stream.try_read(&mut [0]).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock)
     }
 }
 
-async fn exchange(
-    sender: &mut SendRequest<Full<Bytes>>,
-    request: Request<Full<Bytes>>,
-) -> Result<SendOutcome, hyper::Error> {
-    sender.ready().await?;
-    let response = sender.send_request(request).await?;
-    let status = response.status().as_u16();
-    let is_deferred = !response.status().is_success() && response.headers().contains_key(RETRY_AFTER);
-    let mut body = response.into_body();
-    while let Some(frame) = body.frame().await {
-        frame?;
+async fn exchange(stream: &mut TcpStream, request: &[u8]) -> Result<LoadAnswer, SendFailure> {
+    stream.write_all(request).await.ok().ok_or(SendFailure::Closed)?;
+    let mut received: Vec<u8> = Vec::new();
+    loop {
+        received.reserve(READ_ROOM);
+        if !matches!(stream.read_buf(&mut received).await, Ok(1..)) {
+            return Err(SendFailure::Closed);
+        }
+        if let Some(answer) = parse_answer(&received)? {
+            return Ok(answer);
+        }
     }
-    Ok(if is_deferred { SendOutcome::Deferred(status) } else { SendOutcome::Answered(status) })
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_connection_is_not_used_after_a_long_pause_or_after_the_server_has_closed_it() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+        let address = listener.local_addr().expect("it is bound");
+        let live = OpenConnection::open(address).await.expect("it listens");
+        assert!(live.is_usable(live.idle_since));
+        assert!(!live.is_usable(live.idle_since + IDLE_MAX));
+        drop(listener.accept().await.expect("it has connected"));
+        live.stream.readable().await.expect("the end arrives");
+        assert!(!live.is_usable(live.idle_since));
+    }
 }

@@ -10,6 +10,10 @@ use tokio::time::Instant;
 
 use super::tally::Latencies;
 
+/// The shortest pause. Above 5,000 messages a second, they leave in small groups: a wake-up for each would cost a sixth of a core. The
+/// delay is part of their latency.
+const PAUSE_MIN: Duration = Duration::from_micros(200);
+
 /// A message that is due.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct DueMessage {
@@ -44,9 +48,15 @@ pub(super) fn pace(
 ) -> Latencies {
     sleep_precisely();
     let mut late = Latencies::default();
+    let mut pause_until = window.start;
     for (place, time) in (0..).zip(times) {
         let at = window.start + time;
-        let now = wait_until(at);
+        let mut now = Instant::now();
+        if now < at {
+            // Counted from the planned end of the last pause, so that waking late does not delay the next message too.
+            let wake_at = at.max(pause_until);
+            (now, pause_until) = (wait_until(wake_at), wake_at + PAUSE_MIN);
+        }
         let is_measured = at >= window.measured_from;
         if is_measured {
             late.record(now - at);

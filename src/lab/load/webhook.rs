@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::header::{CONTENT_TYPE, HOST, HeaderName};
-use http::{HeaderMap, HeaderValue, Method, Request, Uri};
-use http_body_util::Full;
+use http::header::{CONTENT_LENGTH, HeaderName};
+use http::{HeaderMap, HeaderValue, Method, Uri};
 use secrecy::{ExposeSecret as _, SecretString};
 use syncline_ingress::sign::{self, Signer};
 use syncline_ingress::verify::{
@@ -17,7 +15,9 @@ use super::Error;
 use super::traffic::LoadMessage;
 
 const ID: HeaderName = HeaderName::from_static("webhook-id");
-const JSON: HeaderValue = HeaderValue::from_static("application/json");
+
+/// Room for the headers that differ between requests, in bytes.
+const HEADERS_ROOM: usize = 256;
 
 /// The target of the requests.
 #[derive(Debug, Clone)]
@@ -25,15 +25,15 @@ pub(super) struct LoadTarget {
     /// Host and port, for connecting and for the `host` header.
     pub authority: String,
     /// Path and query.
-    pub path: Uri,
+    pub path: String,
 }
 
 /// Builds signed requests.
 #[derive(Debug)]
 pub(super) struct WebhookBuilder {
     signer: Signer,
-    target: LoadTarget,
-    host: HeaderValue,
+    /// The request line, and the headers that all requests have.
+    head: String,
     run_id: String,
 }
 
@@ -49,7 +49,7 @@ impl LoadTarget {
         if parts.scheme.is_none_or(|scheme| scheme.as_str() != "http") || authority.as_str().contains('@') {
             return Err(wrong());
         }
-        let path = parts.path_and_query.map_or_else(Uri::default, Uri::from);
+        let path = parts.path_and_query.map_or_else(|| "/".to_owned(), |path| path.to_string());
         let port = authority.port_u16().unwrap_or(80);
         Ok(Self { authority: format!("{}:{port}", authority.host()), path })
     }
@@ -65,10 +65,9 @@ impl WebhookBuilder {
         let secrets = vec![Secret::new("load", secret.expose_secret())];
         let signer = Signer::compile(&standard_webhooks(), secrets)
             .map_err(|mistakes| Error::Secret(mistakes.join("; ")))?;
-        let host = HeaderValue::from_str(&target.authority)
-            .ok()
-            .ok_or_else(|| Error::Url(target.authority.clone()))?;
-        Ok(Self { signer, target, host, run_id })
+        let LoadTarget { authority, path } = target;
+        let head = format!("POST {path} HTTP/1.1\r\nhost: {authority}\r\ncontent-type: application/json\r\n");
+        Ok(Self { signer, head, run_id })
     }
 
     /// Returns the id of a message.
@@ -76,12 +75,8 @@ impl WebhookBuilder {
         format!("{}-{number}", self.run_id)
     }
 
-    /// Returns the request for a message, signed at `now_ms` (milliseconds since the Unix epoch).
-    pub(super) fn build_request(
-        &self,
-        message: &LoadMessage,
-        now_ms: i64,
-    ) -> Result<Request<Full<Bytes>>, sign::Error> {
+    /// Returns the bytes of the request for a message, signed at `now_ms` (milliseconds since the Unix epoch).
+    pub(super) fn build_request(&self, message: &LoadMessage, now_ms: i64) -> Result<Vec<u8>, sign::Error> {
         let mut headers = HeaderMap::with_capacity(6);
         let id = self.id(message.number).try_into().expect("a run's id and digits fit into a header");
         headers.insert(ID, id);
@@ -94,12 +89,17 @@ impl WebhookBuilder {
         };
         let signed = self.signer.sign(&unsigned, now_ms)?;
         headers.extend(signed.headers);
-        headers.insert(HOST, self.host.clone());
-        headers.insert(CONTENT_TYPE, JSON);
-        let mut request = Request::new(Full::new(message.body.clone()));
-        *request.method_mut() = Method::POST;
-        *request.uri_mut() = self.target.path.clone();
-        *request.headers_mut() = headers;
+        headers.insert(CONTENT_LENGTH, HeaderValue::from(message.body.len()));
+        let mut request = Vec::with_capacity(self.head.len() + HEADERS_ROOM + message.body.len());
+        request.extend_from_slice(self.head.as_bytes());
+        for (name, value) in &headers {
+            request.extend_from_slice(name.as_str().as_bytes());
+            request.extend_from_slice(b": ");
+            request.extend_from_slice(value.as_bytes());
+            request.extend_from_slice(b"\r\n");
+        }
+        request.extend_from_slice(b"\r\n");
+        request.extend_from_slice(&message.body);
         Ok(request)
     }
 }
@@ -154,17 +154,27 @@ mod tests {
             .expect("the target is right")
             .build_request(&message, NOW)
             .expect("it can be signed");
-        assert_eq!(request.headers()["webhook-id"], "run-1-3");
-        assert_eq!(request.headers()["host"], "127.0.0.1:7171");
-        assert_eq!(request.uri(), "/hooks/load");
+        let request = String::from_utf8(request).expect("it is text");
+        let (head, body) = request.split_once("\r\n\r\n").expect("a head and a body");
+        let mut lines = head.lines();
+        assert_eq!(lines.next(), Some("POST /hooks/load HTTP/1.1"));
+        let mut headers = HeaderMap::new();
+        for line in lines {
+            let (name, value) = line.split_once(": ").expect("a header");
+            let name: HeaderName = name.parse().expect("a name");
+            headers.insert(name, HeaderValue::from_str(value).expect("a value"));
+        }
+        assert_eq!(headers["webhook-id"], "run-1-3");
+        assert_eq!(headers["host"], "127.0.0.1:7171");
+        assert_eq!(headers["content-length"], body.len().to_string().as_str());
         let secrets = vec![Secret::new("current", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")];
         let verifier = Verifier::compile(&standard_webhooks(), secrets).expect("the description is right");
         let received = verify::RawRequest {
             method: "POST",
             url: "/hooks/load",
             host: "127.0.0.1:7171",
-            headers: request.headers(),
-            body: &message.body,
+            headers: &headers,
+            body: body.as_bytes(),
         };
         verifier.verify(&received, NOW).expect("it is authentic");
     }

@@ -205,8 +205,9 @@ impl LoadThread {
         let workers = &self.workers;
         let message = workers.traffic.message_at(due.place);
         let request = workers.webhook.build_request(&message, SystemClock.now().0);
+        let request = request.expect("the id is set and the secret always valid");
         let sent = Instant::now();
-        let end = connection.send(request.expect("the id is set and the secret always valid")).await;
+        let end = connection.send(&request).await;
         let ended = Instant::now();
         if let (Some(acked), SendOutcome::Answered(200..300)) = (&workers.acked, end) {
             acked.write(&workers.webhook.id(message.number), &message);

@@ -1,0 +1,109 @@
+//! Parses as much of an HTTP/1.1 answer as the generator needs: its status, whether it asks for a retry, and where it ends.
+
+use super::tally::{SendFailure, SendOutcome};
+
+/// A complete answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct LoadAnswer {
+    pub(super) outcome: SendOutcome,
+    /// True if the connection can take another request.
+    pub(super) is_reusable: bool,
+}
+
+/// Parses the bytes that have arrived since a request was sent. Returns `None` if more are needed.
+///
+/// # Errors
+/// [`SendFailure::Protocol`] if they are not a final answer of HTTP/1.1.
+pub(super) fn parse_answer(bytes: &[u8]) -> Result<Option<LoadAnswer>, SendFailure> {
+    let Some((first, mut rest)) = split_line(bytes) else { return Ok(None) };
+    let status = first.strip_prefix(b"HTTP/1.1 ").and_then(|after| parse_number(after.get(..3)?, 10));
+    let status = status.and_then(|status| u16::try_from(status).ok()).filter(|status| *status >= 200);
+    let status = status.ok_or(SendFailure::Protocol)?;
+    let mut length = matches!(status, 204 | 304).then_some(0);
+    let (mut is_chunked, mut is_last, mut has_retry_after) = (false, false, false);
+    loop {
+        let Some((line, after)) = split_line(rest) else { return Ok(None) };
+        rest = after;
+        if line.is_empty() {
+            break;
+        }
+        let colon = line.iter().position(|byte| *byte == b':').ok_or(SendFailure::Protocol)?;
+        let (name, value) = (&line[..colon], line[colon + 1..].trim_ascii());
+        if name.eq_ignore_ascii_case(b"content-length") {
+            length = Some(parse_number(value, 10).ok_or(SendFailure::Protocol)?);
+        }
+        is_chunked |= name.eq_ignore_ascii_case(b"transfer-encoding");
+        is_last |= name.eq_ignore_ascii_case(b"connection") && value.eq_ignore_ascii_case(b"close");
+        has_retry_after |= name.eq_ignore_ascii_case(b"retry-after");
+    }
+    // Without a length, the body lasts until the connection closes. It is not awaited.
+    is_last |= !is_chunked && length.is_none();
+    let beyond = if is_chunked { skip_chunks(rest)? } else { rest.get(length.unwrap_or(0)..) };
+    let outcome = if has_retry_after && status >= 300 {
+        SendOutcome::Deferred(status)
+    } else {
+        SendOutcome::Answered(status)
+    };
+    Ok(beyond.map(|beyond| LoadAnswer { outcome, is_reusable: !is_last && beyond.is_empty() }))
+}
+
+/// Returns the bytes after a chunked body, or `None` if it is incomplete.
+fn skip_chunks(mut rest: &[u8]) -> Result<Option<&[u8]>, SendFailure> {
+    loop {
+        let Some((line, after)) = split_line(rest) else { return Ok(None) };
+        let size = parse_number(line, 16).ok_or(SendFailure::Protocol)?;
+        let Some((end, after)) = after.get(size..).and_then(split_line) else { return Ok(None) };
+        if !end.is_empty() {
+            return Err(SendFailure::Protocol);
+        }
+        if size == 0 {
+            return Ok(Some(after));
+        }
+        rest = after;
+    }
+}
+
+/// Returns the first line without its end, and the bytes after it; `None` if the line is incomplete.
+fn split_line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    let end = bytes.iter().position(|byte| *byte == b'\n')?;
+    Some((bytes[..end].trim_ascii_end(), &bytes[end + 1..]))
+}
+
+fn parse_number(digits: &[u8], radix: u32) -> Option<usize> {
+    usize::from_str_radix(std::str::from_utf8(digits).ok()?, radix).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_counts_only_when_its_last_byte_has_arrived() {
+        use SendOutcome::{Answered, Deferred};
+        for (text, outcome, is_reusable) in [
+            ("200 OK\r\ncontent-length: 0\r\nretry-after: 1\r\n\r\n", Answered(200), true),
+            ("204 No Content\r\n\r\n", Answered(204), true),
+            ("429 Too Many Requests\r\nRetry-After: 1\r\nContent-Length: 2\r\n\r\n{}", Deferred(429), true),
+            ("503 Busy\r\nconnection: close\r\ncontent-length: 1\r\n\r\n\n", Answered(503), false),
+            (
+                "200 OK\r\ntransfer-encoding: chunked\r\n\r\nA\r\n01234\r\n789\r\n0\r\n\r\n",
+                Answered(200),
+                true,
+            ),
+            ("200 OK\r\n\r\n", Answered(200), false),
+        ] {
+            let bytes = format!("HTTP/1.1 {text}").into_bytes();
+            assert_eq!(parse_answer(&bytes), Ok(Some(LoadAnswer { outcome, is_reusable })), "{text}");
+            for end in 0..bytes.len() {
+                assert_eq!(parse_answer(&bytes[..end]), Ok(None), "{end} bytes of {text}");
+            }
+        }
+    }
+
+    #[test]
+    fn another_protocol_is_a_failure() {
+        for text in ["SSH-2.0\r\n", "HTTP/1.1 ok\r\n", "HTTP/1.1 200 OK\r\ncontent-length: many\r\n"] {
+            assert_eq!(parse_answer(text.as_bytes()), Err(SendFailure::Protocol), "{text}");
+        }
+    }
+}
