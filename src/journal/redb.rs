@@ -20,7 +20,7 @@ use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
 use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
 use syncline_actors::search::IndexEntry;
 use syncline_actors::time::Timestamp;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::{
@@ -71,6 +71,10 @@ const VIEW_PAUSE: Duration = Duration::from_millis(50);
 /// Pause between two parts of a compaction. Without it, removals would fill the log faster than the tables take them, and appends would wait.
 const COMPACTION_PAUSE: Duration = Duration::from_millis(10);
 
+/// The most reads that run on other threads at a time. Without a limit, a burst of loads starts hundreds of threads, and the allocator keeps
+/// megabytes for each.
+const READERS_MAX: usize = 8;
+
 /// The settings with which a store is opened.
 #[derive(Debug, Clone)]
 pub struct RedbOptions {
@@ -111,6 +115,7 @@ impl RedbOptions {
 pub struct Redb {
     shared: Arc<SharedStore>,
     loads: Arc<InlineLoads>,
+    readers: Arc<Semaphore>,
     queue: Option<mpsc::Sender<WriterMessage>>,
     thread: Mutex<Option<JoinHandle<Result<(), Error>>>>,
     /// Disconnected when the thread ends.
@@ -232,7 +237,15 @@ impl Redb {
         });
         let thread = thread.map_err(|error| Error::Open(format!("no thread for the journal: {error}")))?;
         let thread = Mutex::new(Some(thread));
-        Ok(Self { shared, loads: Arc::default(), queue: Some(queue), thread, ended: Mutex::new(ended) })
+        let readers = Arc::new(Semaphore::new(READERS_MAX));
+        Ok(Self {
+            shared,
+            loads: Arc::default(),
+            readers,
+            queue: Some(queue),
+            thread,
+            ended: Mutex::new(ended),
+        })
     }
 
     fn queue(&self) -> &mpsc::Sender<WriterMessage> {
@@ -254,7 +267,12 @@ impl Redb {
         work: impl FnOnce(&StoreView<'_>) -> Result<T, TransactionFailure> + Send + 'static,
     ) -> Result<T, Error> {
         let shared = self.shared.clone();
-        let read = tokio::task::spawn_blocking(move || shared.read(work)).await;
+        let permit = self.readers.clone().acquire_owned().await.expect("it is never closed");
+        let read = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            shared.read(work)
+        });
+        let read = read.await;
         self.finish_read(read.map_err(|error| Error::Unavailable(error.to_string()))?)
     }
 

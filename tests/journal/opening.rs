@@ -374,7 +374,7 @@ async fn a_store_from_before_sorted_runs_is_checked_as_it_is_and_upgraded_when_i
     let write = database.begin_write().unwrap();
     let table = TableDefinition::<&[u8], &[u8]>::new;
     write.open_table(table("meta")).unwrap().insert(&b"format"[..], &2_u32.to_be_bytes()[..]).unwrap();
-    for runs in ["records.runs", "heads.runs", "dedup.runs"] {
+    for runs in ["records.runs", "heads.runs", "dedup.runs", "terms.runs"] {
         assert!(write.delete_table(table(runs)).unwrap());
     }
     write.commit().unwrap();

@@ -3,26 +3,30 @@
 //! A load from pages in memory takes less time than handing it to another thread and back. One that waits for the disk must not hold up
 //! the runtime. Which of the two a load is shows only afterwards, so the loads before it decide.
 
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// A load that takes longer than this has probably waited for the disk.
-const SLOW: Duration = Duration::from_micros(500);
+/// Loads that take longer than this on average wait for the disk.
+const SLOW: Duration = Duration::from_micros(250);
 
-/// The number of fast loads on other threads after which a slow one is forgotten.
-const FAST_NEEDED: u32 = 16;
+/// The average is over about this many loads. A single slow one says little: on a busy machine its thread may have lost its core.
+const LOADS_AVERAGED: u64 = 32;
 
-/// Counts the loads that run on callers' threads, and the fast ones that are still needed before the next may.
+/// The most that one load counts for, so that the average recovers soon after a long stall.
+const COUNTED_MAX: Duration = Duration::from_millis(4);
+
+/// Tracks how long loads take, and how many run on their callers' threads.
 #[derive(Debug, Default)]
 pub(super) struct InlineLoads {
-    fast_needed: AtomicU32,
+    /// A moving average, in nanoseconds.
+    average: AtomicU64,
     running: AtomicUsize,
 }
 
 impl InlineLoads {
     /// Runs `load` at once if the latest loads were fast and another of the runtime's `workers` stays free. Otherwise returns `None`.
     pub(super) fn try_run<T>(&self, workers: usize, load: impl FnOnce() -> T) -> Option<T> {
-        if self.fast_needed.load(Ordering::Relaxed) > 0 {
+        if Duration::from_nanos(self.average.load(Ordering::Relaxed)) > SLOW {
             return None;
         }
         let running = self.running.fetch_add(1, Ordering::Relaxed) + 1;
@@ -33,11 +37,9 @@ impl InlineLoads {
 
     /// Notes how long a load took, on whichever thread.
     pub(super) fn note(&self, took: Duration) {
-        if took > SLOW {
-            self.fast_needed.store(FAST_NEEDED, Ordering::Relaxed);
-        } else {
-            let _ = self.fast_needed.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |n| n.checked_sub(1));
-        }
+        let took = u64::from(took.min(COUNTED_MAX).subsec_nanos());
+        let add = |average| Some((average * (LOADS_AVERAGED - 1) + took) / LOADS_AVERAGED);
+        let _ = self.average.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
     }
 }
 
@@ -46,14 +48,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn after_a_slow_load_the_next_ones_leave_the_runtime_until_they_are_fast_again() {
+    fn after_several_slow_loads_the_next_ones_leave_the_runtime_until_they_are_fast_again() {
         let loads = InlineLoads::default();
-        assert_eq!(loads.try_run(2, || 1), Some(1));
-        loads.note(SLOW * 2);
-        for _ in 0..FAST_NEEDED {
-            assert_eq!(loads.try_run(2, || 1), None);
-            loads.note(SLOW / 2);
-        }
+        loads.note(Duration::from_secs(1));
+        assert_eq!(loads.try_run(2, || 1), Some(1), "one says little");
+        (0..2).for_each(|_| loads.note(Duration::from_secs(1)));
+        assert_eq!(loads.try_run(2, || 1), None);
+        (0..LOADS_AVERAGED).for_each(|_| loads.note(SLOW / 5));
         assert_eq!(loads.try_run(2, || 1), Some(1));
     }
 

@@ -1,4 +1,4 @@
-//! Sorted runs: how the tables that get a row with every message are stored.
+//! Sorted runs: how the tables that grow with every message or entity are stored.
 //!
 //! A B-tree writes a page for each row that has no changed neighbour, and its pages are about half full. So the rows of a full region of the
 //! log are written side by side instead: sorted and compressed, as one *run* for each table. A reader looks through the runs from the newest
@@ -32,7 +32,8 @@ pub(super) use read::{RunCache, RunCursor, RunReader};
 pub(super) use write::{add_segment, merge_segment, start_merges, weigh_row};
 
 /// The tables that have runs. The others are small or used as queues, where a search would have to step over removed rows.
-pub(super) const TABLES_WITH_RUNS: [TableName; 3] = [TableName::Records, TableName::Heads, TableName::Dedup];
+pub(super) const TABLES_WITH_RUNS: [TableName; 4] =
+    [TableName::Records, TableName::Heads, TableName::Dedup, TableName::Terms];
 
 /// The usual size of a segment's rows in bytes. Writing it takes about a millisecond of CPU.
 pub(super) const SEGMENT_BYTES: u64 = 256 << 10;
@@ -68,6 +69,7 @@ fn find_definition(name: TableName) -> Option<Definition> {
         TableName::Records => Some(TableDefinition::new("records.runs")),
         TableName::Heads => Some(TableDefinition::new("heads.runs")),
         TableName::Dedup => Some(TableDefinition::new("dedup.runs")),
+        TableName::Terms => Some(TableDefinition::new("terms.runs")),
         _ => None,
     }
 }

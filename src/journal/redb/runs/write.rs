@@ -134,7 +134,7 @@ pub(crate) fn start_merges(
     let mut table = open_runs(transaction, name)?;
     let mut list = read_list(&table)?;
     let before = list.runs.len();
-    // Every append looks through the runs of the other two. Records are most of the bytes, and only a load reads them.
+    // Every append looks through the runs of the other tables. Records are most of the bytes, and only a load reads them.
     list.start_merges(if name == TableName::Records { 8 } else { 4 });
     if list.runs.len() > before {
         table.insert(LIST, list.encode().as_slice())?;
