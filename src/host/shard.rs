@@ -30,7 +30,7 @@ const SWEEPS: u32 = 16;
 
 /// With more actors than this in a shard, an entity that was just loaded rests as soon as it has answered. Most of those get no second
 /// message soon, and their idle actors would take more memory than all states together.
-const MANY_ACTORS: usize = 16;
+const MANY_ACTORS: usize = 4;
 
 /// The state of a shard's actor.
 pub(super) struct ShardState {

@@ -268,12 +268,9 @@ impl Redb {
     ) -> Result<T, Error> {
         let shared = self.shared.clone();
         let permit = self.readers.clone().acquire_owned().await.expect("it is never closed");
-        let read = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
-            shared.read(work)
-        });
-        let read = read.await;
-        self.finish_read(read.map_err(|error| Error::Unavailable(error.to_string()))?)
+        // The permit comes back with the result. Freed on the thread, it would start the next read before that thread is idle.
+        let read = tokio::task::spawn_blocking(move || (shared.read(work), permit)).await;
+        self.finish_read(read.map_err(|error| Error::Unavailable(error.to_string()))?.0)
     }
 
     /// Converts the outcome of a read, and has the store reopened if its file failed.

@@ -158,6 +158,8 @@ async fn a_store_in_another_format_is_refused() {
     assert!(refusal(&path, RedbOptions::default()).contains("another number of shards"));
     change(&path, "format", &9_u32.to_be_bytes());
     assert!(refusal(&path, RedbOptions::default()).contains("store format"));
+    let checked = syncline::journal::redb::verify(&path);
+    assert!(checked.is_err_and(|error| error.to_string().contains("store format")));
 
     let foreign = place.path().join("foreign.redb");
     let database = redb::Database::create(&foreign).unwrap();
@@ -394,4 +396,28 @@ async fn a_store_from_before_sorted_runs_is_checked_as_it_is_and_upgraded_when_i
     for n in 0..50 {
         assert_eq!(journal.load(&id(&format!("order/{n}"))).await.unwrap().tail.len(), 2, "order/{n}");
     }
+}
+
+#[tokio::test]
+async fn a_store_that_is_restarted_often_keeps_few_runs() {
+    let place = tempfile::tempdir().unwrap();
+    let path = place.path().join("store.redb");
+    let mut chain = Chain::new("order/a");
+    for start in 0..80 {
+        let journal: SharedJournal = Arc::new(Redb::open(&path, super::sim::small()).unwrap());
+        if start == 0 {
+            take_all(&*journal).await;
+        }
+        // Only the first start fills a region.
+        for n in 0..if start == 0 { 80 } else { 1 } {
+            chain.write(&journal, &format!("m{start}.{n}"), 1, vec![]).await;
+        }
+        journal.close().await.unwrap();
+    }
+    let database = redb::Database::open(&path).unwrap();
+    let read = redb::ReadableDatabase::begin_read(&database).unwrap();
+    let heads = read.open_table(TableDefinition::<&[u8], &[u8]>::new("heads.runs")).unwrap();
+    // Each run has one filter and one block here.
+    let runs = redb::ReadableTableMetadata::len(&heads).unwrap() / 2;
+    assert!((1..40).contains(&runs), "{runs} runs");
 }

@@ -7,6 +7,7 @@ use syncline_actors::time::Timestamp;
 
 use super::TransactionFailure;
 use super::prepared::{DedupRow, EffectRow, PreparedAppend};
+use super::read::find_first_record;
 use super::tables::{TableBatch, TableName};
 use crate::index::read_list;
 use crate::rows::{self, StoredEffect, StoredHead};
@@ -372,27 +373,13 @@ pub(super) fn trim(
     let Some(head) = read_head(tables, &keys::entity(entity))? else { return Ok(0) };
     let owned = keys::owner_prefix(entity, 0);
     let last = head.seq.saturating_sub(keep).min(read_snapshot_seq(tables, &owned)?.unwrap_or(0));
-    let first = find_first_record(tables, &owned, last + 1)?;
+    let first = find_first_record(&owned, 1..last + 1, |key| tables.get(TableName::Records, key, |_| ()))?;
     let (from, to) = (keys::record(&owned, first), keys::record(&owned, last + 1));
     let old = tables.keys(TableName::Records, &from, &to, TRIMMED_MAX)?;
     for key in &old {
         tables.remove(TableName::Records, key);
     }
     Ok(old.len() as u64)
-}
-
-/// Returns the number of an entity's oldest record, or `end` if it has none before that. Bisects, because a scan would step over every
-/// removal of earlier trims that is not in the tables yet.
-fn find_first_record(tables: &mut TableBatch, owned: &[u8], end: u64) -> Result<u64, TransactionFailure> {
-    let (mut low, mut high) = (1, end);
-    while low < high {
-        let middle = low.midpoint(high);
-        match tables.get(TableName::Records, &keys::record(owned, middle), |_| ())? {
-            Some(()) => high = middle,
-            None => low = middle + 1,
-        }
-    }
-    Ok(low)
 }
 
 fn read_snapshot_seq(tables: &mut TableBatch, key: &[u8]) -> Result<Option<u64>, TransactionFailure> {
@@ -486,7 +473,9 @@ fn compact_entity(tables: &mut TableBatch, ended: &[u8]) -> Result<u64, Transact
         return Ok(0);
     }
     let end = keys::prefix_end(&owned).expect("an owner's key ends in zero");
-    let records = tables.keys(TableName::Records, &owned, &end, usize::MAX)?;
+    let first =
+        find_first_record(&owned, 1..head.seq + 1, |key| tables.get(TableName::Records, key, |_| ()))?;
+    let records = tables.keys(TableName::Records, &keys::record(&owned, first), &end, usize::MAX)?;
     for key in &records {
         tables.remove(TableName::Records, key);
     }

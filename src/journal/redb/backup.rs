@@ -23,7 +23,7 @@ use super::layers::{Layer, PendingLayers, StoreView, encode_row};
 use super::offline::{self, VerifyReport};
 use super::refusal::{explain_error, refuse};
 use super::runs::RunCache;
-use super::tables::{ID, MARK, TableName, write};
+use super::tables::{ID, LAYOUT, MARK, TableName, write};
 use super::{RedbOptions, TransactionFailure, open};
 use crate::Error;
 
@@ -79,7 +79,7 @@ impl BackupView {
             let mut after = Vec::new();
             loop {
                 let mut read = table.scan(&after, None, ROWS, |key, value| {
-                    if !(matches!(name, TableName::Meta) && [MARK, ID].contains(&key)) {
+                    if !(matches!(name, TableName::Meta) && [MARK, ID, LAYOUT].contains(&key)) {
                         encode_row(&mut payload, name, key, Some(value));
                         rows += 1;
                     }

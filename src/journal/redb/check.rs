@@ -13,6 +13,7 @@ use syncline_base::codec::{self, FrameSchema};
 use super::TransactionFailure;
 use super::layers::{StoreView, TableView};
 use super::open::SharedStore;
+use super::read::find_first_record;
 use super::tables::{TableName, read_count};
 use crate::index::read_list;
 use crate::rows::{self, StoredEffect, StoredHead};
@@ -150,14 +151,13 @@ fn read_stored(view: &StoreView<'_>, id: &EntityId) -> Result<Option<EntityRows>
         usize::MAX,
         |number, _| Ok(std::str::from_utf8(number).ok().and_then(|number| number.parse().ok())),
     )?;
-    let first = view
-        .table(TableName::Records)?
-        .scan_prefix(&owned, 1, |key, _| Ok(keys::read_number(key).map(|(seq, _)| seq)))?;
+    let records = view.table(TableName::Records)?;
+    let first = find_first_record(&owned, 1..head.seq + 1, |key| records.get(key, |_| ()))?;
     let ended =
         view.table(TableName::Ended)?.get(&keys::time_key(head.updated_at, &keys::entity(id)), |_| ())?;
     Ok(Some(EntityRows {
         snapshot: view.table(TableName::Snapshots)?.get(&owned, rows::read_snapshot)?.transpose()?,
-        first: first.first().copied().flatten(),
+        first: (first <= head.seq).then_some(first),
         // No entity waits for the events of streams.
         outbox: outbox.into_iter().filter(|id| !crate::stream::is_event(*id)).collect(),
         timers: timers.into_iter().collect(),
@@ -307,25 +307,31 @@ fn check_table(
         heads: view.table(TableName::Heads)?,
         other: find_counterpart(name).map(|other| view.table(other)).transpose()?,
     };
-    // One row for each owner is enough to check that the entity is in the list.
-    let by_owner = matches!(name, TableName::Records | TableName::Snapshots);
-    let mut after = after.to_vec();
-    for _ in 0..ROWS {
-        let one = rows.scan(&after, None, if by_owner { 1 } else { ROWS }, |key, value| {
-            if let Err(problem) = check_row(&tables, name, key, value) {
-                damage.push(DamageFinding { entity: read_owner(name, key), problem });
-            }
+    let mut check = |key: &[u8], value: &[u8]| {
+        if let Err(problem) = check_row(&tables, name, key, value) {
+            damage.push(DamageFinding { entity: read_owner(name, key), problem });
+        }
+    };
+    if !matches!(name, TableName::Records | TableName::Snapshots) {
+        let mut checked = rows.scan(after, None, ROWS, |key, value| {
+            check(key, value);
             Ok(Some(key.to_vec()))
         })?;
-        let Some(last) = one.last() else { return Ok(None) };
-        if !by_owner {
-            return Ok((one.len() == ROWS).then(|| next_key(last.clone())));
+        return Ok(checked.pop().filter(|_| checked.len() + 1 == ROWS).map(next_key));
+    }
+    // One row for each owner is enough to check that the entity is in the list. If its first record was deleted, it has a snapshot.
+    let mut after = after.to_vec();
+    for _ in 0..ROWS {
+        let next = rows.seek(&after, None)?;
+        let Some((last, value)) = next.row() else { return Ok(None) };
+        if let Some(value) = value {
+            check(last, value);
         }
         let next = match keys::read_owner(last) {
             Some((_, rest)) => {
                 keys::prefix_end(&last[..last.len() - rest.len()]).expect("an owner's key ends in zero")
             }
-            None => next_key(last.clone()),
+            None => next_key(last.to_vec()),
         };
         if next <= after {
             return Err(TransactionFailure::Corrupt("its keys are out of order".to_owned()));

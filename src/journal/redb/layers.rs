@@ -246,6 +246,20 @@ impl<'v> TableView<'v> {
         Ok(self.tree.get(key)?.map(|value| make(value.value())))
     }
 
+    /// Returns a cursor at the first write from `from` on, which may be a removal. From `to` on, what it shows is incomplete.
+    pub(super) fn seek(&self, from: &[u8], to: Option<&[u8]>) -> Result<MergedRows<'_>, TransactionFailure> {
+        let end = to.map_or(Bound::Unbounded, Bound::Excluded);
+        let range = (Bound::Included(from), end);
+        let layers = self.layers.iter().flatten();
+        let mut cursors: Vec<_> =
+            layers.map(|layer| RowCursor::from_layer(layer.range::<[u8], _>(range))).collect();
+        if let Some(runs) = &self.runs {
+            cursors.extend(runs.seek(from, to)?.into_iter().map(RowCursor::Run));
+        }
+        cursors.push(RowCursor::from_tree(self.tree.range::<&[u8]>(range)?)?);
+        Ok(MergedRows::new(cursors))
+    }
+
     /// Returns up to `limit` rows with keys from `from` up to but excluding `to`, converted by `make`. Rows for which it returns `None` are
     /// skipped.
     pub(super) fn scan<R>(
@@ -259,16 +273,7 @@ impl<'v> TableView<'v> {
         if limit == 0 || to.is_some_and(|to| from >= to) {
             return Ok(made);
         }
-        let end = to.map_or(Bound::Unbounded, Bound::Excluded);
-        let range = (Bound::Included(from), end);
-        let layers = self.layers.iter().flatten();
-        let mut cursors: Vec<_> =
-            layers.map(|layer| RowCursor::from_layer(layer.range::<[u8], _>(range))).collect();
-        if let Some(runs) = &self.runs {
-            cursors.extend(runs.seek(from, to)?.into_iter().map(RowCursor::Run));
-        }
-        cursors.push(RowCursor::from_tree(self.tree.range::<&[u8]>(range)?)?);
-        let mut rows = MergedRows::new(cursors);
+        let mut rows = self.seek(from, to)?;
         while let Some((key, value)) = rows.row().filter(|(key, _)| to.is_none_or(|to| *key < to)) {
             made.extend(value.map(|value| make(key, value)).transpose()?.flatten());
             if made.len() == limit {

@@ -569,7 +569,7 @@ mod tests {
     fn without_the_tables_a_log_is_read_with_the_usual_regions_or_with_the_former_ones() {
         for (region, generation) in [(REGION, 0), (REGION, 1), (FORMER_REGION, 0), (FORMER_REGION, 1)] {
             let file = File(Arc::new(InMemoryBackend::new()));
-            let (mut log, _) = open(&file, LogMark { region, generation, ..LogMark::default() }).unwrap();
+            let (mut log, _) = open(&file, LogMark { generation, region, ..LogMark::default() }).unwrap();
             let last = write(&mut log, 1..=3);
             let mut guessed = WriteAheadLog::new(Box::new(file), LogMark::default()).unwrap();
             guessed.guess_region(REGION).unwrap();

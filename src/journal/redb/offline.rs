@@ -113,6 +113,11 @@ pub(super) fn open(path: &Path) -> Result<OfflineStore, Error> {
         None
     });
     let are_tables_damaged = !damage.is_empty();
+    if let Some(Ok(Some(reason))) =
+        database.as_ref().filter(|_| !are_tables_damaged).map(open::find_later_format)
+    {
+        return Err(refuse(path, &reason));
+    }
     let log = read_log(path, stated, &mut damage, &mut missing)?;
     Ok(OfflineStore { database, log, damage, missing, are_tables_damaged })
 }

@@ -24,12 +24,12 @@ use super::control::{ControlFile, ControlFileState, ExpectedFiles, control_path,
 use super::layers::{Layer, PendingLayers, StoreView};
 use super::log::{LastGroup, LogMark, UnappliedWrites, WriteAheadLog};
 use super::offline::catch_panic;
-use super::paced::{PacedWrite, RegionFill};
+use super::paced::{PacedWrite, RegionFill, merge_many_runs};
 use super::refusal::{
     explain_damage, explain_error, explain_io_error, refuse, refuse_incomplete, refuse_missing,
 };
 use super::runs::{self, RunCache};
-use super::tables::{ID, MARK, TableName, make_durable, settle};
+use super::tables::{ID, LAYOUT, MARK, TableName, make_durable, settle};
 use super::{RedbOptions, TransactionFailure};
 use crate::Error;
 
@@ -224,7 +224,7 @@ impl SharedStore {
         debug_assert!(frozen.is_some(), "a region must be frozen before it is marked as applied");
         let layer = frozen.unwrap_or_default();
         let mut work = PacedWrite::plan(&database, file.as_deref(), fill, &layer, mark)?;
-        work.settle(&layer)?;
+        work.write_layer(&layer)?;
         self.change_store(|store| {
             let settled = store.layers.frozen.take();
             assert!(
@@ -279,6 +279,7 @@ impl SharedStore {
             (self.opener)().and_then(|OpenedStore { database, file, mut log, held, control, .. }| {
                 for (mark, layer) in held {
                     settle(&database, &layer, mark).map_err(TransactionFailure::into_error)?;
+                    merge_many_runs(&database, &layer, mark).map_err(TransactionFailure::into_error)?;
                 }
                 log.switch_region();
                 Ok((LayeredStore::new(database, file, PendingLayers::default(), Some(control)), log))
@@ -303,10 +304,7 @@ impl SharedStore {
             assert!(layers.frozen.is_none(), "the log is cleared, and a part of it is not in the tables");
             let mark = LogMark { in_use: false, ..log.mark() };
             let settled = catch_panic(|| {
-                // Each close adds a run, so a store whose regions never fill must merge here.
-                let fill = RegionFill::default();
-                fill.hurry();
-                PacedWrite::plan(&database, None, &fill, &layers.active, mark)?.merge()?;
+                merge_many_runs(&database, &layers.active, mark)?;
                 settle(&database, &layers.active, mark)
             });
             let cleared = settled.and_then(|()| log.clear());
@@ -544,10 +542,7 @@ fn find_problem(database: &Database, options: &RedbOptions) -> Result<Option<Str
     };
     let (format, is_older) = (value("format")?, is_without_runs(&read)?);
     if !is_older && format.as_deref() != Some(&FORMAT.to_be_bytes()[..]) {
-        let found = format.unwrap_or_default();
-        return Ok(Some(format!(
-            "its store format is {found:?}, this program reads {FORMAT}: use the release that wrote it, or migrate it"
-        )));
+        return Ok(Some(describe_format(&format.unwrap_or_default())));
     }
     let shards = value("shards")?.unwrap_or_default();
     if shards != SHARDS.to_be_bytes() {
@@ -567,9 +562,22 @@ fn find_problem(database: &Database, options: &RedbOptions) -> Result<Option<Str
     }
 }
 
+fn describe_format(found: &[u8]) -> String {
+    format!(
+        "its store format is {found:?}, this program reads {FORMAT}: use the release that wrote it, or migrate it"
+    )
+}
+
+/// Returns the reason to refuse a store that a later release wrote. Its rows may be in places that this one does not know.
+pub(super) fn find_later_format(database: &Database) -> Result<Option<String>, TransactionFailure> {
+    let format = database.begin_read()?.open_table(TableName::Meta.definition())?.get(LAYOUT)?;
+    let later = format.filter(|format| *format.value() > FORMAT.to_be_bytes()[..]);
+    Ok(later.map(|format| describe_format(format.value())))
+}
+
 /// Returns true if the store has a layout from before there were runs.
 pub(super) fn is_without_runs(disk: &ReadTransaction) -> Result<bool, TransactionFailure> {
-    let format = disk.open_table(TableName::Meta.definition())?.get(&b"format"[..])?;
+    let format = disk.open_table(TableName::Meta.definition())?.get(LAYOUT)?;
     Ok(format.is_some_and(|format| WITHOUT_RUNS.iter().any(|older| format.value() == older.to_be_bytes())))
 }
 
@@ -578,9 +586,7 @@ fn upgrade(database: &Database) -> Result<(), TransactionFailure> {
     let mut transaction = database.begin_write()?;
     make_durable(&mut transaction);
     runs::create_lists(&transaction)?;
-    transaction
-        .open_table(TableName::Meta.definition())?
-        .insert(&b"format"[..], &FORMAT.to_be_bytes()[..])?;
+    transaction.open_table(TableName::Meta.definition())?.insert(LAYOUT, &FORMAT.to_be_bytes()[..])?;
     Ok(transaction.commit()?)
 }
 
@@ -593,7 +599,7 @@ pub(super) fn initialise(database: &Database, options: &RedbOptions) -> Result<(
     runs::create_lists(&transaction)?;
     {
         let mut meta = transaction.open_table(TableName::Meta.definition())?;
-        meta.insert(&b"format"[..], &FORMAT.to_be_bytes()[..])?;
+        meta.insert(LAYOUT, &FORMAT.to_be_bytes()[..])?;
         meta.insert(&b"shards"[..], &SHARDS.to_be_bytes()[..])?;
         meta.insert(&b"cluster"[..], options.cluster.as_deref().unwrap_or_default().as_bytes())?;
     }

@@ -3,7 +3,7 @@
 //! Written at once, a region takes a whole core for seconds and ends with a large flush, behind which the flushes of the
 //! log wait. Slices spread both over the time that there is. Only the region's last commit is durable, and only it moves the mark. Earlier slices
 //! become durable too if the database is closed after a failure. That is harmless: the log still has the region, and writing its rows again
-//! gives the same tables. Merges become durable with the next region; a crash before that only loses their progress.
+//! gives the same tables. A crash during a merge only loses its latest progress.
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +17,7 @@ use super::layers::Layer;
 use super::log::LogMark;
 use super::offline::catch_panic;
 use super::runs::{self, SEGMENT_BYTES, TABLES_WITH_RUNS};
-use super::tables::{TableName, settle, write_tree_rows};
+use super::tables::{TableName, settle, write, write_tree_rows};
 
 /// The unit of progress: a whole region.
 const WHOLE: u64 = 1 << 16;
@@ -31,6 +31,12 @@ const TREE_BYTE_COST: u64 = 3;
 /// For each byte that a region adds to a table's runs, at least this many are merged if merges are due. The factor grows with the number of
 /// runs, so that merges keep up at any size.
 const MERGE_FACTOR: u64 = 4;
+
+/// While someone waits for the tables, a table is merged only if it has more runs than this.
+const MANY_RUNS: u64 = 32;
+
+/// Merges are made durable after this many bytes, as only then can the pages of their sources be used again.
+const MERGED_PER_FLUSH: u64 = 16 << 20;
 
 /// A slice is followed by a pause of at most this many times its duration, so that a region is also written when nothing else is.
 const PAUSE_FACTOR: u32 = 4;
@@ -64,6 +70,10 @@ impl RegionFill {
         self.0.store(2 * WHOLE, Ordering::Relaxed);
     }
 
+    fn is_awaited(&self) -> bool {
+        self.0.load(Ordering::Relaxed) > WHOLE
+    }
+
     /// Returns the pace with `done` of `total` written. The plan is to end when the other region is two thirds full; the rest is the reserve
     /// for a rising load.
     fn compare(&self, done: u64, total: u64) -> SettlePace {
@@ -91,8 +101,8 @@ pub(super) struct PacedWrite<'w> {
     file: Option<&'w File>,
     fill: &'w RegionFill,
     mark: LogMark,
-    /// The most bytes to merge in each table.
-    merges: Vec<(TableName, u64)>,
+    /// For each table with runs: their number, and the most bytes to merge.
+    merges: Vec<(TableName, u64, u64)>,
     done: u64,
     total: u64,
 }
@@ -112,12 +122,12 @@ impl<'w> PacedWrite<'w> {
             let cost: u64 = layer.iter_writes(name).map(|(key, value)| estimate_cost(name, key, value)).sum();
             let runs = runs::count_runs(&transaction, name)? as u64;
             if runs > 0 {
-                work.merges.push((name, cost.max(work.slice_cost()) * MERGE_FACTOR.max(runs / 2)));
+                work.merges.push((name, runs, cost.max(work.slice_cost()) * MERGE_FACTOR.max(runs / 2)));
             }
             work.total += cost;
         }
         transaction.abort()?;
-        work.total += work.merges.iter().map(|(_, bytes)| bytes).sum::<u64>();
+        work.total += work.merges.iter().map(|(.., bytes)| bytes).sum::<u64>();
         Ok(work)
     }
 
@@ -126,7 +136,7 @@ impl<'w> PacedWrite<'w> {
     }
 
     /// Writes `layer`, then the mark. Durable when it returns.
-    pub(super) fn settle(&mut self, layer: &Layer) -> Result<(), TransactionFailure> {
+    pub(super) fn write_layer(&mut self, layer: &Layer) -> Result<(), TransactionFailure> {
         let cost_max = self.slice_cost();
         for name in TableName::ALL {
             let (mut rows, mut is_first) = (layer.iter_writes(name).peekable(), true);
@@ -152,10 +162,11 @@ impl<'w> PacedWrite<'w> {
     /// Merges runs as far as planned, the newest first. Returns the damage that it met: that merge stays unfinished, and the others go on.
     pub(super) fn merge(&mut self) -> Result<Option<TransactionFailure>, TransactionFailure> {
         let (cost_max, mut damage) = (self.slice_cost(), None);
-        for (name, bytes) in std::mem::take(&mut self.merges) {
+        let mut flushed = self.done;
+        for (name, runs, bytes) in std::mem::take(&mut self.merges) {
             let end = self.done + bytes;
             for target in self.commit(|transaction| runs::start_merges(transaction, name))? {
-                while self.done < end {
+                while self.done < end && (runs > MANY_RUNS || !self.fill.is_awaited()) {
                     let merge = |transaction: &WriteTransaction| {
                         runs::merge_segment(transaction, name, target, cost_max)
                     };
@@ -168,19 +179,23 @@ impl<'w> PacedWrite<'w> {
                         }
                         Err(failure) => return Err(failure),
                     }
+                    if self.done - flushed >= MERGED_PER_FLUSH {
+                        write(self.database, &Layer::default(), None)?;
+                        flushed = self.done;
+                    }
                 }
             }
         }
         Ok(damage)
     }
 
-    /// Commits `write`, which returns its cost, and then pauses if there is time.
+    /// Commits `change`, which returns its cost, and then pauses if there is time.
     fn write_slice(
         &mut self,
-        write: impl FnOnce(&WriteTransaction) -> Result<u64, TransactionFailure>,
+        change: impl FnOnce(&WriteTransaction) -> Result<u64, TransactionFailure>,
     ) -> Result<u64, TransactionFailure> {
         let began = Instant::now();
-        let cost = self.commit(write)?;
+        let cost = self.commit(change)?;
         self.done += cost;
         let pause_max = began.elapsed() * PAUSE_FACTOR;
         let pace = || self.fill.compare(self.done, self.total);
@@ -194,17 +209,29 @@ impl<'w> PacedWrite<'w> {
         Ok(cost)
     }
 
-    /// Runs `write` in a transaction that is not made durable.
+    /// Runs `change` in a transaction that is not made durable.
     fn commit<T>(
         &self,
-        write: impl FnOnce(&WriteTransaction) -> Result<T, TransactionFailure>,
+        change: impl FnOnce(&WriteTransaction) -> Result<T, TransactionFailure>,
     ) -> Result<T, TransactionFailure> {
         let mut transaction = self.database.begin_write()?;
         transaction.set_durability(Durability::None).expect("no savepoints are made here");
-        let result = write(&transaction)?;
+        let result = change(&transaction)?;
         transaction.commit()?;
         Ok(result)
     }
+}
+
+/// Merges runs at once where there are many. Closing and reopening each add a run with `layer`, so a store whose regions never fill must
+/// merge then. Damage is left for the next check to report.
+pub(super) fn merge_many_runs(
+    database: &Database,
+    layer: &Layer,
+    mark: LogMark,
+) -> Result<(), TransactionFailure> {
+    let fill = RegionFill::default();
+    fill.hurry();
+    PacedWrite::plan(database, None, &fill, layer, mark)?.merge().map(drop)
 }
 
 #[cfg(test)]
@@ -237,7 +264,7 @@ mod tests {
         }
         let mark = LogMark { generation: 1, number: 7, region: 32 << 10, in_use: true };
         let fill = RegionFill::default();
-        PacedWrite::plan(&database, None, &fill, &layer, mark).unwrap().settle(&layer).unwrap();
+        PacedWrite::plan(&database, None, &fill, &layer, mark).unwrap().write_layer(&layer).unwrap();
         let count =
             |name| read_tables(&database, |view| view.table(name)?.scan_prefix(&[], 999, |_, _| Ok(())));
         assert_eq!(names.map(|name| count(name).unwrap().len()), [100; 3]);

@@ -1,6 +1,7 @@
 //! The journal's read operations on redb. They see committed data only.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use bytes::Bytes;
 use syncline_actors::id::{EntityId, ShardId};
@@ -125,10 +126,34 @@ pub(super) fn records(
     limit: usize,
 ) -> Result<Vec<Bytes>, TransactionFailure> {
     let owned = keys::owner_prefix(entity, 0);
-    let end = keys::prefix_end(&owned);
-    view.table(TableName::Records)?.scan(&keys::record(&owned, from), end.as_deref(), limit, |_, value| {
+    let (records, end) = (view.table(TableName::Records)?, keys::prefix_end(&owned));
+    let head = view.table(TableName::Heads)?.get(&keys::entity(entity), StoredHead::read)?.transpose()?;
+    let numbers = from.max(1)..head.map_or(0, |head| head.seq + 1);
+    let first = find_first_record(&owned, numbers, |key| records.get(key, |_| ()))?;
+    records.scan(&keys::record(&owned, first), end.as_deref(), limit, |_, value| {
         Ok(Some(Bytes::copy_from_slice(value)))
     })
+}
+
+/// Returns the first of `numbers` under which an entity has a record, or their end if it has none. `get` looks up a key.
+///
+/// Only the oldest records are ever deleted, so it bisects. A scan would step over every removal that no merge has dropped yet.
+pub(super) fn find_first_record(
+    owned: &[u8],
+    numbers: Range<u64>,
+    mut get: impl FnMut(&[u8]) -> Result<Option<()>, TransactionFailure>,
+) -> Result<u64, TransactionFailure> {
+    let Range { start: mut low, end: mut high } = numbers;
+    // Most entities have all their records.
+    let mut probe = low;
+    while low < high {
+        match get(&keys::record(owned, probe))? {
+            Some(()) => high = probe,
+            None => low = probe + 1,
+        }
+        probe = low.midpoint(high);
+    }
+    Ok(low)
 }
 
 pub(super) fn due_effects(

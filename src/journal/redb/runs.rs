@@ -2,7 +2,7 @@
 //!
 //! A B-tree writes a page for each row that has no changed neighbour, and its pages are about half full. So the rows of a full region of the
 //! log are written side by side instead: sorted and compressed, as one *run* for each table. A reader looks through the runs from the newest
-//! to the oldest, and last in the table's B-tree, which has the rows from before the first run. Runs of similar size are merged, so that
+//! to the oldest, and last in the table's B-tree, which has the rows from before the first run, and large records. Runs of similar size are merged, so that
 //! there are few. This is a log-structured merge tree with size-tiered compaction. It lives in a table of the database, which gives it
 //! transactions, a cache and the reuse of space:
 //!
@@ -12,7 +12,7 @@
 //! run u64 | 1 | last key of a block         the block: compressed rows that fill a page
 //! ```
 //! A *segment* is what one transaction adds to a run. The runs are valid after every transaction, so a merge continues after a restart, and
-//! frees the space of its sources as it goes.
+//! deletes the blocks of its sources as it goes.
 
 use ::redb::{ReadableTable, TableDefinition, WriteTransaction};
 
@@ -43,12 +43,12 @@ const LIST: &[u8] = b"";
 
 /// The two kinds of rows that a run has in the database.
 #[derive(Debug, Clone, Copy)]
-enum RunPart {
+enum RunItem {
     Filters = 0,
     Blocks = 1,
 }
 
-impl RunPart {
+impl RunItem {
     /// Returns the key of the filter or block of `run` that ends with the row `last`.
     fn build_key(self, run: u64, last: &[u8]) -> Vec<u8> {
         [&run.to_be_bytes()[..], &[self as u8], last].concat()
@@ -64,7 +64,7 @@ impl RunPart {
 const KEY_PREFIX: usize = 9;
 
 /// Returns the table of the database that holds the runs of `name`, if it has any.
-fn find_definition(name: TableName) -> Option<Definition> {
+fn find_run_table(name: TableName) -> Option<Definition> {
     match name {
         TableName::Records => Some(TableDefinition::new("records.runs")),
         TableName::Heads => Some(TableDefinition::new("heads.runs")),
@@ -79,14 +79,14 @@ fn find_owner(name: TableName, key: &[u8]) -> Option<&[u8]> {
     (name == TableName::Records).then(|| keys::find_owner_prefix(key)).flatten()
 }
 
-fn broken_list_error() -> TransactionFailure {
+fn list_corruption_error() -> TransactionFailure {
     rows::corruption_error("a list of runs").into()
 }
 
 fn read_list(
     table: &impl ReadableTable<&'static [u8], &'static [u8]>,
 ) -> Result<RunList, TransactionFailure> {
-    table.get(LIST)?.and_then(|list| RunList::decode(list.value())).ok_or_else(broken_list_error)
+    table.get(LIST)?.and_then(|list| RunList::decode(list.value())).ok_or_else(list_corruption_error)
 }
 
 /// Returns the number of runs of a table.
@@ -94,13 +94,13 @@ pub(super) fn count_runs(
     transaction: &WriteTransaction,
     name: TableName,
 ) -> Result<usize, TransactionFailure> {
-    let Some(definition) = find_definition(name) else { return Ok(0) };
+    let Some(definition) = find_run_table(name) else { return Ok(0) };
     Ok(read_list(&transaction.open_table(definition)?)?.runs.len())
 }
 
 /// Gives every table an empty list of runs, unless it has a list. From then on a missing list is damage.
 pub(super) fn create_lists(transaction: &WriteTransaction) -> Result<(), TransactionFailure> {
-    for definition in TABLES_WITH_RUNS.into_iter().filter_map(find_definition) {
+    for definition in TABLES_WITH_RUNS.into_iter().filter_map(find_run_table) {
         let mut table = transaction.open_table(definition)?;
         if table.get(LIST)?.is_none() {
             table.insert(LIST, RunList::default().encode().as_slice())?;

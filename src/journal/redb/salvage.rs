@@ -227,7 +227,14 @@ impl Salvage {
             })
         };
         let has_notes = database.as_ref().is_some_and(|database| read_notes(database).is_ok());
-        if are_tables_damaged {
+        // The database's own checksums miss a damaged block if its page was written again since.
+        let read_runs = |view: &StoreView<'_>| {
+            let read = |name| view.table(name)?.scan(&[], None, usize::MAX, |_, _| Ok(None::<()>)).map(drop);
+            runs::TABLES_WITH_RUNS.into_iter().try_for_each(read)
+        };
+        if are_tables_damaged
+            || database.as_ref().is_some_and(|database| read_tables(database, read_runs).is_err())
+        {
             self.gather_pages(from, order, has_notes)?;
         }
         if !has_notes {
@@ -317,7 +324,9 @@ impl Salvage {
             let block = runs::decode_block(block).or_else(|| runs::decode_block(&codec::repair(block)?));
             let mut rest = block.as_deref().unwrap_or_default();
             while let Some(((name, key, value), after)) = split_row(rest) {
-                if let Some(value) = value.filter(|value| name != TableName::Dedup || !is_forgotten(value)) {
+                if let Some(value) = value.filter(|value| name != TableName::Dedup || !is_forgotten(value))
+                    && runs::TABLES_WITH_RUNS.contains(&name)
+                {
                     keep(self, name, key, value);
                 }
                 rest = after;

@@ -289,6 +289,9 @@ pub(super) fn write_tree_rows<'r>(
     Ok(())
 }
 
+/// The key in `meta` of the version of the store's layout. A backup gets that of the program which writes its file.
+pub(super) const LAYOUT: &[u8] = b"format";
+
 /// The key in `meta` that says how far the log is applied.
 pub(super) const MARK: &[u8] = b"log";
 

@@ -69,6 +69,6 @@ mod tests {
 
     #[test]
     fn the_bits_of_a_filter_never_change() {
-        assert_eq!(hex::encode(encode_filter(&[hash(1), hash(2), hash(3)])), "GOLDEN");
+        assert_eq!(hex::encode(encode_filter(&[hash(1), hash(2), hash(3)])), "038d759706bf08cc");
     }
 }

@@ -47,7 +47,8 @@ impl RunList {
 
     /// Starts every merge that is due. A merge takes at least `width` runs, unless it is for their removals.
     pub(super) fn start_merges(&mut self, width: usize) {
-        while let Some(sources) = self.choose_for_removals().or_else(|| self.choose_by_size(width)) {
+        while let Some(sources) = self.choose_merge_by_removals().or_else(|| self.choose_merge_by_size(width))
+        {
             let target = self.insert_run(sources.start);
             self.runs[sources.start + 1..=sources.end].iter_mut().for_each(|run| run.target = Some(target));
         }
@@ -73,8 +74,8 @@ impl RunList {
         run.target.is_none() && self.runs.get(place + 1).is_none_or(|next| next.target != Some(run.id))
     }
 
-    /// Returns the oldest runs, if many of their rows are removals.
-    fn choose_for_removals(&self) -> Option<Range<usize>> {
+    /// Returns the oldest runs as the sources of a merge, if many of their rows are removals.
+    fn choose_merge_by_removals(&self) -> Option<Range<usize>> {
         let end = self.runs.len();
         let start = (0..end).rev().take(SOURCES_MAX).take_while(|place| self.is_idle(*place)).last()?;
         let sum = |count: fn(&SortedRun) -> u64| self.runs[start..].iter().map(count).sum::<u64>();
@@ -82,7 +83,7 @@ impl RunList {
     }
 
     /// Returns the newest `width` or more runs in a row of which none is more than twice as large as the largest before it.
-    fn choose_by_size(&self, width: usize) -> Option<Range<usize>> {
+    fn choose_merge_by_size(&self, width: usize) -> Option<Range<usize>> {
         (0..self.runs.len()).find_map(|start| {
             let mut largest = self.runs[start].bytes;
             let similar = (start..self.runs.len()).take(SOURCES_MAX).take_while(|place| {

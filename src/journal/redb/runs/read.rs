@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use super::filter::KeyHash;
 use super::list::{RunList, SortedRun};
 use super::{
-    KEY_PREFIX, LIST, RunPart, broken_list_error, decode_block, find_definition, find_owner, strip_checksum,
+    KEY_PREFIX, LIST, RunItem, decode_block, find_owner, find_run_table, list_corruption_error,
+    strip_checksum,
 };
 use crate::redb::TransactionFailure;
 use crate::redb::layers::split_row;
@@ -65,15 +66,15 @@ impl RunReader {
         name: TableName,
         cache: &RunCache,
     ) -> Result<Option<Self>, TransactionFailure> {
-        let Some(definition) = find_definition(name) else { return Ok(None) };
+        let Some(definition) = find_run_table(name) else { return Ok(None) };
         let table = match disk.open_table(definition) {
             Ok(table) => table,
             Err(TableError::TableDoesNotExist(_)) if is_without_runs(disk)? => return Ok(None),
-            Err(TableError::TableDoesNotExist(_)) => return Err(broken_list_error()),
+            Err(TableError::TableDoesNotExist(_)) => return Err(list_corruption_error()),
             Err(error) => return Err(error.into()),
         };
         let list = table.get(LIST)?.and_then(|list| cache.decode_list(name, list.value()));
-        let list = list.ok_or_else(broken_list_error)?;
+        let list = list.ok_or_else(list_corruption_error)?;
         Ok((!list.runs.is_empty()).then_some(Self { name, table, list }))
     }
 
@@ -81,7 +82,7 @@ impl RunReader {
     pub(crate) fn find(&self, key: &[u8]) -> Result<Option<RunCursor<'_>>, TransactionFailure> {
         let hash = KeyHash::new(key);
         for (place, (run, _)) in self.list.runs.iter().enumerate() {
-            if *key >= *run.first && self.may_have(place, key, hash)? {
+            if *key >= *run.first && self.passes_filter(place, key, hash)? {
                 let cursor = RunCursor::seek(&self.table, run, key)?;
                 if cursor.row().is_some_and(|(found, _)| found == key) {
                     return Ok(Some(cursor));
@@ -104,7 +105,7 @@ impl RunReader {
         for (place, (run, _)) in self.list.runs.iter().enumerate() {
             let from = from.max(&run.first);
             if to.is_none_or(|to| from < to)
-                && owner.map_or(Ok(true), |hash| self.may_have(place, from, hash))?
+                && owner.map_or(Ok(true), |hash| self.passes_filter(place, from, hash))?
             {
                 cursors.push(RunCursor::seek(&self.table, run, from)?);
             }
@@ -112,8 +113,9 @@ impl RunReader {
         Ok(cursors)
     }
 
-    /// Asks the run at `place` whether it may have `hash`, in the segment with its first row from `from` on.
-    fn may_have(&self, place: usize, from: &[u8], hash: KeyHash) -> Result<bool, TransactionFailure> {
+    /// Returns false if the run at `place` certainly lacks the key or owner with `hash`. `from` selects the filter: it is the key, or the
+    /// smallest key of the owner that is wanted.
+    fn passes_filter(&self, place: usize, from: &[u8], hash: KeyHash) -> Result<bool, TransactionFailure> {
         let (run, filters) = &self.list.runs[place];
         // Other transactions use the same copy, so it must be made while the run has all its segments.
         let can_load = run.is_complete && run.first.is_empty() && run.rows <= CACHED_ROWS_MAX;
@@ -123,7 +125,7 @@ impl RunReader {
             let segment = filters.get(filters.partition_point(|(last, _)| **last < *from));
             return Ok(segment.is_some_and(|(_, bits)| hash.may_be_in(bits)));
         }
-        let filter = open_part(&self.table, run, RunPart::Filters, from)?.next().transpose()?;
+        let filter = iter_items(&self.table, run, RunItem::Filters, from)?.next().transpose()?;
         // If the filter is damaged, the blocks still give the answer.
         Ok(filter.is_some_and(|(_, filter)| {
             strip_checksum(filter.value()).is_none_or(|bits| hash.may_be_in(bits))
@@ -131,7 +133,7 @@ impl RunReader {
     }
 
     fn load_filters(&self, run: &SortedRun) -> Option<RunFilters> {
-        let filters = open_part(&self.table, run, RunPart::Filters, &[]).ok()?.map(|row| {
+        let filters = iter_items(&self.table, run, RunItem::Filters, &[]).ok()?.map(|row| {
             let (key, filter) = row.ok()?;
             Some((key.value().get(KEY_PREFIX..)?.into(), strip_checksum(filter.value())?.into()))
         });
@@ -140,13 +142,13 @@ impl RunReader {
 }
 
 /// Returns the filters or blocks of `run`, beginning with the one that has its first row from `from` on.
-fn open_part<'t>(
+fn iter_items<'t>(
     table: &'t impl ReadableTable<&'static [u8], &'static [u8]>,
     run: &SortedRun,
-    part: RunPart,
+    item: RunItem,
     from: &[u8],
 ) -> Result<Range<'t, &'static [u8], &'static [u8]>, TransactionFailure> {
-    Ok(table.range(part.build_key(run.id, from).as_slice()..part.build_end(run.id).as_slice())?)
+    Ok(table.range(item.build_key(run.id, from).as_slice()..item.build_end(run.id).as_slice())?)
 }
 
 /// A position among the rows of a run.
@@ -165,7 +167,7 @@ impl<'t> RunCursor<'t> {
         from: &[u8],
     ) -> Result<Self, TransactionFailure> {
         let mut cursor =
-            Self { blocks: open_part(table, run, RunPart::Blocks, from)?, rows: Vec::new(), place: 0 };
+            Self { blocks: iter_items(table, run, RunItem::Blocks, from)?, rows: Vec::new(), place: 0 };
         cursor.read_block()?;
         while cursor.row().is_some_and(|(key, _)| key < from) {
             cursor.advance()?;
@@ -187,12 +189,24 @@ impl<'t> RunCursor<'t> {
 
     fn read_block(&mut self) -> Result<(), TransactionFailure> {
         let rows = match self.blocks.next().transpose()? {
-            Some((_, block)) => {
-                decode_block(block.value()).ok_or_else(|| rows::corruption_error("a block of rows"))?
-            }
+            // No checksum covers the key. With a damaged one, a merge would delete the block before it has moved all its rows.
+            Some((key, block)) => decode_block(block.value())
+                .filter(|rows| find_last_key(rows) == key.value().get(KEY_PREFIX..))
+                .ok_or_else(|| rows::corruption_error("a block of rows"))?,
             None => Vec::new(),
         };
         (self.rows, self.place) = (rows, 0);
         Ok(())
+    }
+}
+
+/// Returns the key of the last of some encoded rows; `None` if they are malformed.
+fn find_last_key(mut rows: &[u8]) -> Option<&[u8]> {
+    loop {
+        let ((_, key, _), rest) = split_row(rows)?;
+        if rest.is_empty() {
+            return Some(key);
+        }
+        rows = rest;
     }
 }

@@ -133,7 +133,35 @@ fn removed_rows_leave_nothing_in_the_runs_or_in_the_tree() {
     store.add_run(&[all(0, None), all(1, None)].concat());
     while store.merge(0, 1_000) {}
     assert_eq!(store.count_stored(NAME.definition()), 0);
-    assert_eq!(store.count_stored(find_definition(NAME).unwrap()), 1, "only the list");
+    assert_eq!(store.count_stored(find_run_table(NAME).unwrap()), 1, "only the list");
+}
+
+#[test]
+fn a_large_record_is_in_no_run_and_its_space_is_free_without_a_merge() {
+    let mut store = ModelStore::new();
+    store.add_run(&[(0, 1, Some(100_000))]);
+    assert_eq!(store.change(|write| count_runs(write, NAME)), 0);
+    store.add_run(&[(0, 2, Some(8)), (0, 3, Some(100_000))]);
+    store.compare(store.database.begin_read().unwrap(), &store.model);
+    store.add_run(&[(0, 1, None), (0, 3, None)]);
+    store.compare(store.database.begin_read().unwrap(), &store.model);
+    assert_eq!(store.count_stored(NAME.definition()), 0);
+}
+
+#[test]
+fn a_block_under_a_damaged_key_is_not_merged() {
+    let mut store = ModelStore::new();
+    store.add_run(&[(0, 1, Some(8)), (0, 5, Some(8))]);
+    store.add_run(&[(0, 2, None), (0, 3, None)]);
+    let key = |number| RunItem::Blocks.build_key(1, &keys::record(&build_owner(0), number));
+    store.change(|write| {
+        let mut table = write.open_table(find_run_table(NAME).unwrap())?;
+        let block = table.remove(key(5).as_slice())?.unwrap().value().to_vec();
+        Ok(table.insert(key(4).as_slice(), block.as_slice())?.is_some())
+    });
+    let target = store.change(|write| start_merges(write, NAME))[0];
+    let write = store.database.begin_write().unwrap();
+    assert!(merge_segment(&write, NAME, target, 0).is_err_and(|failure| failure.is_corrupt()));
 }
 
 #[test]
@@ -159,9 +187,9 @@ fn the_number_of_runs_grows_with_the_logarithm_of_the_rows() {
 fn a_damaged_filter_hides_no_row_and_a_lost_list_is_an_error() {
     let mut store = ModelStore::new();
     store.add_run(&[(0, 1, Some(8))]);
-    let (key, definition) = (keys::record(&build_owner(0), 1), find_definition(NAME).unwrap());
+    let (key, definition) = (keys::record(&build_owner(0), 1), find_run_table(NAME).unwrap());
     store.change(|write| {
-        let filter = RunPart::Filters.build_key(1, &key);
+        let filter = RunItem::Filters.build_key(1, &key);
         assert!(write.open_table(definition)?.insert(filter.as_slice(), &[0; 7][..])?.is_some());
         Ok(())
     });

@@ -2,13 +2,13 @@
 
 use std::iter::Peekable;
 
-use ::redb::{ReadableTableMetadata as _, Table, WriteTransaction};
+use ::redb::{Table, WriteTransaction};
 
 use super::block::encode_block;
 use super::filter::{KeyHash, encode_filter};
 use super::list::SortedRun;
 use super::{
-    KEY_PREFIX, LIST, RunCursor, RunPart, broken_list_error, find_definition, find_owner, read_list,
+    KEY_PREFIX, LIST, RunCursor, RunItem, find_owner, find_run_table, list_corruption_error, read_list,
 };
 use crate::redb::TransactionFailure;
 use crate::redb::cursor::{MergedRows, RowCursor};
@@ -27,10 +27,14 @@ const BLOCK_GUESS: usize = 12 << 10;
 /// The most bytes of rows in a block, unless it has only one. A read decompresses all of them.
 const BLOCK_MAX: usize = 32 << 10;
 
+/// Larger records, such as the chunks of files, go into the B-tree. They fill their pages there, no merge copies them, and their space is
+/// free as soon as they are removed.
+const RECORD_MAX: usize = 16 << 10;
+
 type RunTable<'t> = Table<'t, &'static [u8], &'static [u8]>;
 
 fn open_runs(transaction: &WriteTransaction, name: TableName) -> Result<RunTable<'_>, TransactionFailure> {
-    Ok(transaction.open_table(find_definition(name).expect("only tables with runs are written here"))?)
+    Ok(transaction.open_table(find_run_table(name).expect("only tables with runs are written here"))?)
 }
 
 /// Returns the size of a row in a run before compression, in bytes.
@@ -71,7 +75,7 @@ impl RunSegment {
     fn write(&self, table: &mut RunTable<'_>, run: &mut SortedRun) -> Result<(), TransactionFailure> {
         let Some(last) = self.last_key() else { return Ok(()) };
         table.insert(
-            RunPart::Filters.build_key(run.id, last).as_slice(),
+            RunItem::Filters.build_key(run.id, last).as_slice(),
             encode_filter(&self.hashes).as_slice(),
         )?;
         let (mut places, mut start, mut size) = (&self.places[..], 0, BLOCK_GUESS);
@@ -84,7 +88,7 @@ impl RunSegment {
             size = ((end - start) * room / block.len() * 31 / 32).min(BLOCK_MAX);
             if block.len() <= room || count == 1 {
                 table.insert(
-                    RunPart::Blocks.build_key(run.id, &self.rows[last]).as_slice(),
+                    RunItem::Blocks.build_key(run.id, &self.rows[last]).as_slice(),
                     block.as_slice(),
                 )?;
                 (places, start) = (&places[count..], end);
@@ -97,7 +101,7 @@ impl RunSegment {
     }
 }
 
-/// Writes about `bytes_max` of `rows` to the newest run of a table, or to a new run if they are its `first`. Returns the bytes taken.
+/// Writes about `bytes_max` of `rows` as the next segment of a table's newest run, and returns their size. `is_first` starts a new run.
 pub(crate) fn add_segment<'r>(
     transaction: &WriteTransaction,
     name: TableName,
@@ -105,12 +109,23 @@ pub(crate) fn add_segment<'r>(
     is_first: bool,
     bytes_max: u64,
 ) -> Result<u64, TransactionFailure> {
+    let mut tree = transaction.open_table(name.definition())?;
     let (mut segment, mut bytes) = (RunSegment::new(name), 0);
     while bytes <= bytes_max
         && segment.places.len() < SEGMENT_ROWS
         && let Some((key, value)) = rows.next()
     {
-        segment.push(key, value);
+        match value {
+            // A record is written only once, so no older run can hide it in the B-tree.
+            Some(value) if name == TableName::Records && value.len() > RECORD_MAX => {
+                tree.insert(key, value)?;
+            }
+            Some(_) => segment.push(key, value),
+            None => {
+                tree.remove(key)?;
+                segment.push(key, None);
+            }
+        }
         bytes += weigh_row(key, value);
     }
     let mut table = open_runs(transaction, name)?;
@@ -118,10 +133,11 @@ pub(crate) fn add_segment<'r>(
     if is_first {
         list.insert_run(0);
     }
-    let run = list.runs.first_mut().ok_or_else(broken_list_error)?;
+    let run = list.runs.first_mut().ok_or_else(list_corruption_error)?;
     assert!(!run.is_complete && run.target.is_none(), "only the run that is being written may grow");
     segment.write(&mut table, run)?;
     run.is_complete = rows.peek().is_none();
+    list.runs.retain(|run| !run.is_complete || run.rows > 0);
     table.insert(LIST, list.encode().as_slice())?;
     Ok(bytes)
 }
@@ -153,9 +169,8 @@ pub(crate) fn merge_segment(
     let mut list = read_list(&table)?;
     let Some(sources) = list.find_sources(target) else { return Ok(0) };
     let place = sources.start - 1;
-    // With no older run left, a removal has only the B-tree to remove from, and need not be kept.
-    let mut tree =
-        (sources.end == list.runs.len()).then(|| transaction.open_table(name.definition())).transpose()?;
+    // A removal is kept only to hide rows in older runs. It was applied to the B-tree when it was written.
+    let has_older = sources.end < list.runs.len();
     let cursors = list.runs[sources.clone()]
         .iter()
         .map(|run| RunCursor::seek(&table, run, &run.first).map(RowCursor::Run));
@@ -163,10 +178,8 @@ pub(crate) fn merge_segment(
     let (mut segment, mut bytes) = (RunSegment::new(name), 0);
     for _ in 0..SEGMENT_ROWS {
         let Some((key, value)) = rows.row().filter(|_| bytes <= bytes_max) else { break };
-        match tree.as_mut().filter(|_| value.is_none()) {
-            Some(tree) if tree.is_empty()? => {}
-            Some(tree) => drop(tree.remove(key)?),
-            None => segment.push(key, value),
+        if value.is_some() || has_older {
+            segment.push(key, value);
         }
         bytes += weigh_row(key, value);
         rows.advance()?;
@@ -189,9 +202,9 @@ pub(crate) fn merge_segment(
 
 /// Deletes the filters and blocks of a run that have only keys before `next`; all of them if it is `None`.
 fn delete_before(table: &mut RunTable<'_>, run: u64, next: Option<&[u8]>) -> Result<(), TransactionFailure> {
-    for part in [RunPart::Filters, RunPart::Blocks] {
-        let end = next.map_or_else(|| part.build_end(run), |next| part.build_key(run, next));
-        table.retain_in(part.build_key(run, &[]).as_slice()..end.as_slice(), |_, _| false)?;
+    for item in [RunItem::Filters, RunItem::Blocks] {
+        let end = next.map_or_else(|| item.build_end(run), |next| item.build_key(run, next));
+        table.retain_in(item.build_key(run, &[]).as_slice()..end.as_slice(), |_, _| false)?;
     }
     Ok(())
 }
