@@ -345,7 +345,7 @@ async fn a_shard_with_many_actors_keeps_only_those_of_entities_that_come_back() 
     for key in &keys {
         host.deliver(world.begin_event(key), Priority::OUTSIDE).await.expect("taken in");
     }
-    assert_eq!(count_snapshots(1).await, 24, "all but 16 rest after their first message");
+    assert_eq!(count_snapshots(1).await, 36, "all but 4 rest after their first message");
     for key in &keys {
         host.deliver(world.scan_event(key, 1), Priority::OUTSIDE).await.expect("taken in");
     }
