@@ -24,6 +24,8 @@ mod course;
 mod ground;
 #[path = "simulation/life.rs"]
 mod life;
+#[path = "cluster_simulation/long_cut.rs"]
+mod long_cut;
 #[path = "cluster_simulation/net.rs"]
 mod net;
 #[path = "cluster_simulation/node.rs"]

@@ -29,6 +29,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 mod answers;
+mod card;
 mod driver;
 mod router;
 mod table;
@@ -37,6 +38,7 @@ mod wire;
 use super::inbox::ExceptionCache;
 use super::monitor::BoardCounts;
 use answers::PeerRequestHandler;
+use card::OwnCard;
 use driver::PlacementDriver;
 use router::PeerClient;
 pub use router::Router;
@@ -76,7 +78,7 @@ pub struct MembershipConfig {
     pub regions: Arc<Regions>,
     /// Time limit for finishing the work of a shard that is handed over.
     pub drain_for: Duration,
-    /// The maximum age of the last store read for the node to be ready.
+    /// The maximum age of the last store read for the node to be ready, and to be given shards.
     pub fresh_for: Duration,
 }
 
@@ -149,7 +151,8 @@ struct DriverProgress {
 /// This node's membership in its cluster.
 #[derive(Debug)]
 pub struct ClusterMembership {
-    card: NodeCard,
+    node: NodeId,
+    card: Arc<OwnCard>,
     boot: u64,
     gossip: Gossip,
     transport: Transport,
@@ -207,6 +210,7 @@ impl ClusterMembership {
         let driven = driver::DriverDeps {
             host: deps.host,
             boot: config.boot,
+            weight: config.weight,
             journal: deps.journal,
             gossip: gossip.clone(),
             transport: transport.clone(),
@@ -217,16 +221,27 @@ impl ClusterMembership {
             overrides: deps.overrides,
             drain_for: config.drain_for,
         };
-        let planner = Planner::new(node, config.placement, (*config.regions).clone());
-        let driver = tokio::spawn(PlacementDriver::new(driven, planner, taking, progress).run(stopping));
+        let planner = Planner::new(node.clone(), config.placement, (*config.regions).clone());
+        let driver = PlacementDriver::new(driven, planner, taking, progress);
+        let card = Arc::new(OwnCard::new(gossip.clone(), card));
+        let (own, reads, weight, fresh_for) = (card.clone(), shown.clone(), config.weight, config.fresh_for);
+        // Beside the driver, which waits for seconds when the store does not answer.
+        let driver = tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = driver.run(stopping) => {}
+                () = own.follow_store_reads(weight, reads, fresh_for) => {}
+            }
+        });
         Ok(Self {
+            node,
             card,
             boot: config.boot,
             gossip,
             transport,
             router,
             progress: shown,
-            fresh_for: config.fresh_for,
+            fresh_for,
             stop,
             driver: Mutex::new(Some(driver)),
             leaves: AtomicBool::new(false),
@@ -240,7 +255,7 @@ impl ClusterMembership {
 
     /// Returns this node's name.
     pub fn node(&self) -> &NodeId {
-        &self.card.node
+        &self.node
     }
 
     /// Returns the boot number of the node, which grows with each start.
@@ -314,17 +329,8 @@ impl ClusterMembership {
 
     /// Announces whether this node is draining. A draining node hands over its shards and takes none.
     pub fn set_draining(&self, draining: bool) {
-        let own = self.members().get(self.node()).map(|own| own.card.draining);
-        if own == Some(draining) || self.leaves.load(Ordering::Acquire) {
-            return;
-        }
-        self.announce_draining(draining);
-    }
-
-    fn announce_draining(&self, draining: bool) {
-        let card = NodeCard { draining, ..self.card.clone() };
-        if let Err(error) = self.gossip.update_card(card) {
-            tracing::warn!(%error, "draining not announced");
+        if !self.leaves.load(Ordering::Acquire) {
+            self.card.set_draining(draining);
         }
     }
 
@@ -332,7 +338,7 @@ impl ClusterMembership {
     /// the time, or if no other node takes any.
     pub async fn drain(&self, within: Duration) -> bool {
         self.leaves.store(true, Ordering::Release);
-        self.announce_draining(true);
+        self.card.set_draining(true);
         let mut progress = self.progress.clone();
         let drained = progress.wait_for(|progress| progress.drained);
         tokio::time::timeout(within, drained).await.is_ok()

@@ -49,6 +49,8 @@ pub(super) struct DriverDeps {
     pub(super) host: Host,
     /// The number of this start of the node.
     pub(super) boot: u64,
+    /// The weight in the node's settings.
+    pub(super) weight: u16,
     pub(super) journal: Arc<dyn EntityStore>,
     pub(super) gossip: Gossip,
     pub(super) transport: Transport,
@@ -382,20 +384,26 @@ impl PlacementInput {
             let run = (member.card.node.clone(), member.boot);
             over.contains(&run) && !alive.contains(&run)
         };
-        let candidates = members.iter().map(|member| to_candidate(member, failed(member))).collect();
+        // The weight 0 that this node announces without the store is only for others: it must not make the node hand over its shards to
+        // one that was a moment faster after a failover.
+        let weigh =
+            |member: &GossipMember| if member.card.node == *me { deps.weight } else { member.card.weight };
+        let candidates =
+            members.iter().map(|member| to_candidate(member, weigh(member), failed(member))).collect();
         Self { candidates, owned, lapsed }
     }
 }
 
 /// Converts a member to a candidate for shards. One that could not renew its leases gets none, whatever it announces.
-fn to_candidate(member: &GossipMember, failed: bool) -> Candidate {
+fn to_candidate(member: &GossipMember, weight: u16, failed: bool) -> Candidate {
     let card = &member.card;
     Candidate {
         node: card.node.clone(),
-        weight: card.weight,
+        weight,
         region: card.region.as_deref().map(|region| Region(region.into())),
         zone: card.zone.as_deref().map(|zone| Zone(zone.into())),
-        draining: card.draining || failed,
+        // The planner warms up a node that stops draining, so one that is back at the store gets its share step by step.
+        draining: card.draining || failed || weight == 0,
     }
 }
 
