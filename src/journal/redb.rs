@@ -20,7 +20,7 @@ use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
 use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
 use syncline_actors::search::IndexEntry;
 use syncline_actors::time::Timestamp;
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::{
@@ -45,6 +45,7 @@ mod paced;
 mod pages;
 mod prepared;
 mod read;
+mod readers;
 mod refusal;
 mod runs;
 mod salvage;
@@ -58,6 +59,7 @@ use layers::StoreView;
 pub use offline::{VerifyReport, exists, verify};
 use open::{OpenedStore, SharedStore};
 use prepared::PreparedAppend;
+use readers::ReaderThreads;
 pub use salvage::{SALVAGED, SalvageReport, SalvageRequest, salvage};
 use tables::TableBatch;
 use writer::{Writer, WriterMessage};
@@ -70,10 +72,6 @@ const VIEW_PAUSE: Duration = Duration::from_millis(50);
 
 /// Pause between two parts of a compaction. Without it, removals would fill the log faster than the tables take them, and appends would wait.
 const COMPACTION_PAUSE: Duration = Duration::from_millis(10);
-
-/// The most reads that run on other threads at a time. Without a limit, a burst of loads starts hundreds of threads, and the allocator keeps
-/// megabytes for each.
-const READERS_MAX: usize = 8;
 
 /// The settings with which a store is opened.
 #[derive(Debug, Clone)]
@@ -115,7 +113,7 @@ impl RedbOptions {
 pub struct Redb {
     shared: Arc<SharedStore>,
     loads: Arc<InlineLoads>,
-    readers: Arc<Semaphore>,
+    readers: ReaderThreads,
     queue: Option<mpsc::Sender<WriterMessage>>,
     thread: Mutex<Option<JoinHandle<Result<(), Error>>>>,
     /// Disconnected when the thread ends.
@@ -226,6 +224,8 @@ impl Redb {
         let (queue_max, again) = (options.queue_max, RedbOptions { checked_bytes: 0, ..options });
         let (shared, log, under_way) = SharedStore::new(opened, Box::new(move || open(&again)));
         let shared = Arc::new(shared);
+        let no_thread = |error| Error::Open(format!("no thread for the journal: {error}"));
+        let readers = ReaderThreads::start().map_err(no_thread)?;
         let (queue, mut jobs) = mpsc::channel(queue_max);
         let (running, ended) = std::sync::mpsc::sync_channel(1);
         let thread = std::thread::Builder::new().name("journal".to_owned()).spawn({
@@ -235,9 +235,7 @@ impl Redb {
                 Writer::new(shared, log).run(under_way, &mut jobs)
             }
         });
-        let thread = thread.map_err(|error| Error::Open(format!("no thread for the journal: {error}")))?;
-        let thread = Mutex::new(Some(thread));
-        let readers = Arc::new(Semaphore::new(READERS_MAX));
+        let thread = Mutex::new(Some(thread.map_err(no_thread)?));
         Ok(Self {
             shared,
             loads: Arc::default(),
@@ -267,10 +265,8 @@ impl Redb {
         work: impl FnOnce(&StoreView<'_>) -> Result<T, TransactionFailure> + Send + 'static,
     ) -> Result<T, Error> {
         let shared = self.shared.clone();
-        let permit = self.readers.clone().acquire_owned().await.expect("it is never closed");
-        // The permit comes back with the result. Freed on the thread, it would start the next read before that thread is idle.
-        let read = tokio::task::spawn_blocking(move || (shared.read(work), permit)).await;
-        self.finish_read(read.map_err(|error| Error::Unavailable(error.to_string()))?.0)
+        let read = self.readers.run(move || shared.read(work)).await;
+        self.finish_read(read.map_err(|_dropped| store_closed_error())?)
     }
 
     /// Converts the outcome of a read, and has the store reopened if its file failed.
