@@ -278,8 +278,14 @@ impl<'q> QueueWorker<'q> {
             if refused > 0 {
                 tracing::warn!(source = %self.source.name, queue, refused, "messages refused: see the quarantine, or the broker's dead-letter queue");
             }
-            reader.settle(&is_kept).await?;
+            self.call_broker(reader.settle(&is_kept)).await?;
         }
+    }
+
+    /// Waits for a call to the broker, at most for the connector's timeout. A call that never ends would stop the source unnoticed.
+    async fn call_broker<T>(&self, call: impl Future<Output = Result<T, WireError>>) -> Result<T, WireError> {
+        let limit = self.queues.dispatcher.find_timeout(&self.consume.connector.value);
+        timeout(limit, call).await.unwrap_or_else(|_elapsed| Err(WireError::Lost("timed out".to_owned())))
     }
 
     /// Stores messages, retrying for as long as the store is unavailable. Meanwhile the broker sends no more than fit into memory.
@@ -313,7 +319,7 @@ impl<'q> QueueWorker<'q> {
         if !reader.can_count() {
             return Ok(());
         }
-        let waiting = reader.count_waiting().await?;
+        let waiting = self.call_broker(reader.count_waiting()).await?;
         let now = self.queues.clock.now();
         let is_news = self.counted.is_none_or(|(before, at)| {
             before != waiting && (before == 0 || waiting == 0 || now.since(at) >= RECORD)

@@ -55,6 +55,9 @@ struct Depot {
     refused: usize,
     is_read: bool,
     is_down: bool,
+    /// The numbers of acknowledgements and of counts that get no answer.
+    ignored_settles: usize,
+    ignored_counts: usize,
     /// The most messages that were delivered at a time.
     delivered_max: usize,
     published: Vec<(String, Value)>,
@@ -64,6 +67,20 @@ struct Depot {
 struct Reader {
     broker: Arc<Broker>,
     unsettled: Vec<QueuedMessage>,
+}
+
+impl Reader {
+    /// Never returns if the counter is above 0, which it then lowers.
+    async fn hang_if_ignored(&self, counter: fn(&mut Depot) -> &mut usize) {
+        let is_ignored = {
+            let mut depot = self.broker.0.lock().unwrap();
+            let left = counter(&mut depot);
+            std::mem::replace(left, left.saturating_sub(1)) > 0
+        };
+        if is_ignored {
+            std::future::pending::<()>().await;
+        }
+    }
 }
 
 /// Requeues unsettled messages in their original order.
@@ -99,6 +116,7 @@ impl QueueReader for Reader {
 
     async fn settle(&mut self, is_kept: &[bool]) -> Result<(), WireError> {
         assert_eq!(is_kept.len(), self.unsettled.len());
+        self.hang_if_ignored(|depot| &mut depot.ignored_settles).await;
         let mut depot = self.broker.0.lock().unwrap();
         depot.delivered -= self.unsettled.len();
         depot.refused += is_kept.iter().filter(|is_kept| !**is_kept).count();
@@ -107,6 +125,7 @@ impl QueueReader for Reader {
     }
 
     async fn count_waiting(&mut self) -> Result<u64, WireError> {
+        self.hang_if_ignored(|depot| &mut depot.ignored_counts).await;
         Ok(self.broker.0.lock().unwrap().waiting.len() as u64)
     }
 }
@@ -312,6 +331,19 @@ async fn a_crash_in_the_middle_loses_and_duplicates_nothing() {
     assert_eq!(scans(&node).await, make_expected_scans(1_000));
     let most = line.0.0.lock().unwrap().delivered_max;
     assert!(most <= 64, "{most} messages were in memory at a time");
+    assert!(node.stop().await);
+}
+
+#[tokio::test]
+async fn a_call_that_the_broker_never_answers_does_not_stop_the_source() {
+    let (directory, line) = (tempfile::tempdir().unwrap(), Line::default());
+    *line.0.0.lock().unwrap() = Depot { ignored_settles: 1, ignored_counts: 1, ..Depot::default() };
+    (0..140).for_each(|number| line.put_scan(number));
+    let mut files = files();
+    files.insert("connectors/broker.yaml".into(), format!("{BROKER}timeout: 200ms\n"));
+    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(line.clone())).await.unwrap();
+    line.until_empty().await;
+    assert_eq!(scans(&node).await, make_expected_scans(140));
     assert!(node.stop().await);
 }
 

@@ -9,10 +9,12 @@ use lapin::options::{
 use lapin::types::FieldTable;
 use lapin::{Channel, Connection, Consumer};
 
-use super::{connect, properties, to_error};
+use super::{CONNECT_TIMEOUT, connect, properties, to_error};
 use crate::{BrokerAddress, BrokerMessage, Error};
 
 /// A queue that is being read. The broker keeps every message until it is settled, and delivers it again if this is dropped before.
+///
+/// Settling and counting need a timeout: the client library never answers a request that it gets just as the connection breaks (lapin 4.12).
 #[derive(Debug)]
 pub struct QueueSubscription {
     connection: Connection,
@@ -43,7 +45,9 @@ impl QueueSubscription {
             let options = BasicConsumeOptions { exclusive: is_exclusive, ..BasicConsumeOptions::default() };
             channel.basic_consume(queue.into(), "syncline".into(), options, FieldTable::default()).await
         };
-        let consumer = opened.await.map_err(|error| to_error(&error))?;
+        let opened = tokio::time::timeout(CONNECT_TIMEOUT, opened).await;
+        let opened = opened.map_err(|_elapsed| Error::Unreachable("timed out".to_owned()))?;
+        let consumer = opened.map_err(|error| to_error(&error))?;
         Ok(Self { connection, consumer, questions: None, queue: queue.to_owned(), unsettled: Vec::new() })
     }
 
@@ -114,11 +118,5 @@ impl QueueSubscription {
         let count = found.map_err(|error| to_error(&error))?.message_count();
         self.questions = Some(channel);
         Ok(u64::from(count))
-    }
-
-    /// Closes the connection to the broker. Messages that are not settled return to the queue at once.
-    pub async fn close(self) {
-        // The connection ends anyway once it is dropped.
-        let _ = self.connection.close(200, "done".into()).await;
     }
 }
