@@ -277,6 +277,12 @@ class Lab(Place):
 # ---- loads ----
 
 
+def read_ticks():
+    """Returns the machine's ticks so far in which its hypervisor ran something else (steal time), and all ticks."""
+    ticks = [int(number) for number in Path("/proc/stat").read_text().split()[1:9]]
+    return ticks[7], sum(ticks)
+
+
 class Load:
     """A run of `syncline load` against a source of a server. It begins at once."""
 
