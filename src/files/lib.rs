@@ -23,7 +23,7 @@ use bucket::ObjectBucket;
 use local::LocalFolders;
 pub use location::{PlaceAddress, Protocol};
 use mailbox::ImapSessions;
-use sftp::SftpSessions;
+use sftp::{SftpServer, SftpSessions};
 use store::{FileError, FileStore};
 use watch::SeenFiles;
 
@@ -105,18 +105,21 @@ impl PlaceClient {
     /// Makes a call over SFTP. A connection that was kept may have ended meanwhile. Each of these calls can be repeated.
     async fn call_sftp(&self, call: &PlaceCall<'_>) -> Result<String, FileError> {
         let (session, is_kept) = self.sessions.open(call).await?;
-        match self.serve(call, &*session).await {
+        match self.serve_sftp(call, &session).await {
             Err(FileError::Lost(_)) if is_kept => {
-                self.sessions.forget(call);
                 let (session, _) = self.sessions.open(call).await?;
-                self.serve(call, &*session).await
-            }
-            Err(error @ FileError::Lost(_)) => {
-                self.sessions.forget(call);
-                Err(error)
+                self.serve_sftp(call, &session).await
             }
             result => result,
         }
+    }
+
+    /// Makes a call over one connection. The connection is not used again if the call is lost, or dropped by a timeout.
+    async fn serve_sftp(&self, call: &PlaceCall<'_>, session: &SftpServer) -> Result<String, FileError> {
+        let mut guard = self.sessions.guard(call);
+        let result = self.serve(call, session).await;
+        guard.has_answered = !matches!(result, Err(FileError::Lost(_)));
+        result
     }
 
     async fn call_bucket(&self, call: &PlaceCall<'_>, service: BucketService) -> Result<String, FileError> {

@@ -108,9 +108,24 @@ impl SftpSessions {
         Ok((session, false))
     }
 
-    /// Closes a connection that does not work any more.
-    pub(crate) fn forget(&self, call: &PlaceCall<'_>) {
-        self.0.lock().remove(&session_key(call));
+    /// Returns a guard for the connection of a call.
+    pub(crate) fn guard(&self, call: &PlaceCall<'_>) -> SftpGuard<'_> {
+        SftpGuard { sessions: self, key: session_key(call), has_answered: false }
+    }
+}
+
+/// Forgets a connection when it is dropped, unless the server has answered. Calls that already have the connection continue.
+pub(crate) struct SftpGuard<'s> {
+    sessions: &'s SftpSessions,
+    key: [u8; 32],
+    pub(crate) has_answered: bool,
+}
+
+impl Drop for SftpGuard<'_> {
+    fn drop(&mut self) {
+        if !self.has_answered {
+            self.sessions.0.lock().remove(&self.key);
+        }
     }
 }
 

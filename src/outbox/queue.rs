@@ -1,7 +1,6 @@
 //! Queues of message brokers, as sources read them.
 
 use std::fmt;
-use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -10,7 +9,6 @@ use syncline_actors::time::Timestamp;
 
 use super::Dispatcher;
 use super::broker::BrokerKind;
-use super::contract::TIMEOUT_DEFAULT;
 use super::wire::WireError;
 
 /// The name of a queue and the settings for reading it.
@@ -108,11 +106,6 @@ impl Dispatcher {
             .get(connector)
             .and_then(|(site, _)| BrokerKind::of_connector(&site.base, &site.contract.auth));
         kind.is_some_and(|kind| kind.profile().can_rewind)
-    }
-
-    /// Returns the connector's timeout for one call; the default if there is no such connector.
-    pub fn find_timeout(&self, connector: &str) -> Duration {
-        self.lanes.get(connector).map_or(TIMEOUT_DEFAULT, |(site, _)| site.contract.timeout)
     }
 
     /// Returns true if an operator has paused the connector.
