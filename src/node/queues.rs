@@ -37,6 +37,9 @@ const TOGETHER_MAX: u16 = 256;
 const PAUSE: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
+/// Time for settling or counting messages. It is long, so that a client's own timeouts and heartbeats come first: they know the reason.
+const CALL_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// Time between two counts of the waiting messages.
 const COUNT: Duration = Duration::from_secs(5);
 
@@ -278,14 +281,8 @@ impl<'q> QueueWorker<'q> {
             if refused > 0 {
                 tracing::warn!(source = %self.source.name, queue, refused, "messages refused: see the quarantine, or the broker's dead-letter queue");
             }
-            self.call_broker(reader.settle(&is_kept)).await?;
+            call_broker(reader.settle(&is_kept)).await?;
         }
-    }
-
-    /// Waits for a call to the broker, at most for the connector's timeout. A call that never ends would stop the source unnoticed.
-    async fn call_broker<T>(&self, call: impl Future<Output = Result<T, WireError>>) -> Result<T, WireError> {
-        let limit = self.queues.dispatcher.find_timeout(&self.consume.connector.value);
-        timeout(limit, call).await.unwrap_or_else(|_elapsed| Err(WireError::Lost("timed out".to_owned())))
     }
 
     /// Stores messages, retrying for as long as the store is unavailable. Meanwhile the broker sends no more than fit into memory.
@@ -319,7 +316,7 @@ impl<'q> QueueWorker<'q> {
         if !reader.can_count() {
             return Ok(());
         }
-        let waiting = self.call_broker(reader.count_waiting()).await?;
+        let waiting = call_broker(reader.count_waiting()).await?;
         let now = self.queues.clock.now();
         let is_news = self.counted.is_none_or(|(before, at)| {
             before != waiting && (before == 0 || waiting == 0 || now.since(at) >= RECORD)
@@ -367,6 +364,11 @@ impl<'q> QueueWorker<'q> {
             tracing::debug!(entity = %self.entity, %error, "not recorded; trying again");
         }
     }
+}
+
+/// Waits for a call to the broker, at most for [`CALL_TIMEOUT`]. A call that never ends would stop the source unnoticed.
+async fn call_broker<T>(call: impl Future<Output = Result<T, WireError>>) -> Result<T, WireError> {
+    timeout(CALL_TIMEOUT, call).await.unwrap_or_else(|_elapsed| Err(WireError::Lost("timed out".to_owned())))
 }
 
 /// Returns true if the source of `state` is neither paused nor retired.

@@ -339,9 +339,17 @@ async fn a_call_that_the_broker_never_answers_does_not_stop_the_source() {
     let (directory, line) = (tempfile::tempdir().unwrap(), Line::default());
     *line.0.0.lock().unwrap() = Depot { ignored_settles: 1, ignored_counts: 1, ..Depot::default() };
     (0..140).for_each(|number| line.put_scan(number));
-    let mut files = files();
-    files.insert("connectors/broker.yaml".into(), format!("{BROKER}timeout: 200ms\n"));
-    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(line.clone())).await.unwrap();
+    let node = node(directory.path(), &line).await;
+    for left in [1, 0] {
+        until("a call without an answer", async || {
+            let depot = line.0.0.lock().unwrap();
+            (depot.ignored_counts + depot.ignored_settles == left).then_some(())
+        })
+        .await;
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(30)).await;
+        tokio::time::resume();
+    }
     line.until_empty().await;
     assert_eq!(scans(&node).await, make_expected_scans(140));
     assert!(node.stop().await);

@@ -13,6 +13,7 @@ use syncline_brokers::amqp::{MessageRoute, Publisher, QueueSubscription};
 use syncline_brokers::{BrokerAddress, Error};
 use syncline_outbox::queue::{QueueOptions, QueueReader, QueuedMessage};
 use syncline_outbox::wire::{WireError, WireRequest, look_up};
+use tokio::time::timeout;
 
 use super::broker::to_wire_error;
 use super::read_basic_credentials;
@@ -67,7 +68,8 @@ impl AmqpClient {
         let place = BrokerUrl::of_message(&request.url)?;
         let publisher = self.get_or_connect(request, &place).await?;
         let route = MessageRoute { exchange: &place.exchange, key: &place.key };
-        publisher.publish(route, &request.headers, &request.body).await
+        let sent = timeout(request.timeout, publisher.publish(route, &request.headers, &request.body)).await;
+        sent.unwrap_or_else(|_elapsed| Err(Error::Lost("timed out".to_owned())))
     }
 }
 
