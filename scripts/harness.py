@@ -283,6 +283,11 @@ def read_ticks():
     return ticks[7], sum(ticks)
 
 
+def list_p99(seconds):
+    """Returns the p99 of each of these seconds of a generator's series in which something was acknowledged, in µs."""
+    return [second["acknowledged_p99_us"] for second in seconds if second["acknowledged_p99_us"] is not None]
+
+
 class Load:
     """A run of `syncline load` against a source of a server. It begins at once."""
 
