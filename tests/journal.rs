@@ -117,6 +117,7 @@ on_every_journal! {
     the_newest_snapshot_wins_and_the_tail_follows_it
     a_snapshot_of_another_history_is_refused
     a_long_journal_is_trimmed_only_up_to_its_snapshot
+    a_trim_deletes_the_oldest_records_however_long_ago_the_last_one_was
     compaction_deletes_data_past_its_retention
     a_refused_append_leaves_nothing
     of_two_writers_one_wins

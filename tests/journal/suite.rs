@@ -763,6 +763,22 @@ pub(crate) async fn a_long_journal_is_trimmed_only_up_to_its_snapshot(journal: S
     assert_eq!(left().await, 6);
 }
 
+pub(crate) async fn a_trim_deletes_the_oldest_records_however_long_ago_the_last_one_was(
+    journal: SharedJournal,
+) {
+    take_all(&*journal).await;
+    let mut chain = Chain::new("order/a");
+    for n in 1..=300 {
+        chain.write(&journal, &format!("m{n}"), n, vec![]).await;
+    }
+    let snapshot = EntitySnapshot { seq: 300, hash: chain.hash, frame: "s".into() };
+    journal.save_snapshot(Epoch(1), &chain.entity, snapshot).await.unwrap();
+    for (keep, deleted) in [(290, 10), (40, 250), (30, 10)] {
+        assert_eq!(journal.trim(Epoch(1), &chain.entity, keep).await.unwrap(), deleted, "to keep {keep}");
+        assert_eq!(journal.records(&chain.entity, 1, 300).await.unwrap().len() as u64, keep);
+    }
+}
+
 pub(crate) async fn compaction_deletes_data_past_its_retention(journal: SharedJournal) {
     let epoch = take_all(&*journal).await[0].epoch;
     let ended = || vec![Change::Ended { ending: Ending::Completed }];

@@ -363,6 +363,9 @@ pub(super) fn save_snapshot(
 /// Maximum number of records deleted in one write; the next trim continues.
 const TRIMMED_MAX: usize = 1_024;
 
+/// A trim first looks this many records back. With a snapshot and a trim every 64 records, the default, all older ones are gone already.
+const TRIM_LOOK_BACK: u64 = 128;
+
 pub(super) fn trim(
     tables: &mut TableBatch,
     epoch: Epoch,
@@ -373,7 +376,11 @@ pub(super) fn trim(
     let Some(head) = read_head(tables, &keys::entity(entity))? else { return Ok(0) };
     let owned = keys::owner_prefix(entity, 0);
     let last = head.seq.saturating_sub(keep).min(read_snapshot_seq(tables, &owned)?.unwrap_or(0));
-    let first = find_first_record(&owned, 1..last + 1, |key| tables.get(TableName::Records, key, |_| ()))?;
+    let mut get = |key: &[u8]| tables.get(TableName::Records, key, |_| ());
+    let mut first = last.saturating_sub(TRIM_LOOK_BACK).max(1);
+    if get(&keys::record(&owned, first))?.is_some() {
+        first = find_first_record(&owned, 1..first, get)?;
+    }
     let (from, to) = (keys::record(&owned, first), keys::record(&owned, last + 1));
     let old = tables.keys(TableName::Records, &from, &to, TRIMMED_MAX)?;
     for key in &old {
