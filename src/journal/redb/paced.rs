@@ -1,9 +1,9 @@
 //! Writes a full region of the log to the tables and then merges their runs, in small slices, at the pace at which the other region fills.
 //!
-//! Written at once, a region takes a whole core for seconds and ends with a large flush, behind which the flushes of the
-//! log wait. Slices spread both over the time that there is. Only the region's last commit is durable, and only it moves the mark. Earlier slices
-//! become durable too if the database is closed after a failure. That is harmless: the log still has the region, and writing its rows again
-//! gives the same tables. A crash during a merge only loses its latest progress.
+//! Written at once, a region takes a whole core for seconds and ends with a large flush, behind which the flushes of the log wait. Slices
+//! spread both over the time that there is. Only the region's last commit moves the mark, so after a crash the tables may have some of its
+//! slices. That is harmless: the log still has the region, and writing its rows again gives the same tables. A crash during a merge only
+//! loses its latest progress.
 
 use std::fs::File;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ use super::TransactionFailure;
 use super::layers::Layer;
 use super::log::LogMark;
 use super::offline::catch_panic;
-use super::runs::{self, SEGMENT_BYTES, TABLES_WITH_RUNS};
+use super::runs::{self, MergePlan, SEGMENT_BYTES, TABLES_WITH_RUNS};
 use super::tables::{TableName, settle, write, write_tree_rows};
 
 /// The unit of progress: a whole region.
@@ -28,18 +28,18 @@ const TREE_ROW_COST: u64 = 768;
 /// The cost of each byte of a value in a B-tree.
 const TREE_BYTE_COST: u64 = 3;
 
-/// For each byte that a region adds to a table's runs, at least this many are merged if merges are due. The factor grows with the number of
-/// runs, so that merges keep up at any size.
-const MERGE_FACTOR: u64 = 4;
-
 /// While someone waits for the tables, a table is merged only if it has more runs than this.
-const MANY_RUNS: u64 = 32;
+const MANY_RUNS: usize = 32;
 
-/// Merges are made durable after this many bytes, as only then can the pages of their sources be used again.
-const MERGED_PER_FLUSH: u64 = 16 << 20;
+/// The slices are made durable after each such part (1/n) of a region. Until then their pages gather in the cache, the log waits while all
+/// of them are flushed, and the pages that a merge has freed cannot be used again.
+const FLUSHES_PER_REGION: u64 = 8;
+
+/// At least this part (1/n) of the file's size lies between two durable commits, as each writes the map of all its free pages.
+const FLUSHED_FILE_PART: u64 = 1024;
 
 /// A slice is followed by a pause of at most this many times its duration, so that a region is also written when nothing else is.
-const PAUSE_FACTOR: u32 = 4;
+const PAUSE_FACTOR: u32 = 8;
 
 /// The interval at which a pause checks whether it must end.
 const PAUSE_STEP: Duration = Duration::from_micros(500);
@@ -78,7 +78,8 @@ impl RegionFill {
     /// for a rising load.
     fn compare(&self, done: u64, total: u64) -> SettlePace {
         let planned = self.0.load(Ordering::Relaxed) * 3 / 2;
-        match planned.checked_sub(done.saturating_mul(WHOLE) / total.max(1)) {
+        // `total` is an estimate, so more may be done.
+        match planned.checked_sub(done.min(total).saturating_mul(WHOLE) / total.max(1)) {
             None => SettlePace::Ahead,
             Some(lag) if lag < WHOLE / 4 => SettlePace::Behind,
             Some(_) => SettlePace::Late,
@@ -101,10 +102,13 @@ pub(super) struct PacedWrite<'w> {
     file: Option<&'w File>,
     fill: &'w RegionFill,
     mark: LogMark,
-    /// For each table with runs: their number, and the most bytes to merge.
-    merges: Vec<(TableName, u64, u64)>,
+    merges: Vec<(TableName, MergePlan)>,
     done: u64,
     total: u64,
+    /// The value of `done` at the last durable commit.
+    done_at_flush: u64,
+    /// The cost of the slices between two durable commits.
+    flush_cost: u64,
 }
 
 impl<'w> PacedWrite<'w> {
@@ -116,18 +120,29 @@ impl<'w> PacedWrite<'w> {
         layer: &Layer,
         mark: LogMark,
     ) -> Result<Self, TransactionFailure> {
-        let mut work = Self { database, file, fill, mark, merges: Vec::new(), done: 0, total: 0 };
+        let length = file.and_then(|file| file.metadata().ok()).map_or(0, |metadata| metadata.len());
+        let flush_cost = (mark.region / FLUSHES_PER_REGION).max(length / FLUSHED_FILE_PART);
+        let mut work = Self {
+            database,
+            file,
+            fill,
+            mark,
+            merges: Vec::new(),
+            done: 0,
+            total: 0,
+            done_at_flush: 0,
+            flush_cost,
+        };
         let transaction = database.begin_write()?;
         for name in TableName::ALL {
             let cost: u64 = layer.iter_writes(name).map(|(key, value)| estimate_cost(name, key, value)).sum();
-            let runs = runs::count_runs(&transaction, name)? as u64;
-            if runs > 0 {
-                work.merges.push((name, runs, cost.max(work.slice_cost()) * MERGE_FACTOR.max(runs / 2)));
+            if let Some(plan) = runs::plan_merges(&transaction, name, cost, work.slice_cost())? {
+                work.merges.push((name, plan));
             }
             work.total += cost;
         }
         transaction.abort()?;
-        work.total += work.merges.iter().map(|(.., bytes)| bytes).sum::<u64>();
+        work.total += work.merges.iter().map(|(_, plan)| plan.expected).sum::<u64>();
         Ok(work)
     }
 
@@ -138,7 +153,11 @@ impl<'w> PacedWrite<'w> {
     /// Writes `layer`, then the mark. Durable when it returns.
     pub(super) fn write_layer(&mut self, layer: &Layer) -> Result<(), TransactionFailure> {
         let cost_max = self.slice_cost();
-        for name in TableName::ALL {
+        // If a crash comes in between and the log is lost too, a salvage takes each entity as far as its snapshot and records go. So the
+        // events that these caused must be in the outbox by then, and a snapshot must be there before the records that it replaces are gone.
+        let mut names = TableName::ALL;
+        names.sort_by_key(|name| (*name == TableName::Records, *name == TableName::Snapshots));
+        for name in names {
             let (mut rows, mut is_first) = (layer.iter_writes(name).peekable(), true);
             while rows.peek().is_some() {
                 self.write_slice(|transaction| {
@@ -162,9 +181,8 @@ impl<'w> PacedWrite<'w> {
     /// Merges runs as far as planned, the newest first. Returns the damage that it met: that merge stays unfinished, and the others go on.
     pub(super) fn merge(&mut self) -> Result<Option<TransactionFailure>, TransactionFailure> {
         let (cost_max, mut damage) = (self.slice_cost(), None);
-        let mut flushed = self.done;
-        for (name, runs, bytes) in std::mem::take(&mut self.merges) {
-            let end = self.done + bytes;
+        for (name, MergePlan { runs, allowed, .. }) in std::mem::take(&mut self.merges) {
+            let end = self.done + allowed;
             for target in self.commit(|transaction| runs::start_merges(transaction, name))? {
                 while self.done < end && (runs > MANY_RUNS || !self.fill.is_awaited()) {
                     let merge = |transaction: &WriteTransaction| {
@@ -178,10 +196,6 @@ impl<'w> PacedWrite<'w> {
                             break;
                         }
                         Err(failure) => return Err(failure),
-                    }
-                    if self.done - flushed >= MERGED_PER_FLUSH {
-                        write(self.database, &Layer::default(), None)?;
-                        flushed = self.done;
                     }
                 }
             }
@@ -197,6 +211,10 @@ impl<'w> PacedWrite<'w> {
         let began = Instant::now();
         let cost = self.commit(change)?;
         self.done += cost;
+        if self.done - self.done_at_flush >= self.flush_cost {
+            write(self.database, &Layer::default(), None)?;
+            self.done_at_flush = self.done;
+        }
         let pause_max = began.elapsed() * PAUSE_FACTOR;
         let pace = || self.fill.compare(self.done, self.total);
         if let Some(file) = self.file.filter(|_| pace() != SettlePace::Late) {
@@ -251,6 +269,7 @@ mod tests {
         assert_eq!(paces, [SettlePace::Ahead, SettlePace::Behind, SettlePace::Late]);
         fill.hurry();
         assert_eq!(fill.compare(100, 100), SettlePace::Late, "nothing pauses while the writer waits");
+        assert_eq!(fill.compare(900, 100), SettlePace::Late, "nor if there is more work than was planned");
     }
 
     #[test]

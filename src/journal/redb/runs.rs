@@ -2,8 +2,8 @@
 //!
 //! A B-tree writes a page for each row that has no changed neighbour, and its pages are about half full. So the rows of a full region of the
 //! log are written side by side instead: sorted and compressed, as one *run* for each table. A reader looks through the runs from the newest
-//! to the oldest, and last in the table's B-tree, which has the rows from before the first run, and large records. Runs of similar size are merged, so that
-//! there are few. This is a log-structured merge tree with size-tiered compaction. It lives in a table of the database, which gives it
+//! to the oldest, and last in the table's B-tree, which has the rows from before the first run, and large records. Runs are merged, so that
+//! there are few (`list::MergePolicy`). This is a log-structured merge tree. It lives in a table of the database, which gives it
 //! transactions, a cache and the reuse of space:
 //!
 //! ```text
@@ -29,7 +29,7 @@ mod write;
 pub(super) use block::{BLOCK_MAGIC, decode_block};
 use list::RunList;
 pub(super) use read::{RunCache, RunCursor, RunReader};
-pub(super) use write::{add_segment, merge_segment, start_merges, weigh_row};
+pub(super) use write::{MergePlan, add_segment, merge_segment, plan_merges, start_merges, weigh_row};
 
 /// The tables that have runs. The others are small or used as queues, where a search would have to step over removed rows.
 pub(super) const TABLES_WITH_RUNS: [TableName; 4] =

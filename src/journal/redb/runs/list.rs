@@ -4,12 +4,47 @@ use std::ops::Range;
 
 use super::{append_checksum, strip_checksum};
 use crate::keys;
+use crate::redb::tables::TableName;
 
 /// The most runs in one merge, as each of its steps reads a block of every one.
 const SOURCES_MAX: usize = 32;
 
 /// All runs are merged when one in this many of their rows is a removal. Only then is the space of the removed rows freed.
 const REMOVALS_SHARE: u64 = 4;
+
+/// A run with more rows is large: its filters, above 2.5 MB, do not stay in memory. Asking it costs several times as much.
+const SMALL_ROWS_MAX: u64 = 1 << 21;
+
+/// Under [`MergePolicy::is_leveled`], a large run is merged when the newer large ones reach one part in this many of its size.
+const LEVEL_RATIO: u64 = 4;
+
+/// How a table trades the cost of its merges against that of its look-ups.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct MergePolicy {
+    /// The number of runs of similar size at which they are merged (size-tiered compaction).
+    width: usize,
+    /// True if each large run is kept several times as large as all newer ones, so that there are very few (leveled compaction).
+    is_leveled: bool,
+    /// The bytes that may be merged for each byte that is added to the table, while it has few runs.
+    factor: u64,
+}
+
+impl MergePolicy {
+    pub(super) fn of(name: TableName) -> Self {
+        match name {
+            // Every append looks into each of these runs. Their rows are small: a look-up in a large run costs as much as merging ten.
+            TableName::Dedup | TableName::Heads => Self { width: 4, is_leveled: true, factor: 16 },
+            // Most of the bytes, and only a load reads them.
+            TableName::Records => Self { width: 8, is_leveled: false, factor: 4 },
+            _ => Self { width: 4, is_leveled: false, factor: 4 },
+        }
+    }
+
+    /// Returns the most bytes to merge for `added` bytes. It grows with the number of runs, so that merges keep up at any size.
+    pub(super) fn allow_bytes(self, added: u64, runs: usize) -> u64 {
+        added * self.factor.max(runs as u64 / 2)
+    }
+}
 
 /// A sorted run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -29,6 +64,13 @@ pub(super) struct SortedRun {
     pub(super) first: Vec<u8>,
 }
 
+impl SortedRun {
+    /// Returns true if it has too many rows for its filters to stay in memory.
+    pub(super) fn is_large(&self) -> bool {
+        self.rows > SMALL_ROWS_MAX
+    }
+}
+
 /// The runs of a table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct RunList {
@@ -45,10 +87,9 @@ impl RunList {
         self.last_id
     }
 
-    /// Starts every merge that is due. A merge takes at least `width` runs, unless it is for their removals.
-    pub(super) fn start_merges(&mut self, width: usize) {
-        while let Some(sources) = self.choose_merge_by_removals().or_else(|| self.choose_merge_by_size(width))
-        {
+    /// Starts every merge that is due.
+    pub(super) fn start_merges(&mut self, policy: MergePolicy) {
+        while let Some(sources) = self.choose_merge(policy) {
             let target = self.insert_run(sources.start);
             self.runs[sources.start + 1..=sources.end].iter_mut().for_each(|run| run.target = Some(target));
         }
@@ -68,10 +109,31 @@ impl RunList {
         (count > 0).then_some(first..first + count)
     }
 
+    /// Returns about how many bytes the merges under way have yet to move.
+    pub(super) fn count_unmerged_bytes(&self) -> u64 {
+        let count_left = |sources: Range<usize>| {
+            let moved = self.runs[sources.start - 1].bytes;
+            self.runs[sources].iter().map(|run| run.bytes).sum::<u64>().saturating_sub(moved)
+        };
+        self.list_targets().into_iter().filter_map(|target| self.find_sources(target)).map(count_left).sum()
+    }
+
+    /// Returns true if the run at `place` is the target of a merge that has not reached `key` yet.
+    pub(super) fn is_unreached_by_merge(&self, place: usize, key: &[u8]) -> bool {
+        let next = self.runs.get(place + 1);
+        next.is_some_and(|source| source.target == Some(self.runs[place].id) && *source.first <= *key)
+    }
+
     /// Returns true if the run at `place` takes part in no merge.
     fn is_idle(&self, place: usize) -> bool {
         let run = &self.runs[place];
         run.target.is_none() && self.runs.get(place + 1).is_none_or(|next| next.target != Some(run.id))
+    }
+
+    fn choose_merge(&self, policy: MergePolicy) -> Option<Range<usize>> {
+        self.choose_merge_by_removals()
+            .or_else(|| self.choose_merge_by_size(policy.width))
+            .or_else(|| self.choose_merge_by_level().filter(|_| policy.is_leveled))
     }
 
     /// Returns the oldest runs as the sources of a merge, if many of their rows are removals.
@@ -94,6 +156,21 @@ impl RunList {
             });
             let count = similar.count();
             (count >= width).then_some(start..start + count)
+        })
+    }
+
+    /// Returns a large run and the next older ones, as far as none is more than [`LEVEL_RATIO`] times as large as the newer ones together.
+    fn choose_merge_by_level(&self) -> Option<Range<usize>> {
+        (0..self.runs.len()).filter(|start| self.runs[*start].is_large()).find_map(|start| {
+            let mut newer = 0;
+            let close = (start..self.runs.len()).take(SOURCES_MAX).take_while(|place| {
+                let bytes = self.runs[*place].bytes;
+                let is_close = *place == start || bytes <= LEVEL_RATIO * newer;
+                newer += bytes;
+                is_close && self.is_idle(*place)
+            });
+            let count = close.count();
+            (count > 1).then_some(start..start + count)
         })
     }
 
@@ -143,7 +220,7 @@ mod tests {
             let id = list.insert_run(place);
             list.runs[place] = SortedRun { id, rows, removals, bytes: rows, ..SortedRun::default() };
         }
-        list.start_merges(4);
+        list.start_merges(MergePolicy::of(TableName::Dedup));
         let sources = list.list_targets().into_iter().map(|target| list.find_sources(target).unwrap());
         sources.map(|sources| list.runs[sources].iter().map(|run| run.rows).collect()).collect()
     }
@@ -154,6 +231,58 @@ mod tests {
         assert!(by_size(&[10, 10, 10, 40, 40, 40, 160]).is_empty());
         assert_eq!(by_size(&[10, 11, 1, 12, 40]), [[10, 11, 1, 12]]);
         assert_eq!(by_size(&[1, 10, 10, 10, 10, 40, 40, 40, 40]), [[10; 4], [40; 4]]);
+    }
+
+    #[test]
+    fn a_large_run_is_merged_once_the_newer_large_ones_reach_a_quarter_of_it() {
+        const UNIT: u64 = SMALL_ROWS_MAX + 1;
+        assert!(choose(&[(UNIT - 1, 0), (UNIT, 0), (5 * UNIT, 0)]).is_empty());
+        let sizes = [UNIT, UNIT, 5 * UNIT, 29 * UNIT];
+        assert_eq!(choose(&sizes.map(|rows| (rows, 0))), [&sizes[..3]]);
+    }
+
+    /// Adds a run of 20,000 rows, and merges as much as the policy allows for it.
+    fn add_region(list: &mut RunList, policy: MergePolicy) {
+        let id = list.insert_run(0);
+        list.runs[0] = SortedRun { id, rows: 20_000, bytes: 20_000, ..SortedRun::default() };
+        let mut allowed = policy.allow_bytes(20_000, list.runs.len());
+        list.start_merges(policy);
+        for target in list.list_targets() {
+            let sources = list.find_sources(target).unwrap();
+            let all: u64 = list.runs[sources.clone()].iter().map(|run| run.bytes).sum();
+            let run = &mut list.runs[sources.start - 1];
+            let moved = allowed.min(all - run.bytes);
+            (run.rows, run.bytes, allowed) = (run.rows + moved, run.bytes + moved, allowed - moved);
+            run.is_complete = run.bytes == all;
+            if run.is_complete {
+                list.runs.drain(sources);
+            }
+        }
+    }
+
+    #[test]
+    fn on_the_way_to_a_billion_message_ids_an_append_asks_few_large_runs() {
+        let (mut list, mut asked) = (RunList::default(), Vec::new());
+        for _ in 0..50_000 {
+            add_region(&mut list, MergePolicy::of(TableName::Dedup));
+            asked.push(list.runs.iter().filter(|run| run.is_complete && run.is_large()).count());
+        }
+        let mean = |regions: usize| asked[..regions].iter().sum::<usize>().div_ceil(regions);
+        assert!(mean(2_000) <= 2, "{} up to 40 million", mean(2_000));
+        assert!(mean(50_000) <= 5, "{} up to a billion", mean(50_000));
+    }
+
+    #[test]
+    fn the_bytes_left_to_merge_are_those_of_the_sources_less_what_has_moved() {
+        let mut list = RunList::default();
+        for bytes in [900, 10, 10, 10, 10] {
+            list.insert_run(0);
+            list.runs[0].bytes = bytes;
+        }
+        assert_eq!(list.count_unmerged_bytes(), 0);
+        list.start_merges(MergePolicy::of(TableName::Dedup));
+        list.runs[0].bytes = 15;
+        assert_eq!(list.count_unmerged_bytes(), 25);
     }
 
     #[test]

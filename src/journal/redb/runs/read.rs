@@ -17,19 +17,17 @@ use crate::redb::open::is_without_runs;
 use crate::redb::tables::TableName;
 use crate::{keys, rows};
 
-/// The filters of a run with up to this many rows stay in memory: about a megabyte. Most runs are that small. Those of the few larger ones
-/// are read through the page cache, so that memory does not grow with the store.
-const CACHED_ROWS_MAX: u64 = 1 << 20;
-
 /// The filters of a run in the order of its segments, each after the last key of its segment.
 type RunFilters = Vec<(Box<[u8]>, Box<[u8]>)>;
 
-/// A decoded list of runs, with the filters that are in memory.
+/// A decoded list of runs, with the filters of the small ones. Those of large runs are read through the page cache, so that memory does not
+/// grow with the store.
 #[derive(Debug, Default)]
 struct CachedList {
     encoded: Vec<u8>,
-    /// Filters are loaded at their first use; `None` if that failed.
-    runs: Vec<(SortedRun, Arc<OnceLock<Option<RunFilters>>>)>,
+    decoded: RunList,
+    /// For each run. They are loaded at their first use; `None` if that failed.
+    filters: Vec<Arc<OnceLock<Option<RunFilters>>>>,
 }
 
 /// For each table, the list of runs that was read last. It belongs to one opening of a database: after a crash, ids of runs are used again.
@@ -41,12 +39,13 @@ impl RunCache {
     fn decode_list(&self, name: TableName, encoded: &[u8]) -> Option<Arc<CachedList>> {
         let mut cached = self.0[name as usize].lock();
         if cached.encoded != encoded || encoded.is_empty() {
-            let add_filters = |run: SortedRun| {
-                let known = cached.runs.iter().find(|(known, _)| known.id == run.id);
-                (run, known.map(|(_, filters)| filters.clone()).unwrap_or_default())
+            let find_filters = |run: &SortedRun| {
+                let place = cached.decoded.runs.iter().position(|known| known.id == run.id);
+                place.map(|place| cached.filters[place].clone()).unwrap_or_default()
             };
-            let runs = RunList::decode(encoded)?.runs.into_iter().map(add_filters).collect();
-            *cached = Arc::new(CachedList { encoded: encoded.to_vec(), runs });
+            let decoded = RunList::decode(encoded)?;
+            let filters = decoded.runs.iter().map(find_filters).collect();
+            *cached = Arc::new(CachedList { encoded: encoded.to_vec(), decoded, filters });
         }
         Some(cached.clone())
     }
@@ -75,13 +74,13 @@ impl RunReader {
         };
         let list = table.get(LIST)?.and_then(|list| cache.decode_list(name, list.value()));
         let list = list.ok_or_else(list_corruption_error)?;
-        Ok((!list.runs.is_empty()).then_some(Self { name, table, list }))
+        Ok((!list.decoded.runs.is_empty()).then_some(Self { name, table, list }))
     }
 
     /// Returns a cursor that stands at the newest write to `key`, if any run has one.
     pub(crate) fn find(&self, key: &[u8]) -> Result<Option<RunCursor<'_>>, TransactionFailure> {
         let hash = KeyHash::new(key);
-        for (place, (run, _)) in self.list.runs.iter().enumerate() {
+        for (place, run) in self.list.decoded.runs.iter().enumerate() {
             if *key >= *run.first && self.passes_filter(place, key, hash)? {
                 let cursor = RunCursor::seek(&self.table, run, key)?;
                 if cursor.row().is_some_and(|(found, _)| found == key) {
@@ -102,7 +101,7 @@ impl RunReader {
             |owner: &&[u8]| to.zip(keys::prefix_end(owner)).is_some_and(|(to, end)| *to <= *end);
         let owner = find_owner(self.name, from).filter(is_only_owner).map(KeyHash::new);
         let mut cursors = Vec::new();
-        for (place, (run, _)) in self.list.runs.iter().enumerate() {
+        for (place, run) in self.list.decoded.runs.iter().enumerate() {
             let from = from.max(&run.first);
             if to.is_none_or(|to| from < to)
                 && owner.map_or(Ok(true), |hash| self.passes_filter(place, from, hash))?
@@ -116,9 +115,12 @@ impl RunReader {
     /// Returns false if the run at `place` certainly lacks the key or owner with `hash`. `from` selects the filter: it is the key, or the
     /// smallest key of the owner that is wanted.
     fn passes_filter(&self, place: usize, from: &[u8], hash: KeyHash) -> Result<bool, TransactionFailure> {
-        let (run, filters) = &self.list.runs[place];
+        if self.list.decoded.is_unreached_by_merge(place, from) {
+            return Ok(false);
+        }
+        let (run, filters) = (&self.list.decoded.runs[place], &self.list.filters[place]);
         // Other transactions use the same copy, so it must be made while the run has all its segments.
-        let can_load = run.is_complete && run.first.is_empty() && run.rows <= CACHED_ROWS_MAX;
+        let can_load = run.is_complete && run.first.is_empty() && !run.is_large();
         let filters =
             if can_load { Some(filters.get_or_init(|| self.load_filters(run))) } else { filters.get() };
         if let Some(Some(filters)) = filters {

@@ -174,6 +174,26 @@ fn a_table_that_has_runs_gets_its_later_rows_as_runs_too() {
 }
 
 #[test]
+fn a_run_that_a_crash_left_unfinished_hides_nothing_and_is_merged_away() {
+    let mut store = ModelStore::new();
+    for owner in 0..4 {
+        let writes: Vec<_> =
+            (0..6).flat_map(|number| [(owner, number, Some(40)), (4, number, Some(40))]).collect();
+        let layer = store.build_layer(&writes);
+        for bytes_max in [100, u64::MAX] {
+            store.change(|write| {
+                add_segment(write, NAME, &mut layer.iter_writes(NAME).peekable(), true, bytes_max)
+            });
+        }
+        store.compare(store.database.begin_read().unwrap(), &store.model);
+    }
+    while store.merge(0, 100) {
+        store.compare(store.database.begin_read().unwrap(), &store.model);
+    }
+    assert_eq!(store.change(|write| count_runs(write, NAME)), 1);
+}
+
+#[test]
 fn the_number_of_runs_grows_with_the_logarithm_of_the_rows() {
     let mut store = ModelStore::new();
     for number in 0..=255 {

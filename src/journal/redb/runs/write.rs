@@ -6,7 +6,7 @@ use ::redb::{Table, WriteTransaction};
 
 use super::block::encode_block;
 use super::filter::{KeyHash, encode_filter};
-use super::list::SortedRun;
+use super::list::{MergePolicy, SortedRun};
 use super::{
     KEY_PREFIX, LIST, RunCursor, RunItem, find_owner, find_run_table, list_corruption_error, read_list,
 };
@@ -142,6 +142,36 @@ pub(crate) fn add_segment<'r>(
     Ok(bytes)
 }
 
+/// What is to be merged in a table after a new run.
+pub(crate) struct MergePlan {
+    /// The number of runs before the new one.
+    pub(crate) runs: usize,
+    /// The most bytes to merge.
+    pub(crate) allowed: u64,
+    /// The part of them for which merges will be due.
+    pub(crate) expected: u64,
+}
+
+/// Plans the merges that follow a new run of `added` bytes; `None` if the table has no runs yet. Even without new rows, merges go on as if
+/// `added_min` bytes had come.
+pub(crate) fn plan_merges(
+    transaction: &WriteTransaction,
+    name: TableName,
+    added: u64,
+    added_min: u64,
+) -> Result<Option<MergePlan>, TransactionFailure> {
+    let Some(definition) = find_run_table(name) else { return Ok(None) };
+    let mut list = read_list(&transaction.open_table(definition)?)?;
+    let (runs, policy) = (list.runs.len(), MergePolicy::of(name));
+    if added > 0 {
+        list.insert_run(0);
+        list.runs[0].bytes = added;
+    }
+    list.start_merges(policy);
+    let allowed = policy.allow_bytes(added.max(added_min), runs);
+    Ok((runs > 0).then(|| MergePlan { runs, allowed, expected: allowed.min(list.count_unmerged_bytes()) }))
+}
+
 /// Starts the merges that are due in a table. Returns the targets of all that are under way, newest first.
 pub(crate) fn start_merges(
     transaction: &WriteTransaction,
@@ -150,8 +180,7 @@ pub(crate) fn start_merges(
     let mut table = open_runs(transaction, name)?;
     let mut list = read_list(&table)?;
     let before = list.runs.len();
-    // Every append looks through the runs of the other tables. Records are most of the bytes, and only a load reads them.
-    list.start_merges(if name == TableName::Records { 8 } else { 4 });
+    list.start_merges(MergePolicy::of(name));
     if list.runs.len() > before {
         table.insert(LIST, list.encode().as_slice())?;
     }
