@@ -142,7 +142,7 @@ pub(crate) fn add_segment<'r>(
     Ok(bytes)
 }
 
-/// What is to be merged in a table after a new run.
+/// The number of bytes to merge in a table after a new run.
 pub(crate) struct MergePlan {
     /// The number of runs before the new one.
     pub(crate) runs: usize,
