@@ -11,21 +11,13 @@ use std::path::Path;
 use syncline::integration::{Files, read, read_files};
 use syncline_actors::document::Problem;
 
-#[path = "broken_config/cases.rs"]
 mod cases;
-#[path = "broken_config/mutate.rs"]
 mod mutate;
-#[path = "broken_config/schemas.rs"]
 mod schemas;
-#[path = "broken_config/settings.rs"]
 mod settings;
-#[path = "broken_config/silent.rs"]
 mod silent;
-#[path = "broken_config/table.rs"]
 mod table;
-#[path = "broken_config/text.rs"]
 mod text;
-#[path = "broken_config/tree.rs"]
 mod tree;
 
 use mutate::Mutant;

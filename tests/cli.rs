@@ -1,36 +1,20 @@
 //! Tests the command line as a user runs it: standard output, standard error and exit code.
 
-#[path = "cli/approvals.rs"]
 mod approvals;
-#[path = "cli/ask.rs"]
 mod ask;
-#[path = "cli/connectors.rs"]
 mod connectors;
-#[path = "cli/deployment.rs"]
 mod deployment;
-#[path = "cli/dev.rs"]
 mod dev;
-#[path = "cli/fake.rs"]
 mod fake;
-#[path = "cli/generated.rs"]
 mod generated;
-#[path = "cli/inbox.rs"]
 mod inbox;
-#[path = "cli/integration.rs"]
 mod integration;
-#[path = "cli/program.rs"]
 mod program;
-#[path = "cli/run.rs"]
 mod run;
-#[path = "cli/schema.rs"]
 mod schema;
-#[path = "cli/store.rs"]
 mod store;
-#[path = "cli/terminal.rs"]
 mod terminal;
-#[path = "cli/top.rs"]
 mod top;
-#[path = "cli/webhook.rs"]
 mod webhook;
 
 use program::syncline;

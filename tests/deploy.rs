@@ -13,7 +13,6 @@ use serde_json::{Value, json};
 use syncline::config::{Settings, StoreKind};
 use syncline::telemetry::find_labels;
 
-#[path = "deploy/manifest.rs"]
 mod manifest;
 
 use manifest::{Environment, documents, file, image, text, texts};

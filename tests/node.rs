@@ -1,60 +1,32 @@
 //! Tests a whole node over its real store and real HTTP: acknowledged messages survive a stop and a crash.
 
-#[path = "node/activity.rs"]
 mod activity;
-#[path = "node/approvals.rs"]
 mod approvals;
-#[path = "node/attacks.rs"]
 mod attacks;
-#[path = "node/balances.rs"]
 mod balances;
-#[path = "node/batches.rs"]
 mod batches;
-#[path = "node/blobs.rs"]
 mod blobs;
-#[path = "node/boards.rs"]
 mod boards;
-#[path = "node/canaries.rs"]
 mod canaries;
-#[path = "node/catalog.rs"]
 mod catalog;
-#[path = "node/decisions.rs"]
 mod decisions;
-#[path = "node/documents.rs"]
 mod documents;
-#[path = "node/figures.rs"]
 mod figures;
-#[path = "node/files.rs"]
 mod files;
-#[path = "node/formats.rs"]
 mod formats;
-#[path = "node/inbox.rs"]
 mod inbox;
-#[path = "node/links.rs"]
 mod links;
-#[path = "node/notices.rs"]
 mod notices;
-#[path = "node/parts.rs"]
 mod parts;
-#[path = "node/places.rs"]
 mod places;
-#[path = "node/polls.rs"]
 mod polls;
-#[path = "node/queues.rs"]
 mod queues;
-#[path = "node/reconciliations.rs"]
 mod reconciliations;
-#[path = "node/retries.rs"]
 mod retries;
-#[path = "node/rights.rs"]
 mod rights;
-#[path = "node/search.rs"]
 mod search;
-#[path = "node/sight.rs"]
 mod sight;
-#[path = "node/spreadsheets.rs"]
 mod spreadsheets;
-#[path = "node/upkeep.rs"]
 mod upkeep;
 
 use std::path::Path;

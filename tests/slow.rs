@@ -3,27 +3,20 @@
 //! `cargo test --test slow partition::` runs one module.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
-#[path = "transport/authority.rs"]
+#[path = "../src/cluster/tests/authority.rs"]
 mod authority;
-#[path = "journal/kit.rs"]
-mod kit;
 mod processes;
-#[path = "redis/server.rs"]
+#[path = "../src/journal/tests/server.rs"]
 mod server;
 
 mod broken_config;
 mod browser;
 mod business;
 mod cluster;
-mod cluster_simulation;
 mod instructions;
-mod journal;
 mod kill;
-mod load;
 mod load_node;
 mod node;
 mod partition;
-mod redis;
 mod sign_in;
 mod sign_on;
-mod transport;

@@ -1,0 +1,8 @@
+//! The operations API and its pages over a fake node, without a network.
+
+mod activity;
+mod api;
+mod approvals;
+mod fake;
+mod inbox;
+mod pages;

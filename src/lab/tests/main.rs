@@ -1,0 +1,5 @@
+//! Tests of the simulated systems and the load generator.
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
+
+mod load;
+mod sandbox;
