@@ -64,17 +64,17 @@ fn blocks(page: &str) -> Vec<String> {
 
 #[test]
 fn the_examples_of_governance_parse() {
-    let blocks = blocks("docs/governance.md");
+    let blocks = blocks("docs/changes.md");
     let [messages, migration] = &blocks[..] else { panic!("{blocks:?}") };
     let head = "source: shop\nowner: {team: commerce, escalate: commerce-desk}\npreset: standard-webhooks\nsecrets: [{id: a, ref: \"env:A\"}]\n";
     let send = "    send: [{event: order.cancel, to: {process: order, key: \"body.id\"}, map: {}}]\n";
     let reader = Reader::default();
-    let node = reader.read("governance.md", &format!("{head}{messages}{send}")).expect("it is YAML");
+    let node = reader.read("changes.md", &format!("{head}{messages}{send}")).expect("it is YAML");
     let source = source::parse(&Item::root(&node, &reader), &Presets::builtin());
     assert!(reader.problems().is_empty(), "{}", reader.problems());
     let meaning = &source.expect("without problems it is read").messages["opportunity.cancelled"];
     assert!(meaning.versions.compatibility.backward && meaning.versions.upcasts.contains_key("1"));
-    let node = reader.read("governance.md", migration).expect("it is YAML");
+    let node = reader.read("changes.md", migration).expect("it is YAML");
     assert!(syncline_actors::migration::parse(&Item::root(&node, &reader)).is_some());
     assert!(reader.problems().is_empty(), "{}", reader.problems());
 }
@@ -273,7 +273,8 @@ fn anchors(page: &str) -> BTreeSet<String> {
 fn every_link_of_a_page_leads_to_a_file_and_a_heading() {
     let pages = fs::read_dir(root().join("docs")).expect("it can be read");
     let pages = pages.map(|entry| entry.expect("it can be read").path());
-    let others = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"].map(|name| root().join(name));
+    let others =
+        ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"].map(|name| root().join(name));
     let mut count = 0;
     for path in pages.filter(|path| path.extension().is_some_and(|kind| kind == "md")).chain(others) {
         let page = fs::read_to_string(&path).expect("it is text");

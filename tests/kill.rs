@@ -239,7 +239,7 @@ async fn a_backup_of_a_running_node_is_restored_after_it_stops() {
     }
     node.kill().await;
 
-    // Restore as docs/operating.md describes.
+    // Restore as docs/store.md describes.
     let store = node.directory.path().join("journal.redb");
     for beside in ["journal.redb.log", "journal.redb.control"] {
         std::fs::remove_file(node.directory.path().join(beside)).unwrap();

@@ -456,9 +456,9 @@ async fn a_secret_in_the_query_or_the_body_is_sent_but_not_shown() {
     }
 }
 
-/// Sends a notice as the vendor's example in docs/operating.md says. Returns the body of the request.
+/// Sends a notice as the vendor's example in docs/exceptions.md says. Returns the body of the request.
 async fn send_notice(vendor: &Vendor, kind: NoticeKind) -> String {
-    let page = std::fs::read_to_string(root().join("docs/operating.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/exceptions.md")).unwrap();
     let start = format!("yaml\nnotices:\n  call: {}.", vendor.name);
     let example = page.split("```").find(|block| block.starts_with(&start)).unwrap();
     let mut files = integration::customer_files();
@@ -550,11 +550,11 @@ fn the_connectors_fit_the_shipped_processes_and_keep_the_operations_of_the_templ
 
 #[test]
 fn the_page_about_vendors_lists_them_all() {
-    let page = std::fs::read_to_string(root().join("docs/vendors.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/shipped.md")).unwrap();
     for name in integration::vendor_files().keys() {
         assert!(
             page.contains(&format!("| [`{name}`](../config/vendors/{name}.yaml) |")),
-            "{name} is not in docs/vendors.md"
+            "{name} is not in docs/shipped.md"
         );
     }
 }

@@ -2,7 +2,7 @@
 # 204 to a new record, so a probe reads the number; the same probe makes a lost answer harmless.
 #
 # For a real account, set SYNCLINE_ERP_URL (https://1234567.suitetalk.api.netsuite.com), the client id, the certificate's id and its key,
-# and fill in tables/company.csv. docs/vendors.md, "NetSuite", lists the fields, items and accounts that it needs.
+# and fill in tables/company.csv. docs/shipped.md, "NetSuite", lists the fields, items and accounts that it needs.
 #
 # Compared: `upsert_customer`, `create_sales_order`, `close_sales_order`, `create_invoice`, `credit_invoice`, `put_payment`, `put_refund`, `clearing_total`, `find_open_invoices`, `put_payout`, `create_vendor`, `update_vendor`, `find_vendors`, `set_vendor_bank`, `set_payment_hold`, `set_vendor_status`, `assign_purchasing_org`, `remove_purchasing_org`, `get_customer`, `upsert_invoice_profile`, `close_invoice_profile`, `get_invoice_profile`, `get_item`, `read_sales_order`, `list_sales_orders`
 # with requests that are written by hand (tests/vendors/calls/netsuite.mjs): Oracle has no library, and generates a description for each

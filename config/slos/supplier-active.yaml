@@ -1,4 +1,4 @@
-# OpenSLO v1, the subset that docs/slos.md describes.
+# OpenSLO v1, the subset that docs/reports.md describes.
 apiVersion: openslo/v1
 kind: SLO
 metadata:

@@ -3,7 +3,7 @@
 #   XERO_CLIENT_ID, XERO_CLIENT_SECRET   of a custom connection (developer.xero.com), which belongs to one organisation
 #
 # Custom connections exist in Australia, New Zealand, the UK and the US, and for the demo company. Elsewhere a person signs in
-# (docs/connectors.md, "Signing in"). Write this instead of `auth`, with the id of the organisation in XERO_TENANT_ID:
+# (docs/connectors.md, "Authentication"). Write this instead of `auth`, with the id of the organisation in XERO_TENANT_ID:
 #
 #   auth:
 #     scheme: oauth2_authorization_code

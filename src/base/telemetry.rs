@@ -980,8 +980,8 @@ mod tests {
     fn alerts_and_documents_name_metrics_that_are_there() {
         let texts = [
             ("rules.yml", include_str!("../../deploy/prometheus/rules.yml")),
-            ("slos.md", include_str!("../../docs/slos.md")),
-            ("tracing.md", include_str!("../../docs/tracing.md")),
+            ("reports.md", include_str!("../../docs/reports.md")),
+            ("monitoring.md", include_str!("../../docs/monitoring.md")),
             ("operating.md", include_str!("../../docs/operating.md")),
         ];
         for (file, text) in texts {

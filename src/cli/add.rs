@@ -15,7 +15,7 @@ Examples:
   syncline connectors add                   list the systems
   syncline connectors add stripe xero       write config/connectors/stripe.yaml and xero.yaml
   syncline connectors add bank_mollie       write config/connectors/bank.yaml; delete the template first
-They call the real systems. docs/vendors.md leads from the credentials to the first record.";
+They call the real systems. docs/shipped.md leads from the credentials to the first record.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -32,7 +32,7 @@ pub(super) enum StoreCommand {
     },
     /// Back up the store of a running node to a new file, and check the copy.
     Backup {
-        /// The new file. To restore it, see docs/operating.md.
+        /// The new file. To restore it, see docs/store.md.
         file: PathBuf,
         #[command(flatten)]
         to: NodeOptions,

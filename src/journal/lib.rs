@@ -457,7 +457,7 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     /// Streams a consistent backup of the whole store, as of one moment between this call and its return. Other calls continue meanwhile.
     /// [`redb::BackupFile`] turns it into a store.
     async fn backup(&self) -> Result<mpsc::Receiver<Result<Bytes, Error>>, Error> {
-        Err(Error::Open("this store has backups of its own: see docs/operating.md".to_owned()))
+        Err(Error::Open("this store has backups of its own: see docs/store.md".to_owned()))
     }
 
     /// Returns true if damage is known in the store, also from before this start.

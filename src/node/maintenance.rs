@@ -205,7 +205,7 @@ impl Maintenance {
             if known + nth < EXCEPTIONS_MAX {
                 let name = if entity.is_empty() { "store" } else { &entity };
                 let problem = format!(
-                    "the store is damaged: {damage}; see `syncline store status`, and docs/operating.md for what to do"
+                    "the store is damaged: {damage}; see `syncline store status`, and docs/store.md for what to do"
                 );
                 self.report("needed", &format!("damage:{name}"), &problem).await;
             }

@@ -78,7 +78,7 @@ impl Loader<'_> {
             let fix = if consume.keys.iter().any(|key| key.value == "slot") {
                 "only PostgreSQL has slots: poll the tables of other databases, see docs/databases.md"
             } else {
-                "name a connector whose `base_url` is that of a broker, see docs/queues.md"
+                "name a connector whose `base_url` is that of a broker, see docs/brokers.md"
             };
             self.reader.note(Problem::error(at.place.clone(), &at.path, message).fix(fix));
             return;

@@ -83,7 +83,7 @@ pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, h
             ),
             (None, Some(_)) => item.refuse(
                 "`publish` is for message brokers",
-                "write `method` and `path`, or the address of a broker in `base_url`, see docs/queues.md",
+                "write `method` and `path`, or the address of a broker in `base_url`, see docs/brokers.md",
             ),
             _ => {}
         }
