@@ -1,0 +1,234 @@
+//! The public paths of release 87e2d009. This module only has to compile.
+//!
+//! If a path is missing, programs that use the release as a library no longer build: keep the path with `pub use`.
+#![expect(unused_imports, reason = "naming a path is the test")]
+
+// One block for each module, since names repeat between modules.
+#[rustfmt::skip]
+const _: () = {
+    { use syncline::api::{AcceptLossRequest, ActiveOverride, ActivityList, ActivityQuery, AppliedIntegration, Approval,
+        ApprovalRequest, ApprovalVerdict, Approvals, Backup, BatchReport, Board, CauseGroup, ClockConfirmation, CloseChecklist,
+        CloseItem, ClosePart, CloseSum, ClusterInfo, CommentInfo, ComparedSystem, ConnectorInfo, DamageInfo, DayCount, DayRange,
+        DecideRequest, DecisionChoice, DecisionForm, DeployRequest, DriftInfo, DriftReport, EntityInfo, EntitySummary,
+        ExceptionInfo, ExceptionQuery, FieldDifference, FigureQuery, FigureReport, FigureUnit, FileFormat, FoundRecord,
+        HolderInfo, Inbox, InboxViews, InputField, InputItem, InputOption, InterventionRequest, LinkedException, ME, MapState,
+        MemberInfo, MessageOutcome, MigrationRequest, Money, NOBODY, NOW, Operate, OperateActivity, OperateApprovals,
+        OperateDifferences, OperateFigures, OperateInbox, OperateLinks, OverrideRequest, OwnedField, PROPOSED, PackedFiles, Page,
+        PauseRequest, PendingEffectInfo, Permission, PermissionRequest, PersonActivity, PollState, Principal, Privileges,
+        ProcessFigure, ProcessFigures, ProcessInfo, ProcessMap, ProcessMapStep, ProposedValue, ReconcileRequest, Reconciliation,
+        RecordDifference, RecordList, RecordOverview, RecordQuery, RecoveryInfo, Refusal, ReopenedException, ResumeRequest,
+        RouteStepInfo, RunningIntegration, SearchResults, ServiceClassInfo, Side, SignInPage, SignInStatus, SloInfo,
+        SourceBalance, SourceDetails, StateCountInfo, StepInfo, StoreInfo, SuspectShard, SyncInfo, SystemRecord, TakeSideOutcome,
+        TakeSideRequest, TimelineEntry, TriageInfo, TriageRequest, UnacceptedRow, activity_csv_head, activity_csv_line, csv_head,
+        csv_line, render_difference_csv, to_raw_json}; }
+    { use syncline::cli::{Cli, run}; }
+    { use syncline::clock::{Clock, Moment, SharedClock, SystemClock, TokioClock, read_precise_time, seed}; }
+    { use syncline::codec::{DEPTH_MAX, Error, FrameSchema, OVERHEAD, PAYLOAD_MAX, RECORD, decode, decode_record, decode_state,
+        encode, encode_into, encode_record, encode_state, record_hash, repair}; }
+    { use syncline::config::{AuthSettings, ByteSize, ClusterSettings, ClusterTlsSettings, DEFAULT, Error, HttpSettings,
+        HttpTlsSettings, JournalSettings, LeaseSettings, LimitSettings, LogFormat, LogLevel, LogSettings, Mistake, NodeSettings,
+        OidcSettings, PassivationSettings, PlacementSettings, RedisSettings, RetentionSettings, Role, SettingOrigin, Settings,
+        ShutdownSettings, StoreKind, TierSetting, TokenSettings, TraceSettings, environment}; }
+    { use syncline::console::{router}; }
+    { use syncline::deliver::{Deliver, DeliverError, InFlightLimit, Priority, ReadState, Reply, limit_room}; }
+    { use syncline::demo::{Books, Check, DemoPlan, DemoProgress, DemoStage, EntityCounts, Error, ProgressCallback, kinds, play}; }
+    { use syncline::gossip::{Datagrams, Error, Gossip, GossipConfig, GossipKey, GossipMember, GossipMembers, GossipStats, KeyId,
+        KeyRing, NodeCard, Seed, Udp, next_boot}; }
+    { use syncline::guard::{Guard, LOCAL, NamedToken, SIGNED_IN_FOR, is_from_another_site, is_loopback, require_role, role_name,
+        sign_in_link}; }
+    { use syncline::guard::own::{TokenNote, find, path, read_or_create}; }
+    { use syncline::guard::sign_on::{ATTEMPT_LASTS, IdentityProvider, SignOn, SignOnAttempt, SignOnError}; }
+    { use syncline::host::{BALANCE, DEPLOYMENT, Decide, Error, Host, HostConfig, HostDeps, HostObserver, HostStats, KindStats,
+        NOTICE, NoopObserver, POLL, QUARANTINE, RECONCILE, UPKEEP, WorkHints, add_builtin, is_received, source_label}; }
+    { use syncline::host::stream::{ProcessStream, Streams, list_events}; }
+    { use syncline::host::timer::{SOURCE, TimerConfig, TimerDriver, TimerWaker}; }
+    { use syncline::ingress::{AdmitFn, ClickHandler, Error, Ingress, IngressDeps, IngressLimits, ReplayError, ReplayInput,
+        SenderApi, SenderRights, StoredMessages}; }
+    { use syncline::ingress::batches; }
+    { use syncline::ingress::cursor::{PageLoopDetector, advance, fit, goes_back, resolve_requested}; }
+    { use syncline::ingress::decode::{DecodeFailure, EncodedMessage, MessageDecoder, SCHEMA_TYPE}; }
+    { use syncline::ingress::drift::{DriftAction, DriftKey, DriftKind, DriftLog, DriftPolicy, DriftRecord, SchemaDrift}; }
+    { use syncline::ingress::fate::{Fate, FateCounts}; }
+    { use syncline::ingress::feed; }
+    { use syncline::ingress::fuzz::{read_cloud_events, read_public_key, read_sender_token, read_web_key}; }
+    { use syncline::ingress::gate::{GateError, MappedMessages, ReceivedMessage, Schemas, check_and_map, find_target}; }
+    { use syncline::ingress::handshake::{AnswerBody, ConfirmRule, HandshakeAnswer, HandshakeMethod, HandshakeQuestion,
+        HandshakeRule, Signedness}; }
+    { use syncline::ingress::identify::{ID_MAX, IdPlaces, Identifier, IdentifyError, IdentifyRule, ListElement, MessageIdentity,
+        RawMessage}; }
+    { use syncline::ingress::poll::{PollError}; }
+    { use syncline::ingress::preset::{AckResponse, Preset, Presets}; }
+    { use syncline::ingress::rehearse::{rehearse}; }
+    { use syncline::ingress::rehearse::files::{Rehearsal, RehearsedMessage}; }
+    { use syncline::ingress::sign::{Error, SignatureParts, Signer, identity_headers}; }
+    { use syncline::ingress::source::{BatchRule, ConsumeRule, EachRule, EncodingRule, MailRule, MessageRule, NAMES, PollRule,
+        SecretDef, SendRule, SourceDef, WatchRule, parse}; }
+    { use syncline::ingress::verify::{Algorithm, Encoding, KeyAddress, KeyRequest, KeyRequestField, PublicationRule, RawRequest,
+        Secret, SecretEncoding, Segment, Signature, SignatureFormat, TimestampRule, Unit, UrlRule, Verification, Verifier,
+        VerifyError, VerifyRule, VerifyScheme, VerifyStep}; }
+    { use syncline::ingress::versions::{EvolutionRules, Upcast}; }
+    { use syncline::integration::{Error, Files, Integration, IntegrationChange, IntegrationDiff, LoadOutcome,
+        compare_integrations, customer_files, default_files, find_connector_name, find_incompatibilities, hash_files, load, read,
+        read_files, starter_files, vendor_files}; }
+    { use syncline::integration::package::{PACKED_MAX, pack, unpack}; }
+    { use syncline::journal::{Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, DamageFinding, DedupKey,
+        EntitySnapshot, EntityStore, Error, ExceptionFilter, FLOW, Grant, History, INDEX, IndexRow, Journal, JournalHead, KEY,
+        NOTES_MAX, NOTE_KEY_MAX, NOTE_MAX, OperationsStore, OutboxStore, QueueDepth, ShardOwnership, SharedJournal, StoredHistory,
+        TimerStore, next_page_start}; }
+    { use syncline::journal::listed::{ExceptionListBuilder, next_page_start}; }
+    { use syncline::journal::recovery::{RecoverableStore, ResendResult, Tail, forget_grant, recover_on_change}; }
+    { use syncline::journal::redb::{BackupFile, Redb, RedbOptions, SALVAGED, SalvageReport, SalvageRequest, VerifyReport, exists,
+        salvage, verify}; }
+    { use syncline::journal::redis::{DurabilityTier, Library, Redis, RedisCredentials, RedisOptions}; }
+    { use syncline::journal::rules::{call_off, check_note, definition_changed_error, merge_progress, too_many_notes_error}; }
+    { use syncline::journal::share::{Share, ShareRate, ShareRequest, Shares}; }
+    { use syncline::journal::stream::{FIRST_EVENT, is_event}; }
+    { use syncline::load::{Args, Distribution, Error, LoadPlan, LoadReport, LoadSecond, Pace, Percentiles, RateStep, SendFailure,
+        Spike, Usage, run}; }
+    { use syncline::node::{DataDirectory, Deployment, Error, Machine, Node, NodeDeps, ReferenceResolver, SavedSignIns,
+        TraceExporter}; }
+    { use syncline::node::cluster::{ClusterDeps, ClusterMembership, Error, HandOverHook, MembershipConfig, PROTOCOL, Router,
+        ShardsGainedHook}; }
+    { use syncline::node::integration::{Error, Files, Integration, IntegrationChange, IntegrationDiff, LoadOutcome,
+        compare_integrations, customer_files, default_files, find_connector_name, find_incompatibilities, hash_files, load, read,
+        read_files, starter_files, vendor_files}; }
+    { use syncline::node::integration::package::{PACKED_MAX, pack, unpack}; }
+    { use syncline::node::senders::{SenderClient}; }
+    { use syncline::node::wires::{SystemWire}; }
+    { use syncline::outbox::{BreakerState, ConnectorStatus, Dispatcher, DispatcherDeps, EpochLookup, Error, NoStates,
+        NoopOutboxObserver, OpenIdProvider, OutboxObserver, SignInAddress, SignInError, read_reference}; }
+    { use syncline::outbox::blobs::{RequestBlobs}; }
+    { use syncline::outbox::broker::{BrokerKind, BrokerProfile, MECHANISM_HEADER, SectionKeys}; }
+    { use syncline::outbox::contract::{Assertion, AttachmentTemplate, BodyTemplate, BreakerRule, CONCURRENCY_DEFAULT,
+        ClientCertificate, ComparedField, ConnectorAuth, ConnectorDef, CredentialStyle, Detail, EncodedBody, FormattedBody,
+        Formula, FormulaTree, Idempotency, JwtAlgorithm, LASTS_DEFAULT, ListRule, MailTemplate, Meaning, OauthClient, OauthHash,
+        OperationDef, OutcomeRule, OutgoingSchema, Owner, PathPiece, PersonSignIn, Probe, RESPONSE_MAX_DEFAULT, Rate,
+        ReconcileRule, RecordLink, RepairRule, RequestTemplate, SessionRule, Setting, SshSignIn, TIMEOUT_DEFAULT, TakeRule,
+        UncertaintyPolicy, parse, read, watch_folder}; }
+    { use syncline::outbox::database::{UNVERIFIED}; }
+    { use syncline::outbox::fuzz::{read_digest_challenge, read_id_token, read_private_key}; }
+    { use syncline::outbox::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError}; }
+    { use syncline::outbox::limits::{Breaker, BreakerGate, BreakerRule, Bucket, Rate}; }
+    { use syncline::outbox::place::{find_server, has_folders, has_mailboxes}; }
+    { use syncline::outbox::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMessage}; }
+    { use syncline::outbox::registry::{RegisteredSchema, RegistryError, SchemaRegistry}; }
+    { use syncline::outbox::results::{NoResultSink, ResultSink, StoredResult}; }
+    { use syncline::outbox::trial::{Trial, TrialAnswer, TrialDeps, TrialError, sign_in_once, try_operation, try_operation_among,
+        use_access_token}; }
+    { use syncline::outbox::wire::{ClientIdentity, HttpWire, Reach, Wire, WireError, WireRequest, WireResponse, WireSetupError,
+        classify_ip, look_up}; }
+    { use syncline::problem::{HttpProblem, TYPES, WrongToken}; }
+    { use syncline::sandbox::{DeferredCounts, Emitter, Error, FaultPlan, LedgerSnapshot, RetryAfter, SECRET, Sandbox,
+        SandboxConfig, Summary, USER, VendorFault}; }
+    { use syncline::sandbox::contract::{Amendment, Contract, ContractVariant}; }
+    { use syncline::sandbox::emit::{Emitter, Error}; }
+    { use syncline::sandbox::faults::{FaultPlan, FaultProgress, RetryAfter, VendorFault}; }
+    { use syncline::sandbox::ledger::{Count, LedgerEntry, LedgerSnapshot, LedgerWebhook, Summary, Violation}; }
+    { use syncline::sandbox::opportunity::{Opportunity, OpportunityVariant, opportunity}; }
+    { use syncline::sandbox::supplier::{Supplier, SupplierVariant}; }
+    { use syncline::sandbox::worker::{Worker, WorkerVariant}; }
+    { use syncline::secret::{Error, SecretLookup, SecretRef, TOKEN_LENGTH_MIN, files, is_guessable}; }
+    { use syncline::secret::private::{create, create_directory, options, restrict, restrict_directory}; }
+    { use syncline::secret::renew::{Renewable, Renewal, keep_fresh}; }
+    { use syncline::serve::{Error, HttpLimits, HttpListener, ShutdownPhase}; }
+    { use syncline::serve::places::{Activity, ConnectionSlots, network}; }
+    { use syncline::telemetry::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, Metrics, SloGauges,
+        count_actor_panic, count_drift, count_fenced, count_forwarded, count_ingress_event, count_journaled, count_limit_reached,
+        count_milestone, count_outdated, count_ownership_conflict, count_process_start, count_reconciled, count_renewal,
+        count_replays, count_shard_moves, count_spans, count_wrong_token, find_labels, record_answer_time, record_effect_attempt,
+        record_effect_end, record_http_request, record_journal_call, record_process_end, record_step_duration, register_access}; }
+    { use syncline::telemetry::exemplars::{OPEN_METRICS, is_open_metrics_accepted, to_open_metrics}; }
+    { use syncline::telemetry::log::{AlreadyStarted, message_span, start}; }
+    { use syncline::telemetry::sample::{LogPermit, sample, sampled}; }
+    { use syncline::telemetry::scrape::{BucketBounds, ConnectorRates, Scrape, SourceRates, TimingSummary, TopView}; }
+    { use syncline::telemetry::trace::{CORRELATION_ID, SpanDetails, SpanRecord, SpanRole, SpanValue, TraceContext, TraceSpan,
+        begin_child, begin_delivery, begin_nested, enter_logs, find_current, is_on, start}; }
+    { use syncline::telemetry::zero::{ConnectorLabels, Labels, ProcessLabels, SourceLabels, register_counters}; }
+    { use syncline::timer::{SOURCE, TimerConfig, TimerDriver, TimerWaker}; }
+    { use syncline::transport::{BoxedStream, CallCounts, Error, Handler, HandshakeRefusal, Network, Peer, ProtocolVersions,
+        StartError, Stream, Tcp, TlsError, TlsFiles, Transport, TransportConfig, TransportDeps, TransportLimits,
+        TransportListener, TransportRequest, TransportStats, certificate_name}; }
+    { use syncline_actors; }
+    { use syncline_actors::activity::{OPERATED, OPERATION, PersonAction, VERBS, day_term, find_person_action, hour_term,
+        list_terms}; }
+    { use syncline_actors::approval::{APPROVAL, ApprovedChange, ProposedChange, compare_values}; }
+    { use syncline_actors::blob::{BLOB, Blob, BlobRef, BodyOutline, CHUNK_BYTES, build_chunk_message, build_renewal_message,
+        extract_chunk, sanitize_content_type}; }
+    { use syncline_actors::budget::{Budget}; }
+    { use syncline_actors::cases::{CaseFailure, CaseResult, Coverage, add_differences, check, find_uncovered, read_subject, run};
+        }
+    { use syncline_actors::class::{Criticality, Latency, ServiceClass}; }
+    { use syncline_actors::clocks::{APART_MAX, ClockMismatch, ClockReadings, PAUSE_MAX, compare}; }
+    { use syncline_actors::close::{CloseEntry, CloseGroup, CloseRules, CloseSheet, CloseTotals, UnsettledRecord}; }
+    { use syncline_actors::decide::{FormInput, FormRow, HoldForm, OfferedChoice, RecoveryOptions, SALT, Shortcut, build_form,
+        build_stranded_check, capture_basis, decide, decide_rejection, find_changed, find_outdated, is_stranded, is_unclaimed,
+        list_equivalents, list_recovery_options, preview_corrections, reject_undecidable}; }
+    { use syncline_actors::decision::{Answer, BusinessKey, Change, Decision, Effect, Ending, Exception, ExceptionClass, Rejection,
+        Verdict, exception_number}; }
+    { use syncline_actors::document::{DEPTH_MAX, Fields, Item, Numeric, Place, Problem, Problems, Reader, SIZE_MAX, Severity,
+        Spanned, YamlKey, YamlKind, YamlNode, parse, parse_duration, parse_up_to, suggest}; }
+    { use syncline_actors::entity::{DeferredMessage, Incident, State, Step, apply}; }
+    { use syncline_actors::envelope::{Action, ApprovedChange, Body, Command, Envelope, Event, Evidence, Intervention, Migration,
+        Outcome, OutcomeClass, ProposedChange, RawBytes, TakenChoice, TimerFired}; }
+    { use syncline_actors::expr::{DEPTH_MAX, Expr, ExprError, ExprLint, ITEMS_MAX, LOOPS_MAX, LazyValue, LazyVariable, Names,
+        SOURCE_BYTES_MAX, Scope, ValueType}; }
+    { use syncline_actors::field_path::{FieldPath, PathError}; }
+    { use syncline_actors::figures::{DurationBucket, DurationHistogram, Fact, Figures, MilestoneArrival, MilestoneCounts,
+        MilestoneFigures, Period, PeriodComparison, ProblemFigures, UnknownPeriod, day_of, list_counters}; }
+    { use syncline_actors::format::{BodyFormat, CONVERTED, Dialect, FileRows, FormatError, FormatKind, FormatSettings,
+        MemberOrder, SoapVersion, TableStart, fit}; }
+    { use syncline_actors::format::edi::{EdiMessage, EdiStandard, Guide, Guides, RECEIPT}; }
+    { use syncline_actors::format::rows::{FilePosition, Header, ROW_MAX, Row, RowFormat, RowSplitter, UnclosedQuote}; }
+    { use syncline_actors::hash::{Hash}; }
+    { use syncline_actors::id::{EffectId, EntityId, Epoch, IdError, KEY_BYTES_MAX, LETTER_PREFIX, MESSAGE_ID_BYTES_MAX, NodeId,
+        SHARDS, ShardId, check_kind, check_text, is_region, region_shards}; }
+    { use syncline_actors::inbox::{Amount, AmountFields, Amounts, CAUSE_KEY, CauseTotals, ExactDecimal, ExceptionContext,
+        GroupKey, InboxOverview, OverviewQuery, RowSortKey, ViewCounts, add_context, cause_key}; }
+    { use syncline_actors::lease::{Holder, Lease, is_certain}; }
+    { use syncline_actors::letter::{ENTITY, LINKED, Letter, PASSED, UNLINKED, XREF, alias, check_external_id, message_id,
+        parse_sender}; }
+    { use syncline_actors::mapping::{Mapping, MappingError}; }
+    { use syncline_actors::mask::{MASKED, Mask, MaskedValues, Redactor, mask_text}; }
+    { use syncline_actors::migration::{Instance, MigrationObstacle, MigrationPlan, check, parse}; }
+    { use syncline_actors::notice::{AnswerCall, ButtonClick, ButtonRules, DecisionRules, LastNotice, Notice, NoticeChoice,
+        NoticeDecision, NoticeDecisions, NoticeKind, NoticeLine, Notices, OpenException}; }
+    { use syncline_actors::outbox::{AttemptProgress, BalanceCounter, ExceptionFilter, ExceptionRow, OutboxRow, QUARANTINE,
+        RowChanges, SnoozeFilter, TimerRow, class_of}; }
+    { use syncline_actors::ownership::{ConflictPolicy, Freshness, OPERATOR, Origins, Ownership, PROCESS, Provenance, Revision,
+        SubscriberSync, SyncStatus, WriteDecision, classify_revision, compare_revisions, decide_write, root}; }
+    { use syncline_actors::people::{Owner, People}; }
+    { use syncline_actors::placement::{Candidate, Error, Planner, Region, Regions, SpreadInput, Zone, owner, rank_nodes}; }
+    { use syncline_actors::placement::planner::{Move, PlacementOverrides, PlacementPlan, Planner, PlannerInput, PlannerSettings,
+        Release, ShardOwner}; }
+    { use syncline_actors::placement::region::{RegionError, Regions}; }
+    { use syncline_actors::placement::spread::{SpreadInput, WARM}; }
+    { use syncline_actors::process::{BUILTIN, CONNECTION, Catalog, ENTITY, EffectDef, FailurePath, Field, FieldKind, Hold,
+        LetterContent, MessageDef, Milestone, NAMES, OutOfTurn, Owner, Process, SendDef, SendTarget, StateDef, Timer, TimerDue,
+        Transition, Trigger, TypeMismatch}; }
+    { use syncline_actors::process::check::{MemberReads, check, check_subscription, find_unmasked_copies, list_calls,
+        list_data_reads, list_result_reads, list_sends, owners, report_unknown_fields}; }
+    { use syncline_actors::process::form::{ChoiceAction, FormField, FormOption, HoldChoice, OptionSource, REASON, TRY_AGAIN}; }
+    { use syncline_actors::process::map::{MapBranch, MapStep}; }
+    { use syncline_actors::process::parse::{parse}; }
+    { use syncline_actors::process::protected::{ProtectedFields}; }
+    { use syncline_actors::process::route::{RouteStep, StepProgress, list_steps}; }
+    { use syncline_actors::quarantine::{POISON, QuarantinedMessage}; }
+    { use syncline_actors::reading::{compile_expr, compile_guard, compile_mapping, parse_owner, refuse, report_lints, to_value}; }
+    { use syncline_actors::record::{Hash, Record, is_manual_action}; }
+    { use syncline_actors::retry::{RetryDecision, RetryPolicy, parse_retry_time}; }
+    { use syncline_actors::rights::{ActionKind, ActionRequest, CANCEL, Caller, Denial, NamedAction, Rights, SecondPerson, Sight,
+        check_cases, name_choice, run_cases}; }
+    { use syncline_actors::schedule::{LEAST, Schedule}; }
+    { use syncline_actors::schema::{BreakingChange, Compatibility, Finding, MODES, Range, Schema, SchemaRules, Type,
+        UnsupportedPart, VersionPair, check_compatibility, compare, compare_versions, parse, sort_versions}; }
+    { use syncline_actors::search::{ENTRIES_MAX, IndexEntry, SearchFields, SearchQuery}; }
+    { use syncline_actors::sender::{API, EVENT, is_person, name, system, token}; }
+    { use syncline_actors::slo::{CountsByProcess, ProcessCounts, Score, Slo, StateCount, WINDOW, has_milestone, parse}; }
+    { use syncline_actors::subscription::{EFFECT, IDS, Subscription, cross_reference, parse}; }
+    { use syncline_actors::table::{BYTES_MAX, RowMatch, Table, Tables}; }
+    { use syncline_actors::text_template::{TextTemplate}; }
+    { use syncline_actors::time::{Timestamp}; }
+    { use syncline_actors::triage::{Comment, Snooze, Triage, TriageChange}; }
+    { use syncline_actors::value::{DEPTH_MAX, Entries, JsonError, Oddity, ParsedBody, SmolStr, Value}; }
+    { use syncline_actors::whatif::{DifferenceGroup, ReplayDifference, SkipReason, WhatIfSummary, run}; }
+};
