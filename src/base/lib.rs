@@ -11,6 +11,7 @@ pub mod decision_link;
 pub mod deliver;
 pub mod folder;
 pub mod guard;
+pub mod opaque;
 pub mod problem;
 pub mod secret;
 pub mod serve;

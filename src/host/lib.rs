@@ -30,6 +30,7 @@ use syncline_actors::record::Record;
 use syncline_base::clock::{Moment, SharedClock};
 use syncline_base::codec;
 use syncline_base::deliver::DeliverError;
+use syncline_base::opaque::Opaque;
 use syncline_journal::{EntityStore, Grant};
 use tokio::sync::oneshot;
 
@@ -171,8 +172,8 @@ pub struct HostDeps {
 /// A handle to the actors of one node. Clones share the same actors.
 #[derive(Debug, Clone)]
 pub struct Host {
-    core: Arc<Core>,
-    node: ActorRef<node::SupervisorMessage>,
+    core: Opaque<Arc<Core>>,
+    node: Opaque<ActorRef<node::SupervisorMessage>>,
     /// The node that received the messages delivered through this handle from their senders.
     received_by: Arc<str>,
 }
@@ -201,7 +202,7 @@ impl Host {
             node::NodeSupervisor::spawn(None, node::NodeSupervisor, (core.clone(), grants, began)).await;
         let (node, _task) = spawned.map_err(|error| Error::Start(error.to_string()))?;
         let received_by = core.config.node.0.clone();
-        Ok(Self { core, node, received_by })
+        Ok(Self { core: Opaque::new(core), node: Opaque::new(node), received_by })
     }
 
     /// Returns the state of an entity, including every message acknowledged before; `None` if it has no record. Does not load the entity
