@@ -147,11 +147,11 @@ async fn run(script: &str, place: &Path, browser: &Path, arguments: [&str; 2]) -
 #[tokio::test(flavor = "multi_thread")]
 async fn finance_works_a_day_in_the_browser_and_every_page_is_accessible() {
     let Some(browser) = find_browser() else {
-        eprintln!("SKIPPED: Chromium is not installed");
+        crate::support::skip_outside_ci("Chromium is not installed");
         return;
     };
     let Some(place) = install_scripts("browser", "playwright-core").await else {
-        eprintln!("SKIPPED: Node.js is not installed");
+        crate::support::skip_outside_ci("Node.js is not installed");
         return;
     };
     let office = Office::open().await;

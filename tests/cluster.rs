@@ -15,7 +15,6 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use serde_json::{Value, json};
-use syncline::clock::{Clock as _, SystemClock};
 use syncline::sandbox::opportunity::{Opportunity, OpportunityVariant};
 use syncline_actors::id::{EntityId, region_shards};
 use tokio::sync::watch;
@@ -119,9 +118,8 @@ fn say(text: &str) {
 
 /// Sends orders while injecting one fault after another.
 async fn under_load(store: Store, kind: Kind, names: &[&str], faults: &[FaultKind]) {
-    let seed = read_env_number("CLUSTER_SEED", SystemClock.now().0.unsigned_abs());
+    let seed = crate::support::choose_seed("CLUSTER_SEED");
     let rounds = read_env_number("CLUSTER_ROUNDS", faults.len() as u64);
-    say(&format!("CLUSTER_SEED={seed}"));
     let mut rng = StdRng::seed_from_u64(seed);
     let sandbox = sandbox(seed).await;
     let world = World::on(store, kind, names, &sandbox, &["cluster.linger=100ms"]).await;
@@ -237,7 +235,7 @@ async fn an_integration_that_is_applied_to_three_nodes_fails_no_request() {
 
 /// Runs `change` on three nodes while orders arrive, and asserts that no request fails.
 async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
-    let seed = read_env_number("CLUSTER_SEED", SystemClock.now().0.unsigned_abs());
+    let seed = crate::support::choose_seed("CLUSTER_SEED");
     let sandbox = sandbox(seed).await;
     let names = ["a", "b", "c"];
     let world = World::start(Kind::Cluster, &names, &sandbox, &["cluster.linger=1s"]).await;

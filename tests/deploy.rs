@@ -1,8 +1,6 @@
 //! Checks `deploy/` against the program: a node must start with exactly the environment, arguments and files
 //! that each manifest gives it. Only hosts, ports and directories are replaced by local ones.
 
-#![expect(clippy::print_stderr, reason = "a test that is skipped says so")]
-
 use std::collections::BTreeMap;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -158,7 +156,9 @@ fn certificates(directory: &Path, words: &[&str]) {
 #[test]
 fn a_node_starts_as_the_compose_file_says() {
     if let Some(missing) = missing_programs() {
-        eprintln!("SKIPPED: no node is started as deploy/ says: {missing} is not installed");
+        crate::support::skip_outside_ci(&format!(
+            "no node is started as deploy/ says: {missing} is not installed"
+        ));
         return;
     }
     let compose = file("compose.yaml");
@@ -181,7 +181,9 @@ fn a_node_starts_as_the_compose_file_says() {
 #[test]
 fn a_node_starts_as_the_kubernetes_manifest_says() {
     if let Some(missing) = missing_programs() {
-        eprintln!("SKIPPED: no node is started as deploy/ says: {missing} is not installed");
+        crate::support::skip_outside_ci(&format!(
+            "no node is started as deploy/ says: {missing} is not installed"
+        ));
         return;
     }
     let kubernetes = file("kubernetes.yaml");
@@ -307,11 +309,11 @@ fn the_image_matches_the_manifests_that_run_it() {
     assert_eq!((&context["runAsUser"], &context["fsGroup"]), (&"10001".into(), &"10001".into()));
 }
 
-/// Runs promtool in the rules directory. Returns false if it is not installed, which `scripts/test` reports.
+/// Runs promtool in the rules directory. Returns false if it is not installed.
 fn promtool(arguments: &[&str]) -> bool {
     let directory = format!("{}/deploy/prometheus", env!("CARGO_MANIFEST_DIR"));
     let Ok(run) = Command::new("promtool").args(arguments).current_dir(directory).output() else {
-        eprintln!("SKIPPED: promtool is not installed");
+        crate::support::skip_outside_ci("promtool is not installed");
         return false;
     };
     let said = [run.stdout, run.stderr].concat();

@@ -1,7 +1,8 @@
-//! Tests of one part or one command each.
-//!
-//! `cargo test --test fast delivery::` runs one module.
+//! Tests of the command line, and of the shipped files and documents.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
+
+#[expect(dead_code, reason = "no test of this program draws a seed")]
+mod support;
 
 mod cli;
 mod deploy;

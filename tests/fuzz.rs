@@ -385,7 +385,8 @@ fn fuzz_bytes(seeds: &[&[u8]], target: &dyn Fn(&[u8], &mut StdRng)) {
     let until = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds));
     let first = if until.is_some() { syncline_base::clock::seed() } else { 1 };
     let mut random = StdRng::seed_from_u64(first);
-    let goes_on = |round| until.map_or(round < ROUNDS, |until| Instant::now() < until);
+    let rounds = std::env::var("FUZZ_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(ROUNDS);
+    let goes_on = |round| until.map_or(round < rounds, |until| Instant::now() < until);
     for round in (0..).take_while(|round| goes_on(*round)) {
         let input = match seeds.get(usize::try_from(round).unwrap()) {
             Some(seed) => seed.to_vec(),

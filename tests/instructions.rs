@@ -68,7 +68,7 @@ fn rustc() -> String {
 #[test]
 fn a_message_takes_no_more_instructions_than_the_baseline() {
     if Command::new("valgrind").arg("--version").output().is_err() {
-        eprintln!("SKIPPED: valgrind is not installed, so nobody counts what a message costs");
+        crate::support::skip_outside_ci("valgrind is not installed, so nobody counts what a message costs");
         return;
     }
     let each = (count_instructions(MANY) - count_instructions(FEW)) / (MANY - FEW);
@@ -78,10 +78,10 @@ fn a_message_takes_no_more_instructions_than_the_baseline() {
     let kept = std::fs::read_to_string(baseline_file()).expect("there is a baseline");
     let (baseline, compiler) = kept.trim().split_once(' ').expect("a number and a compiler");
     if compiler != rustc() {
-        eprintln!(
-            "SKIPPED: the baseline is of {compiler}, this is {}: INSTRUCTIONS=write makes a new one",
+        crate::support::skip_outside_ci(&format!(
+            "the baseline is of {compiler}, this is {}: INSTRUCTIONS=write makes a new one",
             rustc()
-        );
+        ));
         return;
     }
     let baseline: u64 = baseline.parse().expect("a number");

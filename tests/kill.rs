@@ -142,9 +142,8 @@ fn read_env_number(name: &str, default: u64) -> u64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_acknowledged_is_lost_and_nothing_applied_twice_when_the_node_is_killed() {
-    let seed = read_env_number("KILL_SEED", SystemClock.now().0.unsigned_abs());
+    let seed = crate::support::choose_seed("KILL_SEED");
     let kills = read_env_number("KILLS", KILLS);
-    eprintln!("KILL_SEED={seed}");
     let mut rng = StdRng::seed_from_u64(seed);
     let sandbox = sandbox(seed).await;
     let node = Runner::new(&sandbox);

@@ -18,7 +18,6 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
-use syncline::clock::{Clock as _, SystemClock};
 use syncline::sandbox::Sandbox;
 use tempfile::TempDir;
 use tokio::time::Instant;
@@ -97,13 +96,12 @@ async fn three_nodes_lose_nothing_and_recover_from_any_partition() {
     let network = match network::run("openssl version").and_then(|()| Network::start(&members)) {
         Ok(network) => network,
         Err(why) => {
-            say(&format!("SKIPPED: no network can be cut on this machine: {why}"));
+            crate::support::skip_outside_ci(&format!("no network can be cut on this machine: {why}"));
             return;
         }
     };
-    let seed = read_env_number("PARTITION_SEED", SystemClock.now().0.unsigned_abs());
+    let seed = crate::support::choose_seed("PARTITION_SEED");
     let rounds = read_env_number("PARTITION_ROUNDS", ALL.len() as u64);
-    say(&format!("PARTITION_SEED={seed}"));
     let sandbox = sandbox_at(SocketAddr::new(network.here(), 0), seed).await;
     let (world, _files) = start(&network, &sandbox).await;
     let client = Client::new(&world.balancer.url());

@@ -16,7 +16,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
 use serde_json::{Value, json};
-use syncline::clock::{Clock as _, SystemClock};
+use syncline::clock::SystemClock;
 use syncline::sandbox::{Sandbox, SandboxConfig};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::Command;
@@ -184,9 +184,7 @@ async fn book(node: &Node, bill: &str) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_connection_survives_a_node_that_is_killed_at_any_moment() {
-    let seed = std::env::var("SIGN_IN_SEED").ok().and_then(|text| text.parse().ok());
-    let seed = seed.unwrap_or_else(|| SystemClock.now().0.unsigned_abs());
-    eprintln!("SIGN_IN_SEED={seed}");
+    let seed = crate::support::choose_seed("SIGN_IN_SEED");
     let mut rng = StdRng::seed_from_u64(seed);
     // The second vendor revokes the old token at once, so a kill between its response and our write requires
     // a new sign-in.
@@ -273,7 +271,7 @@ operations:
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sign_in_to_a_certified_provider_survives_the_rotation_of_refresh_tokens() {
     let Some(place) = install_provider().await else {
-        eprintln!("SKIPPED: Node.js is not installed");
+        crate::support::skip_outside_ci("Node.js is not installed");
         return;
     };
     let (sandbox, directory) = (start_sandbox().await, tempfile::tempdir().unwrap());

@@ -30,7 +30,7 @@ async fn start_provider(place: &Path, callback: &str, port: u16) -> Child {
 #[tokio::test(flavor = "multi_thread")]
 async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
     let Some(place) = install_provider().await else {
-        eprintln!("SKIPPED: Node.js is not installed");
+        crate::support::skip_outside_ci("Node.js is not installed");
         return;
     };
     let listen = NodeLocation::here().listen;

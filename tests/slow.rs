@@ -1,6 +1,4 @@
-//! Tests that take long or have the machine to themselves: stores, real nodes and clusters that are killed, cut off and loaded.
-//!
-//! `cargo test --test slow partition::` runs one module.
+//! Tests of whole nodes and clusters, which are also killed, cut off and loaded.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 #[path = "../src/cluster/tests/authority.rs"]
@@ -8,6 +6,7 @@ mod authority;
 mod processes;
 #[path = "../src/journal/tests/server.rs"]
 mod server;
+mod support;
 
 mod broken_config;
 mod browser;

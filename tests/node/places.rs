@@ -45,13 +45,12 @@ fn run(program: &str, arguments: &[&str]) -> String {
 
 impl Servers {
     /// Starts both. Returns `None` with a notice if one is not installed.
-    #[expect(clippy::print_stderr, reason = "a test that is skipped says so")]
     fn start() -> Option<Self> {
         const SSHD: &str = "/usr/sbin/sshd";
         let has_mail =
             Command::new("/usr/bin/python3").args(["-c", "import aiosmtpd"]).stderr(Stdio::null()).status();
         if !Path::new(SSHD).exists() || !has_mail.is_ok_and(|ended| ended.success()) {
-            eprintln!("SKIPPED: install openssh-server and python3-aiosmtpd");
+            crate::support::skip_outside_ci("install openssh-server and python3-aiosmtpd");
             return None;
         }
         let folder = tempfile::tempdir().unwrap();

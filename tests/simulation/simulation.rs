@@ -3,8 +3,8 @@
 //! and every planted bug must be found.
 //!
 //! ```text
-//! SIM_SEEDS=5000 SIM_FIRST=300 cargo test --test fast simulation::every_seed     more seeds
-//! SIM_SEED=17 cargo test --test fast simulation::every_seed -- --nocapture       one seed, with all that happens in it
+//! SIM_SEEDS=5000 SIM_FIRST=300 scripts/test crate simulation every_seed    more seeds
+//! SIM_SEED=17 scripts/test crate simulation every_seed --no-capture       one seed, with all that happens in it
 //! ```
 #![expect(clippy::print_stdout, reason = "what a run showed, for whoever asked for it")]
 
@@ -75,7 +75,7 @@ const HAPPENS: &[&str] = &[
 ];
 
 /// Runs seeds of this simulation.
-const RUNS: Runs<Bug> = Runs { test: "fast simulation", seeds: SEEDS, first: 0, run };
+const RUNS: Runs<Bug> = Runs { test: "simulation", seeds: SEEDS, first: 0, run };
 
 #[test]
 fn every_seed_keeps_every_promise() {

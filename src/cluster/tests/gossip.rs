@@ -1,4 +1,5 @@
-//! Checks the guarantees of gossip on a simulated network, over many seeds. `SEED=n` runs one.
+//! Checks the guarantees of gossip on a simulated network, over many seeds. `SEED=n` runs one,
+//! `GOSSIP_SEEDS=n` at most that many.
 
 use std::time::Duration;
 
@@ -15,7 +16,10 @@ use world::{addr, all, card, config, holds_for, name, names, ring, secs, simulat
 fn seeds(count: u64) -> Vec<u64> {
     match std::env::var("SEED") {
         Ok(seed) => vec![seed.parse().expect("SEED is a number")],
-        Err(_) => (0..count).collect(),
+        Err(_) => {
+            let most = std::env::var("GOSSIP_SEEDS").ok().and_then(|text| text.parse().ok());
+            (0..count.min(most.unwrap_or(count))).collect()
+        }
     }
 }
 

@@ -4,7 +4,7 @@
 //! `tests/golden/journal-0.1/frames.txt` holds every record and state as 0.1 stored them, one hexadecimal
 //! frame per line. It never changes. A stored form that must change gets a new schema version in `codec` and
 //! is upgraded when read; until then these tests fail. A new release adds a directory of its own, which
-//! `cargo test --test fast golden_journal:: -- --ignored` writes.
+//! `cargo test --workspace --test host golden_journal:: -- --ignored` writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

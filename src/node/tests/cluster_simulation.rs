@@ -3,8 +3,8 @@
 //! guarantee must hold for every seed, and every planted bug must be found.
 //!
 //! ```text
-//! SIM_SEEDS=500 SIM_FIRST=300 cargo test --test slow cluster_simulation::every_seed     more seeds
-//! SIM_SEED=17 cargo test --test slow cluster_simulation::every_seed -- --nocapture      one seed, with all that happens in it
+//! SIM_SEEDS=500 SIM_FIRST=300 scripts/test crate node every_seed     more seeds
+//! SIM_SEED=17 scripts/test crate node every_seed --no-capture      one seed, with all that happens in it
 //! ```
 #![expect(clippy::print_stdout, reason = "what a run showed, for whoever asked for it")]
 
@@ -91,7 +91,7 @@ const HAPPENS: &[&str] = &[
 ];
 
 /// Runs seeds of this simulation.
-const RUNS: Runs<Bug> = Runs { test: "slow cluster_simulation", seeds: SEEDS, first: 0, run };
+const RUNS: Runs<Bug> = Runs { test: "node", seeds: SEEDS, first: 0, run };
 
 #[test]
 fn every_seed_keeps_every_promise() {
@@ -109,7 +109,7 @@ fn every_planted_bug_is_found() {
 }
 
 #[test]
-#[ignore = "it takes many minutes: cargo test --test slow cluster_simulation:: -- --ignored --nocapture"]
+#[ignore = "it takes many minutes: scripts/test crate node eventually --run-ignored only --no-capture"]
 fn every_planted_bug_is_found_eventually() {
     RUNS.find_every(&Bug::LATER, Bug::first_seed, 200);
 }

@@ -24,7 +24,7 @@ pub(crate) struct Report {
 
 /// The runs of a simulation.
 pub(crate) struct Runs<B: 'static> {
-    /// The name of the test, to say how to repeat a seed.
+    /// The crate with the test, to say how to repeat a seed.
     pub(crate) test: &'static str,
     /// The default number of seeds.
     pub(crate) seeds: u64,
@@ -81,7 +81,7 @@ impl<B: Copy + Debug + Send + Sync + 'static> Runs<B> {
         let Report { seed, violation, lines, .. } = report;
         let (lines, test) = (lines.join("\n"), self.test);
         format!(
-            "{lines}\n\nseed {seed} fails: {}\nrepeat it with: SIM_SEED={seed} cargo test --test {test}::every_seed -- --nocapture",
+            "{lines}\n\nseed {seed} fails: {}\nrepeat it with: SIM_SEED={seed} scripts/test crate {test} every_seed --no-capture",
             violation.as_deref().unwrap_or_default()
         )
     }
