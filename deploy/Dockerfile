@@ -6,6 +6,8 @@ WORKDIR /src
 COPY . .
 # TUNE=1: a profile-guided build, which takes an hour and saves a quarter of its CPU (scripts/tune).
 ARG TUNE
+# For `syncline --version`: --build-arg SYNCLINE_COMMIT=$(git rev-parse HEAD)
+ARG SYNCLINE_COMMIT
 RUN if [ -n "$TUNE" ]; then \
         rustup component add llvm-tools && FEATURES=syncline/kafka scripts/tune && cp target/tuned/*/production/syncline target/built; \
     else \

@@ -68,7 +68,7 @@ use progress::ProgressLine;
 
 /// Keeps business processes in step across SaaS and ERP systems.
 #[derive(Debug, Parser)]
-#[command(name = "syncline", version, propagate_version = true, after_help = EXAMPLES)]
+#[command(name = "syncline", version, long_version = LONG_VERSION, propagate_version = true, after_help = EXAMPLES)]
 pub struct Cli {
     /// Output format: a table for people, JSON for programs, or CSV for spreadsheets (lists of records, exceptions and acts, and search results).
     #[arg(short, long, global = true, value_enum, default_value_t = OutputFormat::Table)]
@@ -79,6 +79,9 @@ pub struct Cli {
     #[command(subcommand)]
     command: CliCommand,
 }
+
+/// For `--version`; `-V` prints the version alone.
+const LONG_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (commit ", env!("SYNCLINE_BUILT_FROM"), ")");
 
 const EXAMPLES: &str = "\
 Examples:

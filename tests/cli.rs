@@ -48,8 +48,17 @@ fn help_names_every_command_and_shows_examples() {
 
 #[test]
 fn the_version_is_printed() {
-    let version = syncline(["--version"]).run().assert_exit_code(0).out;
+    let version = syncline(["-V"]).run().assert_exit_code(0).out;
     assert_eq!(version, format!("syncline {}\n", env!("CARGO_PKG_VERSION")));
+}
+
+#[test]
+fn the_long_version_names_the_commit() {
+    let head = std::process::Command::new("git").args(["rev-parse", "HEAD"]).output().unwrap().stdout;
+    let head = String::from_utf8(head).unwrap();
+    let commit = head.get(..8).unwrap_or("unknown");
+    let version = syncline(["--version"]).run().assert_exit_code(0).out;
+    assert_eq!(version, format!("syncline {} (commit {commit})\n", env!("CARGO_PKG_VERSION")));
 }
 
 #[test]
