@@ -16,6 +16,7 @@ mod instructions;
 mod kill;
 mod load_node;
 mod node;
+mod package;
 mod partition;
 mod sign_in;
 mod sign_on;
