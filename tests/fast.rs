@@ -11,6 +11,8 @@ mod fuzz;
 mod governance;
 mod new_system;
 mod operator;
+#[path = "releases/paths.rs"]
+mod paths;
 mod tidy;
 mod tutorial;
 mod vendor_calls;
