@@ -5,6 +5,7 @@
 mod authority;
 mod processes;
 #[path = "../src/journal/tests/server.rs"]
+#[expect(dead_code, reason = "shared with the tests of the journal")]
 mod server;
 mod support;
 

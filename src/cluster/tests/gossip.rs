@@ -14,13 +14,11 @@ mod world;
 use world::{addr, all, card, config, holds_for, name, names, ring, secs, simulate};
 
 fn seeds(count: u64) -> Vec<u64> {
-    match std::env::var("SEED") {
-        Ok(seed) => vec![seed.parse().expect("SEED is a number")],
-        Err(_) => {
-            let most = std::env::var("GOSSIP_SEEDS").ok().and_then(|text| text.parse().ok());
-            (0..count.min(most.unwrap_or(count))).collect()
-        }
+    if let Ok(seed) = std::env::var("SEED") {
+        return vec![seed.parse().expect("SEED is a number")];
     }
+    let most = std::env::var("GOSSIP_SEEDS").ok().and_then(|text| text.parse().ok());
+    (0..count.min(most.unwrap_or(count))).collect()
 }
 
 /// The value below which `share` of `times` lie.

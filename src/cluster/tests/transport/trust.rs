@@ -170,7 +170,7 @@ async fn a_node_without_tls_and_one_with_it_do_not_connect() {
 #[tokio::test]
 async fn plain_bytes_never_leave_the_machine() {
     let open = |config: &mut syncline_cluster::transport::TransportConfig| {
-        config.listen = "0.0.0.0:0".parse().unwrap()
+        config.listen = "0.0.0.0:0".parse().unwrap();
     };
     let refused = plan("n1").with(open).try_start(Arc::new(Tcp)).await.map(|_| ());
     assert!(matches!(&refused, Err(StartError::Plain(_))), "{refused:?}");

@@ -21,7 +21,7 @@ use syncline_journal::{CompactionCounts, OperationsStore as _};
 use syncline_journal_memory::GroupHandle;
 use syncline_node::cluster::{self, ClusterMembership, Router};
 use syncline_outbox::wire::{Wire, WireError, WireRequest, WireResponse};
-use syncline_outbox::{self, Dispatcher, DispatcherDeps, EpochLookup, NoopOutboxObserver};
+use syncline_outbox::{Dispatcher, DispatcherDeps, EpochLookup, NoopOutboxObserver};
 use tokio::task::JoinHandle;
 
 use super::bugs::{Bug, Store};
@@ -214,8 +214,8 @@ impl Running {
             journal: journal.clone(),
             own_entities: entities.clone(),
             all_entities: entities.clone(),
-            results: Arc::new(outbox::results::NoResultSink),
-            states: Arc::new(outbox::NoStates),
+            results: Arc::new(syncline_outbox::results::NoResultSink),
+            states: Arc::new(syncline_outbox::NoStates),
             wire: Arc::new(Gate { line, me, boot }),
             clock: Arc::new(ground.clock),
             epochs: epochs(ground, &host),
