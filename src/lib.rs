@@ -5,7 +5,8 @@
 
 pub mod cli;
 
-pub use syncline_base::{api, clock, codec, config, deliver, guard, problem, secret, serve, telemetry};
+pub use syncline_api as api;
+pub use syncline_base::{clock, codec, config, deliver, guard, problem, secret, serve, telemetry};
 pub use syncline_cluster::{gossip, transport};
 pub use syncline_console as console;
 pub use syncline_host::{self as host, timer};

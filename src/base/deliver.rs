@@ -13,7 +13,7 @@ use syncline_actors::entity::State;
 use syncline_actors::envelope::Envelope;
 use syncline_actors::id::{EntityId, IdError, ShardId};
 
-use crate::api::MessageOutcome;
+use crate::outcome::MessageOutcome;
 
 /// Delivers messages to entities.
 #[async_trait]

@@ -7,6 +7,7 @@
 
 pub mod own;
 mod pass;
+mod principal;
 pub mod sign_on;
 
 use std::collections::BTreeMap;
@@ -24,12 +25,12 @@ use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
 use syncline_actors::time::Timestamp;
 
-use crate::api::{Principal, Privileges};
 use crate::clock::{self, Clock, SharedClock};
 use crate::config::Role;
 use crate::problem::HttpProblem;
 use crate::secret::renew::{Renewable, Renewal};
 use pass::PassPurpose;
+pub use principal::{Principal, Privileges};
 use sign_on::SignOn;
 
 /// The caller's name on an open node, which needs no token.

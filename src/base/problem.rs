@@ -4,10 +4,36 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value, json};
 
-use crate::api::Refusal;
-
 /// The documentation of the problem types. Each type is an anchor there.
 pub const TYPES: &str = "https://syncline.dev/problems#";
+
+/// A refused request to the API.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    /// The object does not exist.
+    #[error("{0}")]
+    NotFound(String),
+    /// The request is invalid.
+    #[error("{0}")]
+    Malformed(String),
+    /// The request is not possible in the object's current state.
+    #[error("{0}")]
+    Conflict(String),
+    /// The rights of the integration do not allow it. Names the rule.
+    #[error("{0}")]
+    Forbidden(String),
+    /// The node is full or something is unreachable; retry after some seconds.
+    #[error("{what}")]
+    Busy {
+        /// The resource that is full or unreachable.
+        what: String,
+        /// Seconds to wait before a retry.
+        retry_after: u64,
+    },
+    /// An internal error; see the log.
+    #[error("{0}")]
+    Broken(String),
+}
 
 /// An error answer.
 #[derive(Debug, Clone)]

@@ -1,6 +1,6 @@
 //! `syncline activity`: prints the audit trail.
 
-use syncline_base::api::{ActivityList, PersonActivity, activity_csv_head, activity_csv_line};
+use syncline_api::{ActivityList, PersonActivity, activity_csv_head, activity_csv_line};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use syncline_base::api::{self, Approval, ApprovalRequest, ApprovalVerdict, ExceptionInfo};
+use syncline_api::{self as api, Approval, ApprovalRequest, ApprovalVerdict, ExceptionInfo};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};

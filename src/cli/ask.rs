@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde_json::value::RawValue;
-use syncline_base::api::{
-    self, DecideRequest, InterventionRequest, MessageOutcome, Page, PauseRequest, TriageRequest,
+use syncline_api::{
+    self as api, DecideRequest, InterventionRequest, MessageOutcome, Page, PauseRequest, TriageRequest,
 };
 
 use super::client::{Client, NodeOptions};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use sha2::{Digest as _, Sha256};
 use syncline_actors::format::rows::{Header, Row, RowFormat, UnclosedQuote};
 use syncline_actors::format::{BodyFormat, FileRows};
-use syncline_base::api::{BatchReport, FileFormat, Page, SourceDetails};
+use syncline_api::{BatchReport, FileFormat, Page, SourceDetails};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;

@@ -8,9 +8,7 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt as _};
 use serde::Serialize;
 use serde_json::Value as Json;
-use syncline_base::api::{
-    DecideRequest, ExceptionInfo, InterventionRequest, MessageOutcome, Page, TriageRequest,
-};
+use syncline_api::{DecideRequest, ExceptionInfo, InterventionRequest, MessageOutcome, Page, TriageRequest};
 
 use super::CliError;
 use super::client::Client;

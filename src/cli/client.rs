@@ -268,7 +268,7 @@ impl Client {
         entity: &str,
         command: &str,
         data: impl Serialize,
-    ) -> Result<syncline_base::api::MessageOutcome, CliError> {
+    ) -> Result<syncline_api::MessageOutcome, CliError> {
         /// The body of the request. It is not built from JSON values, which would round numbers.
         #[derive(Serialize)]
         struct Body<'b, D> {

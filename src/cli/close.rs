@@ -1,6 +1,6 @@
 //! `syncline close`: the close checklist of a month.
 
-use syncline_base::api::{CloseChecklist, NOW};
+use syncline_api::{CloseChecklist, NOW};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};

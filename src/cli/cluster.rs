@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use syncline_base::api::{self, AcceptLossRequest, OverrideRequest};
+use syncline_api::{self as api, AcceptLossRequest, OverrideRequest};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use syncline_base::api::{DeployRequest, PackedFiles, RunningIntegration};
+use syncline_api::{DeployRequest, PackedFiles, RunningIntegration};
 use syncline_node::integration::{Integration, package};
 
 use super::client::{Client, NodeOptions};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use reqwest::Url;
-use syncline_base::api::{ConnectorInfo, Page, SignInPage, SignInStatus};
+use syncline_api::{ConnectorInfo, Page, SignInPage, SignInStatus};
 use syncline_base::clock::{Clock as _, SystemClock};
 
 use super::CliError;

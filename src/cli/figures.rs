@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use syncline_base::api::{FigureReport, FigureUnit, NOW, ProcessFigure};
+use syncline_api::{FigureReport, FigureUnit, NOW, ProcessFigure};
 
 use super::ask::BoardArgs;
 use super::client::Client;

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use syncline_base::api::{CauseGroup, ExceptionInfo, Inbox, Money, csv_head, csv_line};
+use syncline_api::{CauseGroup, ExceptionInfo, Inbox, Money, csv_head, csv_line};
 
 use super::CliError;
 use super::bulk::{FilterOptions, list_all};

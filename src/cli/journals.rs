@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::record::Record;
-use syncline_base::api::{EntityInfo, EntitySummary, Page};
+use syncline_api::{EntityInfo, EntitySummary, Page};
 use syncline_base::codec;
 use syncline_journal::redb::{Redb, RedbOptions};
 use syncline_journal::{self as journal, SharedJournal};

@@ -1,6 +1,6 @@
 //! `syncline may`: checks a permission, and names the rule that denies it.
 
-use syncline_base::api::{Permission, PermissionRequest};
+use syncline_api::{Permission, PermissionRequest};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};

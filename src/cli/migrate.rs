@@ -14,7 +14,7 @@ use syncline_actors::migration::{Instance, MigrationObstacle, MigrationPlan};
 use syncline_actors::process::Process;
 use syncline_actors::schema::sort_versions;
 use syncline_actors::value::Value;
-use syncline_base::api::{self, EntityInfo, EntitySummary, MessageOutcome, Page};
+use syncline_api::{self as api, EntityInfo, EntitySummary, MessageOutcome, Page};
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_node::integration;
 

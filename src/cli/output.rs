@@ -8,7 +8,7 @@ use comfy_table::presets::NOTHING;
 use comfy_table::{Cell, ColumnConstraint, ContentArrangement, LineStyle, Table, TableStyle, Width};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use syncline_base::csv;
+use syncline_api::csv;
 
 use super::failure::{CliError, Explanation};
 use super::json;

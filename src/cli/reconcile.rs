@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::value::RawValue;
-use syncline_base::api::{
+use syncline_api::{
     ComparedSystem, Page, ReconcileRequest, Reconciliation, RecordDifference, Side, TakeSideOutcome,
     TakeSideRequest, render_difference_csv,
 };

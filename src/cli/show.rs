@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use serde_json::value::RawValue;
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{
+use syncline_api::{
     BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm, DriftReport, EntityInfo,
     ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page, PendingEffectInfo, ProcessInfo,
     Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo, SourceBalance, SourceDetails,
@@ -523,7 +523,7 @@ pub(super) fn render_cluster(cluster: &ClusterInfo, out: Printer) -> String {
         let _ = write!(rendered, "\n\nNo node may hold {count} of the shards: {why}");
     }
     for active in &cluster.overrides {
-        let syncline_base::api::ActiveOverride { order, by, reason, at } = active;
+        let syncline_api::ActiveOverride { order, by, reason, at } = active;
         let _ = write!(rendered, "\n\n{order}, by {by} since {at}: {reason}");
     }
     for suspect in &cluster.suspect {

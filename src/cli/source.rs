@@ -1,6 +1,6 @@
 //! `syncline source`: lists sources and controls their polling.
 
-use syncline_base::api::{self, Page};
+use syncline_api::{self as api, Page};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use syncline_actors::id::EntityId;
-use syncline_base::api;
+use syncline_api as api;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_journal::redb::{self, BackupFile, SalvageReport, SalvageRequest, VerifyReport};
 use syncline_journal::redis;

@@ -1,6 +1,6 @@
 //! Assigns, snoozes, tags and comments exceptions.
 
-use syncline_base::api::{MessageOutcome, TriageRequest};
+use syncline_api::{MessageOutcome, TriageRequest};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;

@@ -2,7 +2,7 @@
 
 use axum::routing::get;
 use axum::{Json, Router};
-use syncline_base::api::{ActivityList, ActivityQuery};
+use syncline_api::{ActivityList, ActivityQuery};
 use syncline_base::problem::HttpProblem;
 
 use super::extractors::{QueryParams, ViewerAccess};

@@ -2,7 +2,7 @@
 
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use syncline_base::api::{Approval, ApprovalRequest, ApprovalVerdict, Approvals, Refusal};
+use syncline_api::{Approval, ApprovalRequest, ApprovalVerdict, Approvals, Refusal};
 use syncline_base::problem::HttpProblem;
 
 use super::extractors::{JsonBody, NamePath, OperatorCaller, QueryParams};

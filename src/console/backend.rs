@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use syncline_base::api::Operate;
+use syncline_api::Operate;
 use syncline_base::config::Role;
 use syncline_base::guard::Guard;
 

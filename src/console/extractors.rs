@@ -9,7 +9,7 @@ use axum::http::StatusCode;
 use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
 use syncline_actors::id::EntityId;
-use syncline_base::api::{ExceptionQuery, Principal, RecordQuery};
+use syncline_api::{ExceptionQuery, Principal, RecordQuery};
 use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
 

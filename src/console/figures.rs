@@ -2,7 +2,7 @@
 
 use axum::routing::get;
 use axum::{Json, Router};
-use syncline_base::api::{CloseChecklist, FigureQuery, FigureReport, ProcessMap};
+use syncline_api::{CloseChecklist, FigureQuery, FigureReport, ProcessMap};
 use syncline_base::problem::HttpProblem;
 
 use super::extractors::{NamePath, QueryParams, ViewerAccess};

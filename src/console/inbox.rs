@@ -4,7 +4,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use syncline_base::api::{Inbox, MessageOutcome, Principal, TriageRequest};
+use syncline_api::{Inbox, MessageOutcome, Principal, TriageRequest};
 use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
 

@@ -1,4 +1,4 @@
-//! The web console and the operations API, served by the node itself. [`syncline_base::api`] describes the routes and the JSON.
+//! The web console and the operations API, served by the node itself. [`syncline_api`] describes the routes and the JSON.
 
 mod activity;
 mod approvals;
@@ -18,7 +18,7 @@ use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use syncline_base::api::Operate;
+use syncline_api::Operate;
 use syncline_base::guard::Guard;
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry::exemplars::{OPEN_METRICS, is_open_metrics_accepted, to_open_metrics};

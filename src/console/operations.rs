@@ -1,11 +1,11 @@
-//! The handlers of the operations API. Each calls a method of [`Operate`](syncline_base::api::Operate) and returns the result as JSON.
+//! The handlers of the operations API. Each calls a method of [`Operate`](syncline_api::Operate) and returns the result as JSON.
 
 use axum::extract::DefaultBodyLimit;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use syncline_base::api::{
+use syncline_api::{
     AcceptLossRequest, Board, ClockConfirmation, ClusterInfo, ComparedSystem, ConnectorInfo, DecideRequest,
     DeployRequest, DriftReport, EntityInfo, EntitySummary, ExceptionInfo, InterventionRequest,
     MessageOutcome, MigrationRequest, OverrideRequest, PackedFiles, Page, PauseRequest, Permission,

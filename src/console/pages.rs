@@ -36,7 +36,7 @@ use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use syncline_actors::id::EntityId;
-use syncline_base::api::{InterventionRequest, MessageOutcome, PROPOSED};
+use syncline_api::{InterventionRequest, MessageOutcome, PROPOSED};
 use syncline_base::problem::HttpProblem;
 
 use super::extractors::{EntityPath, QueryParams};

@@ -21,7 +21,8 @@ use syncline_actors::format::FileRows;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::sender;
 use syncline_actors::value::Value;
-use syncline_base::api::{BatchReport, Principal};
+use syncline_base::guard::Principal;
+use syncline_base::outcome::BatchReport;
 use syncline_base::problem::HttpProblem;
 
 use super::fate::Fate;

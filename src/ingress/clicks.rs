@@ -7,8 +7,7 @@ use async_trait::async_trait;
 use axum::http::header;
 use axum::http::request::Parts;
 use syncline_actors::value::Value;
-use syncline_base::api::Refusal;
-use syncline_base::problem::HttpProblem;
+use syncline_base::problem::{HttpProblem, Refusal};
 use syncline_base::telemetry;
 
 use super::Ingress;

@@ -25,8 +25,9 @@ use syncline_actors::id::EntityId;
 use syncline_actors::letter::check_external_id;
 use syncline_actors::sender;
 use syncline_actors::value::Value;
-use syncline_base::api::{MessageOutcome, Principal};
 use syncline_base::deliver::Priority;
+use syncline_base::guard::Principal;
+use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::HttpProblem;
 
 use super::{Ingress, IngressState, to_problem, traceparent};

@@ -14,8 +14,8 @@ use syncline_actors::class::Criticality;
 use syncline_actors::envelope::{Body as MessageBody, Envelope, Event, Evidence, RawBytes};
 use syncline_actors::letter::check_external_id;
 use syncline_actors::sender;
-use syncline_base::api::MessageOutcome;
 use syncline_base::deliver::{DeliverError, Priority};
+use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry;
 

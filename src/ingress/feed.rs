@@ -13,8 +13,8 @@ use syncline_actors::class::ServiceClass;
 use syncline_actors::expr::LazyVariable;
 use syncline_actors::format::{BodyFormat, CONVERTED};
 use syncline_actors::value::Value;
-use syncline_base::api::Principal;
 use syncline_base::deliver::{DeliverError, Priority};
+use syncline_base::guard::Principal;
 
 use super::Ingress;
 use super::fate::Fate;

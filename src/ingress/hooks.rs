@@ -24,9 +24,9 @@ use syncline_actors::quarantine::QuarantinedMessage;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::{Oddity, ParsedBody, Value};
-use syncline_base::api::{Principal, Refusal as Denial};
 use syncline_base::deliver::{DeliverError, Priority, Reply};
-use syncline_base::problem::HttpProblem;
+use syncline_base::guard::Principal;
+use syncline_base::problem::{HttpProblem, Refusal as Denial};
 use syncline_base::telemetry::{self, sample::sampled};
 use syncline_base::unpack::{UnpackError, unpack};
 

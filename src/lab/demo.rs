@@ -130,7 +130,7 @@ pub enum Error {
     NotEmpty(PathBuf),
     /// The node's API returned an error.
     #[error("the node could not be asked: {0}")]
-    Asked(#[from] syncline_base::api::Refusal),
+    Asked(#[from] syncline_api::Refusal),
 }
 
 /// The progress of the demo.

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use secrecy::{ExposeSecret, SecretString};
-use syncline_base::api::Privileges;
+use syncline_api::Privileges;
 use syncline_base::clock::SharedClock;
 use syncline_base::config::{Role, Settings, TokenSettings};
 use syncline_base::guard::sign_on::SignOn;

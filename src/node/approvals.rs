@@ -16,7 +16,7 @@ use syncline_actors::process::Process;
 use syncline_actors::rights::{ActionKind, SecondPerson};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{
+use syncline_api::{
     ApprovalRequest, ApprovalVerdict, MessageOutcome, PROPOSED, Principal, Privileges, Refusal,
 };
 use syncline_base::clock::{SharedClock, seed};

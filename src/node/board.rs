@@ -8,7 +8,7 @@ use std::time::Duration;
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::slo::{CountsByProcess, ProcessCounts, Score, Slo};
 use syncline_actors::time::Timestamp;
-use syncline_base::api;
+use syncline_api as api;
 use syncline_base::telemetry::{GaugeSnapshot, SloGauges};
 
 /// Converts the counts of all nodes for the operations API.

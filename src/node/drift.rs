@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use syncline_actors::outbox::ExceptionRow;
 use syncline_actors::value::Value;
-use syncline_base::api::DriftInfo;
+use syncline_api::DriftInfo;
 use syncline_ingress::drift::{DriftKey, DriftRecord};
 
 /// Maximum number of entities listed for one kind of drift.

@@ -10,7 +10,7 @@ use syncline_actors::mask::Redactor;
 use syncline_actors::process::Process;
 use syncline_actors::process::form::{ChoiceAction, FormOption};
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{DecisionChoice, DecisionForm, InputField, InputItem, InputOption, to_raw_json};
+use syncline_api::{DecisionChoice, DecisionForm, InputField, InputItem, InputOption, to_raw_json};
 
 /// The forms of an entity's holds, by the number of the exception.
 pub(super) type Forms = BTreeMap<u64, DecisionForm>;

@@ -18,7 +18,7 @@ use syncline_actors::decision::Exception;
 use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
 use syncline_actors::outbox::{ExceptionRow, OutboxRow, TimerRow};
 use syncline_actors::placement::{Region, Regions};
-use syncline_base::api;
+use syncline_api as api;
 use syncline_base::clock;
 use syncline_base::clock::{SharedClock, SystemClock};
 use syncline_base::config::{Role, Settings, StoreKind};

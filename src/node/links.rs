@@ -5,7 +5,7 @@ use std::sync::Arc;
 use secrecy::SecretString;
 use syncline_actors::notice::{ButtonRules, DecisionRules, NoticeChoice, NoticeDecision, Notices};
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{DecisionChoice, DecisionForm, ExceptionInfo, Refusal};
+use syncline_api::{DecisionChoice, DecisionForm, ExceptionInfo, Refusal};
 use syncline_base::decision_link::{LinkPurpose, LinkedDecision};
 use syncline_base::secret;
 use syncline_base::secret::renew::{Renewable, Renewal};
@@ -158,7 +158,7 @@ fn needs_input(form: &DecisionForm, choice: &DecisionChoice) -> bool {
 #[cfg(test)]
 mod tests {
     use syncline_actors::value::Value;
-    use syncline_base::api::{InputField, InputItem, to_raw_json};
+    use syncline_api::{InputField, InputItem, to_raw_json};
 
     use super::*;
 

@@ -9,7 +9,7 @@ use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api;
+use syncline_api as api;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_base::telemetry::Metrics;

@@ -14,7 +14,7 @@ use syncline_actors::notice::{LastNotice, Notice, NoticeDecision, NoticeDecision
 use syncline_actors::people::Owner;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{self, ExceptionQuery, Operate};
+use syncline_api::{self as api, ExceptionQuery, Operate};
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_host::{Host, NOTICE};

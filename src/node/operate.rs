@@ -24,7 +24,7 @@ use syncline_actors::process::Process;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{self, MessageOutcome, OverrideRequest, Page, Principal, Refusal};
+use syncline_api::{self as api, MessageOutcome, OverrideRequest, Page, Principal, Refusal};
 use syncline_base::blobs::{BlobStore, BlobStream};
 use syncline_base::clock::SharedClock;
 use syncline_base::codec;

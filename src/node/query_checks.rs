@@ -8,7 +8,7 @@ use syncline_actors::outbox::SnoozeFilter;
 use syncline_actors::process::Catalog;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{ExceptionQuery, NOBODY, Refusal};
+use syncline_api::{ExceptionQuery, NOBODY, Refusal};
 use syncline_ingress::source::SourceDef;
 use syncline_journal::ExceptionFilter;
 

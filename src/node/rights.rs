@@ -12,7 +12,7 @@ use syncline_actors::rights::{
     ActionKind, ActionRequest, Caller, Denial, NamedAction, Rights, SecondPerson, Sight,
 };
 use syncline_actors::value::Value;
-use syncline_base::api::{Principal, Refusal};
+use syncline_api::{Principal, Refusal};
 use syncline_base::clock::SharedClock;
 use syncline_base::config::Role;
 use syncline_base::deliver::DeliverError;

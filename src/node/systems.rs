@@ -7,7 +7,7 @@ use syncline_actors::entity::State;
 use syncline_actors::process::{EffectDef, Process};
 use syncline_actors::subscription::IDS;
 use syncline_actors::value::Value;
-use syncline_base::api::SystemRecord;
+use syncline_api::SystemRecord;
 use syncline_outbox::contract::{ConnectorDef, RecordLink};
 
 /// Members of a result with the number by which people know a record, the best first.

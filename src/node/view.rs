@@ -16,7 +16,7 @@ use syncline_actors::sender;
 use syncline_actors::time::Timestamp;
 use syncline_actors::triage::{Comment, Triage};
 use syncline_actors::value::Value;
-use syncline_base::api::{self, to_raw_json};
+use syncline_api::{self as api, to_raw_json};
 use syncline_base::telemetry::ClusterGauges;
 use syncline_cluster::gossip::GossipMember;
 use syncline_ingress::source::SourceDef;

@@ -26,7 +26,7 @@ use sha2::{Digest as _, Sha256};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 
-use crate::api::{Principal, Privileges};
+use super::{Principal, Privileges};
 use crate::clock::{self, SharedClock};
 use crate::config::{OidcSettings, Role};
 use crate::secret::renew::Renewable;

@@ -5,7 +5,7 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use futures::stream;
 use maud::{Markup, html};
-use syncline_base::api::{ActivityList, ActivityQuery, PersonActivity, activity_csv_head, activity_csv_line};
+use syncline_api::{ActivityList, ActivityQuery, PersonActivity, activity_csv_head, activity_csv_line};
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::visitor::Visitor;

@@ -6,10 +6,10 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use serde::Deserialize;
-use syncline_base::api::{
+use syncline_api::csv;
+use syncline_api::{
     Approval, ApprovalRequest, ApprovalVerdict, Approvals, ExceptionInfo, Money, ProposedValue,
 };
-use syncline_base::csv;
 use syncline_base::problem::HttpProblem;
 
 use super::decide;

@@ -1,7 +1,7 @@
 //! The pages of processes and of service level objectives.
 
 use maud::{Markup, html};
-use syncline_base::api::{Board, ProcessInfo, SloInfo, StateCountInfo};
+use syncline_api::{Board, ProcessInfo, SloInfo, StateCountInfo};
 
 use super::figures::process_path;
 use super::words::{encode, render_entity_link, render_minute, to_words};

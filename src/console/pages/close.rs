@@ -2,8 +2,8 @@
 
 use axum::response::IntoResponse;
 use maud::{Markup, html};
-use syncline_base::api::{CloseChecklist, CloseItem, CloseSum};
-use syncline_base::csv;
+use syncline_api::csv;
+use syncline_api::{CloseChecklist, CloseItem, CloseSum};
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::visitor::Visitor;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use serde_json::value::RawValue;
-use syncline_base::api::{
+use syncline_api::{
     DecideRequest, DecisionForm, EntityInfo, ExceptionInfo, InputField, InputItem, InputOption,
 };
 

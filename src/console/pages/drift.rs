@@ -1,7 +1,7 @@
 //! The page of messages that differ from their schema.
 
 use maud::{Markup, html};
-use syncline_base::api::{DriftInfo, DriftReport};
+use syncline_api::{DriftInfo, DriftReport};
 
 use super::words::{render_entity_link, render_minute};
 

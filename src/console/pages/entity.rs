@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use syncline_actors::blob::BlobRef;
 use syncline_actors::value::Value;
-use syncline_base::api::{EntityInfo, Page, RecordOverview, TimelineEntry};
+use syncline_api::{EntityInfo, Page, RecordOverview, TimelineEntry};
 
 use super::words::{entity_path, render_fields, render_minute, to_words};
 use super::{RECORDS, record};

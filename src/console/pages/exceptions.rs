@@ -1,7 +1,7 @@
 //! The card of one exception, with its actions.
 
 use maud::{Markup, html};
-use syncline_base::api::{ExceptionInfo, PROPOSED};
+use syncline_api::{ExceptionInfo, PROPOSED};
 
 use super::words::{
     class_title, encode, entity_path, flow_path, render_entity_link, render_fields, render_minute, to_words,

@@ -3,11 +3,11 @@
 use axum::response::IntoResponse;
 use maud::{Markup, html};
 use serde_json::Number;
-use syncline_base::api::{
+use syncline_api::csv;
+use syncline_api::{
     DayCount, DayRange, ExceptionQuery, FigureQuery, FigureReport, FigureUnit, MapState, NOW, ProcessFigure,
     ProcessFigures, ProcessMap, ProcessMapStep,
 };
-use syncline_base::csv;
 use syncline_base::problem::HttpProblem;
 
 use super::board::format_duration;

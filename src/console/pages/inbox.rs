@@ -9,7 +9,7 @@ use axum::routing::{get, post};
 use futures::stream;
 use maud::{Markup, html};
 use syncline_actors::id::EntityId;
-use syncline_base::api::{EntityInfo, ExceptionQuery, Refusal, TriageRequest, csv_head, csv_line};
+use syncline_api::{EntityInfo, ExceptionQuery, Refusal, TriageRequest, csv_head, csv_line};
 use syncline_base::problem::HttpProblem;
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};

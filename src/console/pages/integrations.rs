@@ -1,7 +1,7 @@
 //! The page of sources: owner, urgency, state and message counts.
 
 use maud::{Markup, html};
-use syncline_base::api::{ServiceClassInfo, SourceBalance, SourceDetails};
+use syncline_api::{ServiceClassInfo, SourceBalance, SourceDetails};
 
 /// Renders the page.
 pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) -> Markup {

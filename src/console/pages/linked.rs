@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Markup, html};
-use syncline_base::api::{LinkedException, MessageOutcome, PROPOSED, Refusal};
+use syncline_api::{LinkedException, MessageOutcome, PROPOSED, Refusal};
 use syncline_base::problem::{HttpProblem, WrongToken};
 
 use super::decide::{self, SubmittedValues};

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Redirect};
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use serde_json::value::RawValue;
-use syncline_base::api::{
+use syncline_api::{
     ComparedSystem, PermissionRequest, ReconcileRequest, Reconciliation, RecordDifference, Side,
     TakeSideRequest, render_difference_csv,
 };

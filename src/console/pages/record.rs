@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use serde_json::value::RawValue;
-use syncline_base::api::{
-    EntityInfo, ExceptionInfo, RecordOverview, RouteStepInfo, SystemRecord, TimelineEntry,
-};
+use syncline_api::{EntityInfo, ExceptionInfo, RecordOverview, RouteStepInfo, SystemRecord, TimelineEntry};
 
 use super::decide::{DECIDE, SubmittedValues, render_decision};
 use super::exceptions::render_card;

@@ -2,8 +2,8 @@
 
 use axum::response::IntoResponse;
 use maud::{Markup, html};
-use syncline_base::api::{EntitySummary, RecordList, RecordQuery};
-use syncline_base::csv;
+use syncline_api::csv;
+use syncline_api::{EntitySummary, RecordList, RecordQuery};
 
 use super::inbox::format::money;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};

@@ -2,8 +2,8 @@
 
 use axum::response::IntoResponse;
 use maud::{Markup, html};
-use syncline_base::api::{FoundRecord, SearchResults};
-use syncline_base::csv;
+use syncline_api::csv;
+use syncline_api::{FoundRecord, SearchResults};
 use syncline_base::problem::HttpProblem;
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};

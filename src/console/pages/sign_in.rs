@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use maud::html;
 use serde::Deserialize;
-use syncline_base::api::Refusal;
+use syncline_api::Refusal;
 use syncline_base::problem::WrongToken;
 
 use super::layout::{ErrorPage, HtmlPage};

@@ -11,7 +11,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};
 use serde::Deserialize;
-use syncline_base::api::Refusal;
+use syncline_api::Refusal;
 use syncline_base::guard::sign_on::{ATTEMPT_LASTS, SignOn, SignOnError};
 use syncline_base::problem::WrongToken;
 

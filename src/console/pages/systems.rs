@@ -6,7 +6,7 @@ use axum::extract::Form;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use serde::Deserialize;
-use syncline_base::api::{
+use syncline_api::{
     ConnectorInfo, PauseRequest, PermissionRequest, PollState, Principal, SignInStatus, SourceDetails,
 };
 use syncline_base::problem::HttpProblem;

@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{PreEscaped, html};
 use serde::Deserialize;
-use syncline_base::api::Principal;
+use syncline_api::Principal;
 use syncline_base::config::Role;
 use syncline_base::guard::sign_on::SignOn;
 use syncline_base::guard::{Guard, SIGNED_IN_FOR, is_from_another_site, is_loopback};

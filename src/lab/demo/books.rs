@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_base::api::{ExceptionQuery, Operate};
+use syncline_api::{ExceptionQuery, Operate};
 
 use super::agree::SystemsAudit;
 use super::journal::MessageVerdicts;

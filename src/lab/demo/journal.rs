@@ -7,7 +7,7 @@ use futures::{StreamExt as _, TryStreamExt as _};
 use syncline_actors::id::EntityId;
 use syncline_actors::id::LETTER_PREFIX;
 use syncline_actors::letter;
-use syncline_base::api::{Operate, TimelineEntry};
+use syncline_api::{Operate, TimelineEntry};
 use syncline_host::QUARANTINE;
 
 use super::agree::EntitySample;

@@ -7,7 +7,7 @@ use http::Method;
 use rust_decimal::Decimal;
 use serde_json::{Value as Json, json};
 use syncline_actors::value::Value;
-use syncline_base::api::Operate;
+use syncline_api::Operate;
 
 use super::agree::SystemsAudit;
 use super::stage::DemoStage;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use http::Method;
 use serde_json::json;
 use syncline_actors::id::EntityId;
-use syncline_base::api::{ExceptionInfo, ExceptionQuery, Operate};
+use syncline_api::{ExceptionInfo, ExceptionQuery, Operate};
 use tokio::time::Instant;
 
 use super::Error;

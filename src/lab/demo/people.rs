@@ -7,7 +7,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method};
 use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
-use syncline_base::api::{DecideRequest, InterventionRequest, Principal, Refusal};
+use syncline_api::{DecideRequest, InterventionRequest, Principal, Refusal};
 
 use super::StallError;
 use super::stage::DemoStage;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use secrecy::SecretString;
-use syncline_base::api::Operate;
+use syncline_api::Operate;
 use syncline_base::clock::SystemClock;
 use syncline_base::config::Settings;
 use syncline_node::integration::{self, Files, Integration};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
-use syncline_base::api::{EntityInfo, Operate, Refusal};
+use syncline_api::{EntityInfo, Operate, Refusal};
 
 use super::stage::DemoStage;
 use super::{Expectation, StallError};

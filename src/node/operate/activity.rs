@@ -15,7 +15,7 @@ use syncline_actors::process::CONNECTION;
 use syncline_actors::record::Record;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{ActivityList, ActivityQuery, OperateActivity, PersonActivity, Principal, Refusal};
+use syncline_api::{ActivityList, ActivityQuery, OperateActivity, PersonActivity, Principal, Refusal};
 use syncline_base::clock::seed;
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, Priority};

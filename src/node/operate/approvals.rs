@@ -9,9 +9,9 @@ use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::Redactor;
 use syncline_actors::value::Value;
-use syncline_base::api::{
-    self, Approval, ApprovalRequest, ApprovalVerdict, Approvals, OperateApprovals, Principal, ProposedValue,
-    Refusal, Side, to_raw_json,
+use syncline_api::{
+    self as api, Approval, ApprovalRequest, ApprovalVerdict, Approvals, OperateApprovals, Principal,
+    ProposedValue, Refusal, Side, to_raw_json,
 };
 use syncline_journal::ExceptionFilter;
 

@@ -11,7 +11,7 @@ use syncline_actors::id::EntityId;
 use syncline_actors::mask::MASKED;
 use syncline_actors::record::Record;
 use syncline_actors::value::Value;
-use syncline_base::api::{DecideRequest, MessageOutcome, Principal, Refusal};
+use syncline_api::{DecideRequest, MessageOutcome, Principal, Refusal};
 use syncline_base::codec;
 
 use super::{OperationsService, paging, parse_argument, parse_exception_id, refuse_as_busy, store_refusal};

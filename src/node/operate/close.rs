@@ -11,7 +11,7 @@ use syncline_actors::figures::{PeriodComparison, day_of};
 use syncline_actors::id::EntityId;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{CloseChecklist, CloseItem, ClosePart, CloseSum, DayRange, Refusal};
+use syncline_api::{CloseChecklist, CloseItem, ClosePart, CloseSum, DayRange, Refusal};
 use syncline_journal::JournalHead;
 
 use super::{OperationsService, store_refusal, to_refusal};

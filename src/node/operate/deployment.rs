@@ -8,9 +8,7 @@ use syncline_actors::id::NodeId;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::api::{
-    AppliedIntegration, DeployRequest, PackedFiles, Principal, Refusal, RunningIntegration,
-};
+use syncline_api::{AppliedIntegration, DeployRequest, PackedFiles, Principal, Refusal, RunningIntegration};
 
 use super::{OperationsService, store_refusal, to_refusal};
 use crate::deployment;

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use syncline_actors::approval::ProposedChange;
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
-use syncline_base::api::{
+use syncline_api::{
     ComparedSystem, OperateDifferences, Principal, Refusal, Side, TakeSideOutcome, TakeSideRequest,
 };
 

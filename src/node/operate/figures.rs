@@ -11,7 +11,7 @@ use syncline_actors::figures::{
     DurationHistogram, Fact, Figures, MilestoneCounts, MilestoneFigures, Period, PeriodComparison,
 };
 use syncline_actors::process::{BUILTIN, Milestone, Process};
-use syncline_base::api::{
+use syncline_api::{
     CloseChecklist, DayCount, DayRange, FigureQuery, FigureReport, FigureUnit, MapState, NOW, Operate as _,
     OperateFigures, ProcessFigure, ProcessFigures, ProcessMap, ProcessMapStep, Refusal, StateCountInfo,
 };

@@ -2,7 +2,7 @@
 
 use syncline_actors::blob::BlobRef;
 use syncline_actors::id::EntityId;
-use syncline_base::api::Refusal;
+use syncline_api::Refusal;
 use syncline_base::blobs::{BlobError, BlobStream};
 
 use super::{OperationsService, to_refusal};

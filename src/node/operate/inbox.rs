@@ -9,8 +9,8 @@ use syncline_actors::id::EntityId;
 use syncline_actors::inbox::{Amounts, CauseTotals, InboxOverview, OverviewQuery, RowSortKey};
 use syncline_actors::time::Timestamp;
 use syncline_actors::triage::{Snooze, TriageChange};
-use syncline_base::api::{
-    self, ExceptionQuery, MessageOutcome, NOBODY, OperateInbox, Principal, Refusal, TriageRequest,
+use syncline_api::{
+    self as api, ExceptionQuery, MessageOutcome, NOBODY, OperateInbox, Principal, Refusal, TriageRequest,
 };
 
 use super::{OperationsService, parse_exception_id, query_checks, store_refusal, view};

@@ -7,8 +7,8 @@ use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::notice::{AnswerCall, ButtonClick};
 use syncline_actors::value::Value;
-use syncline_base::api::{
-    self, DecideRequest, InterventionRequest, LinkedException, MessageOutcome, OperateLinks, PROPOSED,
+use syncline_api::{
+    self as api, DecideRequest, InterventionRequest, LinkedException, MessageOutcome, OperateLinks, PROPOSED,
     Principal, Refusal,
 };
 use syncline_base::clock::seed;

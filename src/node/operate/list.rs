@@ -10,7 +10,7 @@ use syncline_actors::inbox::{Amount, ExactDecimal};
 use syncline_actors::process::BUILTIN;
 use syncline_actors::rights::Sight;
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{Money, RecordList, RecordQuery, Refusal};
+use syncline_api::{Money, RecordList, RecordQuery, Refusal};
 use syncline_journal::JournalHead;
 use tokio::time::Instant;
 

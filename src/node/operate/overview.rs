@@ -8,7 +8,7 @@ use syncline_actors::id::EntityId;
 use syncline_actors::mask::Redactor;
 use syncline_actors::process::route::list_steps;
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{Operate as _, RecordOverview, Refusal, RouteStepInfo};
+use syncline_api::{Operate as _, RecordOverview, Refusal, RouteStepInfo};
 use syncline_base::codec;
 
 use super::{OperationsService, masking, paging, store_refusal};

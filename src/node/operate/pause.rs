@@ -2,7 +2,7 @@
 
 use syncline_actors::document::parse_duration;
 use syncline_actors::time::Timestamp;
-use syncline_base::api::{self, Principal, Refusal};
+use syncline_api::{self as api, Principal, Refusal};
 use syncline_outbox::ConnectorStatus;
 
 use super::{OperationsService, store_refusal, view};

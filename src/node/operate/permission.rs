@@ -7,7 +7,7 @@ use syncline_actors::decision::ExceptionClass;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::rights::ActionKind;
-use syncline_base::api::{self, Principal, Refusal};
+use syncline_api::{self as api, Principal, Refusal};
 use syncline_base::guard::require_role;
 
 use super::super::rights::{CANCEL, Intent, find_lowest_role, name_choice};

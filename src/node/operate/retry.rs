@@ -9,7 +9,7 @@ use syncline_actors::envelope::{Body, Command, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::Redactor;
 use syncline_actors::value::Value;
-use syncline_base::api::{self, MessageOutcome, Principal, Refusal, ReopenedException};
+use syncline_api::{self as api, MessageOutcome, Principal, Refusal, ReopenedException};
 use syncline_base::deliver::{Deliver as _, Priority, Reply};
 use syncline_base::telemetry;
 use syncline_host as host;

@@ -9,7 +9,7 @@ use syncline_actors::id::EntityId;
 use syncline_actors::mask::{Mask, Redactor};
 use syncline_actors::search::SearchQuery;
 use syncline_actors::value::Value;
-use syncline_base::api::{FoundRecord, Refusal, SearchResults};
+use syncline_api::{FoundRecord, Refusal, SearchResults};
 use syncline_journal::{self as journal, IndexRow};
 
 use super::{OperationsService, masking, parse_exception_id, store_refusal, to_refusal};

@@ -13,7 +13,7 @@ use syncline_actors::outbox::ExceptionRow;
 use syncline_actors::process::BUILTIN;
 use syncline_actors::rights::{ActionKind, Sight};
 use syncline_actors::value::Value;
-use syncline_base::api::{Principal, Refusal};
+use syncline_api::{Principal, Refusal};
 use syncline_host::{BALANCE, DEPLOYMENT, POLL, QUARANTINE, RECONCILE, UPKEEP};
 use syncline_journal::{ExceptionFilter, JournalHead, next_page_start};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::process::CONNECTION;
-use syncline_base::api::{self, Principal, Refusal};
+use syncline_api::{self as api, Principal, Refusal};
 use syncline_outbox::{ConnectorStatus, SignInError};
 
 use super::OperationsService;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
-use syncline_base::api::{ComparedSystem, RecordDifference, Side};
+use syncline_api::{ComparedSystem, RecordDifference, Side};
 use syncline_base::deliver::DeliverError;
 
 use super::compare::{self, Correction, RecordComparison};

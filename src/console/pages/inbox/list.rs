@@ -1,7 +1,7 @@
 //! The list of the inbox: views, filter, and the exceptions of each cause.
 
 use maud::{Markup, html};
-use syncline_base::api::{CauseGroup, ExceptionInfo, ExceptionQuery, Inbox, ME, NOBODY, TriageInfo};
+use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery, Inbox, ME, NOBODY, TriageInfo};
 
 use super::format::{
     distinguish, format_age, format_count, format_number, format_sums, initials, money, problem_start,

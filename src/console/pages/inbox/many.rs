@@ -7,7 +7,7 @@ use axum::extract::Form;
 use futures::{StreamExt as _, stream};
 use maud::{Markup, html};
 use serde_json::value::RawValue;
-use syncline_base::api::{
+use syncline_api::{
     DecideRequest, DecisionChoice, EntityInfo, ExceptionInfo, InputField, InterventionRequest, MessageOutcome,
 };
 use syncline_base::clock::{Moment, SystemClock};
@@ -404,7 +404,7 @@ impl BulkResults {
 
 #[cfg(test)]
 mod tests {
-    use syncline_base::api::ReopenedException;
+    use syncline_api::ReopenedException;
 
     use super::*;
 

@@ -6,7 +6,7 @@ use axum::extract::Form;
 use maud::{Markup, html};
 use serde::Deserialize;
 use syncline_actors::outbox::QUARANTINE;
-use syncline_base::api::{CauseGroup, ExceptionInfo, ExceptionQuery};
+use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery};
 use syncline_base::problem::HttpProblem;
 
 use super::format::{format_age, format_count, format_number};

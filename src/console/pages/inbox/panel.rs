@@ -1,7 +1,7 @@
 //! The panel beside the list: one exception with its form, its triage, and how far its record has come.
 
 use maud::{Markup, html};
-use syncline_base::api::{EntityInfo, ExceptionInfo};
+use syncline_api::{EntityInfo, ExceptionInfo};
 
 use super::list::{render_marks, render_triage_fields};
 use crate::pages::approvals;

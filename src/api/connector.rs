@@ -1,0 +1,113 @@
+//! Connectors: their state, their pauses and people's sign-ins to their systems.
+
+use serde::{Deserialize, Serialize};
+
+use super::ServiceClassInfo;
+
+/// The current state of a connector.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ConnectorInfo {
+    /// Its name.
+    pub name: String,
+    /// Its display name.
+    pub title: String,
+    /// The team responsible for it.
+    pub owner: String,
+    /// The service class: urgency, importance and failure tolerance.
+    #[serde(default)]
+    pub class: ServiceClassInfo,
+    /// True if an urgent call has waited longer than its class tolerates.
+    #[serde(default)]
+    pub late: bool,
+    /// True if an operator has paused it.
+    pub paused: bool,
+    /// The id of the proposed change, if it is paused or resumed only when a second person approves.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<String>,
+    /// The operator who paused it, and the reason.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_by: Option<String>,
+    /// The time at which it resumes by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_until: Option<String>,
+    /// The state of its circuit breaker: `closed`, `open` or `trying`.
+    pub breaker: String,
+    /// Calls in flight from this node.
+    pub in_flight: usize,
+    /// This node's share of the concurrent calls that all nodes together may make.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slots: Option<u32>,
+    /// Effects queued in the store.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u64>,
+    /// Queued effects that are not urgent: those of batches, polls and reconciliation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub patient: Option<u64>,
+    /// The time at which the oldest urgent effect was first due.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest: Option<String>,
+    /// Until when the system has asked for no calls (`Retry-After`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub throttled_until: Option<String>,
+    /// The sign-in, if the system needs a person.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sign_in: Option<SignInStatus>,
+}
+
+/// The sign-in of a person to a system.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignInStatus {
+    /// `missing`, `connected`, `ends_soon`, `refused`, or `unknown` if it cannot be read now.
+    pub state: String,
+    /// The person who signed in last.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub by: Option<String>,
+    /// The number of sign-ins.
+    pub sign_ins: u64,
+    /// The time at which the sign-in ends, unless it is renewed before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ends_at: Option<String>,
+    /// The reason why it does not work, and what to do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trouble: Option<String>,
+}
+
+impl SignInStatus {
+    /// Returns the status of a connector without a sign-in.
+    pub fn missing() -> Self {
+        Self { state: "missing".to_owned(), ..Self::default() }
+    }
+
+    /// Returns true if no call works until somebody signs in.
+    pub fn needs_person(&self) -> bool {
+        matches!(&*self.state, "missing" | "refused")
+    }
+}
+
+/// The page at which a person signs in to a system.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignInPage {
+    /// The address to open.
+    pub url: String,
+    /// Until when it works.
+    pub until: String,
+}
+
+/// The body of `POST /v1/connectors/{name}/pause`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PauseRequest {
+    /// The reason; shown to everybody, and written to the log.
+    pub reason: String,
+    /// The time at which the connector resumes by itself: a time (RFC 3339), a date, or a duration such as `2h`. None: when somebody resumes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
+}
+
+/// The body of `POST /v1/connectors/{name}/resume`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ResumeRequest {
+    /// The reason; written to the log.
+    pub reason: String,
+}

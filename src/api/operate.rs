@@ -1,0 +1,140 @@
+//! [`Operate`]: the operations behind the routes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use syncline_actors::blob::BlobRef;
+use syncline_actors::id::EntityId;
+use syncline_actors::time::Timestamp;
+use syncline_base::blobs::BlobStream;
+
+use super::{
+    AcceptLossRequest, Board, ClockConfirmation, ClusterInfo, ConnectorInfo, DecideRequest, DeployRequest,
+    DriftReport, EntityInfo, EntitySummary, ExceptionInfo, ExceptionQuery, InterventionRequest,
+    MessageOutcome, MigrationRequest, OperateActivity, OperateApprovals, OperateDifferences, OperateFigures,
+    OperateInbox, OperateLinks, OverrideRequest, PackedFiles, Page, PauseRequest, Permission,
+    PermissionRequest, Principal, ReconcileRequest, Reconciliation, RecordList, RecordOverview, RecordQuery,
+    Refusal, RunningIntegration, SearchResults, SignInPage, SourceBalance, SourceDetails, StoreInfo,
+    TimelineEntry,
+};
+
+/// The operations behind the API. The node implements them; `console` serves them.
+#[async_trait]
+pub trait Operate:
+    OperateInbox + OperateApprovals + OperateActivity + OperateFigures + OperateLinks + OperateDifferences
+{
+    /// Returns the same operations, limited to the records that `who` may see; `None` if the rights hide nothing from them. A caller who is
+    /// not known sees no records.
+    fn as_seen_by(&self, who: Option<&Principal>) -> Option<Arc<dyn Operate>>;
+    /// Returns an entity's current state, including every acknowledged message.
+    async fn entity(&self, id: &EntityId) -> Result<EntityInfo, Refusal>;
+    /// Opens the file with this hash, if a field of the entity refers to it and is not masked.
+    async fn open_file(&self, id: &EntityId, hash: &str) -> Result<(BlobRef, BlobStream), Refusal>;
+    /// Returns an entity with its path through the process and its counterparts in other systems.
+    async fn overview(&self, id: &EntityId) -> Result<RecordOverview, Refusal>;
+    /// Returns at most `limit` records of an entity, starting at `from` (the first is 1). Returns fewer if they are large; see `next`.
+    async fn timeline(&self, id: &EntityId, from: u64, limit: usize) -> Result<Page<TimelineEntry>, Refusal>;
+    /// Returns the same records as stored frames in base64, for programs that replay them. Nothing in them is masked.
+    async fn records(&self, id: &EntityId, from: u64, limit: usize) -> Result<Page<String>, Refusal>;
+    /// Lists the entities of a kind by key, starting after `after`.
+    async fn entities(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<EntitySummary>, Refusal>;
+    /// Lists records by process, state and age, the last changed first, with their total.
+    async fn list(&self, query: &RecordQuery) -> Result<RecordList, Refusal>;
+    /// Finds entities by a number, a name or an id, from the fields that their processes mark with `search: true`.
+    async fn search(&self, text: &str, limit: usize) -> Result<SearchResults, Refusal>;
+    /// Lists open exceptions. Returns fewer than requested if they are large; see `next`.
+    async fn exceptions(&self, query: &ExceptionQuery) -> Result<Page<ExceptionInfo>, Refusal>;
+    /// Takes one of the choices that a hold offers.
+    async fn decide(&self, who: &Principal, ask: DecideRequest) -> Result<MessageOutcome, Refusal>;
+    /// Retries an exception.
+    async fn retry(
+        &self,
+        who: &Principal,
+        intervention: InterventionRequest,
+    ) -> Result<MessageOutcome, Refusal>;
+    /// Marks an exception as done.
+    async fn resolve(
+        &self,
+        who: &Principal,
+        intervention: InterventionRequest,
+    ) -> Result<MessageOutcome, Refusal>;
+    /// Moves an instance to another version of its process.
+    async fn migrate(&self, who: &Principal, migration: MigrationRequest) -> Result<MessageOutcome, Refusal>;
+    /// Checks whether `who` may perform an action, and explains why.
+    async fn check_permission(&self, who: &Principal, ask: &PermissionRequest)
+    -> Result<Permission, Refusal>;
+    /// Removes from `exceptions` the choices that `who` may not take, so that pages do not offer them.
+    async fn hide_forbidden_choices(&self, who: &Principal, exceptions: &mut [ExceptionInfo]);
+    /// Returns the ways in which messages differ from their schemas.
+    async fn drift(&self) -> Result<DriftReport, Refusal>;
+    /// Lists all sources.
+    async fn sources(&self) -> Result<Page<SourceDetails>, Refusal>;
+    /// Returns the message counts of each source.
+    async fn balance(&self) -> Result<Page<SourceBalance>, Refusal>;
+    /// Starts a reconciliation, and returns the ids of its runs.
+    async fn reconcile(&self, who: &Principal, ask: ReconcileRequest) -> Result<Page<String>, Refusal>;
+    /// Lists the newest reconciliation runs.
+    async fn reconciliations(&self, limit: usize) -> Result<Page<Reconciliation>, Refusal>;
+    /// Returns one run, however many are newer. `run` is the key of its entity, `reconcile/<run>`.
+    async fn reconciliation(&self, run: &str) -> Result<Reconciliation, Refusal>;
+    /// Lists all connectors.
+    async fn connectors(&self) -> Result<Page<ConnectorInfo>, Refusal>;
+    /// Pauses a connector. Meanwhile its calls queue in the store.
+    async fn pause(
+        &self,
+        who: &Principal,
+        connector: &str,
+        ask: &PauseRequest,
+    ) -> Result<ConnectorInfo, Refusal>;
+    /// Resumes a connector.
+    async fn resume(&self, who: &Principal, connector: &str, reason: &str) -> Result<ConnectorInfo, Refusal>;
+    /// Returns the address at which a person signs in to the system of a connector.
+    async fn begin_sign_in(&self, who: &Principal, connector: &str) -> Result<SignInPage, Refusal>;
+    /// Completes a sign-in with the parameters that the system sent back, and returns the system's name. Anybody may call it: a sign-in that
+    /// was not begun here changes nothing.
+    async fn finish_sign_in(&self, answer: &BTreeMap<String, String>) -> Result<String, Refusal>;
+    /// Stores that a person has signed out, so that all nodes refuse the session until it would have ended anyway.
+    async fn revoke_session(&self, id: &str, until: Timestamp) -> Result<(), Refusal>;
+    /// Returns the counts of all processes, and their remaining error budgets.
+    async fn board(&self) -> Result<Board, Refusal>;
+    /// Returns the nodes that share the store.
+    async fn cluster(&self) -> Result<ClusterInfo, Refusal>;
+    /// Stores an admin's override for the cluster.
+    async fn set_override(&self, who: &Principal, order: OverrideRequest) -> Result<ClusterInfo, Refusal>;
+    /// Lets a suspect shard accept messages again, with the data that is left.
+    async fn accept_data_loss(
+        &self,
+        who: &Principal,
+        acceptance: AcceptLossRequest,
+    ) -> Result<ClusterInfo, Refusal>;
+    /// Returns the state of the store: its damage, and whether old data is deleted.
+    async fn store(&self) -> Result<StoreInfo, Refusal>;
+    /// Resumes the deletion of old data, after an admin has confirmed the date.
+    async fn confirm_clock(
+        &self,
+        who: &Principal,
+        confirmation: ClockConfirmation,
+    ) -> Result<StoreInfo, Refusal>;
+    /// Streams a consistent copy of the whole store, which `syncline store backup` makes a store of again.
+    async fn backup(&self, who: &Principal) -> Result<Backup, Refusal>;
+    /// Returns which integration the nodes run.
+    async fn integration(&self) -> Result<RunningIntegration, Refusal>;
+    /// Returns the files of the integration that this node runs.
+    async fn integration_files(&self, who: &Principal) -> Result<PackedFiles, Refusal>;
+    /// Changes which integration all nodes run. They follow one after the other, after this returns.
+    async fn deploy(&self, who: &Principal, ask: DeployRequest) -> Result<RunningIntegration, Refusal>;
+    /// Returns an error with the reason if the node could not acknowledge a message now.
+    async fn ready(&self) -> Result<(), String>;
+    /// Returns the metrics in the text format of Prometheus.
+    async fn metrics(&self) -> String;
+}
+
+/// The parts of a backup, as they are made.
+pub type Backup =
+    futures::stream::BoxStream<'static, Result<bytes::Bytes, Box<dyn std::error::Error + Send + Sync>>>;

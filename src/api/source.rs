@@ -1,0 +1,96 @@
+//! Sources: their state, and the balance of their messages.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::ServiceClassInfo;
+
+/// The current state of a source.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct SourceDetails {
+    /// Its name.
+    pub name: String,
+    /// Its display name.
+    pub title: String,
+    /// The team responsible for it.
+    pub owner: String,
+    /// The team's contact for urgent cases.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub escalate: String,
+    /// The service class: urgency, importance and failure tolerance.
+    #[serde(default)]
+    pub class: ServiceClassInfo,
+    /// True if it sends webhooks to `/hooks/<name>`.
+    pub sends: bool,
+    /// The declared format of its files, as in `batch.format`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<FileFormat>,
+    /// The state of its polling, if it is polled or read from a queue.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub poll: Option<PollState>,
+    /// Messages that the answering node has ignored since its start because the source's file says so, by type.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ignored: BTreeMap<String, u64>,
+}
+
+/// The format of the CSV files of a source.
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileFormat {
+    /// The character between cells, if it is declared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delimiter: Option<char>,
+    /// The encoding, if it is declared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encoding: Option<String>,
+    /// Lines before the column names.
+    #[serde(default)]
+    pub skip: u32,
+}
+
+/// The state of a source that is polled, or whose queue is read.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct PollState {
+    /// The operation that is called, `connector.operation`, or the queue that is read, `connector: queue`.
+    pub call: String,
+    /// The polling schedule; `always` for a queue.
+    pub schedule: String,
+    /// The connector whose queue is read, if it is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broker: Option<String>,
+    /// The broker's word for the queue: `queue`, `topic`, `stream`, `subscription` or `replication slot`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub queue_kind: Option<String>,
+    /// The state of the entity `poll/<source>`; empty before the first poll. For a queue: `reading`, `not read` or `paused`.
+    pub status: String,
+    /// True if it has failed for longer than its class tolerates.
+    pub late: bool,
+    /// Cursor, run and counts of the last poll.
+    pub fields: BTreeMap<String, String>,
+}
+
+/// The message counts of one source over all nodes. When nothing is missing and no sender waits for an answer,
+/// received = applied + ignored + rejected + quarantined + open + duplicate.
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SourceBalance {
+    /// The source; `api` and `events` for clients of the API.
+    pub source: String,
+    /// Messages answered with success.
+    pub received: u64,
+    /// Journaled, and applied.
+    pub applied: u64,
+    /// Journaled, but ignored by their entity.
+    pub ignored: u64,
+    /// Journaled, but rejected by their entity.
+    pub rejected: u64,
+    /// Not understood, and kept in quarantine.
+    pub quarantined: u64,
+    /// Deferred by their entity.
+    pub open: u64,
+    /// Received before.
+    pub duplicate: u64,
+    /// Answered with success but not in the journal: lost.
+    pub missing: u64,
+    /// Journaled but not answered: the sender was gone, or gets the answer when it retries.
+    pub unanswered: u64,
+}
