@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use syncline_actors::document::suggest;
-use syncline_node::integration::{self, Files};
+use syncline_integration::{self as integration, Files};
 
 use super::output::{Printer, note};
 use super::{CliError, config_dir, init};

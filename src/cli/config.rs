@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use syncline_api::{DeployRequest, PackedFiles, RunningIntegration};
-use syncline_node::integration::{Integration, package};
+use syncline_integration::{Integration, package};
 
 use super::client::{Client, NodeOptions};
 use super::diff::{self, DiffReport};

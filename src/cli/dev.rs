@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use syncline_base::config::{Settings, StoreKind};
-use syncline_node::integration::{self, Files, Integration};
+use syncline_integration::{self as integration, Files, Integration};
 use syncline_node::{Machine, Node, SavedSignIns};
 
 use super::output::{Printer, note};

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use syncline_node::integration::{self, Files, Integration, IntegrationDiff, compare_integrations};
+use syncline_integration::{self as integration, Files, Integration, IntegrationDiff, compare_integrations};
 
 use super::CliError;
 use super::journals::{JournalOptions, JournalOrigin};

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use syncline_node::integration::{self, Files};
+use syncline_integration::{self as integration, Files};
 
 use super::output::{Printer, note};
 use super::{CliError, config_dir, schema};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::json;
 use syncline_actors::document::{Problems, Severity};
-use syncline_node::integration::{self, LoadOutcome};
+use syncline_integration::{self as integration, LoadOutcome};
 
 use super::output::Printer;
 use super::paint::Style;

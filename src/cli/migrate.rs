@@ -16,7 +16,7 @@ use syncline_actors::schema::sort_versions;
 use syncline_actors::value::Value;
 use syncline_api::{self as api, EntityInfo, EntitySummary, MessageOutcome, Page};
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_node::integration;
+use syncline_integration as integration;
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;

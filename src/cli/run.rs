@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use syncline_base::config::{Settings, environment};
 use syncline_base::telemetry;
-use syncline_node::integration::{self, Files, Integration};
+use syncline_integration::{self as integration, Files, Integration};
 use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 

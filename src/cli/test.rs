@@ -10,7 +10,7 @@ use syncline_actors::cases::{self, CaseFailure as Failed, CaseResult, Coverage};
 use syncline_actors::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::rights;
-use syncline_node::integration::{self, Integration};
+use syncline_integration::{self as integration, Integration};
 
 use super::lint::plural;
 use super::output::Printer;

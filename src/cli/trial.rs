@@ -10,7 +10,7 @@ use serde_json::json;
 use serde_json::value::RawValue;
 use syncline_actors::value::Value;
 use syncline_base::clock::SystemClock;
-use syncline_node::integration;
+use syncline_integration as integration;
 use syncline_node::wires::SystemWire;
 use syncline_outbox::contract::Setting;
 use syncline_outbox::read_reference;

@@ -15,7 +15,7 @@ use syncline_ingress::preset::Presets;
 use syncline_ingress::sign::{SignatureParts, Signer, identity_headers};
 use syncline_ingress::source::SourceDef;
 use syncline_ingress::verify::{KeyAddress, RawRequest, Secret, Verifier, VerifyError, VerifyStep};
-use syncline_node::integration;
+use syncline_integration as integration;
 use syncline_node::senders::SenderClient;
 use syncline_outbox::wire::HttpWire;
 

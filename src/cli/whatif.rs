@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::whatif::{self, DifferenceGroup, WhatIfSummary};
-use syncline_node::integration;
+use syncline_integration as integration;
 
 use super::CliError;
 use super::journals::{JournalOptions, JournalOrigin};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use syncline_base::clock::SharedClock;
 use syncline_ingress::Ingress;
+use syncline_integration::Integration;
 use syncline_journal::{Error, SharedJournal};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -15,7 +16,6 @@ use super::polls::PollScheduler;
 use super::queues::QueueConsumers;
 use super::reconcile::Reconciler;
 use super::results::ResultRouter;
-use crate::integration::Integration;
 
 /// The background components. Created before ingress and delivery, and started after them.
 #[derive(Debug)]

@@ -11,11 +11,10 @@ use syncline_encodings::{BinarySchema, DecodedMessage, Error, split_schema_id};
 use syncline_ingress::Ingress;
 use syncline_ingress::decode::{DecodeFailure, EncodedMessage, MessageDecoder, SCHEMA_TYPE};
 use syncline_ingress::source::EncodingRule;
+use syncline_integration::{Files, compile_schema_file};
 use syncline_outbox::Dispatcher;
 use syncline_outbox::registry::{RegistryError, SchemaRegistry};
 use syncline_outbox::wire::Wire;
-
-use super::integration::{Files, compile_schema_file};
 
 mod keys;
 

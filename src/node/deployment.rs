@@ -23,12 +23,12 @@ use syncline_base::clock::SharedClock;
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_host::DEPLOYMENT;
+use syncline_integration::{Files, package};
 use syncline_journal::{Error, History, SharedJournal};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::cluster::{ClusterMembership, Router};
-use super::integration::{Files, package};
 
 /// Interval for polling the store.
 const EVERY: Duration = Duration::from_secs(1);

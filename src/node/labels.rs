@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use syncline_actors::process::Process;
 use syncline_base::telemetry::zero::{ConnectorLabels, Labels, ProcessLabels, SourceLabels};
 use syncline_ingress::source::SourceDef;
+use syncline_integration::Integration;
 use syncline_outbox::contract::ConnectorDef;
-
-use crate::integration::Integration;
 
 /// Lists the names in `integration` that appear as labels. Old versions of a process count: instances still live under them.
 pub(super) fn collect_labels(integration: &Integration) -> Labels {

@@ -31,13 +31,12 @@ use syncline_console as console;
 use syncline_host::timer::{self, TimerDriver};
 use syncline_host::{self as host, Host, HostConfig, HostDeps, WorkHints};
 use syncline_ingress::{self as ingress, Ingress};
+use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use syncline_outbox::wire::Wire;
 use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::task::JoinHandle;
-
-use crate::integration::Integration;
 
 mod access;
 mod approvals;
@@ -53,7 +52,6 @@ mod drift;
 mod forms;
 mod inbox;
 mod indexer;
-pub mod integration;
 mod join;
 mod labels;
 mod links;
@@ -96,6 +94,7 @@ use senders::SenderClient;
 use shards::ShardAcquisition;
 pub use sign_ins::SavedSignIns;
 pub use store::DataDirectory;
+pub use syncline_integration as integration;
 use systems::SystemCatalog;
 pub use traces::TraceExporter;
 

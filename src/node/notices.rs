@@ -18,11 +18,11 @@ use syncline_api::{self as api, ExceptionQuery, Operate};
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_host::{Host, NOTICE};
+use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::integration::Integration;
 use crate::links::{DecisionLinks, NoticeRecipient};
 
 /// Shortest and longest time between two polls of the exceptions.

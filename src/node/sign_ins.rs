@@ -6,9 +6,8 @@ use syncline_actors::process::CONNECTION;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::deliver::{Deliver, Priority};
+use syncline_integration::Integration;
 use syncline_journal::{Error, History, SharedJournal};
-
-use crate::integration::Integration;
 
 /// The data of the event `connection.opened`.
 const FIELDS: [&str; 10] = [

@@ -24,10 +24,6 @@ use broker::BrokerClients;
 #[cfg(feature = "kafka")]
 pub use syncline_brokers::kafka::wait_for_clients;
 
-/// The reason why this program cannot reach Kafka, and the fix; `None` if it can.
-pub(crate) const KAFKA_MISSING: Option<[&str; 2]> =
-    if cfg!(feature = "kafka") { None } else { Some(broker::NO_KAFKA) };
-
 /// The client for all systems.
 #[derive(Debug)]
 pub struct SystemWire {

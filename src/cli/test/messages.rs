@@ -11,7 +11,7 @@ use syncline_actors::reading;
 use syncline_actors::value::Value;
 use syncline_ingress::rehearse::rehearse;
 use syncline_ingress::source::SourceDef;
-use syncline_node::integration::Integration;
+use syncline_integration::Integration;
 
 /// A case of a test file.
 struct MessageCase {

@@ -9,7 +9,7 @@ use secrecy::SecretString;
 use syncline_api::Operate;
 use syncline_base::clock::SystemClock;
 use syncline_base::config::Settings;
-use syncline_node::integration::{self, Files, Integration};
+use syncline_integration::{self as integration, Files, Integration};
 use syncline_node::{Node, NodeDeps, ReferenceResolver};
 use tokio::sync::RwLock;
 

@@ -9,10 +9,10 @@ use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{AppliedIntegration, DeployRequest, PackedFiles, Principal, Refusal, RunningIntegration};
+use syncline_integration::{self as integration, Integration, package};
 
 use super::{OperationsService, store_refusal, to_refusal};
 use crate::deployment;
-use crate::integration::{self, Integration, package};
 
 /// The name of this action's subject in `rights`.
 const WHAT: &str = "integration";

@@ -2,6 +2,8 @@
 
 use serde_json::json;
 use syncline_brokers::Error;
+#[cfg(not(feature = "kafka"))]
+use syncline_integration::NO_KAFKA;
 use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::queue::{QueueOptions, QueueReader};
 use syncline_outbox::wire::{WireError, WireRequest, WireResponse};
@@ -11,12 +13,6 @@ use super::amqp::{self, AmqpClient};
 use super::kafka::{self, KafkaClient};
 use super::nats::{self, NatsClient};
 use super::to_response;
-
-/// The error of a program without the feature `kafka`, and its fix.
-pub(super) const NO_KAFKA: [&str; 2] = [
-    "this program was built without Kafka",
-    "use the container image, or build it with `cargo build --release --features kafka`",
-];
 
 /// The clients for message brokers.
 #[derive(Debug, Default)]

@@ -9,14 +9,18 @@ use syncline_outbox::broker::BrokerKind;
 use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
-use crate::wires::KAFKA_MISSING;
+
+/// The error of a program without the feature `kafka`, and its fix.
+pub const NO_KAFKA: [&str; 2] = [
+    "this program was built without Kafka",
+    "use the container image, or build it with `cargo build --release --features kafka`",
+];
 
 impl Loader<'_> {
     /// Warns if this program has no client for the connector. It is no error, because another program may run the integration.
     pub(super) fn check_client(&self, connector: &ConnectorDef, file: &YamlNode) {
-        if let Some([message, fix]) = KAFKA_MISSING
-            && connector.broker_kind() == Some(BrokerKind::Kafka)
-        {
+        if !cfg!(feature = "kafka") && connector.broker_kind() == Some(BrokerKind::Kafka) {
+            let [message, fix] = NO_KAFKA;
             Item::at(file.get("base_url").unwrap_or(file), "base_url", self.reader).warn(message, fix);
         }
     }

@@ -113,7 +113,7 @@ impl Loader<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::integration::tests::problems_with;
+    use crate::loader::tests::problems_with;
 
     #[test]
     fn what_a_receiver_needs_and_does_not_get_is_reported() {

@@ -8,7 +8,8 @@ use syncline_encodings::{BinarySchema, Error, SchemaLanguage, SchemaText};
 use syncline_ingress::source::{EncodingRule, SourceDef};
 use syncline_outbox::contract::{BodyTemplate, ConnectorDef, OutgoingSchema};
 
-use super::{Files, Loader};
+use super::Loader;
+use crate::files::Files;
 
 /// Returns the files with Avro or Protobuf, each with its path below `schemas/` and its language.
 fn list_schema_files(files: &Files) -> impl Iterator<Item = (&str, SchemaLanguage, &String)> {
@@ -18,7 +19,7 @@ fn list_schema_files(files: &Files) -> impl Iterator<Item = (&str, SchemaLanguag
 }
 
 /// Compiles the file at `path` below `schemas/`; `None` if there is none. Protobuf may import the other files by such paths.
-pub(crate) fn compile_schema_file(files: &Files, path: &str) -> Option<Result<BinarySchema, Error>> {
+pub fn compile_schema_file(files: &Files, path: &str) -> Option<Result<BinarySchema, Error>> {
     let (_, language, text) = list_schema_files(files).find(|(name, ..)| *name == path)?;
     let imports: Vec<_> = list_schema_files(files)
         .filter(|(_, other, _)| language == SchemaLanguage::Protobuf && *other == language)

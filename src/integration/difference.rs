@@ -10,8 +10,8 @@ use syncline_actors::table::Table;
 use syncline_actors::value::{SmolStr, Value};
 use syncline_ingress::source::{MessageRule, SourceDef};
 
-use super::schema_versions::version_pointers;
 use super::{Files, Integration};
+use crate::loader::version_pointers;
 
 /// One change between two integrations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -134,7 +134,7 @@ impl IntegrationDiff {
                 Some("rights" | "people") => ": check who may see and do what",
                 Some("streams") if !name.ends_with(".test.yaml") => ": check what its subscribers get",
                 Some("migrations") => "",
-                _ if super::is_binary_schema(name) => {
+                _ if crate::files::is_binary_schema(name) => {
                     ": check that senders and receivers use the same schema"
                 }
                 _ => continue,

@@ -10,9 +10,7 @@ use syncline_databases::check::{
 use syncline_outbox::contract::{ConnectorDef, Setting};
 
 use super::Loader;
-
-/// The folder of the files that describe databases.
-pub(super) const DATABASES: &str = "databases";
+use crate::files::DATABASES;
 
 /// The checks of one connector's statements, for one kind of database.
 struct StatementChecker<'c> {

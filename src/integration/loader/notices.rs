@@ -11,7 +11,8 @@ use syncline_base::secret::SecretRef;
 use syncline_ingress::source::SourceDef;
 use syncline_outbox::contract::ConnectorDef;
 
-use super::{Integration, Loader};
+use super::Loader;
+use crate::Integration;
 
 impl Integration {
     /// Returns the teams that the definitions name as owners, each with where it is reached.

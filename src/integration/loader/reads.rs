@@ -198,7 +198,7 @@ fn item_schema(list: &Schema) -> &Schema {
 
 #[cfg(test)]
 mod tests {
-    use crate::integration::tests::{problems, problems_with};
+    use crate::loader::tests::{problems, problems_with};
 
     const CRM: &str = "sources/crm.yaml";
 

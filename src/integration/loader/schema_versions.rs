@@ -8,7 +8,8 @@ use syncline_actors::schema::{Finding, Schema, check_compatibility, compare_vers
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::{MessageRule, SourceDef};
 
-use super::{Files, Loader};
+use super::Loader;
+use crate::files::Files;
 
 impl Loader<'_> {
     /// Reports misspelt schema keywords. A validator ignores them, so nobody would notice.
@@ -119,7 +120,7 @@ pub fn find_incompatibilities(meaning: &MessageRule, schemas: &Schemas) -> Vec<F
 }
 
 /// Returns the JSON pointers to a message's version number, which differs between versions by design.
-pub(super) fn version_pointers(meaning: &MessageRule) -> Vec<String> {
+pub(crate) fn version_pointers(meaning: &MessageRule) -> Vec<String> {
     let references =
         meaning.version.as_ref().map(syncline_actors::expr::Expr::references).unwrap_or_default();
     let of_body = references.iter().filter(|path| path.first().is_some_and(|root| root == "body"));

@@ -1,0 +1,121 @@
+//! The files of an integration: read from a directory, and hashed.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use sha2::{Digest as _, Sha256};
+use syncline_encodings::SchemaLanguage;
+
+/// The reasons why a directory cannot be read at all.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// A file or directory could not be read. Nothing was loaded.
+    #[error("cannot read {path}: {error}")]
+    Unreadable {
+        /// The file or directory.
+        path: PathBuf,
+        /// The cause.
+        #[source]
+        error: std::io::Error,
+    },
+    /// The directory does not exist.
+    #[error(
+        "there is no directory {0}: name the one that has processes/, sources/ and connectors/, e.g. `config`"
+    )]
+    Missing(PathBuf),
+    /// The directory contains no part of an integration.
+    #[error(
+        "{0} holds no processes/, sources/ or connectors/: name the directory that has them, e.g. `config`"
+    )]
+    Empty(PathBuf),
+}
+
+/// The subdirectories of an integration.
+pub(crate) const PARTS: [&str; 13] = [
+    "processes",
+    "sources",
+    "connectors",
+    "schemas",
+    "migrations",
+    "slos",
+    "people",
+    "rights",
+    "notices",
+    "streams",
+    "edi",
+    DATABASES,
+    TABLES,
+];
+
+/// The folder of the files that describe databases.
+pub(crate) const DATABASES: &str = "databases";
+
+/// The subdirectory of the lookup tables, which are CSV files.
+const TABLES: &str = "tables";
+
+/// The files of an integration: text by path relative to its directory, sorted.
+pub type Files = BTreeMap<String, String>;
+
+/// Reads the files of a directory into memory.
+pub fn read_files(directory: &Path) -> Result<Files, Error> {
+    if !directory.is_dir() {
+        return Err(Error::Missing(directory.to_owned()));
+    }
+    let mut files = Files::new();
+    for part in PARTS {
+        let below = directory.join(part);
+        if below.is_dir() {
+            collect(&below, part, &mut files)?;
+        }
+    }
+    if files.is_empty() { Err(Error::Empty(directory.to_owned())) } else { Ok(files) }
+}
+
+fn collect(directory: &Path, name: &str, files: &mut Files) -> Result<(), Error> {
+    let unreadable = |path: &Path| {
+        let path = path.to_owned();
+        move |error| Error::Unreadable { path, error }
+    };
+    for entry in std::fs::read_dir(directory).map_err(unreadable(directory))? {
+        let path = entry.map_err(unreadable(directory))?.path();
+        let Some(file) = path.file_name().and_then(|file| file.to_str()) else { continue };
+        let name = format!("{name}/{file}");
+        let endings: &[&str] = match name.split('/').next() {
+            Some(TABLES) => &[".csv"],
+            Some(DATABASES) => &[".sql"],
+            _ => &[".yaml", ".yml", ".json"],
+        };
+        if path.is_dir() {
+            collect(&path, &name, files)?;
+        } else if endings.iter().any(|ending| file.ends_with(ending)) || is_binary_schema(&name) {
+            // Reading a named pipe or a device might never end.
+            if !std::fs::metadata(&path).map_err(unreadable(&path))?.is_file() {
+                let error =
+                    std::io::Error::other("it is not a regular file; remove it or put a file in its place");
+                return Err(Error::Unreadable { path, error });
+            }
+            let text = std::fs::read(&path).map_err(unreadable(&path))?;
+            files.insert(name, String::from_utf8_lossy(&text).into_owned());
+        }
+    }
+    Ok(())
+}
+
+/// Returns true if a file is a schema in Avro or Protobuf.
+pub(crate) fn is_binary_schema(name: &str) -> bool {
+    name.starts_with("schemas/") && SchemaLanguage::of_file(name).is_some()
+}
+
+pub(crate) fn is_table(name: &str) -> bool {
+    name.split('/').next() == Some(TABLES)
+}
+
+/// Hashes the files: see [`Integration::hash`](crate::Integration::hash).
+pub fn hash_files(files: &Files) -> String {
+    let mut hash = Sha256::new();
+    for part in files.iter().flat_map(|(name, text)| [name, text]) {
+        hash.update(part.len().to_be_bytes());
+        hash.update(part);
+    }
+    hex::encode(&hash.finalize()[..6])
+}

@@ -1,0 +1,101 @@
+//! Reads and checks an integration: the directory of processes, sources, connectors and schemas. Checks each file, then the
+//! references between files, and reports every mistake with its place and a fix.
+//!
+//! ```text
+//! DIR/processes/*.yaml    state machines         DIR/processes/*.test.yaml   their given/when/then tests
+//! DIR/sources/*.yaml      systems that call us   DIR/sources/presets/*.yaml  signature schemes by vendor
+//! DIR/connectors/*.yaml   systems that we call   DIR/schemas/**.json         JSON Schemas of incoming messages
+//! DIR/migrations/*.yaml   migrations of instances between process versions
+//! DIR/slos/*.yaml         service level objectives, in the OpenSLO format
+//! DIR/people/*.yaml       people, for steps that need a second person's approval
+//! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
+//! DIR/notices/*.yaml      who is told about open exceptions, and when
+//! DIR/streams/*.yaml      which business events are published  DIR/streams/*.test.yaml  their tests
+//! DIR/tables/**.csv       lookup tables for expressions
+//! DIR/schemas/**.avsc, **.proto   schemas of messages in Avro and Protobuf
+//! DIR/databases/**.sql    the tables and columns of databases, for checking SQL
+//! DIR/edi/**.yaml         guides: what X12 and EDIFACT documents look like
+//! ```
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+
+use syncline_actors::document::Problems;
+use syncline_actors::migration::MigrationPlan;
+use syncline_actors::notice::Notices;
+use syncline_actors::process::Catalog;
+use syncline_actors::rights::Rights;
+use syncline_actors::slo::Slo;
+use syncline_actors::table::Tables;
+use syncline_host::stream::Streams;
+use syncline_ingress::gate::Schemas;
+use syncline_ingress::source::SourceDef;
+use syncline_outbox::contract::ConnectorDef;
+
+mod difference;
+mod files;
+mod loader;
+pub mod package;
+mod shipped;
+
+pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
+pub use files::{Error, Files, hash_files, read_files};
+pub use loader::{NO_KAFKA, compile_schema_file, find_incompatibilities};
+pub use shipped::{customer_files, default_files, find_connector_name, starter_files, vendor_files};
+
+/// A checked integration.
+#[derive(Debug)]
+pub struct Integration {
+    /// All processes, in every version.
+    pub catalog: Catalog,
+    /// The sources, by name.
+    pub sources: BTreeMap<Arc<str>, SourceDef>,
+    /// The connectors, by name.
+    pub connectors: BTreeMap<Arc<str>, ConnectorDef>,
+    /// The schemas, by their path below `schemas/`.
+    pub schemas: Schemas,
+    /// Migrations between process versions, by file name without its extension, e.g. `order.1-2`.
+    pub migrations: BTreeMap<String, MigrationPlan>,
+    /// The service level objectives, by name.
+    pub slos: Vec<Slo>,
+    /// The rules that narrow the rights of the roles.
+    pub rights: Rights,
+    /// The rules for notices about open exceptions; `None` if the integration has none.
+    pub notices: Option<Notices>,
+    /// The streams of business events, by process.
+    pub streams: Streams,
+    /// The lookup tables, by their path below `tables/` without its ending.
+    pub tables: Tables,
+    /// Identifies this set of files: the first 6 bytes of a SHA-256 over all of them, in hex.
+    pub hash: String,
+    /// The files from which it was read.
+    pub files: Arc<Files>,
+}
+
+/// The result of reading a directory: the integration if it has no errors, the problems, and the texts they refer to.
+#[derive(Debug)]
+pub struct LoadOutcome {
+    /// The integration; `None` if a problem is an error.
+    pub integration: Option<Integration>,
+    /// Errors and warnings, by place.
+    pub problems: Problems,
+    /// The texts of all files, by the names used in the problems.
+    pub texts: BTreeMap<String, String>,
+}
+
+/// Reads and checks a directory.
+pub fn load(directory: &Path) -> Result<LoadOutcome, Error> {
+    Ok(read(&read_files(directory)?, &directory.to_string_lossy()))
+}
+
+/// Parses and checks the files of an integration. Problems show their names with `prefix` in front.
+pub fn read(files: &Files, prefix: &str) -> LoadOutcome {
+    let named = |name: &str| {
+        if prefix.is_empty() { name.to_owned() } else { format!("{}/{name}", prefix.trim_end_matches('/')) }
+    };
+    let (integration, problems) = loader::load_files(files, &named);
+    let integration = (!problems.is_fatal()).then_some(integration);
+    let texts = files.iter().map(|(name, text)| (named(name), text.clone())).collect();
+    LoadOutcome { integration, problems, texts }
+}

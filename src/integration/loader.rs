@@ -1,0 +1,170 @@
+//! Parses the files of an integration in the order in which they refer to one another. Each module below loads or checks one part.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use syncline_actors::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
+use syncline_actors::format::edi::{Guide, Guides};
+use syncline_actors::table::{Table, Tables};
+
+use crate::Integration;
+use crate::files::{Files, hash_files, is_table};
+
+mod aliases;
+mod connectors;
+mod data_flow;
+mod encodings;
+mod exchanges;
+mod loops;
+mod migrations;
+mod notices;
+mod processes;
+mod queues;
+mod reads;
+mod schema_versions;
+mod slos;
+mod sources;
+mod statements;
+mod streams;
+mod watches;
+
+pub use encodings::compile_schema_file;
+pub use queues::NO_KAFKA;
+pub use schema_versions::find_incompatibilities;
+pub(crate) use schema_versions::version_pointers;
+
+/// Parses and checks all files. Returns the integration, which is only usable if no problem is an error, and the problems.
+pub(crate) fn load_files(files: &Files, named: &dyn Fn(&str) -> String) -> (Integration, Problems) {
+    let reader = read_guides(files, named, read_tables(files, named));
+    let integration = Loader { reader: &reader, files, named, unread: BTreeSet::new() }.load_all();
+    (integration, reader.into_problems())
+}
+
+/// Reads the lookup tables. Returns a reader for the files whose expressions use them, with the problems so far.
+fn read_tables(files: &Files, named: &dyn Fn(&str) -> String) -> Reader {
+    let reader = Reader::default();
+    let tables = files.iter().filter(|(name, _)| is_table(name)).filter_map(|(file, text)| {
+        let name = file.trim_start_matches("tables/").trim_end_matches(".csv");
+        Table::parse(name, &named(file), text, &reader)
+    });
+    let tables: Tables = tables.collect();
+    let problems = reader.into_problems();
+    let reader = Reader::with_tables(tables);
+    problems.iter().cloned().for_each(|problem| reader.note(problem));
+    reader
+}
+
+/// Reads the guides, for the files whose formats use them.
+fn read_guides(files: &Files, named: &dyn Fn(&str) -> String, reader: Reader) -> Reader {
+    let guides = files.iter().filter_map(|(file, text)| {
+        let name = file.strip_prefix("edi/")?;
+        let node = reader.read(&named(file), text)?;
+        Guide::read(name.trim_end_matches(".yml").trim_end_matches(".yaml"), &Item::root(&node, &reader))
+    });
+    let guides: Guides = guides.collect();
+    reader.with_guides(guides)
+}
+
+struct Loader<'l> {
+    reader: &'l Reader,
+    files: &'l Files,
+    named: &'l dyn Fn(&str) -> String,
+    /// Kinds of files that could not be parsed. References to these kinds are not reported as unknown.
+    unread: BTreeSet<&'static str>,
+}
+
+impl<'l> Loader<'l> {
+    fn load_all(&mut self) -> Integration {
+        let schemas = self.load_schemas();
+        let mut connectors = self.load_connectors();
+        let mut catalog = self.load_processes(&connectors);
+        self.add_people(&mut catalog);
+        self.add_subscriptions(&mut catalog, &connectors);
+        catalog.iter().for_each(|process| self.check_sends(process, &catalog));
+        self.check_loops(&catalog);
+        let presets = self.load_presets();
+        let sources = self.load_sources(&presets, &schemas);
+        self.add_watches(&sources, &mut connectors);
+        self.link_aliases(&mut catalog, &sources);
+        let migrations = self.load_migrations(&catalog);
+        self.check_keywords(&schemas);
+        self.link_encodings(&sources, &connectors);
+        for connector in connectors.values() {
+            self.check_reconcile(connector, &catalog);
+        }
+        for source in sources.values() {
+            self.check_source(source, &catalog, &schemas);
+            self.check_versions(source, &schemas);
+            self.check_poll(source, &connectors);
+            self.check_queue(source, &sources, &connectors);
+        }
+        for process in catalog.iter() {
+            self.check_owners(process, &sources, &connectors);
+        }
+        let slos = self.load_slos(&catalog);
+        let rights = self.load_rights(&catalog);
+        let notices = self.load_notices(&connectors, &sources);
+        let streams = self.load_streams(&catalog, &connectors);
+        let (tables, hash) = (self.reader.tables().clone(), hash_files(self.files));
+        let integration = Integration {
+            catalog,
+            sources,
+            connectors,
+            schemas,
+            migrations,
+            slos,
+            rights,
+            notices,
+            streams,
+            tables,
+            hash,
+            files: Arc::new(self.files.clone()),
+        };
+        self.check_notice_teams(&integration);
+        integration
+    }
+
+    /// Returns the files of one part, with the names used in problems. Leaves out tests and presets.
+    fn files_in(&self, part: &'static str) -> impl Iterator<Item = (String, &'l str)> + use<'l> {
+        let (named, files) = (self.named, self.files);
+        let of_part = move |name: &str| {
+            name.starts_with(part) && !name.contains("/presets/") && !name.ends_with(".test.yaml")
+        };
+        files
+            .iter()
+            .filter(move |(name, _)| of_part(name))
+            .map(move |(name, text)| (named(name), text.as_str()))
+    }
+
+    /// Reports an owner without an escalation channel.
+    fn check_owner(&self, node: &YamlNode, what: &str, team: &str, escalate: &str) {
+        let owner = node.get("owner");
+        if !team.is_empty() && escalate.is_empty() {
+            let place = owner.map_or(&node.place, |owner| &owner.place);
+            let message = format!("{what} has no `escalate` in `owner`");
+            let fix = format!("write `owner: {{team: {team}, escalate: \"#channel\"}}`");
+            self.reader.note(Problem::error(place.clone(), "owner.escalate", message).fix(fix));
+        }
+    }
+
+    fn report_unknown(&self, place: &Place, path: &str, what: &str, name: &str, names: &[&str]) {
+        if self.unread.contains(what) {
+            return;
+        }
+        let fix = match suggest(name, names.iter().copied()) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None if names.is_empty() => format!("add it: there is no {what} yet"),
+            None => format!("add it, or use one of: {}", names.join(", ")),
+        };
+        self.reader
+            .note(Problem::error(place.clone(), path, format!("there is no {what} `{name}`")).fix(fix));
+    }
+
+    fn report_error(&self, node: &YamlNode, key: &str, message: String, fix: impl Into<String>) {
+        let place = node.get(key).map_or(&node.place, |node| &node.place);
+        self.reader.note(Problem::error(place.clone(), key, message).fix(fix));
+    }
+}
+
+#[cfg(test)]
+mod tests;

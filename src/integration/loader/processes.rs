@@ -1,0 +1,183 @@
+//! Loads the processes with their people and rights, and checks what they call and send.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use syncline_actors::document::{Item, Place, Problem};
+use syncline_actors::letter::{self, XREF};
+use syncline_actors::ownership::{OPERATOR, PROCESS};
+use syncline_actors::people::People;
+use syncline_actors::process::{
+    BUILTIN, Catalog, LetterContent, MessageDef, Process, SendTarget, check, parse,
+};
+use syncline_actors::rights::Rights;
+use syncline_ingress::source::SourceDef;
+use syncline_outbox::contract::ConnectorDef;
+
+use super::Loader;
+
+/// The events that a process may send to the cross-reference.
+const LINKING: [&str; 2] = [letter::LINKED, letter::UNLINKED];
+
+impl Loader<'_> {
+    pub(super) fn load_processes(&mut self, connectors: &BTreeMap<Arc<str>, ConnectorDef>) -> Catalog {
+        let mut catalog = Catalog::default();
+        catalog.tables = self.reader.tables().clone();
+        for (file, text) in self.files_in("processes/") {
+            let node = self.reader.read(&file, text);
+            let Some((process, node)) =
+                node.and_then(|node| Some((parse::parse(&node, text, self.reader)?, node)))
+            else {
+                self.unread.insert("process");
+                continue;
+            };
+            for problem in check::check(&process) {
+                self.reader.note(problem);
+            }
+            let owner = &process.owner;
+            self.check_owner(&node, &format!("process `{}`", process.name), &owner.team, &owner.escalate);
+            self.check_calls(&process, connectors);
+            self.check_exchanges(&process, connectors);
+            self.check_reserved(&process);
+            let (name, version) = (process.name.clone(), process.version);
+            if catalog.add(process).is_some() {
+                let message = format!("version {version} of process `{name}` is defined twice");
+                self.report_error(&node, "version", message, format!("write `version: {}`", version + 1));
+            }
+        }
+        catalog
+    }
+
+    /// Adds the people to every process. Warns if a process needs a second person's approval and no people are known.
+    pub(super) fn add_people(&self, catalog: &mut Catalog) {
+        let mut people = People::default();
+        for (file, text) in self.files_in("people/") {
+            if let Some(node) = self.reader.read(&file, text) {
+                people.read(&Item::root(&node, self.reader));
+            }
+        }
+        let waits = catalog.iter().filter(|process| process.protected.has_requesters());
+        for process in waits.filter(|_| people.is_empty()) {
+            let message = "this process needs the approval of a second person, but no people are listed";
+            let problem = Problem::warning(process.place.clone(), "process", message);
+            self.reader.note(problem.fix(
+                "list who is who in people/people.yaml: `people: {anna: [anna@acme.example], boris: []}`",
+            ));
+        }
+        catalog.set_people(people);
+    }
+
+    /// Loads the rules about who may do what, in the order of their files.
+    pub(super) fn load_rights(&self, catalog: &Catalog) -> Rights {
+        let mut rights = Rights::default();
+        // The rules for a process that cannot be read would only repeat its mistake.
+        if self.unread.contains("process") {
+            return rights;
+        }
+        for (file, text) in self.files_in("rights/") {
+            if let Some(node) = self.reader.read(&file, text) {
+                rights.read(&Item::root(&node, self.reader), catalog);
+            }
+        }
+        rights
+    }
+
+    /// Checks that the messages sent to other entities exist there, with the right kind and data.
+    pub(super) fn check_sends(&self, process: &Process, catalog: &Catalog) {
+        for (def, send) in check::list_sends(process) {
+            let LetterContent::Named { name, is_command } = &send.message else { continue };
+            let about = |what: &str| format!("effects.send.{what}");
+            let SendTarget::Key { process: target, .. } = &send.to else {
+                let known = |process: &&Arc<Process>| process.messages.contains_key(name);
+                if !catalog.iter().any(|process| known(&process)) && self.unread.is_empty() {
+                    let names = catalog.iter().flat_map(|p| p.messages.keys()).map(|name| &**name);
+                    let names: BTreeSet<&str> = names.collect();
+                    let names: Vec<&str> = names.into_iter().collect();
+                    self.report_unknown(&send.place, &about("event"), "message of any process", name, &names);
+                }
+                continue;
+            };
+            if **target == *XREF {
+                if *is_command || !LINKING.contains(&&**name) {
+                    let message = format!("a cross-reference does not accept `{name}`");
+                    let fix = "write `event: xref.linked` with `{entity: …}`, or `event: xref.unlinked`";
+                    self.reader.note(Problem::error(send.place.clone(), about("event"), message).fix(fix));
+                }
+                continue;
+            }
+            let Some(receiver) = catalog.newest(target) else {
+                let names: Vec<_> = catalog.iter().map(|process| &*process.name).collect();
+                self.report_unknown(&send.place, &about("to"), "process", target, &names);
+                continue;
+            };
+            let Some(message) = receiver.messages.get(name) else {
+                let what = format!("message of process `{target}`");
+                let names: Vec<_> = receiver.messages.keys().map(|name| &**name).collect();
+                self.report_unknown(&send.place, &about("event"), &what, name, &names);
+                continue;
+            };
+            self.check_kind_of_message(&send.place, &about("event"), (target, name), message, *is_command);
+            self.check_message_data((&send.place, "effects.with"), &def.input, receiver, name);
+        }
+    }
+
+    /// Reports a command that is sent as an event, or an event sent as a command.
+    pub(super) fn check_kind_of_message(
+        &self,
+        place: &Place,
+        path: &str,
+        (process, name): (&str, &str),
+        message: &MessageDef,
+        is_command: bool,
+    ) {
+        if message.is_command == is_command {
+            return;
+        }
+        let (is, right) = if message.is_command { ("a command", "command") } else { ("an event", "event") };
+        let message = format!("`{name}` is {is} of process `{process}`");
+        self.reader
+            .note(Problem::error(place.clone(), path, message).fix(format!("write `{right}: {name}`")));
+    }
+
+    /// Reports a process that uses a reserved name or chooses an operation by expression; only built-in processes may.
+    fn check_reserved(&self, process: &Process) {
+        if BUILTIN.contains(&&*process.name) {
+            let message = format!("`{}` is a process that is part of the program", process.name);
+            self.reader.note(
+                Problem::error(process.place.clone(), "process", message)
+                    .fix("give the process another name"),
+            );
+        }
+        for (name, def) in process.effects.iter().filter(|(_, def)| def.by.is_some()) {
+            let message = "a call that an expression names cannot be checked before it is made".to_owned();
+            let path = format!("effects.{name}.call");
+            let fix = "write `call: connector.operation`";
+            self.reader.note(Problem::error(def.place.clone(), path, message).fix(fix));
+        }
+    }
+
+    fn check_calls(&self, process: &Process, connectors: &BTreeMap<Arc<str>, ConnectorDef>) {
+        for ((connector, operation), place) in check::list_calls(process) {
+            let path = format!("call: {connector}.{operation}");
+            self.find_operation((&place, &path), (&connector, &operation), connectors);
+        }
+    }
+
+    /// Checks that each owner of a field is a source, a connector, `operator` or `process`.
+    pub(super) fn check_owners(
+        &self,
+        process: &Process,
+        sources: &BTreeMap<Arc<str>, SourceDef>,
+        connectors: &BTreeMap<Arc<str>, ConnectorDef>,
+    ) {
+        let names: BTreeSet<&str> =
+            sources.keys().chain(connectors.keys()).map(|name| &**name).chain([OPERATOR, PROCESS]).collect();
+        let unread = ["source", "connector"].iter().any(|part| self.unread.contains(part));
+        for (owner, (place, path)) in check::owners(process) {
+            if !unread && !names.contains(&*owner) {
+                let names: Vec<&str> = names.iter().copied().collect();
+                self.report_unknown(&place, &path, "source or connector", &owner, &names);
+            }
+        }
+    }
+}
