@@ -28,18 +28,23 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+pub(crate) mod acks;
 mod answers;
+pub(crate) mod blobs;
 mod card;
+pub(crate) mod counts;
 mod driver;
+pub(crate) mod inbox;
 mod router;
+pub(crate) mod shards;
 mod table;
 mod wire;
 
-use super::inbox::ExceptionCache;
-use super::monitor::BoardCounts;
 use answers::PeerRequestHandler;
 use card::OwnCard;
+use counts::BoardCounts;
 use driver::PlacementDriver;
+use inbox::ExceptionCache;
 use router::PeerClient;
 pub use router::Router;
 use table::HolderTable;

@@ -22,7 +22,7 @@ use syncline_outbox::wire::WireError;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::polls::{LOG_VERSION, configure, event, has_trouble, send};
+use crate::tasks::polls::{LOG_VERSION, configure, event, has_trouble, send};
 
 /// Time between two checks whether this node may read a queue.
 const LOOK: Duration = Duration::from_millis(250);

@@ -11,10 +11,10 @@ use syncline_cluster::transport::{Handler, TransportRequest};
 use syncline_host::Host;
 use tokio::sync::{mpsc, oneshot};
 
+use super::counts::BoardCounts;
+use super::inbox::ExceptionCache;
 use super::table::HolderTable;
 use super::wire::{PeerDeliverError, PeerRequest, PeerResponse};
-use crate::inbox::ExceptionCache;
-use crate::monitor::BoardCounts;
 
 /// A shard that another node hands over to this one, with the channel to confirm the claim.
 pub(super) struct ClaimRequest {

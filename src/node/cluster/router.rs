@@ -28,10 +28,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::DriverProgress;
+use super::acks::AckCounter;
+use super::counts::BoardSnapshot;
 use super::table::{ChangeSubscription, HolderTable};
 use super::wire::{PeerDeliverError, PeerRequest, PeerResponse};
-use crate::balance::AckCounter;
-use crate::monitor::BoardSnapshot;
 
 /// The longest time a message waits for its shard to get a holder. Longer than a planned move takes; a takeover takes as long as a lease, and senders retry
 /// after that.

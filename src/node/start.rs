@@ -1,0 +1,366 @@
+//! Creates the components of a node and connects them. Only this module names every concrete type.
+
+use std::net::{SocketAddr, TcpListener};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use syncline_actors::process::Catalog;
+use syncline_actors::rights::Rights;
+use syncline_actors::slo::Slo;
+use syncline_base::clock::SharedClock;
+use syncline_base::config::{Role, Settings};
+use syncline_base::guard::Guard;
+use syncline_base::secret::renew::Renewal;
+use syncline_base::serve::HttpListener;
+use syncline_base::telemetry::{self, Metrics};
+use syncline_host::stream::Streams;
+use syncline_host::{Host, HostConfig, HostDeps};
+use syncline_ingress::gate::Schemas;
+use syncline_ingress::source::SourceDef;
+use syncline_ingress::{self as ingress, Ingress};
+use syncline_integration::{Files, Integration};
+use syncline_journal::SharedJournal;
+use syncline_outbox::contract::ConnectorDef;
+use syncline_outbox::wire::Wire;
+use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
+use tokio::sync::Semaphore;
+
+use crate::cluster::counts::BoardCounts;
+use crate::cluster::shards::ShardAcquisition;
+use crate::cluster::{self, Router, blobs};
+use crate::decoders::SourceDecoders;
+use crate::operations::{
+    self, ApprovalService, ChatClickHandler, OperationsService, RightsChecker, SystemCatalog,
+};
+use crate::senders::SenderClient;
+use crate::tasks::TaskSet;
+use crate::tasks::indexer::Indexer;
+use crate::tasks::links::DecisionLinks;
+use crate::tasks::maintenance::Maintenance;
+use crate::tasks::notices::NoticePlan;
+use crate::tasks::overrides::OverrideStore;
+use crate::{Error, Node};
+
+mod access;
+mod background;
+mod config;
+mod hints;
+mod join;
+mod labels;
+mod launch;
+mod machine;
+mod observers;
+mod sign_ins;
+mod store;
+
+use background::{BackgroundTasks, Schedules};
+use hints::HintForwarder;
+pub use machine::{Machine, NodeDeps, ReferenceResolver};
+use observers::EventMetrics;
+pub use sign_ins::SavedSignIns;
+pub use store::DataDirectory;
+
+/// The components already running during start-up, which must be stopped if the start fails.
+#[derive(Debug, Default)]
+pub(crate) struct StartupParts {
+    host: Option<Host>,
+    cluster: Option<Arc<cluster::ClusterMembership>>,
+}
+
+impl StartupParts {
+    pub(crate) async fn abort(self) {
+        if let Some(cluster) = self.cluster {
+            cluster.crash().await;
+        }
+        if let Some(host) = self.host {
+            host.crash().await;
+        }
+    }
+}
+
+/// Creates and starts all components. The order matters: the port first, so that two nodes with the same settings never both work; then
+/// the entities; then everything that sends to them; and requests are answered last.
+pub(crate) async fn assemble(
+    port: Option<TcpListener>,
+    settings: &Settings,
+    deps: NodeDeps,
+    begun: &mut StartupParts,
+) -> Result<Node, Error> {
+    let NodeDeps { integration, journal, clock, wire, seed, lookup, directory } = deps;
+    let (tasks, is_same_process) = (TaskSet::default(), port.is_some());
+    let startup = Startup { settings, journal, clock, wire, seed, lookup, directory, tasks, is_same_process };
+    let (schedules, notice_plan) = (Schedules::new(&integration), NoticePlan::of(&integration));
+    let mask = integration.catalog.mask();
+    let entrance = startup.open_entrance(port, &integration)?;
+
+    let Integration { catalog, streams, slos, sources, connectors, schemas, rights, hash, files, .. } =
+        integration;
+    let sources: Vec<_> = sources.into_values().map(|source| source.with_mask(&mask)).collect();
+    let processes = ProcessDefinitions { catalog, streams, slos };
+    let reached_by = (entrance.listener.address(), &entrance.guard);
+    let entities = startup.start_entities(processes, &sources, reached_by, begun).await?;
+    let background =
+        BackgroundTasks::open(schedules, &entities.router, &startup.journal, &startup.clock).await?;
+
+    // Load the operators' settings before the first call, so that a paused connector stays paused.
+    entities.overrides.refresh().await?;
+    let systems =
+        SystemDefinitions { sources, connectors: connectors.into_values().collect(), schemas, rights, files };
+    let edges = startup.open_edges(systems, &entities, &background, &entrance.guard)?;
+    let operator = startup.build_operations(&entrance, &entities, edges, &background, hash);
+    Ok(startup.launch(entrance, entities, operator, background, notice_plan))
+}
+
+/// What every step of the start uses.
+struct Startup<'s> {
+    settings: &'s Settings,
+    journal: SharedJournal,
+    clock: SharedClock,
+    wire: Arc<dyn Wire>,
+    seed: u64,
+    lookup: ReferenceResolver,
+    directory: Option<DataDirectory>,
+    tasks: TaskSet,
+    /// True if a node ran on the same port before, in this process.
+    is_same_process: bool,
+}
+
+/// The port of the node, and the checks of those who call it.
+struct Entrance {
+    listener: HttpListener,
+    /// The listening socket once more.
+    port: TcpListener,
+    guard: Guard,
+    links: DecisionLinks,
+    /// The renewals of the identity provider's secret and of the key of the links.
+    renewals: Vec<Renewal>,
+    metrics: Arc<Metrics>,
+}
+
+/// The parts of an integration that the host runs.
+struct ProcessDefinitions {
+    catalog: Catalog,
+    streams: Streams,
+    slos: Vec<Slo>,
+}
+
+/// The entities of this node, and the way to those of other nodes.
+struct EntityRuntime {
+    host: Host,
+    shards: ShardAcquisition,
+    router: Router,
+    hints: Arc<HintForwarder>,
+    overrides: Arc<OverrideStore>,
+    board_counts: Arc<BoardCounts>,
+}
+
+/// The parts of an integration that concern other systems and people.
+struct SystemDefinitions {
+    sources: Vec<SourceDef>,
+    connectors: Vec<ConnectorDef>,
+    schemas: Schemas,
+    rights: Rights,
+    files: Arc<Files>,
+}
+
+/// The components through which messages arrive and calls leave.
+struct NodeEdges {
+    dispatcher: Arc<Dispatcher>,
+    ingress: Arc<Ingress>,
+    rights: RightsChecker,
+    approvals: ApprovalService,
+    systems: Arc<SystemCatalog>,
+    files: Arc<Files>,
+}
+
+impl Startup<'_> {
+    /// Reads the tokens and keys, and binds the port.
+    fn open_entrance(&self, port: Option<TcpListener>, integration: &Integration) -> Result<Entrance, Error> {
+        let settings = self.settings;
+        let (links, link_key) = DecisionLinks::open(integration.notices.as_ref(), &self.lookup.0)?;
+        let guard = access::build_guard(settings, &self.clock)?;
+        let sign_on = access::set_up_sign_on(settings, &guard, &self.wire, &self.clock)?;
+        let tls = settings.http.tls.files();
+        let listener = match port {
+            Some(port) => HttpListener::adopt(port, tls)?,
+            None => HttpListener::bind(settings.http.listen, tls)?,
+        };
+        let port = listener.duplicate()?;
+        let metrics = Metrics::of_process();
+        telemetry::zero::register_counters(&labels::collect_labels(integration));
+        let renewals = sign_on.into_iter().chain(link_key).collect();
+        Ok(Entrance { listener, port, guard, links, renewals, metrics })
+    }
+
+    /// Starts the host, and joins the cluster.
+    async fn start_entities(
+        &self,
+        processes: ProcessDefinitions,
+        sources: &[SourceDef],
+        (address, guard): (SocketAddr, &Guard),
+        begun: &mut StartupParts,
+    ) -> Result<EntityRuntime, Error> {
+        let Self { settings, journal, clock, .. } = self;
+        let overrides = Arc::new(OverrideStore::new(journal.clone(), clock.clone()).with_guard(guard));
+        if self.is_same_process
+            && let Some(boot) = self.directory.as_ref().map(DataDirectory::boot)
+        {
+            overrides.continue_drain(&settings.node.name, boot).await?;
+        }
+        let regions = Arc::new(overrides.register_regions(&settings.cluster.regions).await?);
+        config::check_sources(&regions, sources)?;
+
+        let hints = Arc::new(HintForwarder::default());
+        let host_deps = HostDeps {
+            catalog: processes.catalog,
+            journal: journal.clone(),
+            clock: clock.clone(),
+            hints: hints.clone(),
+            observer: Arc::new(EventMetrics),
+        };
+        let config =
+            HostConfig { streams: processes.streams, ..config::host_config(settings, regions.clone()) };
+        let host = Host::start(config, host_deps).await?;
+        begun.host = Some(host.clone());
+
+        let board_counts = Arc::new(BoardCounts::new(processes.slos));
+        let joining = join::JoinDeps {
+            host: &host,
+            journal,
+            clock,
+            directory: self.directory.as_ref(),
+            gained: hints.shards_gained_hook(),
+            leaving: hints.hand_over_hook(),
+            overrides: overrides.watch_placement(),
+            regions: regions.clone(),
+            board_counts: board_counts.clone(),
+            exceptions: hints.exceptions.clone(),
+            seed: self.seed,
+        };
+        let shards = joining.join(settings, address, &self.tasks).await?;
+        begun.cluster = shards.cluster().cloned();
+        let router = shards.router(&host, regions);
+        Ok(EntityRuntime { host, shards, router, hints, overrides, board_counts })
+    }
+
+    /// Starts the outbox, and opens ingress.
+    fn open_edges(
+        &self,
+        definitions: SystemDefinitions,
+        entities: &EntityRuntime,
+        background: &BackgroundTasks,
+        guard: &Guard,
+    ) -> Result<NodeEdges, Error> {
+        let SystemDefinitions { sources, connectors, schemas, rights, files } = definitions;
+        let (router, clock, lookup) = (&entities.router, &self.clock, &*self.lookup.0);
+        let systems = Arc::new(SystemCatalog::new(connectors.iter()));
+        let dispatcher =
+            Dispatcher::start(connectors, lookup, self.build_dispatcher_deps(entities, background));
+        let rights = RightsChecker::new(rights, router.clone(), clock.clone());
+        let approvals = ApprovalService::new(rights.clone(), router.clone(), clock.clone());
+        let ingress_deps = ingress::IngressDeps {
+            sources,
+            schemas,
+            entities: Arc::new(router.clone()),
+            messages: Arc::new(router.clone()),
+            blobs: blobs::open(router, clock),
+            sender: Arc::new(SenderClient(self.wire.clone())),
+            admit: allow_operators(guard.clone()),
+            rights: Arc::new(approvals.clone()),
+            clock: clock.clone(),
+            limits: config::ingress_limits(self.settings),
+        };
+        let (dispatcher, ingress) = require_both(dispatcher, Ingress::open(ingress_deps, lookup))?;
+        let _ = entities.hints.dispatcher.set(dispatcher.clone());
+        SourceDecoders::install(&ingress, &dispatcher, &files, self.wire.clone());
+        Ok(NodeEdges { dispatcher, ingress, rights, approvals, systems, files })
+    }
+
+    fn build_dispatcher_deps(
+        &self,
+        entities: &EntityRuntime,
+        background: &BackgroundTasks,
+    ) -> DispatcherDeps {
+        let (Self { journal, clock, .. }, EntityRuntime { host, router, .. }) = (self, entities);
+        let held = host.clone();
+        DispatcherDeps {
+            journal: journal.clone(),
+            own_entities: Arc::new(host.clone()),
+            all_entities: Arc::new(router.clone()),
+            states: Arc::new(router.clone()),
+            blobs: blobs::open(router, clock),
+            wire: self.wire.clone(),
+            results: background.results.clone(),
+            clock: clock.clone(),
+            epochs: Arc::new(move |shard| held.epoch(shard)),
+            // A new run must not use what was leased to an earlier one.
+            shared_as: journal.is_shared().then(|| format!("{}#{}", host.node(), clock.now().0)),
+            observer: Arc::new(EventMetrics),
+            paused: entities.overrides.current().connectors.keys().cloned().collect(),
+            seed: self.seed,
+        }
+    }
+
+    /// Creates the operations API, and hands it to the two components that call back into it.
+    fn build_operations(
+        &self,
+        entrance: &Entrance,
+        entities: &EntityRuntime,
+        edges: NodeEdges,
+        background: &BackgroundTasks,
+        config_hash: String,
+    ) -> Arc<OperationsService> {
+        let (Self { settings, journal, clock, .. }, router) = (self, &entities.router);
+        let (node, ended_for) = (&settings.node.name, settings.retention.ended);
+        let operator = Arc::new(OperationsService {
+            router: router.clone(),
+            cluster: entities.shards.cluster().cloned(),
+            journal: journal.clone(),
+            blobs: blobs::open(router, clock),
+            maintenance: Arc::new(Maintenance::new(journal, clock, node, Some(router.clone()), ended_for)),
+            overrides: entities.overrides.clone(),
+            dispatcher: edges.dispatcher,
+            ingress: edges.ingress,
+            reconciler: background.reconciler.clone(),
+            balance: background.balance.clone(),
+            rights: edges.rights,
+            approvals: edges.approvals,
+            guard: entrance.guard.clone(),
+            links: entrance.links.clone(),
+            clock: clock.clone(),
+            metrics: entrance.metrics.clone(),
+            config_hash,
+            files: edges.files,
+            board_counts: entities.board_counts.clone(),
+            indexer: Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone())),
+            systems: edges.systems,
+            exceptions: entities.hints.exceptions.clone(),
+            close_cache: Arc::default(),
+            readers: Arc::new(Semaphore::new(operations::READERS)),
+            leaving: Arc::new(AtomicBool::new(false)),
+            viewer: None,
+        });
+        let _ = operator.approvals.operator.set(Arc::downgrade(&operator));
+        operator.ingress.set_click_handler(Arc::new(ChatClickHandler::new(&operator)));
+        operator
+    }
+}
+
+/// Returns both components, or the problems of both in one error.
+fn require_both(
+    dispatcher: Result<Dispatcher, outbox::Error>,
+    ingress: Result<Arc<Ingress>, ingress::Error>,
+) -> Result<(Arc<Dispatcher>, Arc<Ingress>), Error> {
+    match (dispatcher, ingress) {
+        (Ok(dispatcher), Ok(ingress)) => Ok((Arc::new(dispatcher), ingress)),
+        (dispatcher, ingress) => {
+            let lacking = [dispatcher.err().map(|e| e.to_string()), ingress.err().map(|e| e.to_string())];
+            Err(Error::Lacking { lacking: lacking.into_iter().flatten().collect() })
+        }
+    }
+}
+
+/// Requires the role of operator for commands and events.
+fn allow_operators(guard: Guard) -> ingress::AdmitFn {
+    Arc::new(move |headers| guard.check(headers, Role::Operator))
+}

@@ -1,0 +1,101 @@
+//! Access to the node: checks the tokens from the settings, or the node's own token, and signs people in with an identity provider.
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+
+use secrecy::{ExposeSecret, SecretString};
+use syncline_api::Privileges;
+use syncline_base::clock::SharedClock;
+use syncline_base::config::{Role, Settings, TokenSettings};
+use syncline_base::guard::sign_on::SignOn;
+use syncline_base::guard::{Guard, LOCAL, NamedToken, own};
+use syncline_base::secret;
+use syncline_base::secret::renew::{Renewable, Renewal};
+use syncline_outbox::OpenIdProvider;
+use syncline_outbox::wire::Wire;
+
+use crate::Error;
+
+/// Creates the guard according to the settings.
+pub(crate) fn build_guard(settings: &Settings, clock: &SharedClock) -> Result<Guard, Error> {
+    if settings.auth.open {
+        tracing::warn!(
+            "auth.open: everyone who can reach the loopback address is admin, even through a proxy; remove it to use tokens"
+        );
+        return Ok(Guard::open(clock.clone()));
+    }
+    Ok(Guard::new(load_tokens(settings)?, clock.clone()))
+}
+
+/// Returns the renewal for tokens in files.
+pub(crate) fn build_token_renewal(settings: &Settings, guard: &Guard) -> Renewal {
+    let files = if has_own_token(settings) {
+        vec![own::path(&settings.node.data_dir)]
+    } else {
+        settings.auth.tokens.iter().filter_map(|token| token.token.file().map(Path::to_owned)).collect()
+    };
+    let settings = settings.clone();
+    guard.renewal(files, move || load_tokens(&settings).map_err(|error| error.to_string()))
+}
+
+/// Lets people sign in with the identity provider of the settings, if there is one. Returns the renewal for a client secret in a file.
+pub(crate) fn set_up_sign_on(
+    settings: &Settings,
+    guard: &Guard,
+    wire: &Arc<dyn Wire>,
+    clock: &SharedClock,
+) -> Result<Option<Renewal>, Error> {
+    let oidc = &settings.auth.oidc;
+    let Some(reference) = oidc.client_secret.clone().filter(|_| oidc.issuer.is_some()) else {
+        return Ok(None);
+    };
+    let unusable =
+        |error: secret::Error| Error::Setting { key: "auth.oidc.client_secret", why: error.to_string() };
+    let secret = Arc::new(Renewable::new(reference.resolve().map_err(unusable)?));
+    let provider = OpenIdProvider::new(oidc.clone(), secret.clone(), wire.clone(), clock.clone());
+    guard.set_sign_on(SignOn::new(oidc.clone(), Arc::new(provider), secret.clone(), clock.clone()));
+    let files = reference.file().map(Path::to_owned).into_iter().collect();
+    Ok(Some(Renewal::new("auth.oidc.client_secret", files, &secret, move |secret| {
+        secret.replace(reference.resolve().map_err(|error| error.to_string())?);
+        Ok(())
+    })))
+}
+
+/// Tells the command line and the log where the node's own token is, if it has one.
+pub(crate) fn announce_own_token(settings: &Settings, listens: SocketAddr) -> Option<own::TokenNote> {
+    if !has_own_token(settings) {
+        return None;
+    }
+    let token = own::path(&settings.node.data_dir);
+    tracing::info!(token = %token.display(), "auth.tokens is empty; using the node's own token. `syncline sign-in` signs in a browser");
+    own::TokenNote::write(listens, &settings.node.data_dir)
+}
+
+fn has_own_token(settings: &Settings) -> bool {
+    settings.auth.tokens.is_empty() && !settings.auth.open
+}
+
+fn load_tokens(settings: &Settings) -> Result<Vec<NamedToken>, Error> {
+    let named = |name: &str, standing, token: Result<SecretString, secret::Error>| match token {
+        Ok(token) => Ok((name.to_owned(), standing, token)),
+        Err(error) => Err(Error::Token { name: name.to_owned(), error }),
+    };
+    if has_own_token(settings) {
+        let own = own::read_or_create(&settings.node.data_dir);
+        return Ok(vec![named(LOCAL, Role::Admin.into(), own)?]);
+    }
+    let tokens = settings.auth.tokens.iter();
+    let standing =
+        |token: &TokenSettings| Privileges { role: token.role, groups: token.groups.clone().into() };
+    let all: Vec<NamedToken> = tokens
+        .map(|token| named(&token.name, standing(token), token.token.resolve_token()))
+        .collect::<Result<_, _>>()?;
+    for (index, (name, _, token)) in all.iter().enumerate() {
+        let same = |(_, _, other): &&NamedToken| other.expose_secret() == token.expose_secret();
+        if let Some((other, ..)) = all[..index].iter().find(same) {
+            return Err(Error::SharedToken { name: name.clone(), other: other.clone() });
+        }
+    }
+    Ok(all)
+}

@@ -1,0 +1,76 @@
+//! Background work: the schedules of polled sources and of reconciliation, the queues of sources, and the balance.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use syncline_base::clock::SharedClock;
+use syncline_ingress::Ingress;
+use syncline_integration::Integration;
+use syncline_journal::{Error, SharedJournal};
+
+use crate::cluster::Router;
+use crate::queues::QueueConsumers;
+use crate::tasks::TaskSet;
+use crate::tasks::balance::BalanceChecker;
+use crate::tasks::polls::{PollScheduler, PollSource};
+use crate::tasks::reconcile::{ReconcilePlan, Reconciler};
+use crate::tasks::results::ResultRouter;
+
+/// The background components. Created before ingress and outbox, and started after them.
+#[derive(Debug)]
+pub(crate) struct BackgroundTasks {
+    pub(crate) results: Arc<ResultRouter>,
+    pub(crate) reconciler: Arc<Reconciler>,
+    pub(crate) balance: Arc<BalanceChecker>,
+    polls: PollScheduler,
+}
+
+/// The schedules and owners of an integration, copied before its parts are moved to their components.
+#[derive(Debug)]
+pub(crate) struct Schedules {
+    plans: Vec<ReconcilePlan>,
+    polled: Vec<PollSource>,
+    owners: BTreeMap<String, String>,
+}
+
+impl Schedules {
+    pub(crate) fn new(integration: &Integration) -> Self {
+        let sources = integration.sources.values();
+        Self {
+            plans: Reconciler::list_plans(integration.connectors.values()),
+            polled: PollScheduler::list(sources.clone()),
+            owners: sources.map(|source| (source.name.to_string(), source.owner.team.to_string())).collect(),
+        }
+    }
+}
+
+impl BackgroundTasks {
+    /// Creates the components.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub(crate) async fn open(
+        schedules: Schedules,
+        router: &Router,
+        journal: &SharedJournal,
+        clock: &SharedClock,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            results: Arc::default(),
+            polls: PollScheduler::new(router.host(), journal, clock, schedules.polled),
+            reconciler: Arc::new(Reconciler::new(router, journal, clock, schedules.plans)),
+            balance: BalanceChecker::open(router, journal, clock, schedules.owners).await?,
+        })
+    }
+
+    /// Starts the background tasks.
+    pub(crate) fn start(self, ingress: &Arc<Ingress>, queues: QueueConsumers, tasks: &TaskSet) {
+        let Self { results, reconciler, balance, polls } = self;
+        let _ = results.ingress.set(ingress.clone());
+        let _ = results.reconciler.set(reconciler.clone());
+        tasks.spawn("polls", |stop| async move { polls.run(stop).await });
+        tasks.spawn("reconciliation", |stop| async move { reconciler.run(stop).await });
+        tasks.spawn("queues", |stop| queues.run(stop));
+        tasks.spawn("balance", |stop| async move { balance.run(stop).await });
+    }
+}

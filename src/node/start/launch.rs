@@ -1,0 +1,156 @@
+//! The last step of the start: starts the background tasks, then answers requests.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use syncline_base::secret::renew::{Renewal, keep_fresh};
+use syncline_base::serve::{HttpListener, ShutdownPhase};
+use syncline_console as console;
+use syncline_host::timer::{self, TimerDriver};
+use tokio::sync::{Notify, watch};
+
+use super::{BackgroundTasks, DataDirectory, EntityRuntime, Entrance, Startup, access, config, join};
+use crate::Node;
+use crate::operations::OperationsService;
+use crate::queues::QueueConsumers;
+use crate::tasks::deployment::DeploymentFollower;
+use crate::tasks::monitor::Monitor;
+use crate::tasks::notices::{NoticePlan, Notifier};
+
+impl Startup<'_> {
+    /// Starts the background tasks and the server. Nothing can fail any more.
+    pub(super) fn launch(
+        mut self,
+        entrance: Entrance,
+        entities: EntityRuntime,
+        operator: Arc<OperationsService>,
+        background: BackgroundTasks,
+        notice_plan: Option<NoticePlan>,
+    ) -> Node {
+        let Entrance { listener, port, guard, renewals, .. } = entrance;
+        let renew = self.start_renewals(&listener, renewals, &operator);
+        let (follower, outdated) = self.follow_deployments(&operator);
+        self.start_schedules(&entities, &operator, background);
+        self.start_upkeep(&operator, notice_plan);
+        let replaced = self.follow_overrides(&operator);
+
+        let (settings, address) = (self.settings, listener.address());
+        let routes = console::router(operator.clone(), guard).merge(operator.ingress.router());
+        let drain_for = settings.shutdown.drain_for;
+        let (ending, ended) = watch::channel(ShutdownPhase::Running);
+        let server = tokio::spawn(listener.serve(routes, config::server_limits(settings), ended, drain_for));
+        let note = access::announce_own_token(settings, address);
+        tracing::info!(node = settings.node.name, %address, "ready");
+        Node {
+            address,
+            host: entities.host,
+            dispatcher: operator.dispatcher.clone(),
+            operator,
+            journal: self.journal,
+            tasks: self.tasks,
+            ending,
+            server,
+            shards: entities.shards,
+            drain_for,
+            linger: settings.cluster.linger,
+            renew,
+            port: Some(port),
+            follower,
+            outdated,
+            replaced,
+            _note: note,
+            _directory: self.directory,
+        }
+    }
+
+    /// Starts to watch the files of secrets and certificates. Returns the trigger for an immediate check.
+    fn start_renewals(
+        &mut self,
+        listener: &HttpListener,
+        keys: Vec<Renewal>,
+        operator: &OperationsService,
+    ) -> Arc<Notify> {
+        let mut renewals = self.directory.as_mut().map(DataDirectory::take_renewals).unwrap_or_default();
+        renewals.extend(listener.renewal());
+        renewals.push(access::build_token_renewal(self.settings, &operator.guard));
+        renewals.extend(keys);
+        renewals.extend(operator.ingress.renewals(&self.lookup.0));
+        renewals.extend(operator.dispatcher.renewals(&self.lookup.0));
+        if let Some(cluster) = &operator.cluster {
+            renewals.extend(join::build_renewals(&self.settings.cluster, cluster));
+        }
+        let renew = Arc::new(Notify::new());
+        self.tasks.spawn("renewals", |stop| keep_fresh(renewals, renew.clone(), stop));
+        renew
+    }
+
+    /// Starts to follow the integration that admins apply. The receiver becomes true when the node must restart.
+    fn follow_deployments(
+        &self,
+        operator: &OperationsService,
+    ) -> (Arc<DeploymentFollower>, watch::Receiver<bool>) {
+        let (sources, node) = ((&self.journal, &operator.router, &self.clock), &self.settings.node.name);
+        let follower =
+            DeploymentFollower::new(sources, node, &operator.config_hash, operator.cluster.clone());
+        let (wanted, outdated) = watch::channel(false);
+        self.tasks.spawn_cancellable("deployments", follower.clone().run(wanted));
+        (follower, outdated)
+    }
+
+    /// Starts timers, polls, reconciliation, queues and the balance.
+    fn start_schedules(
+        &self,
+        entities: &EntityRuntime,
+        operator: &OperationsService,
+        background: BackgroundTasks,
+    ) {
+        let (host, waker) = (&entities.host, entities.hints.timers.clone());
+        let (journal, clock) = (self.journal.clone(), self.clock.clone());
+        let timers =
+            TimerDriver::new(timer::TimerConfig::default(), journal, Arc::new(host.clone()), clock, waker);
+        self.tasks.spawn("timers", |_| timers.run(self.tasks.wait_for_stop()));
+        let queues = QueueConsumers {
+            host: host.clone(),
+            clock: self.clock.clone(),
+            ingress: operator.ingress.clone(),
+            dispatcher: operator.dispatcher.clone(),
+        };
+        background.start(&operator.ingress, queues, &self.tasks);
+    }
+
+    /// Starts the counts, the search index, the inbox, notices and maintenance.
+    fn start_upkeep(&self, operator: &Arc<OperationsService>, notice_plan: Option<NoticePlan>) {
+        let (Self { journal, clock, tasks, .. }, host) = (self, operator.router.host());
+        let monitor = Monitor {
+            host: host.clone(),
+            journal: journal.clone(),
+            clock: clock.clone(),
+            board_counts: operator.board_counts.clone(),
+        };
+        tasks.spawn_cancellable("monitor", monitor.run());
+        tasks.spawn_cancellable("indexer", operator.indexer.clone().run());
+        tasks.spawn_cancellable("inbox", operator.exceptions.clone().run(host.clone(), journal.clone()));
+        if let Some(plan) = notice_plan {
+            let notifier = Notifier {
+                host: host.clone(),
+                operate: operator.clone(),
+                journal: journal.clone(),
+                clock: clock.clone(),
+                plan,
+                links: operator.links.clone(),
+                clear_since: BTreeMap::new(),
+            };
+            tasks.spawn_cancellable("notices", notifier.run());
+        }
+        tasks.spawn("maintenance", |stop| operator.maintenance.clone().run(operator.metrics.clone(), stop));
+    }
+
+    /// Starts to apply operators' overrides. The receiver becomes true when another process has taken this node's name.
+    fn follow_overrides(&self, operator: &OperationsService) -> watch::Receiver<bool> {
+        let (replace, replaced) = watch::channel(false);
+        let (dispatcher, cluster) = (operator.dispatcher.clone(), operator.cluster.clone());
+        self.tasks
+            .spawn_cancellable("overrides", operator.overrides.clone().run(dispatcher, cluster, replace));
+        replaced
+    }
+}

@@ -1,0 +1,124 @@
+//! What a node needs besides its settings, and how a real machine provides it.
+
+use std::fmt;
+use std::sync::Arc;
+
+use syncline_base::clock;
+use syncline_base::clock::{SharedClock, SystemClock};
+use syncline_base::config::Settings;
+use syncline_integration::Integration;
+use syncline_journal::SharedJournal;
+use syncline_outbox as outbox;
+use syncline_outbox::wire::Wire;
+
+use super::sign_ins::SavedSignIns;
+use super::store::{self, DataDirectory};
+use crate::tasks::deployment::{self, Deployment};
+use crate::{Error, wires};
+
+/// The dependencies of a node besides its settings. Tests and the demo pass their own.
+#[derive(Debug)]
+pub struct NodeDeps {
+    /// The integration: processes, connectors, sources and schemas.
+    pub integration: Integration,
+    /// The store.
+    pub journal: SharedJournal,
+    /// The clock.
+    pub clock: SharedClock,
+    /// The client for calls to other systems.
+    pub wire: Arc<dyn Wire>,
+    /// Seed for the random part of pauses between attempts.
+    pub seed: u64,
+    /// Looks up references to settings and secrets.
+    pub lookup: ReferenceResolver,
+    /// The node's own directory, if it has one.
+    pub directory: Option<DataDirectory>,
+}
+
+impl NodeDeps {
+    /// Returns the dependencies for a real node with this integration.
+    ///
+    /// # Errors
+    /// See [`Machine::open`].
+    pub async fn of_machine(settings: &Settings, integration: Integration) -> Result<Self, Error> {
+        Ok(Machine::open(settings).await?.with(integration))
+    }
+}
+
+/// The resources of this machine for a node: its clock, network and environment, and the store named in the settings.
+#[derive(Debug)]
+pub struct Machine {
+    journal: SharedJournal,
+    directory: DataDirectory,
+    wire: Arc<dyn Wire>,
+    seed: u64,
+}
+
+impl Machine {
+    /// Opens the node's directory and its store.
+    ///
+    /// # Errors
+    /// [`Error::InUse`] if another process runs the node, [`Error::Journal`] if the store cannot be opened.
+    pub async fn open(settings: &Settings) -> Result<Self, Error> {
+        let mut directory = DataDirectory::open(&settings.node.data_dir, &SystemClock)?;
+        let seed = clock::seed();
+        let journal = store::open(settings, &mut directory, seed).await?;
+        Ok(Self { journal, directory, wire: Arc::new(wires::SystemWire::new()?), seed })
+    }
+
+    /// Returns the integration that an admin has applied to all nodes; `None` if each runs the files of its own directory.
+    ///
+    /// # Errors
+    /// If the store does not answer.
+    pub async fn load_deployment(&self) -> Result<Option<Deployment>, Error> {
+        Ok(deployment::load(&self.journal).await?)
+    }
+
+    /// Returns true if this node has run `deployment` before.
+    ///
+    /// # Errors
+    /// If the store does not answer.
+    pub async fn has_run(&self, settings: &Settings, deployment: &Deployment) -> Result<bool, Error> {
+        Ok(deployment::has_run(&self.journal, &settings.node.name, deployment).await?)
+    }
+
+    /// Reads the sign-ins to the systems of `integration`, and closes the store.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub async fn save_sign_ins(self, integration: &Integration) -> Result<SavedSignIns, Error> {
+        let saved = SavedSignIns::read(&self.journal, integration).await;
+        self.journal.close().await?;
+        Ok(saved?)
+    }
+
+    /// Returns the dependencies of a node with this integration.
+    pub fn with(self, integration: Integration) -> NodeDeps {
+        NodeDeps {
+            integration,
+            journal: self.journal,
+            directory: Some(self.directory),
+            clock: Arc::new(SystemClock),
+            wire: self.wire,
+            seed: self.seed,
+            lookup: ReferenceResolver::default(),
+        }
+    }
+}
+
+/// Returns the value of a reference such as `env:NAME` or `file:/path`; `None` if it is missing or empty.
+#[derive(Clone)]
+pub struct ReferenceResolver(pub syncline_base::secret::SecretLookup);
+
+impl fmt::Debug for ReferenceResolver {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ReferenceResolver")
+    }
+}
+
+/// Reads references from the environment and from files.
+impl Default for ReferenceResolver {
+    fn default() -> Self {
+        Self(Arc::new(outbox::read_reference))
+    }
+}

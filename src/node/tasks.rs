@@ -1,0 +1,17 @@
+//! The work that a node does in the background. A [`TaskSet`] owns every task.
+
+pub(crate) mod balance;
+pub(crate) mod clocks;
+pub(crate) mod deployment;
+pub(crate) mod indexer;
+pub(crate) mod links;
+pub(crate) mod maintenance;
+pub(crate) mod monitor;
+pub(crate) mod notices;
+pub(crate) mod overrides;
+pub(crate) mod polls;
+pub(crate) mod reconcile;
+pub(crate) mod results;
+mod set;
+
+pub(crate) use set::TaskSet;
