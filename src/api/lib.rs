@@ -8,6 +8,7 @@
 //! GET  /v1/entities/{kind}/{key}/records          ?from= &limit=         → Page<String>   (base64 of stored frames)
 //! GET  /v1/records                                ?process= &state= &owner= … &after= &limit= → RecordList
 //! GET  /v1/search                                 ?correlation= | ?q=    → SearchResults
+//! GET  /v1/search                                 … &items=ids           → Page<String>   (entity ids)
 //! GET  /v1/exceptions                             ?kind= &class= &owner= … &after= &limit= → Page<ExceptionInfo>
 //! GET  /v1/inbox                                  ?kind= &class= &owner= … &after= &limit= → Inbox
 //! POST /v1/exceptions/triage                      TriageRequest          → MessageOutcome
@@ -113,7 +114,7 @@ pub use operate::{Backup, Operate};
 pub use overview::{RecordOverview, RouteStepInfo, SystemRecord};
 pub use reconciliation::{ReconcileRequest, Reconciliation};
 pub use rights::{Permission, PermissionRequest};
-pub use search::{FoundRecord, SearchResults};
+pub use search::{FoundRecord, SearchAnswer, SearchResults};
 pub use sheet::{csv_head, csv_line};
 pub use source::{FileFormat, PollState, SourceBalance, SourceDetails};
 pub use store::{ClockConfirmation, DamageInfo, StoreInfo};

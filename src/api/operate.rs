@@ -48,6 +48,12 @@ pub trait Operate:
     async fn list(&self, query: &RecordQuery) -> Result<RecordList, Refusal>;
     /// Finds entities by a number, a name or an id, from the fields that their processes mark with `search: true`.
     async fn search(&self, text: &str, limit: usize) -> Result<SearchResults, Refusal>;
+    /// Returns the ids of the entities with exactly this correlation id, business key, id in another system, id or key.
+    async fn search_ids(&self, text: &str, limit: usize) -> Result<Page<String>, Refusal> {
+        let found = self.search(text, limit).await?.items.into_iter();
+        let exact = found.filter(|record| record.field.is_none());
+        Ok(Page { items: exact.map(|record| record.id).collect(), next: None })
+    }
     /// Lists open exceptions. Returns fewer than requested if they are large; see `next`.
     async fn exceptions(&self, query: &ExceptionQuery) -> Result<Page<ExceptionInfo>, Refusal>;
     /// Takes one of the choices that a hold offers.

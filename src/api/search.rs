@@ -2,6 +2,18 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Page;
+
+/// The answer to a search, in one of its two forms. An empty one is read as records.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum SearchAnswer {
+    /// `items=records`, the default.
+    Records(SearchResults),
+    /// `items=ids`, the default for the callers in `http.search_ids_for`.
+    Ids(Page<String>),
+}
+
 /// The records that a search found.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct SearchResults {
@@ -36,4 +48,21 @@ pub struct FoundRecord {
     /// The exception that was searched for, if it is open.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub exception: Option<String>,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn both_forms_of_an_answer_are_read_and_written_unchanged() {
+        let records = r#"{"items":[{"id":"order/A","title":"Order","status":"new"}],"more":true}"#;
+        for (text, has_ids) in
+            [(records, false), (r#"{"items":["order/A"]}"#, true), (r#"{"items":[]}"#, false)]
+        {
+            let answer: SearchAnswer = serde_json::from_str(text).unwrap();
+            assert_eq!(matches!(answer, SearchAnswer::Ids(_)), has_ids, "{text}");
+            assert_eq!(serde_json::to_string(&answer).unwrap(), text);
+        }
+    }
 }

@@ -84,6 +84,9 @@ pub struct HttpSettings {
     pub request_timeout: Duration,
     /// Maximum number of open connections.
     pub connections_max: NonZeroUsize,
+    /// The callers to whom a search answers with ids unless they ask for records; `*` stands for all.
+    #[serde(default)]
+    pub search_ids_for: Vec<String>,
     /// Certificate and key; both or neither.
     #[serde(default)]
     pub tls: HttpTlsSettings,

@@ -102,6 +102,9 @@ pub(super) struct SearchArgs {
     /// Search only for this correlation id.
     #[arg(long, conflicts_with = "text")]
     correlation: Option<String>,
+    /// Print only the ids of exact matches, one a line.
+    #[arg(long)]
+    ids: bool,
     #[command(flatten)]
     to: NodeOptions,
 }
@@ -447,8 +450,12 @@ impl SearchArgs {
             Some(correlation) => ("correlation", correlation),
             None => ("q", self.text.unwrap_or_default()),
         };
-        let found: api::SearchResults =
-            Client::new(&self.to)?.get(&["v1", "search"], &[(parameter, &text)]).await?;
+        let mut query = vec![(parameter, &*text)];
+        query.extend(self.ids.then_some(("items", "ids")));
+        let found = match Client::new(&self.to)?.get(&["v1", "search"], &query).await? {
+            api::SearchAnswer::Records(found) => found,
+            api::SearchAnswer::Ids(page) => return out.print_value(&page, |page| page.items.join("\n")),
+        };
         if !found.incomplete.is_empty() {
             let processes = found.incomplete.join(", ");
             super::output::note(format!(

@@ -9,6 +9,7 @@ use syncline_api::Operate;
 use syncline_base::config::Role;
 use syncline_base::guard::Guard;
 
+use crate::ConsoleOptions;
 use crate::pages::find_signed_in;
 
 /// The state shared by all handlers.
@@ -16,11 +17,12 @@ use crate::pages::find_signed_in;
 pub(crate) struct ConsoleState {
     unlimited: Arc<dyn Operate>,
     pub(crate) guard: Guard,
+    pub(crate) options: Arc<ConsoleOptions>,
 }
 
 impl ConsoleState {
-    pub(crate) fn new(unlimited: Arc<dyn Operate>, guard: Guard) -> Self {
-        Self { unlimited, guard }
+    pub(crate) fn new(unlimited: Arc<dyn Operate>, guard: Guard, options: ConsoleOptions) -> Self {
+        Self { unlimited, guard, options: Arc::new(options) }
     }
 
     /// Returns an error with the reason if the node could not acknowledge a message now.
@@ -40,7 +42,7 @@ impl FromRequestParts<ConsoleState> for Backend {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, state: &ConsoleState) -> Result<Self, Infallible> {
-        let ConsoleState { unlimited, guard } = state.clone();
+        let ConsoleState { unlimited, guard, .. } = state.clone();
         let who = if guard.is_open() || parts.uri.path().starts_with("/v1/") {
             guard.check(&parts.headers, Role::Viewer).ok()
         } else {

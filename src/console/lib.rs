@@ -9,6 +9,7 @@ mod files;
 mod inbox;
 mod operations;
 mod pages;
+mod search;
 
 use std::sync::Arc;
 
@@ -32,15 +33,28 @@ const BODY_MAX: usize = 256 * 1024;
 /// `Retry-After` of a node that is not ready, in seconds.
 const NOT_READY_RETRY: u64 = 2;
 
+/// The settings of the console and the API.
+#[derive(Debug, Default)]
+pub struct ConsoleOptions {
+    /// The callers to whom a search answers with ids unless they ask for records; `*` stands for all.
+    pub search_ids_for: Vec<String>,
+}
+
 /// Returns the routes of the console and the API, with answers for unknown routes and wrong methods. The routes of other modules are
 /// merged into it.
 pub fn router(operate: Arc<dyn Operate>, guard: Guard) -> Router {
-    let state = ConsoleState::new(operate, guard);
+    router_with(operate, guard, ConsoleOptions::default())
+}
+
+/// Like [`router`], with other options than the defaults.
+pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOptions) -> Router {
+    let state = ConsoleState::new(operate, guard, options);
     Router::new()
         .route("/healthz", get(async || "ok"))
         .route("/readyz", get(check_ready))
         .route("/metrics", get(get_metrics))
         .merge(operations::routes())
+        .merge(search::routes())
         .merge(inbox::routes())
         .merge(activity::routes())
         .merge(approvals::routes())

@@ -10,7 +10,7 @@ use syncline_api::{
     DeployRequest, DriftReport, EntityInfo, EntitySummary, ExceptionInfo, InterventionRequest,
     MessageOutcome, MigrationRequest, OverrideRequest, PackedFiles, Page, PauseRequest, Permission,
     PermissionRequest, ReconcileRequest, Reconciliation, RecordList, RecordOverview, Refusal, ResumeRequest,
-    RunningIntegration, SearchResults, SignInPage, SourceBalance, SourceDetails, StoreInfo, TakeSideOutcome,
+    RunningIntegration, SignInPage, SourceBalance, SourceDetails, StoreInfo, TakeSideOutcome,
     TakeSideRequest, TimelineEntry,
 };
 use syncline_base::problem::HttpProblem;
@@ -29,7 +29,7 @@ type ApiResult<T> = Result<Json<T>, HttpProblem>;
 const READ: &str = "syncline-read";
 
 /// An answer with the header [`READ`].
-type StrongRead<T> = Result<([(&'static str, &'static str); 1], Json<T>), HttpProblem>;
+pub(super) type StrongRead<T> = Result<([(&'static str, &'static str); 1], Json<T>), HttpProblem>;
 
 /// Maximum size of an integration that is applied, in bytes.
 const INTEGRATION_MAX: usize = 3 << 20;
@@ -43,7 +43,6 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/v1/entities/{kind}/{key}/records", get(get_journal))
         .route("/v1/entities/{kind}/{key}/files/{hash}", get(download_file))
         .route("/v1/records", get(list_records))
-        .route("/v1/search", get(search))
         .route("/v1/exceptions", get(list_exceptions))
         .route("/v1/exceptions/decide", post(decide))
         .route("/v1/exceptions/retry", post(retry))
@@ -138,16 +137,6 @@ async fn list_records(_: ViewerAccess, backend: Backend, mut params: QueryParams
     let query = params.take_record_query(limit)?;
     params.finish("process, state, older_than, owner, amount_from, amount_to, after, limit")?;
     answer_from_store(backend.operate.list(&query).await)
-}
-
-async fn search(_: ViewerAccess, backend: Backend, mut params: QueryParams) -> StrongRead<SearchResults> {
-    let (correlation, q, limit) =
-        (params.take_text("correlation"), params.take_text("q"), params.take_limit()?);
-    params.finish("correlation, q, limit")?;
-    let ((Some(term), None) | (None, Some(term))) = (correlation, q) else {
-        return Err(HttpProblem::bad_request("send one of the parameters `correlation` and `q`"));
-    };
-    answer_from_store(backend.operate.search(&term, limit).await)
 }
 
 async fn list_exceptions(
@@ -423,7 +412,7 @@ pub(super) fn check_reason(reason: &str) -> Result<(), HttpProblem> {
     }
 }
 
-fn answer_from_store<T>(said: Result<T, Refusal>) -> StrongRead<T> {
+pub(super) fn answer_from_store<T>(said: Result<T, Refusal>) -> StrongRead<T> {
     Ok(([(READ, "store")], answer(said)?))
 }
 

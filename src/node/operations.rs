@@ -224,6 +224,10 @@ impl api::Operate for OperationsService {
         self.find_records(text, limit).await
     }
 
+    async fn search_ids(&self, text: &str, limit: usize) -> Result<Page<String>, Refusal> {
+        Ok(Page { items: self.find_ids(text, limit).await?, next: None })
+    }
+
     async fn exceptions(&self, query: &api::ExceptionQuery) -> Result<Page<api::ExceptionInfo>, Refusal> {
         let filter =
             ExceptionFilter { bytes: Some(paging::PART_BYTES), ..self.to_filter(query, self.clock.now())? };

@@ -6,3 +6,4 @@ mod approvals;
 mod fake;
 mod inbox;
 mod pages;
+mod search;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::StreamExt as _;
+use futures::future::try_join_all;
 use futures::stream::FuturesOrdered;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
@@ -62,6 +63,17 @@ impl OperationsService {
         let more = items.len() > limit;
         items.truncate(limit);
         Ok(SearchResults { items, more, incomplete: self.indexer.list_incomplete() })
+    }
+
+    /// Returns up to `limit` ids of the records with exactly this id or number, in the order of the ids.
+    pub(super) async fn find_ids(&self, text: &str, limit: usize) -> Result<Vec<String>, Refusal> {
+        let (mask, mut ids) = (self.mask(), Vec::new());
+        for part in self.find_exact(text, limit).await?.chunks(READS) {
+            let reads = part.iter().map(|candidate| self.show_found(candidate, None, &mask));
+            ids.extend(try_join_all(reads).await?.into_iter().flatten().map(|record| record.id));
+        }
+        ids.truncate(limit);
+        Ok(ids)
     }
 
     /// Finds the entities with this correlation id, business key, id in another system, id or key, and the one with this exception.

@@ -29,7 +29,7 @@ use syncline_base::blobs::BlobStream;
 use syncline_base::clock::{SharedClock, SystemClock};
 use syncline_base::config::Role;
 use syncline_base::guard::Guard;
-use syncline_console::router;
+use syncline_console::{ConsoleOptions, router_with};
 use tower::ServiceExt as _;
 
 /// The fake's request log and the switches that control its answers.
@@ -449,6 +449,11 @@ impl Operate for Fake {
         Ok(SearchResults { items: if self.is_quiet { Vec::new() } else { items }, more: true, incomplete })
     }
 
+    async fn search_ids(&self, text: &str, limit: usize) -> Result<Page<String>, Refusal> {
+        self.note(format!("search ids {text} limit {limit}"))?;
+        Ok(Page { items: vec!["order/SO-1001".to_owned()], next: None })
+    }
+
     async fn exceptions(&self, query: &ExceptionQuery) -> Result<Page<ExceptionInfo>, Refusal> {
         self.note(format!(
             "exceptions {:?} {:?} {:?} {:?}",
@@ -773,21 +778,26 @@ pub(crate) struct Console {
 impl Console {
     /// Creates a console that needs no token.
     pub(crate) fn open(fake: Fake) -> Self {
-        Self::new(fake, Guard::open)
+        Self::new(fake, Guard::open, ConsoleOptions::default())
     }
 
     /// Creates a console with tokens: `see` is a viewer's, `do` an operator's, `rule` an admin's.
     pub(crate) fn with_tokens(fake: Fake) -> Self {
+        Self::with_options(fake, ConsoleOptions::default())
+    }
+
+    /// Like [`Console::with_tokens`], with other options.
+    pub(crate) fn with_options(fake: Fake, options: ConsoleOptions) -> Self {
         let secret = |text: &str| SecretString::from(text.to_owned());
         let viewer = ("grafana".to_owned(), Role::Viewer.into(), secret("see"));
         let operator = ("ops".to_owned(), Role::Operator.into(), secret("do"));
         let tokens = vec![viewer, operator, ("root".to_owned(), Role::Admin.into(), secret("rule"))];
-        Self::new(fake, |clock| Guard::new(tokens, clock))
+        Self::new(fake, |clock| Guard::new(tokens, clock), options)
     }
 
-    fn new(fake: Fake, guard: impl FnOnce(SharedClock) -> Guard) -> Self {
+    fn new(fake: Fake, guard: impl FnOnce(SharedClock) -> Guard, options: ConsoleOptions) -> Self {
         let fake = Arc::new(fake);
-        Self { fake: fake.clone(), router: router(fake, guard(Arc::new(SystemClock))) }
+        Self { fake: fake.clone(), router: router_with(fake, guard(Arc::new(SystemClock)), options) }
     }
 
     /// Signs in with a token and returns the session cookie.
