@@ -1,7 +1,7 @@
 //! The activity page, its export, and the requests that it makes to the node.
 
 use async_trait::async_trait;
-use syncline_base::api::{ActivityList, ActivityQuery, OperateActivity, PersonActivity, Refusal};
+use syncline_api::{ActivityList, ActivityQuery, OperateActivity, PersonActivity, Refusal};
 
 use super::fake::{Console, Fake};
 use super::pages::page;

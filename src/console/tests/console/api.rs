@@ -1,6 +1,6 @@
 //! The JSON API.
 
-use syncline_base::api::Refusal;
+use syncline_api::Refusal;
 
 use super::fake::{Console, Fake};
 

@@ -1,7 +1,7 @@
 //! Approvals: the requests that the API and the page make to the node.
 
 use async_trait::async_trait;
-use syncline_base::api::{
+use syncline_api::{
     Approval, ApprovalRequest, ApprovalVerdict, Approvals, OperateApprovals, Principal, ProposedValue,
     Refusal,
 };

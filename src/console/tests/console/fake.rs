@@ -14,8 +14,8 @@ use serde_json::Value as Json;
 use serde_json::value::RawValue;
 use syncline_actors::blob::BlobRef;
 use syncline_actors::id::EntityId;
-use syncline_base::api::{
-    self, AcceptLossRequest, Board, CloseChecklist, ClusterInfo, ComparedSystem, ConnectorInfo,
+use syncline_api::{
+    self as api, AcceptLossRequest, Board, CloseChecklist, ClusterInfo, ComparedSystem, ConnectorInfo,
     DecideRequest, DecisionForm, DriftInfo, DriftReport, EntityInfo, EntitySummary, ExceptionInfo,
     ExceptionQuery, FigureQuery, FigureReport, FoundRecord, HolderInfo, InterventionRequest, LinkedException,
     MessageOutcome, MigrationRequest, Operate, OperateDifferences, OperateFigures, OperateLinks,
@@ -760,7 +760,7 @@ fn connector(name: &str, paused: bool) -> ConnectorInfo {
         in_flight: 2,
         waiting: Some(14),
         patient: Some(3),
-        class: syncline_base::api::ServiceClassInfo::default(),
+        class: syncline_api::ServiceClassInfo::default(),
         late: false,
         oldest: Some("2026-11-23T09:10:00Z".into()),
         throttled_until: None,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use syncline_base::api::{
+use syncline_api::{
     CauseGroup, CommentInfo, ExceptionInfo, ExceptionQuery, Inbox, InboxViews, MessageOutcome, Money,
     Operate as _, OperateInbox, Principal, Refusal, TriageInfo, TriageRequest,
 };

@@ -1,6 +1,6 @@
 //! The HTML pages.
 
-use syncline_base::api::Refusal;
+use syncline_api::Refusal;
 use syncline_base::clock::SystemClock;
 use syncline_base::guard::sign_in_link;
 

@@ -10,7 +10,7 @@ use syncline_actors::envelope::Body as MessageBody;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::sign::Signer;
 use syncline_ingress::verify::{RawRequest as Signable, Secret, VerifyRule, VerifyScheme};
-use syncline_node::integration;
+use syncline_integration as integration;
 
 use super::world::{HttpAnswer, NOW, World, source};
 
