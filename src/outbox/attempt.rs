@@ -3,54 +3,33 @@
 //! The order makes a call safe: build and sign the request, record the attempt if a blind repeat could apply the effect twice, and only
 //! then send. A node that later finds that record asks the system before it tries again.
 
-use std::sync::Arc;
+pub(crate) mod post;
+pub(crate) mod renewal;
+pub(crate) mod spans;
+mod stream;
 
-use http::HeaderValue;
-use http::header::CONTENT_LENGTH;
-use parking_lot::Mutex;
-use rand::rngs::StdRng;
-use syncline_actors::blob::BlobRef;
 use syncline_actors::envelope::{Outcome, OutcomeClass};
-use syncline_actors::expr::Scope;
 use syncline_actors::outbox::{AttemptProgress, OutboxRow};
 use syncline_actors::retry::RetryDecision;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
-use syncline_base::blobs::{BlobError, collect};
+use syncline_connector::auth::TokenNumber;
+use syncline_connector::classify::{
+    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip, outcome_label,
+};
+use syncline_connector::client::{CallDeps, CallValues, RequestError, SignedCall};
+use syncline_connector::contract::{OperationDef, RequestTemplate, UncertaintyPolicy};
+use syncline_connector::http::blobs::store_answer;
+use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_journal as journal;
 use syncline_journal::stream::is_event;
 
-use super::DispatcherDeps;
-use super::auth::{ConnectorCredentials, TokenNumber};
-use super::blobs::{IN_MEMORY_MAX, RequestBlobs, load_base64, store_answer};
-use super::classify::{
-    AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip,
+use super::context::ConnectorContext;
+use super::shards::ShardView as _;
+use super::work::{
+    ConnectorRules as _, OperationRules as _, PendingEffect, StepReport, StepResult, Throttle, build_outcome,
+    first_due,
 };
-use super::cloud::CloudService;
-use super::contract::{ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate, UncertaintyPolicy};
-use super::registry::{RegistryError, SchemaRegistries};
-use super::renewal::Signers;
-use super::shards::{HeldShards, ShardView as _};
-use super::spans;
-use super::stream::mark_structured;
-use super::template::{BodyTemplate, RelativeRequest};
-use super::wire::{WireError, WireRequest, WireResponse};
-use super::work::{PendingEffect, StepReport, StepResult, Throttle, build_outcome, first_due};
-
-/// One connector with everything that its attempts need.
-#[derive(Debug)]
-pub(super) struct ConnectorContext {
-    pub(super) contract: Arc<ConnectorDef>,
-    /// The base URL, without a trailing slash.
-    pub(super) base: String,
-    pub(super) authority: Arc<ConnectorCredentials>,
-    /// Set for the built-in connector that renews the tokens of these connectors.
-    pub(super) signers: Option<Signers>,
-    pub(super) registries: SchemaRegistries,
-    pub(super) deps: Arc<DispatcherDeps>,
-    pub(super) shards: Arc<HeldShards>,
-    pub(super) rng: Mutex<StdRng>,
-}
 
 /// Adds the HTTP status of the answer to a settled outcome.
 fn with_status(ended: StepResult, status: Option<u16>) -> StepResult {
@@ -391,94 +370,33 @@ impl ConnectorContext {
         template: &RequestTemplate,
         operation: &OperationDef,
         name: &str,
-    ) -> Result<(WireRequest, TokenNumber), RequestError> {
-        let region = row.entity.region();
-        // Boxed, like all work on files: an attempt's future is as large as its largest branch.
-        let loaded = if template.reads_base64() { Some(Box::pin(self.load_files(row)).await?) } else { None };
-        let mut built = {
-            let key = Value::from(row.effect.id.idempotency_key(&row.entity));
-            let correlation_id = Value::from(row.correlation_id.clone());
-            let scope = Scope::new()
-                .with("input", loaded.as_ref().unwrap_or(&row.effect.input))
-                .with("key", &key)
-                .with("correlation_id", &correlation_id);
-            template.build(&scope, &self.authority.extras().body).map_err(RequestError::Template)?
+    ) -> Result<(SignedCall, TokenNumber), RequestError> {
+        let values = CallValues {
+            input: &row.effect.input,
+            key: Value::from(row.effect.id.idempotency_key(&row.entity)),
+            correlation_id: Value::from(row.correlation_id.clone()),
+            traceparent: row.traceparent.as_deref(),
+            region: row.entity.region(),
+            is_event: is_event(row.effect.id),
         };
-        if let BodyTemplate::Encoded(body) = &template.body {
-            Box::pin(body.encode(&mut built.body, &mut built.headers, &self.registries, &*self.deps.wire))
-                .await?;
-        }
-        let trace = row.traceparent.as_deref().and_then(|text| HeaderValue::from_str(text).ok());
-        if let Some(trace) = trace {
-            built.headers.insert("traceparent", trace);
-        }
-        if is_event(row.effect.id) {
-            mark_structured(template, &mut built);
-        }
-        let blobs = std::mem::take(&mut built.blobs);
-        let request = complete_request(built, &self.base, &self.contract, operation, name);
-        let mut request = request.map_err(RequestError::Template)?;
-        let cloud = CloudService::of_message(&self.contract, &self.base, template);
-        if !blobs.is_empty() {
-            let blobs =
-                RequestBlobs { store: self.deps.blobs.clone(), region: region.map(str::to_owned), blobs };
-            Box::pin(self.attach_files(&mut request, blobs, cloud.is_some())).await?;
-        }
-        if let Some(cloud) = cloud {
-            cloud.wrap_message(&self.contract, &self.base, &mut request).map_err(RequestError::Template)?;
-        }
-        let signed = self.authority.sign(&mut request, &*self.deps.wire, &self.deps.clock).await;
-        let token = signed.map_err(RequestError::Unavailable)?;
-        Ok((request, token))
-    }
-
-    /// Returns the input of an effect with the content of its files in Base64.
-    async fn load_files(&self, row: &OutboxRow) -> Result<Value, RequestError> {
-        let files = BlobRef::find_all(&row.effect.input);
-        check_fits_memory(files.iter().fold(0, |sum, file| file.size.saturating_add(sum)))?;
-        Ok(load_base64(&self.deps.blobs, row.entity.region(), &row.effect.input).await?)
-    }
-
-    /// Adds files to a request. They are streamed, unless its protocol or its signature needs the whole body first.
-    async fn attach_files(
-        &self,
-        request: &mut WireRequest,
-        blobs: RequestBlobs,
-        is_message: bool,
-    ) -> Result<(), RequestError> {
-        if request.url.starts_with("http")
-            && !is_message
-            && !matches!(self.contract.auth, ConnectorAuth::Aws { .. })
-        {
-            blobs.check().await?;
-            request.headers.insert(CONTENT_LENGTH, HeaderValue::from(request.body.len() + blobs.size()));
-            request.blobs = Some(Box::new(blobs));
-        } else {
-            check_fits_memory(blobs.size())?;
-            request.body = collect(blobs.stream(&request.body)).await?;
-        }
-        Ok(())
+        let deps = CallDeps { wire: &*self.deps.wire, blobs: &self.deps.blobs, registries: &self.registries };
+        self.client.build_call(template, operation, name, values, deps).await
     }
 
     /// Makes the call and returns the answer with the time at which the call started. The answer counts as lost if it is late, or if
     /// its files cannot be stored.
     async fn call(
         &self,
-        request: WireRequest,
+        request: SignedCall,
         row: &OutboxRow,
         template: &RequestTemplate,
     ) -> (Result<WireResponse, WireError>, Timestamp) {
         let started_at = self.deps.clock.now();
-        tracing::debug!(connector = %self.contract.name, operation = %request.operation, "calling");
+        tracing::debug!(connector = %self.contract.name, operation = %request.operation(), "calling");
         let slack = std::time::Duration::from_millis(500);
-        let timeout = request.timeout + slack;
-        let mut answer = tokio::time::timeout(timeout, self.deps.wire.send(request)).await;
-        if let Ok(Ok(answer)) = &answer {
-            spans::record_status(answer.status);
-        }
-        if let Some(cloud) = CloudService::of_message(&self.contract, &self.base, template) {
-            answer = answer.map(|answer| answer.map(|answer| cloud.unwrap_answer(answer)));
-        }
+        let timeout = request.timeout() + slack;
+        let sent = self.client.send(request, &*self.deps.wire, spans::record_status);
+        let answer = tokio::time::timeout(timeout, sent).await;
         if let Ok(Ok(answer)) = &answer
             && template.answer.has_blobs()
             && !answer.cut
@@ -498,79 +416,6 @@ impl ConnectorContext {
 
     fn to_answered_effect<'a>(&self, row: &'a OutboxRow, key: &'a str, attempts: u32) -> AnsweredEffect<'a> {
         AnsweredEffect { input: &row.effect.input, key, attempts, now: self.deps.clock.now() }
-    }
-}
-
-/// The reason why a request could not be built.
-enum RequestError {
-    /// A part of the request has no value: the contract and the input do not match.
-    Template(String),
-    /// Its credentials, its files or its schema are not available now.
-    Unavailable(WireError),
-}
-
-impl From<BlobError> for RequestError {
-    fn from(error: BlobError) -> Self {
-        match error {
-            BlobError::Missing(_) => Self::Template(error.to_string()),
-            BlobError::Store(error) => {
-                Self::Unavailable(WireError::Unsent(format!("a file cannot be read: {error}")))
-            }
-        }
-    }
-}
-
-impl From<RegistryError> for RequestError {
-    fn from(error: RegistryError) -> Self {
-        match error {
-            RegistryError::Unusable(why) => Self::Template(why),
-            RegistryError::Unavailable(why) => Self::Unavailable(WireError::Unsent(why)),
-        }
-    }
-}
-
-fn check_fits_memory(bytes: usize) -> Result<(), RequestError> {
-    if bytes > IN_MEMORY_MAX {
-        let why =
-            format!("its files have {bytes} bytes, but a call that is not streamed may have {IN_MEMORY_MAX}");
-        return Err(RequestError::Template(why));
-    }
-    Ok(())
-}
-
-/// Adds the address and the connector's settings to a request. Credentials are still missing. `name` identifies the request in logs and metrics.
-pub(super) fn complete_request(
-    built: RelativeRequest,
-    base: &str,
-    contract: &ConnectorDef,
-    operation: &OperationDef,
-    name: &str,
-) -> Result<WireRequest, String> {
-    Ok(WireRequest {
-        connector: contract.name.clone(),
-        operation: name.into(),
-        url: built.url(base)?,
-        method: built.method,
-        headers: built.headers,
-        body: built.body,
-        timeout: operation.timeout.unwrap_or(contract.timeout),
-        response_max: contract.response_max,
-        allow_private: contract.allow_private,
-        identity: None,
-        blobs: None,
-    })
-}
-
-/// Returns the word for the result of an attempt.
-pub(super) fn outcome_label(attempt_result: &AttemptResult) -> &'static str {
-    match attempt_result {
-        AttemptResult::Ok { .. } => "ok",
-        AttemptResult::Failed { .. } => "failed",
-        AttemptResult::Unreadable { .. } => "unreadable",
-        AttemptResult::Refused { .. } => "refused",
-        AttemptResult::Retry(retry) if retry.throttled => "throttled",
-        AttemptResult::Retry(retry) if retry.uncertain => "uncertain",
-        AttemptResult::Retry(_) => "busy",
     }
 }
 

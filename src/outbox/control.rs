@@ -1,6 +1,8 @@
 //! The inbox and switches of a connector's worker, shared with the rest of the program. Nobody waits here: the inbox is bounded, and effects that
 //! do not fit are read from the store later.
 
+mod retries;
+
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -10,10 +12,10 @@ use syncline_actors::outbox::OutboxRow;
 use syncline_actors::time::Timestamp;
 use tokio::sync::Notify;
 
-use super::BreakerState;
+use self::retries::OldestRetries;
 use super::ready::QUEUE_MAX;
 use super::refill::{ALL_LATENCIES, ByLatency};
-use super::retries::OldestRetries;
+use super::status::BreakerState;
 use super::work::{EffectKey, PendingEffect};
 
 /// The inbox and switches of a connector's worker.

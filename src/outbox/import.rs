@@ -14,8 +14,8 @@ mod wsdl;
 use std::collections::BTreeSet;
 
 use syncline_actors::document::{self, Problem, YamlNode, suggest};
+use syncline_connector::contract;
 
-use super::contract;
 use request::write_operation;
 use schema::ApiSchemas;
 use security::write_auth;

@@ -3,17 +3,7 @@
 use std::time::Duration;
 
 use syncline_actors::time::Timestamp;
-
-/// A connector's rate limit: `calls` in `per`, and at most `burst` at once after a pause.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Rate {
-    /// Number of calls.
-    pub calls: u32,
-    /// The period for `calls`.
-    pub per: Duration,
-    /// Calls at once after a pause.
-    pub burst: u32,
-}
+pub use syncline_connector::contract::{BreakerRule, Rate};
 
 /// A token bucket (Turner, 1986). Counts in whole numbers and keeps remainders, so that no rate drifts.
 #[derive(Debug, Clone)]
@@ -67,15 +57,6 @@ impl Bucket {
         self.fill(now);
         u32::try_from(self.level / self.token_cost()).unwrap_or(u32::MAX)
     }
-}
-
-/// The settings of a connector's circuit breaker.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct BreakerRule {
-    /// Failures of the connector in a row that open the breaker.
-    pub failures: u32,
-    /// The time for which the breaker stays open before one trial call.
-    pub open_for: Duration,
 }
 
 /// The breaker's answer to whether calls may start.

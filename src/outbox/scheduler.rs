@@ -18,6 +18,7 @@
 //! - Memory is bounded: a part of the effects is ready, the rest waits in the store. [`ReadyQueues`] decides which of them is next, [`RefillSchedule`] when
 //!   the store is read.
 
+mod budget;
 mod events;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -28,16 +29,17 @@ use syncline_actors::envelope::Outcome;
 use syncline_actors::id::{EntityId, Epoch, ShardId};
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::time::Timestamp;
+use syncline_connector::contract::ConnectorDef;
 use syncline_journal::share::ShareRequest;
 use syncline_journal::stream::is_event;
 
-use super::budget::{CallBudget, WaitReason};
-use super::contract::ConnectorDef;
+use self::budget::{CallBudget, WaitReason};
 use super::control::WorkerStatus;
 use super::ready::{QUEUE_MAX, ReadyQueues, patient_slots};
 use super::refill::RefillSchedule;
 use super::shards::ShardView;
 use super::work::{CallKind, EffectKey, EffectStep, PendingEffect, must_precede};
+use crate::work::ConnectorRules as _;
 
 /// Number of effects loaded from the store at once.
 const PAGE: usize = 256;

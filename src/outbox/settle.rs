@@ -6,12 +6,15 @@ use syncline_actors::envelope::{Body, Envelope, Outcome, OutcomeClass};
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority};
+use syncline_journal as journal;
 use syncline_journal::stream::is_event;
 
-use super::DispatcherDeps;
+use super::deps::DispatcherDeps;
 use super::results::StoredResult;
-use super::stream::remove_event;
 use super::work::PendingEffect;
+
+/// Pause between two tries to remove an event from the store.
+const REMOVE_PAUSE: Duration = Duration::from_millis(500);
 
 /// Pause between two tries to deliver an outcome to its entity: doubled each time up to the maximum.
 const SETTLE_PAUSE: Duration = Duration::from_millis(50);
@@ -88,4 +91,23 @@ pub(super) async fn deliver_outcome(deps: &DispatcherDeps, work: PendingEffect, 
     }
     let age = deps.clock.now().since(row.since);
     deps.observer.on_settled(&row.effect.connector, &row.effect.operation, class, age);
+}
+
+/// Removes an event that was published from the store. Gives up if its shard has moved: the next holder publishes it again.
+async fn remove_event(deps: &DispatcherDeps, work: &PendingEffect) {
+    let row = &work.row;
+    while (deps.epochs)(row.entity.shard()) == Some(work.epoch) {
+        match deps.journal.remove_event(work.epoch, &row.entity, row.effect.id).await {
+            Ok(()) => {
+                let age = deps.clock.now().since(row.since);
+                deps.observer.on_settled(&row.effect.connector, &row.effect.operation, OutcomeClass::Ok, age);
+                return;
+            }
+            Err(journal::Error::Fenced { .. }) => return,
+            Err(error) => {
+                tracing::debug!(entity = %row.entity, event = %row.effect.id, %error, "event not removed yet");
+                tokio::time::sleep(REMOVE_PAUSE).await;
+            }
+        }
+    }
 }

@@ -11,7 +11,7 @@ use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use tokio::sync::watch;
 
-use super::EpochLookup;
+use super::deps::EpochLookup;
 
 /// Answers questions about the shards of this node, as of now: a lease may end at any time. [`HeldShards`] in a node, a map in tests.
 pub(super) trait ShardView: Sync {

@@ -8,10 +8,10 @@ use syncline_actors::outbox::{AttemptProgress, OutboxRow};
 use syncline_actors::process::ENTITY;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
+use syncline_connector::classify::clip;
+use syncline_connector::contract::{ConnectorDef, OperationDef, UncertaintyPolicy};
 use syncline_journal::stream::is_event;
 
-use super::classify::clip;
-use super::contract::{ConnectorDef, OperationDef, UncertaintyPolicy};
 use super::shards::ShardView;
 
 /// Identifies an effect in the whole store.
@@ -99,21 +99,33 @@ impl StepReport {
     }
 }
 
-impl ConnectorDef {
+/// The decisions about effects that follow from the contract of a connector.
+pub(super) trait ConnectorRules {
     /// Returns the operation of an effect.
-    pub(super) fn operation(&self, row: &OutboxRow) -> Option<&Arc<OperationDef>> {
+    fn operation(&self, row: &OutboxRow) -> Option<&Arc<OperationDef>>;
+
+    /// Returns true if the system must be probed before the first attempt.
+    fn must_probe_first(&self, work: &PendingEffect) -> bool;
+
+    /// Decides the next step for `row`.
+    fn plan(&self, row: &OutboxRow, shards: &dyn ShardView, now: Timestamp) -> EffectStep;
+
+    /// Returns the outcome of an effect that may have been applied, if there is no way to find out.
+    fn build_uncertain_outcome(&self, row: &OutboxRow, last: &str) -> Outcome;
+}
+
+impl ConnectorRules for ConnectorDef {
+    fn operation(&self, row: &OutboxRow) -> Option<&Arc<OperationDef>> {
         self.built_in.as_ref().or_else(|| self.operations.get(&row.effect.operation))
     }
 
-    /// Returns true if the system must be probed before the first attempt.
-    pub(super) fn must_probe_first(&self, work: &PendingEffect) -> bool {
+    fn must_probe_first(&self, work: &PendingEffect) -> bool {
         let progress = &work.row.progress;
         let untried = !work.probed_absent && progress.attempts == 0 && !progress.called_off;
         untried && self.operation(&work.row).is_some_and(|operation| operation.ask_first)
     }
 
-    /// Decides the next step for `row`.
-    pub(super) fn plan(&self, row: &OutboxRow, shards: &dyn ShardView, now: Timestamp) -> EffectStep {
+    fn plan(&self, row: &OutboxRow, shards: &dyn ShardView, now: Timestamp) -> EffectStep {
         if is_event(row.effect.id) {
             return EffectStep::Call(CallKind::Send);
         }
@@ -140,8 +152,7 @@ impl ConnectorDef {
         }
     }
 
-    /// Returns the outcome of an effect that may have been applied, if there is no way to find out.
-    pub(super) fn build_uncertain_outcome(&self, row: &OutboxRow, last: &str) -> Outcome {
+    fn build_uncertain_outcome(&self, row: &OutboxRow, last: &str) -> Outcome {
         let text = format!(
             "it may have been applied, and {} cannot be asked: check there, then retry or resolve ({last})",
             self.title
@@ -150,9 +161,14 @@ impl ConnectorDef {
     }
 }
 
-impl OperationDef {
+/// The decisions about effects that follow from an operation.
+pub(super) trait OperationRules {
     /// Returns true if a previous owner of the shard may have tried the effect without recording the attempt.
-    pub(super) fn may_have_been_tried(&self, row: &OutboxRow, shards: &dyn ShardView) -> bool {
+    fn may_have_been_tried(&self, row: &OutboxRow, shards: &dyn ShardView) -> bool;
+}
+
+impl OperationRules for OperationDef {
+    fn may_have_been_tried(&self, row: &OutboxRow, shards: &dyn ShardView) -> bool {
         !self.must_record_attempts() && shards.had_earlier_owner(row)
     }
 }

@@ -11,18 +11,18 @@ use syncline_actors::id::Epoch;
 use syncline_actors::outbox::AttemptProgress;
 use syncline_actors::time::Timestamp;
 use syncline_base::telemetry::trace;
+use syncline_connector::auth::NO_TOKEN;
 use syncline_journal::share::{Share, ShareRequest};
 use tokio::task::{Id, JoinError, JoinSet};
 
-use super::attempt::ConnectorContext;
-use super::auth::NO_TOKEN;
+use super::attempt::spans::begin_attempt;
+use super::context::ConnectorContext;
 use super::control::WorkerControl;
 use super::ready::QUEUE_MAX;
 use super::refill::{STORE_PAUSE, SWEEP};
 use super::scheduler::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
 use super::settle::deliver_outcome;
 use super::shards::{ShardCallGuard, ShardView as _};
-use super::spans::begin_attempt;
 use super::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult};
 
 /// Time between two checks for a new sign-in while calls wait for one.

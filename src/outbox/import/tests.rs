@@ -1,8 +1,8 @@
 use syncline_actors::expr::Scope;
 use syncline_actors::value::Value;
+use syncline_connector::contract::{ConnectorAuth, Idempotency, UncertaintyPolicy};
 
 use super::*;
-use crate::contract::{ConnectorAuth, Idempotency, UncertaintyPolicy};
 
 const BOOKS: &str = include_str!("../../../tests/cli/books.openapi.yaml");
 

@@ -10,8 +10,8 @@ use syncline_actors::envelope::OutcomeClass;
 use syncline_actors::id::Epoch;
 use syncline_journal::share::Share;
 
-use super::super::BreakerState;
 use super::super::limits::{BreakerRule, Rate};
+use super::super::status::BreakerState;
 use super::super::work::{CallKind, StepResult, Throttle};
 use super::KNOWN_MAX;
 use bench::{Bench, event_key, key};

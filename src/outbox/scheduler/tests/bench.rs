@@ -12,11 +12,11 @@ use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_actors::outbox::{AttemptProgress, OutboxRow};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
+use syncline_connector::contract::{self, ConnectorDef};
 use syncline_journal::share::ShareRequest;
 use syncline_journal::stream::{FIRST_EVENT, is_event};
 
 use super::super::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
-use crate::contract::{self, ConnectorDef};
 use crate::shards::ShardView;
 use crate::work::{
     CallKind, EffectKey, PendingEffect, StepReport, StepResult, Throttle, build_outcome, must_precede,

@@ -1,0 +1,250 @@
+//! Starts and controls the workers of all connectors.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use syncline_actors::class::Latency;
+use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
+use syncline_actors::outbox::OutboxRow;
+use syncline_base::secret::SecretLookup;
+use syncline_base::secret::renew::Renewal;
+use syncline_connector::contract::ConnectorDef;
+use syncline_connector::http::wire::WireError;
+use syncline_connector::queue::{QueueOptions, QueueReader};
+use syncline_connector::registry::SchemaRegistry;
+use syncline_connector::{ConnectorDeps, Connectors, Error, SignInAddress, SignInError};
+use syncline_journal::OutboxStore;
+use tokio::task::JoinSet;
+
+use super::attempt::{post, renewal};
+use super::context::{ConnectorContext, Signers};
+use super::control::WorkerControl;
+use super::deps::DispatcherDeps;
+use super::shards::HeldShards;
+use super::status::ConnectorStatus;
+use super::worker::ConnectorWorker;
+
+/// Restarts a connector's worker after a panic. The store still has its effects.
+async fn supervise(site: Arc<ConnectorContext>, control: Arc<WorkerControl>) {
+    loop {
+        let mut lane = JoinSet::new();
+        lane.spawn(ConnectorWorker::new(site.clone(), control.clone()).run());
+        match lane.join_next().await {
+            Some(Err(error)) if error.is_panic() => {
+                tracing::error!(connector = %site.contract.name, "connector worker panicked; restarting");
+                tokio::time::sleep(Duration::from_secs(1)).await;
+            }
+            _ => return,
+        }
+    }
+}
+
+/// The workers of all connectors. Dropping it stops everything at once, as a crash would;
+/// [`Dispatcher::drain`] lets calls under way finish.
+#[derive(Debug)]
+pub struct Dispatcher {
+    connectors: Arc<Connectors>,
+    lanes: BTreeMap<Arc<str>, (Arc<ConnectorContext>, Arc<WorkerControl>)>,
+    tasks: Mutex<JoinSet<()>>,
+    journal: Arc<dyn OutboxStore>,
+    shards: Arc<HeldShards>,
+}
+
+impl Dispatcher {
+    /// Starts one worker per connector; each loads due effects from the store at once. `lookup` returns the value of a reference such as
+    /// `env:NAME` (see [`read_reference`](syncline_connector::read_reference)).
+    ///
+    /// Must be called within a tokio runtime.
+    pub fn start(
+        connectors: Vec<ConnectorDef>,
+        lookup: &dyn Fn(&str) -> Option<String>,
+        deps: DispatcherDeps,
+    ) -> Result<Self, Error> {
+        let connector_deps = ConnectorDeps {
+            wire: deps.wire.clone(),
+            clock: deps.clock.clone(),
+            entities: deps.all_entities.clone(),
+            states: deps.states.clone(),
+        };
+        let connectors = Arc::new(Connectors::open(connectors, lookup, connector_deps)?);
+        let deps = Arc::new(deps);
+        let shards = Arc::new(HeldShards::new(deps.epochs.clone(), deps.clock.clone()));
+        let signers: Signers = connectors
+            .clients()
+            .filter(|client| client.authority.person_grant().is_some())
+            .map(|client| (client.contract.name.clone(), client.authority.clone()))
+            .collect();
+        let built_in = [Some(post::contract()), (!signers.is_empty()).then(renewal::contract)];
+        let built_in = built_in.into_iter().flatten().map(|contract| connectors.open_built_in(contract));
+        let mut sites: Vec<_> = (0_u64..)
+            .zip(connectors.clients().cloned().chain(built_in))
+            .map(|(place, client)| {
+                ConnectorContext::new(client, connectors.registries(), &deps, &shards, place)
+            })
+            .collect();
+        if !signers.is_empty() {
+            sites.last_mut().expect("the connector for renewals is the last").signers = Some(signers);
+        }
+        let mut tasks = JoinSet::new();
+        let mut lanes = BTreeMap::new();
+        for site in sites {
+            let (name, site) = (site.contract.name.clone(), Arc::new(site));
+            let control = Arc::new(WorkerControl::default());
+            control.pause(deps.paused.contains(&*name));
+            tasks.spawn(supervise(site.clone(), control.clone()));
+            lanes.insert(name, (site, control));
+        }
+        Ok(Self { connectors, lanes, tasks: Mutex::new(tasks), journal: deps.journal.clone(), shards })
+    }
+
+    /// Makes every connector read the store now, because it may hold work for which no hint was sent.
+    pub fn request_refill(&self) {
+        self.lanes.values().for_each(|(_, control)| control.request_refill());
+    }
+
+    /// Announces effects that were stored under `epoch`. Never waits: effects that do not fit into memory are found in the store.
+    pub fn hint(&self, epoch: Epoch, rows: &[OutboxRow]) {
+        for row in rows {
+            if let Some((_, control)) = self.lanes.get(&row.effect.connector) {
+                control.hint(row, epoch);
+            } else {
+                tracing::error!(
+                    connector = %row.effect.connector,
+                    entity = %row.entity,
+                    effect = %row.effect.id,
+                    "unknown connector; its effect waits in the store"
+                );
+            }
+        }
+    }
+
+    /// Calls off an effect at its entity's request. Never waits. The outcome tells whether it was still possible.
+    pub fn call_off(&self, entity: &EntityId, effect: EffectId) {
+        // The effect's connector is not known here; the others ignore an effect that is not theirs.
+        for (_, control) in self.lanes.values() {
+            control.call_off((entity.clone(), effect));
+        }
+    }
+
+    /// Pauses a connector: no further calls start. Returns false if there is no such connector.
+    pub fn pause(&self, connector: &str) -> bool {
+        self.set_paused(connector, true)
+    }
+
+    /// Resumes a connector. Returns false if there is no such connector.
+    pub fn resume(&self, connector: &str) -> bool {
+        self.set_paused(connector, false)
+    }
+
+    /// Returns true if an operator has paused the connector.
+    pub fn is_paused(&self, connector: &str) -> bool {
+        self.lanes.get(connector).is_some_and(|(_, control)| control.is_paused())
+    }
+
+    fn set_paused(&self, connector: &str, paused: bool) -> bool {
+        let Some((_, control)) = self.lanes.get(connector) else { return false };
+        control.pause(paused);
+        tracing::info!(connector, paused, "connector paused or resumed");
+        true
+    }
+
+    /// Returns the status of every connector, by name.
+    pub async fn status(&self) -> Vec<ConnectorStatus> {
+        let depths = self.journal.depths().await.ok();
+        let of = |(name, (site, control)): (&Arc<str>, &(Arc<ConnectorContext>, Arc<WorkerControl>))| {
+            let status = control.status();
+            let depth = |latency: Latency| {
+                Some(depths.as_ref()?.get(&latency.lane(name)).copied().unwrap_or_default())
+            };
+            let [urgent, minutes, batch] = Latency::ALL.map(depth);
+            let patient = minutes.zip(batch).map(|(minutes, batch)| minutes.waiting + batch.waiting);
+            ConnectorStatus {
+                name: name.clone(),
+                title: site.contract.title.clone(),
+                owner: site.contract.owner.clone(),
+                needs_person: site.authority.person_grant().is_some(),
+                paused: control.is_paused(),
+                breaker: status.breaker,
+                throttled_until: status.throttled_until,
+                in_flight: status.in_flight,
+                queued: status.queued,
+                settling: status.settling,
+                rate_left: status.rate_left,
+                slots: status.slots,
+                class: site.contract.class,
+                waiting: urgent.zip(patient).map(|(urgent, patient)| urgent.waiting + patient),
+                patient,
+                oldest: urgent.and_then(|depth| depth.oldest),
+            }
+        };
+        let mut all: Vec<ConnectorStatus> = self.lanes.iter().map(of).collect();
+        let finding = all.iter_mut().zip(self.lanes.values()).map(|(status, (site, control))| async move {
+            if let Some(next_due) = status.oldest {
+                status.oldest = Some(control.retries.find_oldest(site, next_due).await);
+            }
+        });
+        futures::future::join_all(finding.collect::<Vec<_>>()).await;
+        all
+    }
+
+    /// Prepares a shard for its hand-over: starts no further call for it under this epoch, and waits at most `within` for calls under way
+    /// and their outcomes. The next holder probes or repeats the rest under the same key.
+    pub async fn leave(&self, shard: ShardId, within: Duration) {
+        let _ = tokio::time::timeout(within, self.shards.leave(shard)).await;
+    }
+
+    /// Stops starting calls, and waits for those under way and their outcomes. Returns false if some did not finish `within`: they are
+    /// cut off, and the next node to start finds them in the store.
+    pub async fn drain(&self, within: Duration) -> bool {
+        for (_, control) in self.lanes.values() {
+            control.drain();
+        }
+        let mut tasks = std::mem::take(&mut *self.tasks.lock());
+        let all = async { while tasks.join_next().await.is_some() {} };
+        tokio::time::timeout(within, all).await.is_ok()
+    }
+}
+
+/// Shortcuts to the [`Connectors`].
+impl Dispatcher {
+    /// Returns the clients of the connectors.
+    pub fn connectors(&self) -> &Arc<Connectors> {
+        &self.connectors
+    }
+
+    /// See [`Connectors::renewals`].
+    pub fn renewals(&self, lookup: &SecretLookup) -> Vec<Renewal> {
+        self.connectors.renewals(lookup)
+    }
+
+    /// See [`Connectors::find_registry`].
+    pub fn find_registry(&self, connector: &str) -> Option<Arc<SchemaRegistry>> {
+        self.connectors.find_registry(connector)
+    }
+
+    /// See [`Connectors::subscribe`].
+    pub async fn subscribe(
+        &self,
+        connector: &str,
+        queue: &QueueOptions,
+    ) -> Result<Box<dyn QueueReader>, WireError> {
+        self.connectors.subscribe(connector, queue).await
+    }
+
+    /// See [`Connectors::can_rewind`].
+    pub fn can_rewind(&self, connector: &str) -> bool {
+        self.connectors.can_rewind(connector)
+    }
+
+    /// See [`Connectors::begin_sign_in`].
+    pub fn begin_sign_in(&self, connector: &str, who: &str) -> Result<SignInAddress, SignInError> {
+        self.connectors.begin_sign_in(connector, who)
+    }
+
+    /// See [`Connectors::finish_sign_in`].
+    pub async fn finish_sign_in(&self, answer: &BTreeMap<String, String>) -> Result<String, SignInError> {
+        self.connectors.finish_sign_in(answer).await
+    }
+}
