@@ -4,6 +4,7 @@
 //! uses which.
 
 pub mod cli;
+mod with_protocols;
 
 pub use syncline_api as api;
 pub use syncline_base::{clock, codec, config, deliver, guard, problem, secret, serve, telemetry};
@@ -11,8 +12,6 @@ pub use syncline_cluster::{gossip, transport};
 pub use syncline_console as console;
 pub use syncline_host::{self as host, timer};
 pub use syncline_ingress as ingress;
-pub use syncline_integration as integration;
 pub use syncline_journal as journal;
 pub use syncline_lab::{demo, load, sandbox};
-pub use syncline_node as node;
-pub use syncline_outbox as outbox;
+pub use with_protocols::{integration, node, outbox};

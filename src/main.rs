@@ -22,6 +22,6 @@ fn main() -> ExitCode {
     // Tasks that still run have had their time to finish: do not wait for them.
     runtime.shutdown_background();
     #[cfg(feature = "kafka")]
-    syncline::node::wires::wait_for_clients();
+    syncline_protocols::kafka::wait_for_clients();
     code
 }

@@ -22,8 +22,8 @@ use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::unpack::{pack_gzip, unpack};
 use syncline_ingress::fuzz::{read_cloud_events, read_public_key, read_sender_token, read_web_key};
+use syncline_integration::import::{ApiDescription, ConnectorNames};
 use syncline_outbox::fuzz::{read_digest_challenge, read_id_token, read_private_key};
-use syncline_outbox::import::{ApiDescription, ConnectorNames};
 
 /// The number of mutations per run, unless `FUZZ_SECONDS` is set.
 const ROUNDS: u64 = 3_000;

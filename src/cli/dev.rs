@@ -5,12 +5,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use syncline_base::config::{Settings, StoreKind};
-use syncline_integration::{self as integration, Files, Integration};
+use syncline_integration::{Files, Integration};
 use syncline_node::{Machine, Node, SavedSignIns};
 
 use super::output::{Printer, note};
 use super::run::{Signals, start, to_failure};
 use super::{CliError, lint, sign_in, test};
+use crate::integration;
 
 /// Interval for polling the files for changes.
 const LOOK: Duration = Duration::from_millis(300);

@@ -5,13 +5,14 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use syncline_integration::{self as integration, Files, Integration, IntegrationDiff, compare_integrations};
+use syncline_integration::{Files, Integration, IntegrationDiff, compare_integrations};
 
 use super::CliError;
 use super::journals::{JournalOptions, JournalOrigin};
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
+use crate::integration;
 
 /// Example ids shown for each version and state.
 const IDS_MAX: usize = 3;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use syncline_outbox::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError};
+use syncline_integration::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError};
 
 use super::CliError;
 use super::output::{Printer, note};

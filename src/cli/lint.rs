@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use serde_json::json;
 use syncline_actors::document::{Problems, Severity};
-use syncline_integration::{self as integration, LoadOutcome};
+use syncline_integration::LoadOutcome;
 
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir, test};
+use crate::integration;
 
 #[derive(Debug, clap::Args)]
 #[command(

@@ -16,13 +16,13 @@ use syncline_actors::schema::sort_versions;
 use syncline_actors::value::Value;
 use syncline_api::{self as api, EntityInfo, EntitySummary, MessageOutcome, Page};
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_integration as integration;
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};
+use crate::integration;
 
 /// Maximum size of an instance's fields, in bytes of JSON.
 const FIELDS_MAX: usize = 16 << 20;

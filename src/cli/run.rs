@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use syncline_base::config::{Settings, environment};
 use syncline_base::telemetry;
-use syncline_integration::{self as integration, Files, Integration};
+use syncline_integration::{Files, Integration};
 use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::{CliError, dev, output, sign_in};
+use crate::integration;
 
 const SETTINGS: &str = "\
 Settings come from the file, then from SYNCLINE_<SECTION>__<KEY> in the environment, then from --set; the last one wins.

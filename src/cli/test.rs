@@ -10,13 +10,14 @@ use syncline_actors::cases::{self, CaseFailure as Failed, CaseResult, Coverage};
 use syncline_actors::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::rights;
-use syncline_integration::{self as integration, Integration};
+use syncline_integration::Integration;
 
 use super::lint::plural;
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir, differ};
+use crate::integration;
 
 mod files;
 mod messages;

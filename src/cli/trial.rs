@@ -10,11 +10,10 @@ use serde_json::json;
 use serde_json::value::RawValue;
 use syncline_actors::value::Value;
 use syncline_base::clock::SystemClock;
-use syncline_integration as integration;
-use syncline_node::wires::SystemWire;
-use syncline_outbox::contract::Setting;
-use syncline_outbox::read_reference;
-use syncline_outbox::trial::{
+use syncline_connector::contract::Setting;
+use syncline_connector::http::wire::SystemWire;
+use syncline_connector::read_reference;
+use syncline_connector::trial::{
     Trial, TrialDeps, TrialError, sign_in_once, try_operation_among, use_access_token,
 };
 
@@ -22,6 +21,7 @@ use super::output::{Printer, note};
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};
+use crate::integration;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,20 +10,20 @@ use serde_json::json;
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_base::secret::SecretRef;
+use syncline_connector::http::wire::HttpWire;
 use syncline_ingress::SenderApi as _;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::sign::{SignatureParts, Signer, identity_headers};
 use syncline_ingress::source::SourceDef;
 use syncline_ingress::verify::{KeyAddress, RawRequest, Secret, Verifier, VerifyError, VerifyStep};
-use syncline_integration as integration;
 use syncline_node::senders::SenderClient;
-use syncline_outbox::wire::HttpWire;
 
 use super::client::{build_http_client, explain_unreachable};
 use super::lint::plural;
 use super::output::Printer;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};
+use crate::integration;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::whatif::{self, DifferenceGroup, WhatIfSummary};
-use syncline_integration as integration;
 
 use super::CliError;
 use super::journals::{JournalOptions, JournalOrigin};
@@ -14,6 +13,7 @@ use super::lint::plural;
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
+use crate::integration;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -4,6 +4,7 @@ pub(crate) mod aws;
 pub mod connection;
 pub(crate) mod digest;
 pub(crate) mod jwt;
+pub mod login;
 pub(crate) mod oauth1;
 pub mod renewal;
 pub(crate) mod seal;
@@ -29,6 +30,7 @@ use crate::http::wire::{ClientIdentity, Wire, WireError, WireRequest};
 use aws::AwsSigner;
 use connection::{ConnectionStore, PersonGrant};
 use digest::DigestChallenge;
+use login::Login;
 use oauth1::OauthSigner;
 use seal::random;
 use session::{SessionError, SessionRequest, SessionRule, Sessions};
@@ -82,6 +84,8 @@ pub(crate) struct CallExtras {
     pub(crate) body: Vec<(String, SecretString)>,
     /// The certificate that the client shows.
     pub(crate) identity: Option<Arc<ClientIdentity>>,
+    /// The credentials for a protocol other than HTTP, unless they are a token that is fetched.
+    pub(crate) login: Login,
 }
 
 impl CallExtras {
@@ -163,7 +167,7 @@ impl fmt::Debug for ConnectorCredentials {
 
 #[derive(Default)]
 struct TokenCache {
-    token: Option<AccessToken>,
+    token: Option<Arc<AccessToken>>,
     number: u64,
     /// The last failure, and its time.
     failure: Option<(Timestamp, WireError)>,
@@ -174,6 +178,7 @@ struct TokenCache {
 }
 
 struct AccessToken {
+    secret: SecretString,
     header: HeaderValue,
     /// The credentials that the token was fetched with. It is not used after they are replaced.
     of: Arc<AuthScheme>,
@@ -274,6 +279,22 @@ impl ConnectorCredentials {
         }
     }
 
+    /// Returns the credentials for a protocol other than HTTP, and first fetches a token like [`Self::sign`].
+    pub(crate) async fn log_in(
+        &self,
+        wire: &dyn Wire,
+        clock: &SharedClock,
+    ) -> Result<(Login, TokenNumber), WireError> {
+        let scheme = self.scheme.share();
+        let (login, token) = if matches!(*scheme, AuthScheme::ClientCredentials(_) | AuthScheme::Person(_)) {
+            let (token, number) = self.get_or_fetch_token(&scheme, wire, clock).await?;
+            (Login::Token(token.secret.expose_secret().to_owned()), number)
+        } else {
+            (self.extras.get().login.clone(), 0)
+        };
+        Ok((login, TokenNumber { token, session: 0 }))
+    }
+
     /// Signs the request itself, if the scheme does that. Nothing that is signed may change afterwards.
     async fn sign_request(&self, request: &mut WireRequest, clock: &SharedClock) -> Result<(), WireError> {
         let nonce = || URL_SAFE_NO_PAD.encode(random::<18>());
@@ -304,8 +325,8 @@ impl ConnectorCredentials {
                 Ok(0)
             }
             AuthScheme::ClientCredentials(_) | AuthScheme::Person(_) => {
-                let (value, number) = self.get_or_fetch_token(&scheme, wire, clock).await?;
-                headers.insert(scheme.token_header().cloned().unwrap_or(AUTHORIZATION), value);
+                let (token, number) = self.get_or_fetch_token(&scheme, wire, clock).await?;
+                headers.insert(scheme.token_header().cloned().unwrap_or(AUTHORIZATION), token.header.clone());
                 Ok(number)
             }
         }
@@ -353,14 +374,14 @@ impl ConnectorCredentials {
         scheme: &Arc<AuthScheme>,
         wire: &dyn Wire,
         clock: &SharedClock,
-    ) -> Result<(HeaderValue, u64), WireError> {
+    ) -> Result<(Arc<AccessToken>, u64), WireError> {
         let asked = clock.now();
         let mut cache = self.cache.lock().await;
-        let is_good = |token: &&AccessToken| {
+        let is_good = |token: &&Arc<AccessToken>| {
             Arc::ptr_eq(&token.of, scheme) && token.refresh_at.is_none_or(|at| clock.now() < at)
         };
         if let Some(token) = cache.token.as_ref().filter(is_good) {
-            return Ok((token.header.clone(), cache.number));
+            return Ok((token.clone(), cache.number));
         }
         // A caller that waited while another's request failed shares that failure, so that a dead
         // token endpoint is asked once, not by each.
@@ -371,11 +392,11 @@ impl ConnectorCredentials {
         }
         match self.fetch_token(scheme, cache.refused, wire, clock).await {
             Ok(token) => {
-                let header = token.header.clone();
+                let token = Arc::new(token);
                 cache.number += 1;
                 cache.failure = None;
-                cache.token = Some(token);
-                Ok((header, cache.number))
+                cache.token = Some(token.clone());
+                Ok((token, cache.number))
             }
             Err(text) => {
                 let failure = WireError::Unsent(format!("{NO_TOKEN}: {text}"));
@@ -420,7 +441,7 @@ impl ConnectorCredentials {
         let prefix = if scheme.token_header().is_some() { "" } else { "Bearer " };
         let header = to_sensitive_header(&format!("{prefix}{}", token.expose_secret()));
         let header = header.ok_or("the token cannot be sent in a header")?;
-        Ok(AccessToken { header, of: scheme.clone(), refresh_at, connection })
+        Ok(AccessToken { secret: token, header, of: scheme.clone(), refresh_at, connection })
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use http::header::CONTENT_LENGTH;
+use http::header::{AUTHORIZATION, CONTENT_LENGTH};
 use http::{HeaderMap, HeaderValue};
 use syncline_actors::blob::BlobRef;
 use syncline_actors::expr::Scope;
@@ -12,12 +12,16 @@ use syncline_base::blobs::{BlobError, BlobStore, collect};
 use syncline_base::clock::SharedClock;
 
 use crate::auth::connection::ConnectionStore;
-use crate::auth::{ConnectorCredentials, TokenNumber};
-use crate::cloud::CloudService;
+use crate::auth::{ConnectorCredentials, TokenNumber, to_sensitive_header};
+use crate::contract::content::CallContent;
 use crate::contract::template::{RelativeRequest, mark_structured};
 use crate::contract::{BodyTemplate, ConnectorAuth, ConnectorDef, OperationDef, RequestTemplate};
 use crate::http::blobs::{IN_MEMORY_MAX, RequestBlobs, load_base64};
 use crate::http::wire::{Wire, WireError, WireRequest, WireResponse};
+use crate::protocol::{
+    ApiCaller, CallContext, Login, MessageApi, Protocol, ProtocolClient, ProtocolDriver, ProtocolEndpoint,
+    ProtocolSpec, to_response,
+};
 use crate::queue::{QueueOptions, QueueReader};
 use crate::registry::{RegistryError, SchemaRegistries, SchemaRegistry};
 use crate::resolve::ResolvedSettings;
@@ -32,6 +36,10 @@ pub struct ConnectorClient {
     /// The base URL, without a trailing slash.
     pub(crate) base: String,
     pub(crate) clock: SharedClock,
+    /// The declaration of its protocol; `None` for HTTP.
+    spec: Option<&'static ProtocolSpec>,
+    /// The client of its protocol; `None` also if this program lacks it.
+    driver: Option<ProtocolDriver>,
 }
 
 /// The values from which a call is built.
@@ -65,19 +73,51 @@ pub struct CallDeps<'d> {
 /// A call with its credentials, ready to be sent.
 #[derive(Debug)]
 pub struct SignedCall {
-    request: WireRequest,
-    cloud: Option<CloudService>,
+    operation: Arc<str>,
+    timeout: Duration,
+    way: CallWay,
+}
+
+#[derive(Debug)]
+enum CallWay {
+    /// A request for the wire.
+    Request(Box<WireRequest>),
+    /// A request for the wire that publishes a message by an API.
+    Message(Box<WireRequest>),
+    /// A call for the client of a protocol.
+    Direct(Box<DirectCall>),
+}
+
+#[derive(Debug)]
+struct DirectCall {
+    built: RelativeRequest,
+    url: String,
+    login: Login,
+    http: reqwest::Client,
 }
 
 impl SignedCall {
     /// Returns its name in logs and metrics.
     pub fn operation(&self) -> &str {
-        &self.request.operation
+        &self.operation
     }
 
     /// Returns the timeout for the whole call.
     pub fn timeout(&self) -> Duration {
-        self.request.timeout
+        self.timeout
+    }
+
+    /// Returns its headers. Those with secrets are marked sensitive; `authorization` stands for the login of a protocol.
+    pub(crate) fn list_headers(&self) -> HeaderMap {
+        match &self.way {
+            CallWay::Request(request) | CallWay::Message(request) => request.headers.clone(),
+            CallWay::Direct(call) => {
+                let login = to_sensitive_header("").filter(|_| call.login != Login::None);
+                let mut headers = call.built.headers.clone();
+                headers.extend(login.map(|login| (AUTHORIZATION, login)));
+                headers
+            }
+        }
     }
 }
 
@@ -92,7 +132,19 @@ impl ConnectorClient {
             connections,
         )
         .with_session(&found.base, contract.session.clone());
-        Self { contract: Arc::new(contract), authority: Arc::new(authority), base: found.base, clock }
+        let protocol = contract.find_protocol(&found.base);
+        let aws_region =
+            if let ConnectorAuth::Aws { region, .. } = &contract.auth { Some(region.clone()) } else { None };
+        let endpoint =
+            ProtocolEndpoint { address: found.base.clone(), policy: contract.address_policy(), aws_region };
+        Self {
+            contract: Arc::new(contract),
+            authority: Arc::new(authority),
+            base: found.base,
+            clock,
+            spec: protocol.map(Protocol::spec),
+            driver: protocol.and_then(|protocol| protocol.open(endpoint)),
+        }
     }
 
     /// Returns the connector as a schema registry. One that is never asked for a schema costs nothing.
@@ -133,41 +185,96 @@ impl ConnectorClient {
             mark_structured(template, &mut built);
         }
         let blobs = std::mem::take(&mut built.blobs);
-        let request = complete_request(built, &self.base, &self.contract, operation, name);
-        let mut request = request.map_err(RequestError::Template)?;
-        let cloud = CloudService::of_message(&self.contract, &self.base, template);
+        let mut streamed = None;
         if !blobs.is_empty() {
             let blobs =
                 RequestBlobs { store: deps.blobs.clone(), region: values.region.map(str::to_owned), blobs };
-            Box::pin(self.attach_files(&mut request, blobs, cloud.is_some())).await?;
+            streamed = Box::pin(self.attach_files(&mut built, blobs, template.route.is_some())).await?;
         }
-        if let Some(cloud) = cloud {
-            cloud.wrap_message(&self.contract, &self.base, &mut request).map_err(RequestError::Template)?;
-        }
-        let signed = self.authority.sign(&mut request, deps.wire, &self.clock).await;
-        let token = signed.map_err(RequestError::Unavailable)?;
-        Ok((SignedCall { request, cloud }, token))
+        self.sign_call(built, streamed, operation, name, deps.wire).await
     }
 
-    /// Adds files to a request. They are streamed, unless its protocol or its signature needs the whole body first.
+    /// Adds files to a call. Returns them if they are streamed, which they are unless its protocol or its signature needs the whole body first.
     async fn attach_files(
         &self,
-        request: &mut WireRequest,
+        built: &mut RelativeRequest,
         blobs: RequestBlobs,
         is_message: bool,
-    ) -> Result<(), RequestError> {
-        if request.url.starts_with("http")
+    ) -> Result<Option<Box<RequestBlobs>>, RequestError> {
+        if self.base.starts_with("http")
             && !is_message
             && !matches!(self.contract.auth, ConnectorAuth::Aws { .. })
         {
             blobs.check().await?;
-            request.headers.insert(CONTENT_LENGTH, HeaderValue::from(request.body.len() + blobs.size()));
-            request.blobs = Some(Box::new(blobs));
-        } else {
-            check_fits_memory(blobs.size())?;
-            request.body = collect(blobs.stream(&request.body)).await?;
+            built.headers.insert(CONTENT_LENGTH, HeaderValue::from(built.body.len() + blobs.size()));
+            return Ok(Some(Box::new(blobs)));
         }
-        Ok(())
+        check_fits_memory(blobs.size())?;
+        built.body = collect(blobs.stream(&built.body)).await?;
+        Ok(None)
+    }
+
+    /// Adds the address, the connector's settings and its credentials to a call.
+    pub(crate) async fn sign_call(
+        &self,
+        built: RelativeRequest,
+        blobs: Option<Box<RequestBlobs>>,
+        operation: &OperationDef,
+        name: &str,
+        wire: &dyn Wire,
+    ) -> Result<(SignedCall, TokenNumber), RequestError> {
+        if let Some(network) = wire.network().filter(|_| self.has_own_connections()) {
+            let url = built.url(&self.base).map_err(RequestError::Template)?;
+            let logged_in = Box::pin(self.authority.log_in(wire, &self.clock)).await;
+            let (login, token) = logged_in.map_err(RequestError::Unavailable)?;
+            let http =
+                network.choose_client(self.contract.allow_private, self.authority.extras().identity.as_ref());
+            let way = CallWay::Direct(Box::new(DirectCall {
+                built,
+                url,
+                login,
+                http: http.map_err(RequestError::Unavailable)?,
+            }));
+            let timeout = operation.timeout.unwrap_or(self.contract.timeout);
+            return Ok((SignedCall { operation: name.into(), timeout, way }, token));
+        }
+        let is_message = matches!(built.content, CallContent::Message { .. });
+        let mut request =
+            Box::new(self.write_request(built, operation, name).map_err(RequestError::Template)?);
+        request.blobs = blobs;
+        let token =
+            self.authority.sign(&mut request, wire, &self.clock).await.map_err(RequestError::Unavailable)?;
+        let (operation, timeout) = (request.operation.clone(), request.timeout);
+        let way = if is_message { CallWay::Message(request) } else { CallWay::Request(request) };
+        Ok((SignedCall { operation, timeout, way }, token))
+    }
+
+    /// Writes a call as a request with the address and the connector's settings. Credentials are still missing.
+    pub(crate) fn write_request(
+        &self,
+        mut built: RelativeRequest,
+        operation: &OperationDef,
+        name: &str,
+    ) -> Result<WireRequest, String> {
+        let published = self.find_api().and_then(|api| Some(api.build_publish(&built.to_publish_call()?)));
+        built.write_content();
+        let mut request = WireRequest {
+            connector: self.contract.name.clone(),
+            operation: name.into(),
+            url: built.url(&self.base)?,
+            method: built.method,
+            headers: built.headers,
+            body: built.body,
+            timeout: operation.timeout.unwrap_or(self.contract.timeout),
+            response_max: self.contract.response_max,
+            allow_private: self.contract.allow_private,
+            identity: None,
+            blobs: None,
+        };
+        if let Some(call) = published {
+            call?.write_into(&mut request);
+        }
+        Ok(request)
     }
 
     /// Makes a call. `see_status` gets the status as the system sent it, which the answer of a cloud's queue does not keep.
@@ -177,27 +284,68 @@ impl ConnectorClient {
         wire: &dyn Wire,
         see_status: fn(u16),
     ) -> Result<WireResponse, WireError> {
-        let answer = wire.send(call.request).await?;
+        let (answer, api) = match call.way {
+            CallWay::Request(request) => (wire.send(*request).await?, None),
+            CallWay::Message(request) => (wire.send(*request).await?, self.find_api()),
+            CallWay::Direct(direct) => (Box::pin(self.send_directly(*direct, call.timeout)).await?, None),
+        };
         see_status(answer.status);
-        Ok(match call.cloud {
-            Some(cloud) => cloud.unwrap_answer(answer),
+        Ok(match api {
+            Some(api) => api.read_answer(answer),
             None => answer,
         })
     }
 
+    async fn send_directly(&self, call: DirectCall, timeout: Duration) -> Result<WireResponse, WireError> {
+        let (client, DirectCall { built, url, login, http }) = (self.find_direct()?, call);
+        let context =
+            CallContext { login: &login, timeout, response_max: self.contract.response_max, http: &http };
+        to_response(async { client.call(built.into_call(url)?, context).await }.await)
+    }
+
     /// Begins to read a queue.
     pub(crate) async fn subscribe(
-        self: &Arc<Self>,
+        &self,
         queue: &QueueOptions,
         wire: &Arc<dyn Wire>,
     ) -> Result<Box<dyn QueueReader>, WireError> {
-        if let Some(opened) = crate::cloud::subscribe(self, wire, queue).await {
-            return opened;
+        if let Some(api) = self.find_api() {
+            let caller = ApiCaller {
+                authority: self.authority.clone(),
+                wire: wire.clone(),
+                clock: self.clock.clone(),
+            };
+            return api.subscribe(queue, caller).await;
+        }
+        if wire.network().is_some() {
+            let (login, _) = self.authority.log_in(&**wire, &self.clock).await?;
+            return self.find_direct()?.subscribe(queue, &login).await;
         }
         let mut request = self.authority.base_request(HeaderMap::new());
         request.url.clone_from(&self.base);
         self.authority.sign(&mut request, &**wire, &self.clock).await?;
         wire.subscribe(request, queue).await
+    }
+
+    /// Returns true if its broker keeps messages after they were read.
+    pub(crate) fn can_rewind(&self) -> bool {
+        self.spec.and_then(|spec| spec.broker).is_some_and(|broker| broker.can_rewind)
+    }
+
+    fn has_own_connections(&self) -> bool {
+        self.spec.is_some_and(|spec| !spec.schemes.is_empty())
+    }
+
+    fn find_api(&self) -> Option<&dyn MessageApi> {
+        if let Some(ProtocolDriver::Api(api)) = &self.driver { Some(&**api) } else { None }
+    }
+
+    fn find_direct(&self) -> Result<&dyn ProtocolClient, WireError> {
+        match (&self.driver, self.spec.and_then(|spec| spec.missing)) {
+            (Some(ProtocolDriver::Direct(client)), _) => Ok(&**client),
+            (_, Some(missing)) => Err(WireError::Unsent(missing.join(": "))),
+            (_, None) => Err(WireError::Unsent("the address is not that of a message broker".to_owned())),
+        }
     }
 }
 
@@ -244,27 +392,4 @@ fn check_fits_memory(bytes: usize) -> Result<(), RequestError> {
         return Err(RequestError::Template(why));
     }
     Ok(())
-}
-
-/// Adds the address and the connector's settings to a request. Credentials are still missing. `name` identifies the request in logs and metrics.
-pub(crate) fn complete_request(
-    built: RelativeRequest,
-    base: &str,
-    contract: &ConnectorDef,
-    operation: &OperationDef,
-    name: &str,
-) -> Result<WireRequest, String> {
-    Ok(WireRequest {
-        connector: contract.name.clone(),
-        operation: name.into(),
-        url: built.url(base)?,
-        method: built.method,
-        headers: built.headers,
-        body: built.body,
-        timeout: operation.timeout.unwrap_or(contract.timeout),
-        response_max: contract.response_max,
-        allow_private: contract.allow_private,
-        identity: None,
-        blobs: None,
-    })
 }

@@ -1,5 +1,7 @@
 //! All connectors of a node, with their settings resolved.
 
+pub(crate) mod sign_in;
+
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +12,6 @@ use syncline_base::secret::renew::Renewal;
 use syncline_base::secret::{self, SecretLookup};
 
 use crate::auth::connection::ConnectionStore;
-use crate::broker::BrokerKind;
 use crate::client::ConnectorClient;
 use crate::contract::ConnectorDef;
 use crate::error::{Error, WireError};
@@ -19,7 +20,7 @@ use crate::queue::{QueueOptions, QueueReader};
 use crate::registry::{SchemaRegistries, SchemaRegistry};
 use crate::resolve::{ResolvedSettings, resolve};
 
-/// The dependencies of [`Connectors`].
+/// The dependencies of [`ConnectorClients`].
 #[derive(Debug)]
 pub struct ConnectorDeps {
     /// Makes the calls.
@@ -34,14 +35,14 @@ pub struct ConnectorDeps {
 
 /// The clients of all connectors.
 #[derive(Debug)]
-pub struct Connectors {
-    pub(crate) clients: BTreeMap<Arc<str>, Arc<ConnectorClient>>,
-    pub(crate) wire: Arc<dyn Wire>,
+pub struct ConnectorClients {
+    clients: BTreeMap<Arc<str>, Arc<ConnectorClient>>,
+    wire: Arc<dyn Wire>,
     registries: SchemaRegistries,
     connections: ConnectionStore,
 }
 
-impl Connectors {
+impl ConnectorClients {
     /// Resolves the settings of all connectors; no connection is made yet. `lookup` returns the value of a reference such as `env:NAME`.
     ///
     /// # Errors
@@ -79,7 +80,7 @@ impl Connectors {
     pub fn open_built_in(&self, contract: ConnectorDef) -> Arc<ConnectorClient> {
         Arc::new(ConnectorClient::new(
             contract,
-            ResolvedSettings::without_network(),
+            ResolvedSettings::without_credentials(String::new()),
             self.connections.clone(),
         ))
     }
@@ -114,9 +115,7 @@ impl Connectors {
 
     /// Returns true if the connector's broker keeps messages after they were read.
     pub fn can_rewind(&self, connector: &str) -> bool {
-        let client = self.clients.get(connector);
-        let kind = client.and_then(|client| BrokerKind::of_connector(&client.base, &client.contract.auth));
-        kind.is_some_and(|kind| kind.profile().can_rewind)
+        self.clients.get(connector).is_some_and(|client| client.can_rewind())
     }
 }
 

@@ -3,6 +3,7 @@
 //! A contract is data (`config/connectors/<name>.yaml`). [`parse`] compiles every expression once and reports every mistake.
 
 pub(crate) mod body_secrets;
+pub(crate) mod content;
 mod encoding;
 pub(crate) mod formula;
 mod link;
@@ -10,6 +11,7 @@ mod mail;
 mod parse;
 mod reconcile;
 pub(crate) mod template;
+mod usage;
 mod watch;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,11 +31,13 @@ pub use crate::auth::CredentialStyle;
 pub use crate::auth::jwt::JwtAlgorithm;
 pub use crate::auth::oauth1::OauthHash;
 pub use crate::auth::session::{LASTS_DEFAULT, SessionRule};
+use crate::protocol::ProtocolList;
+pub use content::{FolderTemplate, RouteTemplate, SqlTemplate};
 pub use encoding::{EncodedBody, OutgoingSchema};
 pub use formula::Formula;
 pub use link::RecordLink;
 pub use mail::{AttachmentTemplate, MailTemplate};
-pub use parse::{parse, read};
+pub use parse::{parse, parse_with, read, read_with};
 pub use reconcile::{ComparedField, ListRule, ReconcileRule, RepairRule, TakeRule};
 pub use template::{BodyTemplate, FormattedBody, FormulaTree, PathPiece, RelativeRequest, RequestTemplate};
 pub use watch::watch_folder;
@@ -61,8 +65,12 @@ pub struct ConnectorDef {
     pub class: ServiceClass,
     /// The base URL.
     pub base_url: Setting,
+    /// The protocols among which the base URL chooses. It may be known only where the node runs.
+    pub protocols: ProtocolList,
     /// The authentication of calls.
     pub auth: ConnectorAuth,
+    /// The SASL mechanism with which a password is sent, if the file names one.
+    pub mechanism: Option<&'static str>,
     /// Further headers of every call, e.g. the tenant: their parts, which are joined.
     pub headers: Vec<(HeaderName, Vec<Setting>)>,
     /// Secrets in the query of every call, by name.

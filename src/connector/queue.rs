@@ -26,12 +26,12 @@ pub struct QueueOptions {
     pub publication: Option<String>,
     /// True if a new group skips the messages that are there already.
     pub starts_at_end: bool,
-    /// The position to go back to. The broker remembers it once the queue is being read.
+    /// The position to go back to; one that is ahead changes nothing. The broker remembers it once the queue is being read.
     pub rewind: Option<QueuePosition>,
 }
 
 /// A position in a topic or stream.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum QueuePosition {
     /// The first message at or after a time.
     Time(Timestamp),

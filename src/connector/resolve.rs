@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use reqwest::Url;
 use secrecy::{ExposeSecret as _, SecretString};
 use syncline_actors::value::Value;
@@ -11,6 +9,7 @@ use syncline_actors::value::Value;
 use crate::auth::aws::AwsSigner;
 use crate::auth::connection::PersonGrant;
 use crate::auth::jwt::AssertionSigner;
+use crate::auth::login::{AwsKeys, Login, SshCredentials};
 use crate::auth::oauth1::OauthSigner;
 use crate::auth::seal::SealingKeys;
 use crate::auth::token::{ClientProof, TokenClient};
@@ -20,7 +19,6 @@ use crate::contract::{
 };
 use crate::http::address::check_address;
 use crate::http::wire::ClientIdentity;
-use crate::place::{check_base, check_use, hand_over_keys};
 
 /// The resolved settings of a connector.
 #[derive(Debug)]
@@ -32,9 +30,9 @@ pub(crate) struct ResolvedSettings {
 }
 
 impl ResolvedSettings {
-    /// Returns settings for a connector that is not called over the network.
-    pub(crate) fn without_network() -> Self {
-        Self { base: String::new(), scheme: AuthScheme::None, extras: CallExtras::default() }
+    /// Returns settings for a connector that sends nothing: a built-in one, or one whose calls are only shown.
+    pub(crate) fn without_credentials(base: String) -> Self {
+        Self { base, scheme: AuthScheme::None, extras: CallExtras::default() }
     }
 }
 
@@ -55,15 +53,12 @@ pub(crate) fn resolve(
     connector: &ConnectorDef,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<ResolvedSettings, Vec<String>> {
-    let mut resolution = Resolution { connector, lookup, problems: Vec::new() };
+    let mut resolution = Resolution { connector, lookup, login: Login::None, problems: Vec::new() };
     let base = resolution.resolve_base();
-    let scheme = resolution.resolve_scheme(base.as_ref());
-    let scheme = scheme.and_then(|scheme| hand_over_keys(scheme, base.as_ref()));
+    let scheme = resolution.resolve_scheme(base.as_deref());
     let extras = resolution.resolve_extras();
     match (base, scheme, resolution.problems.is_empty()) {
-        (Some(base), Some(scheme), true) => {
-            Ok(ResolvedSettings { base: base.as_str().trim_end_matches('/').to_owned(), scheme, extras })
-        }
+        (Some(base), Some(scheme), true) => Ok(ResolvedSettings { base, scheme, extras }),
         _ => Err(resolution.problems),
     }
 }
@@ -73,14 +68,15 @@ pub(crate) fn resolve_address(
     connector: &ConnectorDef,
     lookup: &dyn Fn(&str) -> Option<String>,
 ) -> Result<String, Vec<String>> {
-    let mut resolution = Resolution { connector, lookup, problems: Vec::new() };
-    let base = resolution.resolve_base().ok_or(resolution.problems)?;
-    Ok(base.as_str().trim_end_matches('/').to_owned())
+    let mut resolution = Resolution { connector, lookup, login: Login::None, problems: Vec::new() };
+    resolution.resolve_base().ok_or(resolution.problems)
 }
 
 struct Resolution<'a> {
     connector: &'a ConnectorDef,
     lookup: &'a dyn Fn(&str) -> Option<String>,
+    /// The credentials that were found, as a protocol other than HTTP takes them.
+    login: Login,
     problems: Vec<String>,
 }
 
@@ -101,13 +97,14 @@ impl Resolution<'_> {
         found.map(Into::into)
     }
 
-    fn resolve_base(&mut self) -> Option<Url> {
+    fn resolve_base(&mut self) -> Option<String> {
         let text = self.look_up("base_url", &self.connector.base_url)?;
-        let checked = check_base(text.expose_secret(), self.connector.insecure, self.connector.allow_private);
+        let checked =
+            self.connector.protocols.check_address(text.expose_secret(), self.connector.address_policy());
         let base = checked.map_err(|why| self.add_problem(&format!("base_url {why}"))).ok()?;
-        let is_used = check_use(self.connector, base.as_str());
+        let is_used = self.connector.check_use(&base);
         is_used.map_err(|why| self.add_problem(&format!("base_url does not fit: {why}"))).ok()?;
-        Some(base)
+        Some(base.trim_end_matches('/').to_owned())
     }
 
     /// Parses a URL that may be called: HTTPS, or HTTP on this machine; private addresses only if the contract allows them.
@@ -121,13 +118,19 @@ impl Resolution<'_> {
         }
     }
 
-    fn resolve_scheme(&mut self, base: Option<&Url>) -> Option<AuthScheme> {
+    fn resolve_scheme(&mut self, base: Option<&str>) -> Option<AuthScheme> {
         match &self.connector.auth {
             ConnectorAuth::None => Some(AuthScheme::None),
             ConnectorAuth::Basic { username, password } => {
                 let username = self.look_up("auth.username", username);
                 let password = self.look_up("auth.password", password);
-                Some(AuthScheme::basic(&username?, &password?))
+                let (username, password) = username.zip(password)?;
+                self.login = Login::Password {
+                    username: expose(&username),
+                    password: expose(&password),
+                    mechanism: self.connector.mechanism,
+                };
+                Some(AuthScheme::basic(&username, &password))
             }
             ConnectorAuth::ApiKey { header, value } => {
                 let value = self.look_up("auth.value", value)?;
@@ -137,6 +140,7 @@ impl Resolution<'_> {
             ConnectorAuth::Bearer { token } => {
                 let token = self.look_up("auth.token", token)?;
                 let value = self.parse_header("auth.token", &format!("Bearer {}", token.expose_secret()))?;
+                self.login = Login::Token(expose(&token));
                 Some(AuthScheme::Fixed(http::header::AUTHORIZATION, value))
             }
             ConnectorAuth::ClientCredentials { client, scope } => {
@@ -167,6 +171,12 @@ impl Resolution<'_> {
                 let (region, service) = (region.clone(), service.clone());
                 let session_token = if let Some(token) = token { Some(token?) } else { None };
                 let (access_key, secret_key) = access_key.zip(secret_key)?;
+                self.login = Login::Aws(AwsKeys {
+                    access_key: expose(&access_key),
+                    secret_key: expose(&secret_key),
+                    session_token: session_token.as_ref().map(expose),
+                    region: region.clone(),
+                });
                 let signer = AwsSigner { access_key, secret_key, session_token, region, service };
                 Some(AuthScheme::Aws(Box::new(signer)))
             }
@@ -178,21 +188,15 @@ impl Resolution<'_> {
         }
     }
 
-    /// Returns the credentials for SSH as a header. Only the client for SFTP gets it, see [`check_use`].
+    /// Looks up the credentials for SSH. They are never sent over HTTP.
     fn resolve_ssh(&mut self, sign_in: &SshSignIn) -> Option<AuthScheme> {
-        let required = [("username", &sign_in.username), ("host_key", &sign_in.host_key)];
-        let optional = [("password", &sign_in.password), ("key", &sign_in.key)];
-        let given = optional.into_iter().filter_map(|(name, setting)| Some((name, setting.as_ref()?)));
-        let found: Vec<_> = required.into_iter().chain(given).collect();
-        let found = found.into_iter().map(|(name, setting)| {
-            Some((name, Value::from(self.look_up(&format!("auth.{name}"), setting)?.expose_secret())))
-        });
-        let found = found.collect::<Vec<_>>().into_iter().collect::<Option<Vec<_>>>()?;
-        let credentials = STANDARD.encode(Value::map(found).to_json());
-        Some(AuthScheme::Fixed(
-            http::header::AUTHORIZATION,
-            to_sensitive_header(&format!("Ssh {credentials}"))?,
-        ))
+        let mut find = |what, setting| self.look_up(what, setting).as_ref().map(expose);
+        let (username, host_key) =
+            (find("auth.username", &sign_in.username), find("auth.host_key", &sign_in.host_key));
+        let password = sign_in.password.as_ref().and_then(|password| find("auth.password", password));
+        let key = sign_in.key.as_ref().and_then(|key| find("auth.key", key));
+        self.login = Login::Ssh(SshCredentials { username: username?, password, key, host_key: host_key? });
+        Some(AuthScheme::None)
     }
 
     fn resolve_oauth1(
@@ -254,7 +258,7 @@ impl Resolution<'_> {
         });
         let query = self.look_up_all("auth.query", &self.connector.query_secrets);
         let body = self.look_up_all("auth.body", &self.connector.body_secrets);
-        CallExtras { headers, query, body, identity: identity.map(Arc::new) }
+        CallExtras { headers, query, body, identity: identity.map(Arc::new), login: self.login.clone() }
     }
 
     fn look_up_all(&mut self, what: &str, settings: &[(String, Setting)]) -> Vec<(String, SecretString)> {
@@ -265,16 +269,16 @@ impl Resolution<'_> {
     }
 
     /// Returns an absolute URL. `what` names its setting.
-    fn resolve_url(&mut self, what: &str, address: &Setting, base: Option<&Url>) -> Option<String> {
+    fn resolve_url(&mut self, what: &str, address: &Setting, base: Option<&str>) -> Option<String> {
         let found = self.look_up(what, address)?;
         let text = found.expose_secret();
         if text.starts_with('/') {
-            return Some(format!("{}{text}", base?.as_str().trim_end_matches('/')));
+            return Some(format!("{}{text}", base?));
         }
         self.parse_address(what, text).map(Into::into)
     }
 
-    fn resolve_client(&mut self, client: &OauthClient, base: Option<&Url>) -> Option<TokenClient> {
+    fn resolve_client(&mut self, client: &OauthClient, base: Option<&str>) -> Option<TokenClient> {
         let client_id = self.look_up("auth.client_id", &client.client_id);
         let secret = client.client_secret.as_ref().map(|secret| self.look_up("auth.client_secret", secret));
         let url = self.resolve_url("auth.token_url", &client.token_url, base);
@@ -305,7 +309,7 @@ impl Resolution<'_> {
         })
     }
 
-    fn resolve_person(&mut self, person: &PersonSignIn, base: Option<&Url>) -> Option<AuthScheme> {
+    fn resolve_person(&mut self, person: &PersonSignIn, base: Option<&str>) -> Option<AuthScheme> {
         let client = self.resolve_client(&person.client, base);
         let authorize_url = self.resolve_url("auth.authorize_url", &person.authorize_url, base);
         let redirect_url = self.look_up("auth.redirect_url", &person.redirect_url);
@@ -332,4 +336,8 @@ impl Resolution<'_> {
         }
         value
     }
+}
+
+fn expose(secret: &SecretString) -> String {
+    secret.expose_secret().to_owned()
 }

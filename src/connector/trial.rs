@@ -18,16 +18,16 @@ use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
 use crate::auth::connection::{ConnectionStore, NoStates};
 use crate::auth::seal::random;
 use crate::classify::{AnsweredEffect, AttemptResult, classify, outcome_label};
-use crate::client::{ConnectorClient, complete_request};
-use crate::cloud::CloudService;
+use crate::client::{ConnectorClient, RequestError};
 use crate::contract::body_secrets::BodySecrets;
+use crate::contract::template::RelativeRequest;
 use crate::contract::{
     BodyTemplate, ConnectorAuth, ConnectorDef, EncodedBody, OperationDef, OutgoingSchema, Setting,
 };
 use crate::error::Error;
 use crate::http::wire::{Wire, WireRequest};
 use crate::registry::RegistryError;
-use crate::resolve::{resolve, resolve_address};
+use crate::resolve::{ResolvedSettings, resolve, resolve_address};
 
 /// The maximum number of renewals of refused credentials.
 const RENEWALS_MAX: usize = 1;
@@ -158,32 +158,28 @@ pub async fn try_operation_among(
     let key = format!("trial-{:016x}", clock::seed());
     let masks: Vec<_> =
         contract.body_secrets.iter().map(|(name, _)| (name.clone(), "(secret)".into())).collect();
-    let cloud = CloudService::of_message(contract, &base, &operation.request);
-    let wrap = |mut request: WireRequest| {
-        let wrapped = cloud.map_or(Ok(()), |cloud| cloud.wrap_message(contract, &base, &mut request));
-        wrapped.map(|()| request).map_err(TrialError::Request)
-    };
-    let shown = wrap(build_request(contract, operation, &base, (input, &key), &masks)?)?;
+    let shown = build_request(operation, (input, &key), &masks)?;
+    let client = create_client(contract, ResolvedSettings::without_credentials(base), &deps.clock);
+    let shown = client.write_request(shown, operation, &operation.name).map_err(TrialError::Request)?;
     if deps.is_dry {
         return Ok(Trial::from_request(&shown));
     }
-    let authority = open_client(contract, &deps)?.authority;
-    let mut request = build_request(contract, operation, &base, (input, &key), &authority.extras().body)?;
+    let client = open_client(contract, &deps)?;
+    let authority = &client.authority;
+    let mut request = build_request(operation, (input, &key), &authority.extras().body)?;
     if let BodyTemplate::Encoded(body) = &operation.request.body {
         encode_body(body, &mut request, others, &deps).await?;
     }
     let mut renewals = 0;
     loop {
-        let mut request = wrap(request.clone())?;
-        let mut trial = Trial::from_request(&shown);
-        let signed = authority.sign(&mut request, deps.wire, &deps.clock).await;
-        let token = signed.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
-        trial.headers.clone_from(&request.headers);
-        let answer = deps.wire.send(request).await;
-        let mut answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
-        if let Some(cloud) = cloud {
-            answer = cloud.unwrap_answer(answer);
-        }
+        let signed = client.sign_call(request.clone(), None, operation, &operation.name, deps.wire).await;
+        let (call, token) = signed.map_err(|error| match error {
+            RequestError::Template(why) => TrialError::Request(why),
+            RequestError::Unavailable(error) => TrialError::NoAnswer(error.to_string()),
+        })?;
+        let trial = Trial { headers: call.list_headers(), ..Trial::from_request(&shown) };
+        let answer = client.send(call, deps.wire, drop).await;
+        let answer = answer.map_err(|error| TrialError::NoAnswer(error.to_string()))?;
         let about = AnsweredEffect { input, key: &key, attempts: 1, now: deps.clock.now() };
         let result = classify(operation, &answer, &about);
         if matches!(result, AttemptResult::Refused { .. }) && authority.can_renew() && renewals < RENEWALS_MAX
@@ -256,7 +252,7 @@ fn to_settings_error(problems: Vec<String>) -> TrialError {
 
 async fn encode_body(
     body: &EncodedBody,
-    request: &mut WireRequest,
+    request: &mut RelativeRequest,
     connectors: &BTreeMap<Arc<str>, ConnectorDef>,
     deps: &TrialDeps<'_, impl Fn(&str) -> Option<String>>,
 ) -> Result<(), TrialError> {
@@ -279,21 +275,20 @@ fn open_client(
     deps: &TrialDeps<'_, impl Fn(&str) -> Option<String>>,
 ) -> Result<ConnectorClient, TrialError> {
     let found = resolve(contract, &deps.lookup).map_err(to_settings_error)?;
-    let connections = ConnectionStore {
-        entities: Arc::new(NoEntities),
-        states: Arc::new(NoStates),
-        clock: deps.clock.clone(),
-    };
-    Ok(ConnectorClient::new(contract.clone(), found, connections))
+    Ok(create_client(contract, found, &deps.clock))
+}
+
+fn create_client(contract: &ConnectorDef, found: ResolvedSettings, clock: &SharedClock) -> ConnectorClient {
+    let connections =
+        ConnectionStore { entities: Arc::new(NoEntities), states: Arc::new(NoStates), clock: clock.clone() };
+    ConnectorClient::new(contract.clone(), found, connections)
 }
 
 fn build_request(
-    contract: &ConnectorDef,
     operation: &OperationDef,
-    base: &str,
     (input, key): (&Value, &str),
     secrets: &BodySecrets,
-) -> Result<WireRequest, TrialError> {
+) -> Result<RelativeRequest, TrialError> {
     let key = Value::from(key);
     let scope = Scope::new().with("input", input).with("key", &key).with("correlation_id", &key);
     let built = operation.request.build(&scope, secrets).map_err(TrialError::Request)?;
@@ -301,7 +296,7 @@ fn build_request(
         let why = "only a running node has files by reference; try the call with a text, or with a file in `base64`";
         return Err(TrialError::Request(why.to_owned()));
     }
-    complete_request(built, base, contract, operation, &operation.name).map_err(TrialError::Request)
+    Ok(built)
 }
 
 impl Trial {

@@ -5,8 +5,8 @@
 #[error("{}{what}", describe_place(.path))]
 pub struct Error {
     /// The way to the field, such as `.lines[2].price`; empty for the whole message.
-    path: String,
-    what: String,
+    pub(crate) path: String,
+    pub(crate) what: String,
 }
 
 /// Maximum characters of a path that are shown. A recursive schema has long ones.
@@ -22,25 +22,5 @@ fn describe_place(path: &str) -> String {
 impl Error {
     pub(crate) fn new(what: impl Into<String>) -> Self {
         Self { path: String::new(), what: what.into() }
-    }
-
-    /// Returns the error for a value that is not `expected`, such as "a number".
-    pub(crate) fn mismatch(expected: &str) -> Self {
-        Self::new(format!("it must be {expected}"))
-    }
-
-    /// Adds that the error is in the field `name`.
-    pub(crate) fn in_field(self, name: &str) -> Self {
-        Self { path: format!(".{name}{}", self.path), what: self.what }
-    }
-
-    /// Adds that the error is in an item of a list.
-    pub(crate) fn in_item(self, index: usize) -> Self {
-        Self { path: format!("[{index}]{}", self.path), what: self.what }
-    }
-
-    /// Adds that the error is in an entry of a map.
-    pub(crate) fn in_entry(self) -> Self {
-        self.in_field("*")
     }
 }

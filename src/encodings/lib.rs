@@ -3,18 +3,13 @@
 //! Numbers keep all their digits. The bytes may be hostile: a declared length allocates nothing, and the nesting and the size of the JSON are
 //! limited. `docs/formats.md` says how each type is written in JSON.
 
-mod avro;
-mod decimal;
+#[cfg(feature = "codecs")]
+mod codecs;
 mod error;
-mod json;
-mod protobuf;
-mod time;
-mod varint;
 
-use avro::AvroSchema;
+use std::fmt;
+
 pub use error::Error;
-use json::{JsonOutput, JsonTree};
-use protobuf::ProtobufSchema;
 
 /// The first byte of a message that names its schema by an id.
 const MAGIC: u8 = 0;
@@ -70,13 +65,44 @@ pub struct DecodedMessage {
 
 /// A compiled schema.
 #[derive(Debug)]
-pub struct BinarySchema(SchemaCodec);
+pub struct BinarySchema {
+    language: SchemaLanguage,
+    codec: Box<dyn SchemaCodec>,
+}
 
+/// The conversions of one schema. `name` chooses among the messages of a language that has several in a schema.
+trait SchemaCodec: fmt::Debug + Send + Sync {
+    fn check_name(&self, name: Option<&str>) -> Result<(), Error> {
+        name.map_or(Ok(()), |_| Err(Error::new("only Protobuf has messages to choose from by `message`")))
+    }
+
+    /// Reads the part of the registry's header that names the message.
+    fn read_name(&self, _bytes: &mut &[u8]) -> Result<Option<String>, Error> {
+        Ok(None)
+    }
+
+    /// Writes the part of the registry's header that names the message.
+    fn write_name(&self, _name: Option<&str>, _bytes: &mut Vec<u8>) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn to_json(&self, name: Option<&str>, bytes: &[u8], bytes_max: usize) -> Result<DecodedMessage, Error>;
+
+    fn to_binary(&self, name: Option<&str>, json: &[u8]) -> Result<Vec<u8>, Error>;
+}
+
+/// The codec of a JSON Schema.
 #[derive(Debug)]
-enum SchemaCodec {
-    Avro(AvroSchema),
-    Protobuf(ProtobufSchema),
-    Json,
+struct JsonCodec;
+
+impl SchemaCodec for JsonCodec {
+    fn to_json(&self, _name: Option<&str>, bytes: &[u8], _bytes_max: usize) -> Result<DecodedMessage, Error> {
+        Ok(DecodedMessage { json: bytes.to_vec(), name: None })
+    }
+
+    fn to_binary(&self, _name: Option<&str>, _json: &[u8]) -> Result<Vec<u8>, Error> {
+        Err(Error::new("it is a JSON Schema; only Avro and Protobuf are written"))
+    }
 }
 
 /// Splits a message into the id of its schema and the rest, which is for [`BinarySchema::decode_framed`].
@@ -103,20 +129,26 @@ impl BinarySchema {
         schema: &SchemaText,
         references: &[SchemaText],
     ) -> Result<Self, Error> {
-        Ok(Self(match language {
-            SchemaLanguage::Avro => SchemaCodec::Avro(AvroSchema::compile(schema, references)?),
-            SchemaLanguage::Protobuf => SchemaCodec::Protobuf(ProtobufSchema::compile(schema, references)?),
-            SchemaLanguage::Json => SchemaCodec::Json,
-        }))
+        let codec: Box<dyn SchemaCodec> = match language {
+            #[cfg(feature = "codecs")]
+            SchemaLanguage::Avro => Box::new(codecs::AvroSchema::compile(schema, references)?),
+            #[cfg(feature = "codecs")]
+            SchemaLanguage::Protobuf => Box::new(codecs::ProtobufSchema::compile(schema, references)?),
+            #[cfg(not(feature = "codecs"))]
+            SchemaLanguage::Avro | SchemaLanguage::Protobuf => {
+                let _ = (schema, references);
+                return Err(Error::new(
+                    "this program was built without the feature `protocols`, which has Avro and Protobuf",
+                ));
+            }
+            SchemaLanguage::Json => Box::new(JsonCodec),
+        };
+        Ok(Self { language, codec })
     }
 
     /// Returns its language.
     pub fn language(&self) -> SchemaLanguage {
-        match self.0 {
-            SchemaCodec::Avro(_) => SchemaLanguage::Avro,
-            SchemaCodec::Protobuf(_) => SchemaLanguage::Protobuf,
-            SchemaCodec::Json => SchemaLanguage::Json,
-        }
+        self.language
     }
 
     /// Checks the full name of a Protobuf message. Here and below, `None` stands for the first message of the file.
@@ -124,11 +156,7 @@ impl BinarySchema {
     /// # Errors
     /// If the schema has no such message.
     pub fn check_name(&self, name: Option<&str>) -> Result<(), Error> {
-        match (&self.0, name) {
-            (SchemaCodec::Protobuf(schema), _) => schema.find_by_name(name).map(drop),
-            (_, Some(_)) => Err(Error::new("only Protobuf has messages to choose from by `message`")),
-            (_, None) => Ok(()),
-        }
+        self.codec.check_name(name)
     }
 
     /// Converts a message without a header to JSON of at most `bytes_max` bytes.
@@ -141,15 +169,7 @@ impl BinarySchema {
         bytes: &[u8],
         bytes_max: usize,
     ) -> Result<DecodedMessage, Error> {
-        let mut output = JsonOutput::new(bytes_max);
-        let name = match &self.0 {
-            SchemaCodec::Avro(schema) => schema.decode(bytes, &mut output)?,
-            SchemaCodec::Protobuf(schema) => {
-                Some(protobuf::decode(&schema.find_by_name(name)?, bytes, &mut output)?)
-            }
-            SchemaCodec::Json => return Ok(DecodedMessage { json: bytes.to_vec(), name: None }),
-        };
-        Ok(DecodedMessage { json: output.into_bytes(), name })
+        self.codec.to_json(name, bytes, bytes_max)
     }
 
     /// Converts the bytes after a schema's id to JSON. For Protobuf they begin with the place of the message in its file.
@@ -157,9 +177,8 @@ impl BinarySchema {
     /// # Errors
     /// As those of [`Self::decode`].
     pub fn decode_framed(&self, mut bytes: &[u8], bytes_max: usize) -> Result<DecodedMessage, Error> {
-        let SchemaCodec::Protobuf(schema) = &self.0 else { return self.decode(None, bytes, bytes_max) };
-        let message = schema.read_indexes(&mut bytes)?;
-        self.decode(Some(message.full_name()), bytes, bytes_max)
+        let name = self.codec.read_name(&mut bytes)?;
+        self.decode(name.as_deref(), bytes, bytes_max)
     }
 
     /// Converts JSON to a message without a header.
@@ -168,12 +187,7 @@ impl BinarySchema {
     /// The first field that does not fit the schema.
     pub fn encode(&self, name: Option<&str>, json: &[u8]) -> Result<Vec<u8>, Error> {
         self.check_name(name)?;
-        let tree = JsonTree::parse(json)?;
-        match &self.0 {
-            SchemaCodec::Avro(schema) => schema.encode(&tree, json.len()),
-            SchemaCodec::Protobuf(schema) => protobuf::encode(&schema.find_by_name(name)?, &tree),
-            SchemaCodec::Json => Err(Error::new("it is a JSON Schema; only Avro and Protobuf are written")),
-        }
+        self.codec.to_binary(name, json)
     }
 
     /// Converts JSON to a message that begins with the registry's header for the schema `id`.
@@ -183,9 +197,7 @@ impl BinarySchema {
     pub fn encode_framed(&self, id: u32, name: Option<&str>, json: &[u8]) -> Result<Vec<u8>, Error> {
         let mut bytes = vec![MAGIC];
         bytes.extend(id.to_be_bytes());
-        if let SchemaCodec::Protobuf(schema) = &self.0 {
-            protobuf::write_indexes(&schema.find_by_name(name)?, &mut bytes);
-        }
+        self.codec.write_name(name, &mut bytes)?;
         bytes.extend(self.encode(name, json)?);
         Ok(bytes)
     }

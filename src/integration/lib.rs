@@ -28,20 +28,22 @@ use syncline_actors::process::Catalog;
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::Slo;
 use syncline_actors::table::Tables;
+use syncline_connector::contract::ConnectorDef;
+use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
-use syncline_outbox::contract::ConnectorDef;
 
 mod difference;
 mod files;
+pub mod import;
 mod loader;
 pub mod package;
 mod shipped;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
 pub use files::{Error, Files, hash_files, read_files};
-pub use loader::{NO_KAFKA, compile_schema_file, find_incompatibilities};
+pub use loader::{compile_schema_file, find_incompatibilities};
 pub use shipped::{customer_files, default_files, find_connector_name, starter_files, vendor_files};
 
 /// A checked integration.
@@ -71,6 +73,8 @@ pub struct Integration {
     pub hash: String,
     /// The files from which it was read.
     pub files: Arc<Files>,
+    /// The protocols with which it was read.
+    pub protocols: ProtocolList,
 }
 
 /// The result of reading a directory: the integration if it has no errors, the problems, and the texts they refer to.
@@ -85,16 +89,21 @@ pub struct LoadOutcome {
 }
 
 /// Reads and checks a directory.
-pub fn load(directory: &Path) -> Result<LoadOutcome, Error> {
-    Ok(read(&read_files(directory)?, &directory.to_string_lossy()))
+pub fn load(directory: &Path, protocols: ProtocolList) -> Result<LoadOutcome, Error> {
+    Ok(read_with(&read_files(directory)?, &directory.to_string_lossy(), protocols))
+}
+
+/// Parses and checks an integration whose connectors all speak HTTP. See [`read_with`].
+pub fn read(files: &Files, prefix: &str) -> LoadOutcome {
+    read_with(files, prefix, ProtocolList::HTTP_ONLY)
 }
 
 /// Parses and checks the files of an integration. Problems show their names with `prefix` in front.
-pub fn read(files: &Files, prefix: &str) -> LoadOutcome {
+pub fn read_with(files: &Files, prefix: &str, protocols: ProtocolList) -> LoadOutcome {
     let named = |name: &str| {
         if prefix.is_empty() { name.to_owned() } else { format!("{}/{name}", prefix.trim_end_matches('/')) }
     };
-    let (integration, problems) = loader::load_files(files, &named);
+    let (integration, problems) = loader::load_files(files, &named, protocols);
     let integration = (!problems.is_fatal()).then_some(integration);
     let texts = files.iter().map(|(name, text)| (named(name), text.clone())).collect();
     LoadOutcome { integration, problems, texts }

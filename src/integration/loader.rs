@@ -6,6 +6,7 @@ use std::sync::Arc;
 use syncline_actors::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
 use syncline_actors::format::edi::{Guide, Guides};
 use syncline_actors::table::{Table, Tables};
+use syncline_connector::protocol::ProtocolList;
 
 use crate::Integration;
 use crate::files::{Files, hash_files, is_table};
@@ -29,14 +30,17 @@ mod streams;
 mod watches;
 
 pub use encodings::compile_schema_file;
-pub use queues::NO_KAFKA;
 pub use schema_versions::find_incompatibilities;
 pub(crate) use schema_versions::version_pointers;
 
 /// Parses and checks all files. Returns the integration, which is only usable if no problem is an error, and the problems.
-pub(crate) fn load_files(files: &Files, named: &dyn Fn(&str) -> String) -> (Integration, Problems) {
+pub(crate) fn load_files(
+    files: &Files,
+    named: &dyn Fn(&str) -> String,
+    protocols: ProtocolList,
+) -> (Integration, Problems) {
     let reader = read_guides(files, named, read_tables(files, named));
-    let integration = Loader { reader: &reader, files, named, unread: BTreeSet::new() }.load_all();
+    let integration = Loader { reader: &reader, files, named, protocols, unread: BTreeSet::new() }.load_all();
     (integration, reader.into_problems())
 }
 
@@ -69,6 +73,7 @@ struct Loader<'l> {
     reader: &'l Reader,
     files: &'l Files,
     named: &'l dyn Fn(&str) -> String,
+    protocols: ProtocolList,
     /// Kinds of files that could not be parsed. References to these kinds are not reported as unknown.
     unread: BTreeSet<&'static str>,
 }
@@ -119,6 +124,7 @@ impl<'l> Loader<'l> {
             tables,
             hash,
             files: Arc::new(self.files.clone()),
+            protocols: self.protocols,
         };
         self.check_notice_teams(&integration);
         integration

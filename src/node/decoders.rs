@@ -7,14 +7,14 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
+use syncline_connector::ConnectorClients;
+use syncline_connector::http::wire::Wire;
+use syncline_connector::registry::{RegistryError, SchemaRegistry};
 use syncline_encodings::{BinarySchema, DecodedMessage, Error, split_schema_id};
 use syncline_ingress::Ingress;
 use syncline_ingress::decode::{DecodeFailure, EncodedMessage, MessageDecoder, SCHEMA_TYPE};
 use syncline_ingress::source::EncodingRule;
 use syncline_integration::{Files, compile_schema_file};
-use syncline_outbox::Dispatcher;
-use syncline_outbox::registry::{RegistryError, SchemaRegistry};
-use syncline_outbox::wire::Wire;
 
 mod keys;
 
@@ -41,10 +41,15 @@ struct DecodedPart {
 
 impl SourceDecoders {
     /// Gives `ingress` the decoders of its sources. The integration was checked, so their registries and files exist.
-    pub(super) fn install(ingress: &Ingress, dispatcher: &Dispatcher, files: &Files, wire: Arc<dyn Wire>) {
+    pub(super) fn install(
+        ingress: &Ingress,
+        connectors: &ConnectorClients,
+        files: &Files,
+        wire: Arc<dyn Wire>,
+    ) {
         let find_schemas = |rule: &EncodingRule| match rule {
             EncodingRule::Registry { connector, has_encoded_keys } => {
-                let registry = dispatcher.find_registry(&connector.value)?;
+                let registry = connectors.find_registry(&connector.value)?;
                 Some(IncomingSchemas::Registry { registry, has_encoded_keys: *has_encoded_keys })
             }
             EncodingRule::File { path, message } => {

@@ -31,7 +31,6 @@ pub mod senders;
 mod start;
 mod tasks;
 mod traces;
-pub mod wires;
 
 use cluster::shards::ShardAcquisition;
 pub use error::Error;

@@ -31,6 +31,7 @@ use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, DeliverError, Priority, Reply};
 use syncline_base::guard::Guard;
 use syncline_base::telemetry::{self, ConnectorGauges, GaugeSnapshot, Metrics};
+use syncline_connector::protocol::ProtocolList;
 use syncline_host::{Host, POLL, QUARANTINE, RECONCILE};
 use syncline_ingress::Ingress;
 use syncline_integration::Files;
@@ -118,6 +119,8 @@ pub(crate) struct OperationsService {
     pub(crate) config_hash: String,
     /// The files of the integration that this node runs.
     pub(crate) files: Arc<Files>,
+    /// The protocols that other integrations may use.
+    pub(crate) protocols: ProtocolList,
     pub(crate) board_counts: Arc<BoardCounts>,
     pub(crate) indexer: Arc<Indexer>,
     pub(crate) systems: Arc<SystemCatalog>,

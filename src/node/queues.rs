@@ -13,12 +13,14 @@ use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::DeliverError;
+use syncline_base::opaque::Opaque;
+use syncline_connector::ConnectorClients;
+use syncline_connector::http::wire::WireError;
+use syncline_connector::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMessage};
 use syncline_host::{Host, POLL};
 use syncline_ingress::Ingress;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
 use syncline_outbox::Dispatcher;
-use syncline_outbox::queue::{QueueOptions, QueuePosition, QueueReader, QueuedMessage};
-use syncline_outbox::wire::WireError;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -55,6 +57,8 @@ pub(super) struct QueueConsumers {
     pub(super) host: Host,
     pub(super) clock: SharedClock,
     pub(super) ingress: Arc<Ingress>,
+    pub(super) connectors: Opaque<ConnectorClients>,
+    /// Knows which connectors are paused.
     pub(super) dispatcher: Arc<Dispatcher>,
 }
 
@@ -185,7 +189,7 @@ impl<'q> QueueWorker<'q> {
     /// Migrates the entity of a topic or stream if its version would ignore a rewind. It is that old if the source read something else before.
     async fn upgrade(&self) -> Result<(), DeliverError> {
         let host = &self.queues.host;
-        if !self.queues.dispatcher.can_rewind(&self.consume.connector.value) {
+        if !self.queues.connectors.can_rewind(&self.consume.connector.value) {
             return Ok(());
         }
         let Some(to) = host.catalog().newest(POLL).map(|process| process.version) else { return Ok(()) };
@@ -208,7 +212,7 @@ impl<'q> QueueWorker<'q> {
 
     /// Keeps the lag of a paused topic or stream up to date, and rewinds it if that was asked for.
     async fn count_paused(&mut self, state: &State) {
-        if !self.queues.dispatcher.can_rewind(&self.consume.connector.value) {
+        if !self.queues.connectors.can_rewind(&self.consume.connector.value) {
             return;
         }
         // A subscription has no lag to count, and each visit would bring its messages closer to the dead-letter topic.
@@ -231,9 +235,8 @@ impl<'q> QueueWorker<'q> {
     async fn open(&self, state: &State) -> Result<Box<dyn QueueReader>, ReadingEnd> {
         let connector = &self.consume.connector.value;
         let rewind = find_rewind(state);
-        let options =
-            QueueOptions { rewind: rewind.clone(), ..build_options(&self.source.name, self.consume) };
-        let reader = self.queues.dispatcher.subscribe(connector, &options).await?;
+        let options = QueueOptions { rewind, ..build_options(&self.source.name, self.consume) };
+        let reader = self.queues.connectors.subscribe(connector, &options).await?;
         if let Some(position) = rewind {
             tracing::info!(source = %self.source.name, ?position, "rewound");
             let data = Value::map([("rewinds", state.field("rewinds").cloned().unwrap_or_default())]);

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use http::header::{CONTENT_TYPE, HeaderValue};
 use http::{HeaderMap, Method};
 use secrecy::ExposeSecret as _;
+use syncline_connector::http::wire::{Wire, WireRequest};
 use syncline_ingress::SenderApi;
 use syncline_ingress::verify::KeyRequest;
-use syncline_outbox::wire::{Wire, WireRequest};
 
 /// Timeout of a call. The sender of a webhook waits for it.
 const TIMEOUT: Duration = Duration::from_secs(5);

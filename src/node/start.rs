@@ -13,6 +13,9 @@ use syncline_base::guard::Guard;
 use syncline_base::secret::renew::Renewal;
 use syncline_base::serve::HttpListener;
 use syncline_base::telemetry::{self, Metrics};
+use syncline_connector::contract::ConnectorDef;
+use syncline_connector::http::wire::Wire;
+use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
 use syncline_host::{Host, HostConfig, HostDeps};
 use syncline_ingress::gate::Schemas;
@@ -20,8 +23,6 @@ use syncline_ingress::source::SourceDef;
 use syncline_ingress::{self as ingress, Ingress};
 use syncline_integration::{Files, Integration};
 use syncline_journal::SharedJournal;
-use syncline_outbox::contract::ConnectorDef;
-use syncline_outbox::wire::Wire;
 use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
 use tokio::sync::Semaphore;
 
@@ -93,8 +94,19 @@ pub(crate) async fn assemble(
     let mask = integration.catalog.mask();
     let entrance = startup.open_entrance(port, &integration)?;
 
-    let Integration { catalog, streams, slos, sources, connectors, schemas, rights, hash, files, .. } =
-        integration;
+    let Integration {
+        catalog,
+        streams,
+        slos,
+        sources,
+        connectors,
+        schemas,
+        rights,
+        hash,
+        files,
+        protocols,
+        ..
+    } = integration;
     let sources: Vec<_> = sources.into_values().map(|source| source.with_mask(&mask)).collect();
     let processes = ProcessDefinitions { catalog, streams, slos };
     let reached_by = (entrance.listener.address(), &entrance.guard);
@@ -104,8 +116,14 @@ pub(crate) async fn assemble(
 
     // Load the operators' settings before the first call, so that a paused connector stays paused.
     entities.overrides.refresh().await?;
-    let systems =
-        SystemDefinitions { sources, connectors: connectors.into_values().collect(), schemas, rights, files };
+    let systems = SystemDefinitions {
+        sources,
+        connectors: connectors.into_values().collect(),
+        schemas,
+        rights,
+        files,
+        protocols,
+    };
     let edges = startup.open_edges(systems, &entities, &background, &entrance.guard)?;
     let operator = startup.build_operations(&entrance, &entities, edges, &background, hash);
     Ok(startup.launch(entrance, entities, operator, background, notice_plan))
@@ -161,6 +179,7 @@ struct SystemDefinitions {
     schemas: Schemas,
     rights: Rights,
     files: Arc<Files>,
+    protocols: ProtocolList,
 }
 
 /// The components through which messages arrive and calls leave.
@@ -171,6 +190,7 @@ struct NodeEdges {
     approvals: ApprovalService,
     systems: Arc<SystemCatalog>,
     files: Arc<Files>,
+    protocols: ProtocolList,
 }
 
 impl Startup<'_> {
@@ -251,7 +271,7 @@ impl Startup<'_> {
         background: &BackgroundTasks,
         guard: &Guard,
     ) -> Result<NodeEdges, Error> {
-        let SystemDefinitions { sources, connectors, schemas, rights, files } = definitions;
+        let SystemDefinitions { sources, connectors, schemas, rights, files, protocols } = definitions;
         let (router, clock, lookup) = (&entities.router, &self.clock, &*self.lookup.0);
         let systems = Arc::new(SystemCatalog::new(connectors.iter()));
         let dispatcher =
@@ -272,8 +292,8 @@ impl Startup<'_> {
         };
         let (dispatcher, ingress) = require_both(dispatcher, Ingress::open(ingress_deps, lookup))?;
         let _ = entities.hints.dispatcher.set(dispatcher.clone());
-        SourceDecoders::install(&ingress, &dispatcher, &files, self.wire.clone());
-        Ok(NodeEdges { dispatcher, ingress, rights, approvals, systems, files })
+        SourceDecoders::install(&ingress, dispatcher.connectors(), &files, self.wire.clone());
+        Ok(NodeEdges { dispatcher, ingress, rights, approvals, systems, files, protocols })
     }
 
     fn build_dispatcher_deps(
@@ -331,6 +351,7 @@ impl Startup<'_> {
             metrics: entrance.metrics.clone(),
             config_hash,
             files: edges.files,
+            protocols: edges.protocols,
             board_counts: entities.board_counts.clone(),
             indexer: Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone())),
             systems: edges.systems,

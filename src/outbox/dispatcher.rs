@@ -8,13 +8,14 @@ use parking_lot::Mutex;
 use syncline_actors::class::Latency;
 use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_actors::outbox::OutboxRow;
+use syncline_base::opaque::Opaque;
 use syncline_base::secret::SecretLookup;
 use syncline_base::secret::renew::Renewal;
 use syncline_connector::contract::ConnectorDef;
 use syncline_connector::http::wire::WireError;
 use syncline_connector::queue::{QueueOptions, QueueReader};
 use syncline_connector::registry::SchemaRegistry;
-use syncline_connector::{ConnectorDeps, Connectors, Error, SignInAddress, SignInError};
+use syncline_connector::{ConnectorClients, ConnectorDeps, Error, SignInAddress, SignInError};
 use syncline_journal::OutboxStore;
 use tokio::task::JoinSet;
 
@@ -41,13 +42,15 @@ async fn supervise(site: Arc<ConnectorContext>, control: Arc<WorkerControl>) {
     }
 }
 
+type ConnectorLane = (Arc<ConnectorContext>, Arc<WorkerControl>);
+
 /// The workers of all connectors. Dropping it stops everything at once, as a crash would;
 /// [`Dispatcher::drain`] lets calls under way finish.
 #[derive(Debug)]
 pub struct Dispatcher {
-    connectors: Arc<Connectors>,
-    lanes: BTreeMap<Arc<str>, (Arc<ConnectorContext>, Arc<WorkerControl>)>,
-    tasks: Mutex<JoinSet<()>>,
+    connectors: Opaque<ConnectorClients>,
+    lanes: Opaque<BTreeMap<Arc<str>, ConnectorLane>>,
+    tasks: Opaque<Mutex<JoinSet<()>>>,
     journal: Arc<dyn OutboxStore>,
     shards: Arc<HeldShards>,
 }
@@ -68,7 +71,7 @@ impl Dispatcher {
             entities: deps.all_entities.clone(),
             states: deps.states.clone(),
         };
-        let connectors = Arc::new(Connectors::open(connectors, lookup, connector_deps)?);
+        let connectors = Opaque::new(ConnectorClients::open(connectors, lookup, connector_deps)?);
         let deps = Arc::new(deps);
         let shards = Arc::new(HeldShards::new(deps.epochs.clone(), deps.clock.clone()));
         let signers: Signers = connectors
@@ -96,7 +99,13 @@ impl Dispatcher {
             tasks.spawn(supervise(site.clone(), control.clone()));
             lanes.insert(name, (site, control));
         }
-        Ok(Self { connectors, lanes, tasks: Mutex::new(tasks), journal: deps.journal.clone(), shards })
+        Ok(Self {
+            connectors,
+            lanes: Opaque::new(lanes),
+            tasks: Opaque::new(Mutex::new(tasks)),
+            journal: deps.journal.clone(),
+            shards,
+        })
     }
 
     /// Makes every connector read the store now, because it may hold work for which no hint was sent.
@@ -153,7 +162,7 @@ impl Dispatcher {
     /// Returns the status of every connector, by name.
     pub async fn status(&self) -> Vec<ConnectorStatus> {
         let depths = self.journal.depths().await.ok();
-        let of = |(name, (site, control)): (&Arc<str>, &(Arc<ConnectorContext>, Arc<WorkerControl>))| {
+        let of = |(name, (site, control)): (&Arc<str>, &ConnectorLane)| {
             let status = control.status();
             let depth = |latency: Latency| {
                 Some(depths.as_ref()?.get(&latency.lane(name)).copied().unwrap_or_default())
@@ -207,24 +216,24 @@ impl Dispatcher {
     }
 }
 
-/// Shortcuts to the [`Connectors`].
+/// Shortcuts to the [`ConnectorClients`].
 impl Dispatcher {
     /// Returns the clients of the connectors.
-    pub fn connectors(&self) -> &Arc<Connectors> {
+    pub fn connectors(&self) -> &Opaque<ConnectorClients> {
         &self.connectors
     }
 
-    /// See [`Connectors::renewals`].
+    /// See [`ConnectorClients::renewals`].
     pub fn renewals(&self, lookup: &SecretLookup) -> Vec<Renewal> {
         self.connectors.renewals(lookup)
     }
 
-    /// See [`Connectors::find_registry`].
+    /// See [`ConnectorClients::find_registry`].
     pub fn find_registry(&self, connector: &str) -> Option<Arc<SchemaRegistry>> {
         self.connectors.find_registry(connector)
     }
 
-    /// See [`Connectors::subscribe`].
+    /// See [`ConnectorClients::subscribe`].
     pub async fn subscribe(
         &self,
         connector: &str,
@@ -233,17 +242,17 @@ impl Dispatcher {
         self.connectors.subscribe(connector, queue).await
     }
 
-    /// See [`Connectors::can_rewind`].
+    /// See [`ConnectorClients::can_rewind`].
     pub fn can_rewind(&self, connector: &str) -> bool {
         self.connectors.can_rewind(connector)
     }
 
-    /// See [`Connectors::begin_sign_in`].
+    /// See [`ConnectorClients::begin_sign_in`].
     pub fn begin_sign_in(&self, connector: &str, who: &str) -> Result<SignInAddress, SignInError> {
         self.connectors.begin_sign_in(connector, who)
     }
 
-    /// See [`Connectors::finish_sign_in`].
+    /// See [`ConnectorClients::finish_sign_in`].
     pub async fn finish_sign_in(&self, answer: &BTreeMap<String, String>) -> Result<String, SignInError> {
         self.connectors.finish_sign_in(answer).await
     }

@@ -6,7 +6,6 @@
 //! outcome reaches the entity the same way as every message, and the effect stays in the store until the entity has recorded
 //! it, so a crash in between loses nothing.
 
-pub mod import;
 pub mod limits;
 pub mod results;
 
@@ -31,6 +30,6 @@ pub use status::{BreakerState, ConnectorStatus};
 pub use syncline_connector::fuzz;
 pub use syncline_connector::http::{blobs, wire};
 pub use syncline_connector::{
-    Error, NoStates, OpenIdProvider, SignInAddress, SignInError, broker, contract, database, place, queue,
-    read_reference, registry, trial,
+    Error, NoStates, OpenIdProvider, SignInAddress, SignInError, contract, queue, read_reference, registry,
+    trial,
 };

@@ -5,7 +5,9 @@ use syncline_actors::document::{Fields, Item, Place, YamlNode};
 use syncline_actors::reading;
 use syncline_actors::value::Value;
 use syncline_ingress::rehearse::files::{Rehearsal, RehearsedMessage};
-use syncline_integration::{self as integration, Integration};
+use syncline_integration::Integration;
+
+use crate::integration;
 
 /// A message that a file must become.
 enum ExpectedMessage {

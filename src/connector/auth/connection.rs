@@ -18,6 +18,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::digest::{SHA256, digest};
 use secrecy::{ExposeSecret as _, SecretString};
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Envelope, Event};
@@ -31,6 +34,7 @@ use syncline_base::deliver::{Deliver, DeliverError, Priority, ReadState, Reply};
 use super::renew_at;
 use super::seal::SealingKeys;
 use super::token::{TokenAnswer, TokenClient};
+use crate::http::encode::encode_form;
 use crate::json::from_json;
 
 /// The states of a connection whose tokens may be used.
@@ -263,5 +267,32 @@ pub struct NoStates;
 impl ReadState for NoStates {
     async fn read_state(&self, _entity: &EntityId) -> Result<Option<State>, DeliverError> {
         Ok(None)
+    }
+}
+
+impl PersonGrant {
+    /// Builds the address at which a person signs in.
+    pub(crate) fn build_address(&self, state: &str, verifier: &str) -> String {
+        let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, verifier.as_bytes()));
+        let own = [
+            ("response_type", "code"),
+            ("client_id", self.client.client_id.expose_secret()),
+            ("redirect_uri", &self.redirect_url),
+            ("state", state),
+            ("code_challenge", &challenge),
+            ("code_challenge_method", "S256"),
+        ];
+        let more = self.authorize_parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        format!("{}?{}", self.authorize_url, encode_form(own.into_iter().chain(more)))
+    }
+
+    /// Builds the form that exchanges a code for tokens.
+    pub(crate) fn build_exchange<'a>(&'a self, code: &'a str, verifier: &'a str) -> [(&'a str, &'a str); 4] {
+        [
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", &self.redirect_url),
+            ("code_verifier", verifier),
+        ]
     }
 }

@@ -1,4 +1,4 @@
-//! The template of a mail. The mail itself is made where it is sent; its parts go there as JSON.
+//! The template of a mail. The mail itself is made where it is sent.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

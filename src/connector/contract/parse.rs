@@ -20,10 +20,9 @@ use super::{
     Rate, RecordLink, RequestTemplate, SessionRule, Setting, TIMEOUT_DEFAULT, UncertaintyPolicy,
 };
 use crate::contract::formula::Formula;
-use crate::database::is_database;
 use crate::http::address::check_address;
 use crate::json::from_json;
-use crate::place::{check_base, check_use};
+use crate::protocol::{AddressPolicy, CallFamily, Protocol, ProtocolList, is_sql_server};
 
 mod auth;
 mod encoding;
@@ -42,14 +41,20 @@ const ANSWER_NAMES: [&str; 6] = ["status", "headers", "body", "input", "key", "a
 /// Default wait after an attempt until a probe is reliable.
 const PROBE_AFTER_DEFAULT: Duration = Duration::from_secs(2);
 
+/// Parses the contract of a system that speaks HTTP. See [`read_with`].
+pub fn read(file: &str, text: &str) -> Result<ConnectorDef, Problems> {
+    read_with(file, text, ProtocolList::HTTP_ONLY)
+}
+
 /// Parses a contract from text.
 ///
 /// # Errors
 ///
 /// Returns all problems, including warnings, if at least one is an error. A contract that only has warnings is returned without them.
-pub fn read(file: &str, text: &str) -> Result<ConnectorDef, Problems> {
+pub fn read_with(file: &str, text: &str, protocols: ProtocolList) -> Result<ConnectorDef, Problems> {
     let reader = Reader::default();
-    let connector = reader.read(file, text).and_then(|node| parse(&Item::root(&node, &reader)));
+    let connector =
+        reader.read(file, text).and_then(|node| parse_with(&Item::root(&node, &reader), protocols));
     let problems = reader.into_problems();
     match connector {
         Some(connector) if !problems.is_fatal() => Ok(connector),
@@ -57,8 +62,13 @@ pub fn read(file: &str, text: &str) -> Result<ConnectorDef, Problems> {
     }
 }
 
-/// Parses a contract. Mistakes are reported to the item's reader; returns `None` if they leave no usable contract.
+/// Parses the contract of a system that speaks HTTP. See [`parse_with`].
 pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
+    parse_with(root, ProtocolList::HTTP_ONLY)
+}
+
+/// Parses a contract. Mistakes are reported to the item's reader; returns `None` if they leave no usable contract.
+pub fn parse_with(root: &Item<'_>, protocols: ProtocolList) -> Option<ConnectorDef> {
     let mut fields = root.fields()?;
     let switches = Switches {
         sandbox: fields.boolean("sandbox", false),
@@ -69,7 +79,7 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
     let title = fields.optional_text("title").map(|title| title.value);
     let class = fields.optional_map("class").map(ServiceClass::read).unwrap_or_default();
     let owner = fields.map("owner").map(reading::parse_owner);
-    let base_url = fields.require("base_url").and_then(|item| parse_base_url(&item, switches));
+    let base_url = fields.require("base_url").and_then(|item| parse_base_url(&item, switches, protocols));
     let auth = fields.require("auth").map(|item| parse_auth(&item, switches)).unwrap_or_default();
     let session = fields.optional_map("session").and_then(parse_session);
     if session.is_some() && auth.signs_requests() {
@@ -91,14 +101,17 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
     // The node reads this file, and checks the statements against it.
     fields.optional_text("schema");
     let formats = TemplateFormats::parse(&mut fields, &TemplateFormats::default());
-    let is_broker = base_url
+    let aws_service = auth.auth.as_ref().and_then(super::ConnectorAuth::aws_service);
+    let spec = base_url
         .as_ref()
-        .and_then(|url| publish::is_broker(url, auth.auth.as_ref().unwrap_or(&super::ConnectorAuth::None)))
-        == Some(true);
-    let operations =
-        parse_operations(&mut fields, &formats, is_broker || files::is_folder(base_url.as_ref()));
-    if let (Some(base_url), Some(scheme)) = (&base_url, &auth.auth) {
-        publish::check(root, base_url, scheme, auth.certificate.is_some());
+        .and_then(|url| protocols.find(url.as_written().unwrap_or_default(), aws_service))
+        .map(Protocol::spec);
+    let is_read = spec.is_some_and(|spec| {
+        spec.broker.is_some() || matches!(spec.takes, CallFamily::Files | CallFamily::Mailboxes)
+    });
+    let operations = parse_operations(&mut fields, &formats, is_read);
+    if let (Some(_), Some(scheme)) = (base_url.as_ref().and_then(Setting::as_written), &auth.auth) {
+        publish::check(root, spec, scheme, auth.certificate.is_some());
     }
     let team = owner.as_ref().map(|owner| owner.team.clone()).unwrap_or_default();
     let subscribes =
@@ -112,7 +125,9 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
         owner: owner?,
         class,
         base_url: base_url?,
+        protocols,
         auth: auth.auth?,
+        mechanism: auth.mechanism,
         headers: auth.headers,
         query_secrets: auth.query_secrets,
         body_secrets: auth.body_secrets,
@@ -135,7 +150,7 @@ pub fn parse(root: &Item<'_>) -> Option<ConnectorDef> {
         built_in: None,
     };
     if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url
-        && let Err(why) = check_use(&connector, address)
+        && let Err(why) = connector.check_use(address)
     {
         let page = if why.contains("database") { "databases" } else { "files" };
         root.refuse(why, format!("correct `base_url`, `auth` or the operations, see docs/{page}.md"));
@@ -193,16 +208,19 @@ fn is_name(text: &str) -> bool {
         && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_')
 }
 
-fn parse_base_url(item: &Item<'_>, switches: Switches) -> Option<Setting> {
+fn parse_base_url(item: &Item<'_>, switches: Switches, protocols: ProtocolList) -> Option<Setting> {
     let setting = parse_setting(item, Secrecy::Open)?;
     let (Setting::Plain(text) | Setting::Ref { default: Some(text), .. }) = &setting else {
         return Some(setting);
     };
-    match check_base(text, switches.insecure, switches.allow_private) {
+    let policy = AddressPolicy { insecure: switches.insecure, allow_private: switches.allow_private };
+    match protocols.check_address(text, policy) {
         Ok(_) => Some(setting),
         Err(why) => {
+            let is_database =
+                protocols.find_family(text) == Some(CallFamily::Statements) || is_sql_server(text);
             let example =
-                if is_database(text) { "postgres://db.example.com/stock" } else { "https://api.example.com" };
+                if is_database { "postgres://db.example.com/stock" } else { "https://api.example.com" };
             item.refuse(format!("the URL {why}"), format!("write an absolute URL such as {example}"));
             None
         }
@@ -565,8 +583,9 @@ impl TemplateFormats {
 fn parse_template(fields: &mut Fields<'_>, formats: &TemplateFormats) -> Option<RequestTemplate> {
     let methods = [Method::GET, Method::POST, Method::PUT, Method::PATCH, Method::DELETE, Method::HEAD];
     let words: Vec<_> = methods.iter().map(|method| (method.as_str(), method.clone())).collect();
-    let (method, path) = match fields.optional_map("publish") {
-        Some(publish) => publish::parse(publish).unzip(),
+    let route = fields.optional_map("publish").map(publish::parse);
+    let (method, path) = match &route {
+        Some(route) => route.as_ref().map(|_| (Method::POST, Vec::new())).unzip(),
         None => (
             fields.choice("method", &words).map(|method| method.value),
             fields.require("path").and_then(|item| parse_path(&item)),
@@ -596,7 +615,16 @@ fn parse_template(fields: &mut Fields<'_>, formats: &TemplateFormats) -> Option<
         (None, None) => BodyTemplate::None,
     };
     let answer = Arc::new(formats.answer.clone().unwrap_or_default());
-    Some(RequestTemplate { method, path: path?, follow, query, headers, body, answer })
+    Some(RequestTemplate {
+        method,
+        path: path?,
+        route: route.flatten(),
+        follow,
+        query,
+        headers,
+        body,
+        answer,
+    })
 }
 
 fn parse_pairs(entries: &[(Spanned<String>, Item<'_>)]) -> Vec<(String, FormulaTree)> {

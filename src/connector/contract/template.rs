@@ -17,6 +17,7 @@ use syncline_actors::format::{BodyFormat, FormatKind, MemberOrder};
 use syncline_actors::value::{Entries, Value};
 
 use super::body_secrets::{BodySecrets, insert_secrets};
+use super::content::{CallContent, FolderTemplate, RouteTemplate, SqlTemplate};
 use super::encoding::EncodedBody;
 use super::formula::{Formula, to_json};
 use super::mail::MailTemplate;
@@ -29,6 +30,8 @@ pub struct RequestTemplate {
     pub method: Method,
     /// Path after the base URL.
     pub path: Vec<PathPiece>,
+    /// The destination of a message, which has no path; `None` for other calls.
+    pub route: Option<RouteTemplate>,
     /// An address that the system gave, such as that of the next page. If it has a value, it replaces path and query.
     pub follow: Option<Formula>,
     /// Query parameters. A list repeats its name.
@@ -67,8 +70,10 @@ pub enum BodyTemplate {
     Encoded(Box<EncodedBody>),
     /// A mail.
     Mail(Box<MailTemplate>),
-    /// Statements for a database with their parameters, as JSON.
-    Sql(FormulaTree),
+    /// Statements for a database with their parameters.
+    Sql(Box<SqlTemplate>),
+    /// A look at a watched folder or mailbox.
+    Folder(Box<FolderTemplate>),
 }
 
 /// A body in a declared format.
@@ -98,7 +103,7 @@ pub enum FormulaTree {
 }
 
 /// A request without base URL and credentials.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct RelativeRequest {
     pub(crate) method: Method,
     /// Path and query after the base URL.
@@ -111,6 +116,7 @@ pub struct RelativeRequest {
     pub body: Bytes,
     /// The files of the body, each with the offset at which it is inserted.
     pub(crate) blobs: Vec<(usize, BlobRef)>,
+    pub(crate) content: CallContent,
 }
 
 impl RelativeRequest {
@@ -138,7 +144,7 @@ impl RequestTemplate {
     /// Builds the request. The error says which part has no value, and why.
     pub fn build(&self, scope: &Scope<'_>, secrets: &BodySecrets) -> Result<RelativeRequest, String> {
         let mut headers = self.build_headers(scope)?;
-        let mut blobs = Vec::new();
+        let (mut blobs, mut content) = (Vec::new(), CallContent::Request);
         let body = match &self.body {
             BodyTemplate::None => Bytes::new(),
             BodyTemplate::Json(tree) => {
@@ -188,14 +194,34 @@ impl RequestTemplate {
                     value => Bytes::from(to_json(&value)),
                 }
             }
-            BodyTemplate::Sql(call) => Bytes::from(to_json(&call.eval(scope)?)),
+            BodyTemplate::Sql(call) => {
+                content = call.build(scope)?;
+                Bytes::new()
+            }
+            BodyTemplate::Folder(folder) => {
+                set_default_type(&mut headers, "application/json");
+                content = folder.build(scope)?;
+                Bytes::new()
+            }
             BodyTemplate::Mail(mail) => {
                 set_default_type(&mut headers, "application/json");
-                Bytes::from(to_json(&mail.build(scope)?))
+                content = CallContent::Mail(mail.build(scope)?);
+                Bytes::new()
             }
         };
+        if let Some(route) = &self.route {
+            content = route.build(scope)?;
+        }
         let (method, target) = (self.method.clone(), self.build_target(scope)?);
-        Ok(RelativeRequest { method, target, follow: self.eval_follow_url(scope)?, headers, body, blobs })
+        Ok(RelativeRequest {
+            method,
+            target,
+            follow: self.eval_follow_url(scope)?,
+            headers,
+            body,
+            blobs,
+            content,
+        })
     }
 
     /// Returns false if the body has no named members, and so no place for the secrets of `auth.body`.
@@ -208,6 +234,7 @@ impl RequestTemplate {
             BodyTemplate::Base64(_)
             | BodyTemplate::Encoded(_)
             | BodyTemplate::Mail(_)
+            | BodyTemplate::Folder(_)
             | BodyTemplate::Sql(_) => false,
         }
     }
@@ -233,7 +260,8 @@ impl RequestTemplate {
 
     /// Calls `see` for every expression in the template, with true if it is optional.
     pub fn visit_formulas(&self, see: &mut dyn FnMut(&Formula, bool)) {
-        for piece in &self.path {
+        let route = self.route.iter().flat_map(|route| route.destination.iter().chain(&route.key));
+        for piece in self.path.iter().chain(route) {
             if let PathPiece::Value(formula) = piece {
                 see(formula, false);
             }
@@ -243,34 +271,20 @@ impl RequestTemplate {
         self.headers.iter().for_each(|(_, value)| value.visit_formulas(see));
         match &self.body {
             BodyTemplate::None => {}
-            BodyTemplate::Json(tree) | BodyTemplate::Base64(tree) | BodyTemplate::Sql(tree) => {
+            BodyTemplate::Json(tree) | BodyTemplate::Base64(tree) => {
                 tree.visit_formulas(see);
             }
             BodyTemplate::Formatted(body) => body.tree.visit_formulas(see),
             BodyTemplate::Form(fields) => fields.iter().for_each(|(_, value)| value.visit_formulas(see)),
             BodyTemplate::Encoded(body) => body.tree.visit_formulas(see),
             BodyTemplate::Mail(mail) => mail.visit_formulas(see),
+            BodyTemplate::Sql(call) => call.visit_formulas(see),
+            BodyTemplate::Folder(folder) => see(&folder.cursor, false),
         }
     }
 
     fn build_target(&self, scope: &Scope<'_>) -> Result<String, String> {
-        let mut target = String::new();
-        for piece in &self.path {
-            match piece {
-                PathPiece::Text(text) => target.push_str(text),
-                PathPiece::Value(expr) => {
-                    let text = eval_text(expr, scope).map_err(|why| format!("path: {why}"))?;
-                    // An empty segment would address the whole collection, and dots a parent path.
-                    if text.is_empty() || text == "." || text == ".." {
-                        return Err(format!(
-                            "path: `{}` is {text:?}, which is not a valid path segment",
-                            expr.source()
-                        ));
-                    }
-                    target.push_str(&encode(&text));
-                }
-            }
-        }
+        let mut target = join_pieces(&self.path, scope, encode)?;
         if !self.query.is_empty() {
             let query = build_pairs(&self.query, &[], scope, "query")?;
             if !query.is_empty() {
@@ -371,6 +385,32 @@ pub(crate) fn mark_structured(template: &RequestTemplate, request: &mut Relative
     if is_whole && !template.headers.iter().any(|(name, _)| name == CONTENT_TYPE) {
         request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/cloudevents+json"));
     }
+}
+
+/// Joins the pieces of a path or a name. `write` converts each value.
+pub(super) fn join_pieces(
+    pieces: &[PathPiece],
+    scope: &Scope<'_>,
+    write: fn(&str) -> String,
+) -> Result<String, String> {
+    let mut target = String::new();
+    for piece in pieces {
+        match piece {
+            PathPiece::Text(text) => target.push_str(text),
+            PathPiece::Value(expr) => {
+                let text = eval_text(expr, scope).map_err(|why| format!("path: {why}"))?;
+                // An empty segment would address the whole collection, and dots a parent path.
+                if text.is_empty() || text == "." || text == ".." {
+                    return Err(format!(
+                        "path: `{}` is {text:?}, which is not a valid path segment",
+                        expr.source()
+                    ));
+                }
+                target.push_str(&write(&text));
+            }
+        }
+    }
+    Ok(target)
 }
 
 fn decode_base64(value: &Value) -> Result<Vec<u8>, String> {

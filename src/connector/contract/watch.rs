@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use http::Method;
 use syncline_actors::table::Tables;
-use syncline_actors::value::Value;
 use syncline_base::folder::FolderRules;
 
 use super::{
-    BodyTemplate, Formula, FormulaTree, Idempotency, OperationDef, PathPiece, RequestTemplate,
+    BodyTemplate, FolderTemplate, Formula, Idempotency, OperationDef, PathPiece, RequestTemplate,
     UncertaintyPolicy,
 };
 
@@ -20,30 +19,14 @@ const TIMEOUT: Duration = Duration::from_mins(10);
 pub fn watch_folder(name: &str, folder: &str, rules: &FolderRules) -> OperationDef {
     let cursor =
         Formula::compile("input.cursor", &["input"], &Tables::default()).expect("it is an expression");
-    let optional = |value: &Option<String>| value.as_deref().map_or(Value::Null, Value::from);
-    let mailbox = rules.mailbox.as_ref().map_or(Value::Null, |mailbox| {
-        let name = Value::from(mailbox.name.as_str());
-        Value::map([("name", name), ("user", optional(&mailbox.user)), ("flag", optional(&mailbox.flag))])
-    });
-    let rules = Value::map([
-        ("files", Value::from(rules.files.as_str())),
-        ("marker", optional(&rules.marker)),
-        ("settled_ms", Value::Int(i64::try_from(rules.settled_ms).unwrap_or(i64::MAX))),
-        ("archive", optional(&rules.archive)),
-        ("is_hashed", Value::Bool(rules.is_hashed)),
-        ("mailbox", mailbox),
-    ]);
-    let body = vec![
-        ("rules".to_owned(), FormulaTree::Literal(rules)),
-        ("cursor".to_owned(), FormulaTree::Leaf(cursor)),
-    ];
     let request = RequestTemplate {
         method: Method::POST,
         path: vec![PathPiece::Text(folder.to_owned())],
+        route: None,
         follow: None,
         query: Vec::new(),
         headers: Vec::new(),
-        body: BodyTemplate::Json(FormulaTree::Map(body)),
+        body: BodyTemplate::Folder(Box::new(FolderTemplate { rules: rules.clone(), cursor })),
         answer: Arc::default(),
     };
     OperationDef {

@@ -29,18 +29,12 @@ pub fn check_address(text: &str, insecure: bool, allow_private: bool) -> Result<
     let (url, here) = check_url(text, allow_private)?;
     let shown = format!("{}://{}", url.scheme(), url.host_str().unwrap_or_default());
     match url.scheme() {
-        "https" | "amqps" => Ok(url),
-        "http" | "amqp" if here || insecure => Ok(url),
+        "https" => Ok(url),
+        "http" if here || insecure => Ok(url),
         "http" => Err(format!(
             "`{shown}` is plain HTTP: use https, or set `insecure: true` knowing that others can read it"
         )),
-        "amqp" => Err(format!(
-            "`{shown}` is not encrypted: use amqps, or set `insecure: true` knowing that others can read it"
-        )),
-        "tls" => Err(format!("`{shown}` is neither https nor http: for NATS with TLS, write `natss://`")),
-        _ => Err(format!(
-            "`{shown}` is neither https nor http, nor one of amqps, kafkas, natss, postgres, mysql, sftp, file, s3, gs, azure, imaps and smtps"
-        )),
+        _ => Err(format!("`{shown}` is neither https nor http")),
     }
 }
 
@@ -54,9 +48,7 @@ mod tests {
         assert!(
             may("https://erp.example/api/") && may("http://127.0.0.1:7700/erp") && may("http://[::1]:80")
         );
-        assert!(
-            may("http://localhost:1") && may("amqps://broker.example/sales") && may("amqp://127.0.0.1:5672")
-        );
+        assert!(may("http://localhost:1"));
         for refused in [
             "http://erp.example",
             "https://10.0.0.8/api",
@@ -65,8 +57,6 @@ mod tests {
             "https://2852039166/",
             "https://0x7f.1.evil.example@10.0.0.1/",
             "ftp://erp.example",
-            "amqp://broker.example",
-            "amqps://10.0.0.8",
             "https://user:pw@erp.example",
             "https://erp.example?key=1",
             "erp.example",

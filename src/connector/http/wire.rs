@@ -12,6 +12,7 @@ use http::{HeaderMap, Method};
 use parking_lot::Mutex;
 use syncline_actors::retry::parse_retry_time;
 use syncline_actors::time::Timestamp;
+use syncline_base::opaque::Opaque;
 use syncline_base::unpack::{UnpackError, unpack};
 
 use super::blobs::RequestBlobs;
@@ -103,7 +104,13 @@ pub trait Wire: fmt::Debug + Send + Sync + 'static {
     /// Sends one request. Never follows a redirect and never repeats it.
     async fn send(&self, request: WireRequest) -> Result<WireResponse, WireError>;
 
-    /// Begins to read a queue at the address of `request`, which has the credentials.
+    /// Returns the HTTP client of this machine if protocols may open connections of their own. `None` for a wire that stands in for all
+    /// systems: it gets each call written as a request, and reads the queues itself.
+    fn network(&self) -> Option<&HttpWire> {
+        None
+    }
+
+    /// Begins to read a queue at the address of `request`, which has the credentials. Called only if there is no [`Self::network`].
     async fn subscribe(
         &self,
         request: WireRequest,
@@ -127,10 +134,10 @@ pub struct WireSetupError(String);
 /// name server cannot direct a connector at the internal network; the connection uses the address that was checked.
 #[derive(Clone)]
 pub struct HttpWire {
-    guarded: reqwest::Client,
-    private: reqwest::Client,
+    guarded: Opaque<reqwest::Client>,
+    private: Opaque<reqwest::Client>,
     /// The clients that show a certificate. Each lives as long as its certificate is in use.
-    identified: Arc<Mutex<Vec<IdentifiedClient>>>,
+    identified: Opaque<Mutex<Vec<IdentifiedClient>>>,
 }
 
 /// A client that shows a certificate.
@@ -152,9 +159,16 @@ impl HttpWire {
         // A second call returns the provider that is already installed, which is the same one: only this crate installs any.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = |allow_private| {
-            build_client(allow_private).build().map_err(|error| WireSetupError(join_causes(&error)))
+            build_client(allow_private)
+                .build()
+                .map(Opaque::new)
+                .map_err(|error| WireSetupError(join_causes(&error)))
         };
-        Ok(Self { guarded: client(false)?, private: client(true)?, identified: Arc::default() })
+        Ok(Self {
+            guarded: client(false)?,
+            private: client(true)?,
+            identified: Opaque::new(Mutex::default()),
+        })
     }
 
     /// Returns the client for a request.
@@ -162,9 +176,16 @@ impl HttpWire {
     /// # Errors
     /// [`WireError::Unsent`] if its certificate cannot be used.
     pub fn find_client(&self, request: &WireRequest) -> Result<reqwest::Client, WireError> {
-        let allow_private = request.allow_private;
-        let Some(identity) = &request.identity else {
-            return Ok(if allow_private { self.private.clone() } else { self.guarded.clone() });
+        self.choose_client(request.allow_private, request.identity.as_ref())
+    }
+
+    pub(crate) fn choose_client(
+        &self,
+        allow_private: bool,
+        identity: Option<&Arc<ClientIdentity>>,
+    ) -> Result<reqwest::Client, WireError> {
+        let Some(identity) = identity else {
+            return Ok(reqwest::Client::clone(if allow_private { &self.private } else { &self.guarded }));
         };
         let mut identified = self.identified.lock();
         identified.retain(|known| known.identity.strong_count() > 0);
@@ -224,6 +245,31 @@ impl Wire for HttpWire {
             }
         }
         Ok(WireResponse { status, headers, body: body.into(), cut }.unpack(request.response_max))
+    }
+}
+
+/// The way to all systems: sends requests over HTTP, and lets every other protocol open its own connections.
+#[derive(Debug)]
+pub struct SystemWire(HttpWire);
+
+impl SystemWire {
+    /// Creates the clients; no connection is made yet.
+    ///
+    /// # Errors
+    /// See [`HttpWire::new`].
+    pub fn new() -> Result<Self, WireSetupError> {
+        HttpWire::new().map(Self)
+    }
+}
+
+#[async_trait]
+impl Wire for SystemWire {
+    async fn send(&self, request: WireRequest) -> Result<WireResponse, WireError> {
+        self.0.send(request).await
+    }
+
+    fn network(&self) -> Option<&HttpWire> {
+        Some(&self.0)
     }
 }
 

@@ -7,7 +7,7 @@ use syncline_actors::document::{Item, Place, Problem, Spanned};
 use syncline_actors::expr::Expr;
 use syncline_actors::mapping::Mapping;
 use syncline_actors::process::{Catalog, Process, check};
-use syncline_outbox::contract::{self, ConnectorDef, OperationDef, ReconcileRule};
+use syncline_connector::contract::{self, ConnectorDef, OperationDef, ReconcileRule};
 
 use super::Loader;
 
@@ -16,7 +16,9 @@ impl Loader<'_> {
         let mut connectors = BTreeMap::new();
         for (file, text) in self.files_in("connectors/") {
             let node = self.reader.read(&file, text);
-            let read = node.and_then(|node| Some((contract::parse(&Item::root(&node, self.reader))?, node)));
+            let read = node.and_then(|node| {
+                Some((contract::parse_with(&Item::root(&node, self.reader), self.protocols)?, node))
+            });
             let Some((connector, node)) = read else {
                 self.unread.insert("connector");
                 continue;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use syncline_actors::document::{Place, Problem, suggest};
 use syncline_actors::mapping::Mapping;
 use syncline_actors::process::{Process, check};
-use syncline_outbox::contract::OperationDef;
+use syncline_connector::contract::OperationDef;
 
 use super::Loader;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use syncline_actors::document::Spanned;
+use syncline_connector::contract::{BodyTemplate, ConnectorDef, OutgoingSchema};
 use syncline_encodings::{BinarySchema, Error, SchemaLanguage, SchemaText};
 use syncline_ingress::source::{EncodingRule, SourceDef};
-use syncline_outbox::contract::{BodyTemplate, ConnectorDef, OutgoingSchema};
 
 use super::Loader;
 use crate::files::Files;

@@ -7,7 +7,7 @@ use syncline_actors::document::Spanned;
 use syncline_actors::expr::Expr;
 use syncline_actors::process::{Process, check};
 use syncline_actors::subscription::Subscription;
-use syncline_outbox::contract::{ConnectorDef, ReconcileRule};
+use syncline_connector::contract::{ConnectorDef, ReconcileRule};
 
 use super::Loader;
 

@@ -8,8 +8,8 @@ use syncline_actors::mapping::Mapping;
 use syncline_actors::notice::{DecisionRules, Notices};
 use syncline_actors::people::Owner;
 use syncline_base::secret::SecretRef;
+use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
-use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
 use crate::Integration;

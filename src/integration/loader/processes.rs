@@ -11,8 +11,8 @@ use syncline_actors::process::{
     BUILTIN, Catalog, LetterContent, MessageDef, Process, SendTarget, check, parse,
 };
 use syncline_actors::rights::Rights;
+use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
-use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
 

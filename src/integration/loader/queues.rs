@@ -4,23 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use syncline_actors::document::{Item, Problem, YamlNode};
+use syncline_connector::contract::ConnectorDef;
+use syncline_connector::protocol::BrokerProfile;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
-use syncline_outbox::broker::BrokerKind;
-use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
-
-/// The error of a program without the feature `kafka`, and its fix.
-pub const NO_KAFKA: [&str; 2] = [
-    "this program was built without Kafka",
-    "use the container image, or build it with `cargo build --release --features kafka`",
-];
 
 impl Loader<'_> {
     /// Warns if this program has no client for the connector. It is no error, because another program may run the integration.
     pub(super) fn check_client(&self, connector: &ConnectorDef, file: &YamlNode) {
-        if !cfg!(feature = "kafka") && connector.broker_kind() == Some(BrokerKind::Kafka) {
-            let [message, fix] = NO_KAFKA;
+        if let Some([message, fix]) = connector.protocol().and_then(|protocol| protocol.spec().missing) {
             Item::at(file.get("base_url").unwrap_or(file), "base_url", self.reader).warn(message, fix);
         }
     }
@@ -48,7 +41,7 @@ impl Loader<'_> {
                 self.report_unknown(&at.place, &at.path, "connector", &at.value, &names);
             }
             Some(connector) if connector.is_broker().is_some() => {
-                self.check_consume_keys(consume, connector.broker_kind());
+                self.check_consume_keys(consume, connector.broker());
             }
             Some(_) => {}
         }
@@ -73,11 +66,10 @@ impl Loader<'_> {
     }
 
     /// Checks that `consume:` has the keys of its connector's kind of broker.
-    fn check_consume_keys(&self, consume: &ConsumeRule, kind: Option<BrokerKind>) {
+    fn check_consume_keys(&self, consume: &ConsumeRule, profile: Option<BrokerProfile>) {
         let at = &consume.connector;
-        let profile = kind.map(BrokerKind::profile);
         let Some((title, keys)) = profile.and_then(|profile| Some((profile.title, profile.consume?))) else {
-            let what = if kind.is_some() { "has nothing to read" } else { "is not a message broker" };
+            let what = if profile.is_some() { "has nothing to read" } else { "is not a message broker" };
             let message = format!("connector `{}` {what}", at.value);
             let fix = if consume.keys.iter().any(|key| key.value == "slot") {
                 "only PostgreSQL has slots: poll the tables of other databases, see docs/databases.md"

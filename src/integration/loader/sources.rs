@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use syncline_actors::document::{Item, Problem, Spanned};
 use syncline_actors::process::Catalog;
+use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
-use syncline_outbox::contract::ConnectorDef;
 
 use super::Loader;
 use crate::files::is_binary_schema;

@@ -3,19 +3,16 @@
 use std::collections::BTreeSet;
 
 use syncline_actors::document::{Place, Problem, YamlNode, suggest};
-use syncline_databases::SqlDialect;
-use syncline_databases::check::{
-    DatabaseSchema, SqlMistake, SqlMistakeKind, check_statement, list_parameters,
-};
-use syncline_outbox::contract::{ConnectorDef, Setting};
+use syncline_connector::contract::ConnectorDef;
+use syncline_connector::protocol::{CallFamily, Protocol, SqlChecker, SqlMistake, SqlMistakeKind};
 
 use super::Loader;
 use crate::files::DATABASES;
 
 /// The checks of one connector's statements, for one kind of database.
 struct StatementChecker<'c> {
-    dialect: SqlDialect,
-    schema: Option<DatabaseSchema>,
+    sql: Box<dyn SqlChecker>,
+    has_schema: bool,
     /// The text of the connector's file.
     file: &'c str,
     problems: Vec<Problem>,
@@ -36,15 +33,9 @@ impl Loader<'_> {
         if calls.is_empty() && node.get("schema").is_none() {
             return;
         }
-        let dialect = match &connector.base_url {
-            Setting::Plain(address) | Setting::Ref { default: Some(address), .. } => {
-                SqlDialect::of_address(address)
-            }
-            Setting::Ref { default: None, .. } => None,
-        };
         let schema = node.get("schema").and_then(|item| Some((item, self.find_schema_file(item)?)));
-        let check = |dialect| {
-            let mut checker = StatementChecker { dialect, schema: None, file: text, problems: Vec::new() };
+        let check = |sql| {
+            let mut checker = StatementChecker { sql, has_schema: false, file: text, problems: Vec::new() };
             if let Some((item, text)) = &schema {
                 checker.read_schema(item, text);
             }
@@ -54,8 +45,9 @@ impl Loader<'_> {
             checker.problems
         };
         // If only the environment knows the kind of database, it is the one that fits best.
-        let dialects = [SqlDialect::Postgres, SqlDialect::MySql].into_iter();
-        let fitting = dialects.filter(|other| dialect.is_none_or(|dialect| dialect == *other));
+        let known = connector.protocol().filter(|protocol| protocol.spec().takes == CallFamily::Statements);
+        let candidates = known.map_or_else(|| self.protocols.0.to_vec(), |protocol| vec![protocol]);
+        let fitting = candidates.into_iter().filter_map(Protocol::open_sql_checker);
         for problem in fitting.map(check).min_by_key(Vec::len).unwrap_or_default() {
             self.reader.note(problem);
         }
@@ -84,8 +76,8 @@ impl StatementChecker<'_> {
     }
 
     fn read_schema(&mut self, item: &YamlNode, text: &str) {
-        match DatabaseSchema::read(text, self.dialect) {
-            Ok(schema) => self.schema = Some(schema),
+        match self.sql.read_schema(text) {
+            Ok(()) => self.has_schema = true,
             Err(why) => self.report(
                 item.place.clone(),
                 "schema",
@@ -107,12 +99,12 @@ impl StatementChecker<'_> {
         let sql_path = format!("{path}.sql");
         for node in statements {
             let Some(text) = node.as_text() else { continue };
-            for (name, at) in list_parameters(text, self.dialect) {
+            for (name, at) in self.sql.list_parameters(text) {
                 unused.remove(name);
                 self.check_parameter(name, &names, (self.find_place(node, at), &*sql_path));
             }
             if is_checked {
-                for mistake in check_statement(text, self.dialect, self.schema.as_ref()) {
+                for mistake in self.sql.check_statement(text) {
                     let (message, fix) = describe(&mistake);
                     self.report(self.find_place(node, mistake.at), &sql_path, message, fix);
                 }
@@ -146,9 +138,8 @@ impl StatementChecker<'_> {
     }
 
     fn check_calls_table(&mut self, path: &str, node: &YamlNode) {
-        let (Some(table), Some(schema)) = (node.as_text(), &self.schema) else { return };
-        if !check_statement(&format!("SELECT id, answer FROM {table}"), self.dialect, Some(schema)).is_empty()
-        {
+        let Some(table) = node.as_text().filter(|_| self.has_schema) else { return };
+        if !self.sql.check_statement(&format!("SELECT id, answer FROM {table}")).is_empty() {
             let message =
                 format!("the schema file has no table `{table}` with the columns `id` and `answer`");
             self.report(

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use syncline_actors::document::{Fields, Item, Problem, Spanned};
 use syncline_actors::process::{Catalog, Process, check};
+use syncline_connector::contract::{ConnectorDef, OperationDef};
 use syncline_host::stream::{ProcessStream, Streams};
-use syncline_outbox::broker::BrokerKind;
-use syncline_outbox::contract::{ConnectorDef, OperationDef, PathPiece};
 
 use super::Loader;
 
@@ -146,7 +145,7 @@ impl Loader<'_> {
         let warn = |message: String, fix: &str| {
             self.reader.note(Problem::warning(call.place.clone(), &call.path, message).fix(fix));
         };
-        if connector.broker_kind().is_some_and(BrokerKind::orders_by_key) && !has_key(operation) {
+        if connector.broker().is_some_and(|broker| broker.orders_by_key) && !has_key(operation) {
             let message = format!("`{}` has no key, so subscribers may get events out of order", call.value);
             warn(message, "add `key: \"{input.partitionkey}\"` to its `publish`");
         }
@@ -192,5 +191,5 @@ fn list_members(operation: &OperationDef) -> BTreeSet<String> {
 
 /// Returns true if `publish` has a key, which is the last part of the path.
 fn has_key(operation: &OperationDef) -> bool {
-    !matches!(operation.request.path.last(), Some(PathPiece::Text(text)) if text == "/")
+    operation.request.route.as_ref().is_none_or(|route| !route.key.is_empty())
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use syncline_actors::document::Problem;
+use syncline_connector::contract::{ConnectorAuth, ConnectorDef, Setting, watch_folder};
+use syncline_connector::protocol::CallFamily;
 use syncline_ingress::source::{SourceDef, WatchRule};
-use syncline_outbox::contract::{ConnectorAuth, ConnectorDef, Setting, watch_folder};
-use syncline_outbox::place::{has_folders, has_mailboxes};
 
 use super::Loader;
 
@@ -41,12 +41,13 @@ impl Loader<'_> {
 fn check_connector(watch: &WatchRule, connector: &ConnectorDef) -> Result<(), (&'static str, &'static str)> {
     let mailbox = watch.rules.mailbox.as_ref();
     if let Setting::Plain(address) | Setting::Ref { default: Some(address), .. } = &connector.base_url {
-        match (mailbox.is_some(), has_mailboxes(address)) {
+        let family = connector.protocols.find_family(address);
+        match (mailbox.is_some(), family == Some(CallFamily::Mailboxes)) {
             (true, false) => {
                 return Err(("has no mailboxes", "name one whose `base_url` begins with `imaps:`"));
             }
             (false, true) => return Err(("has no folders, but mailboxes", "add `mailbox: INBOX`")),
-            (false, false) if !has_folders(address) => {
+            (false, false) if family != Some(CallFamily::Files) => {
                 let fix = "name one whose `base_url` begins with `file:`, `sftp:`, `s3:`, `gs:` or `azure:`";
                 return Err(("has no folders", fix));
             }

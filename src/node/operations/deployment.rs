@@ -121,7 +121,7 @@ impl OperationsService {
         instead_of: String,
     ) -> Result<[(&'static str, Value); 5], Refusal> {
         let files = package::unpack(packed).map_err(Refusal::Malformed)?;
-        let read = integration::read(&files, "");
+        let read = integration::read_with(&files, "", self.protocols);
         let rendered = read.problems.render(&read.texts);
         let Some(new) = read.integration else {
             return Err(Refusal::Malformed(format!("the integration has mistakes:\n\n{rendered}")));

@@ -8,7 +8,7 @@ use syncline_actors::process::{EffectDef, Process};
 use syncline_actors::subscription::IDS;
 use syncline_actors::value::Value;
 use syncline_api::SystemRecord;
-use syncline_outbox::contract::{ConnectorDef, RecordLink};
+use syncline_connector::contract::{ConnectorDef, RecordLink};
 
 /// Members of a result with the number by which people know a record, the best first.
 const NUMBERS: [&str; 3] = ["number", "code", "id"];
@@ -148,7 +148,7 @@ mod tests {
     use syncline_actors::entity::Step;
     use syncline_actors::id::EffectId;
     use syncline_actors::process::parse;
-    use syncline_outbox::contract;
+    use syncline_connector::contract;
 
     use super::*;
 

@@ -12,8 +12,8 @@ use syncline_base::guard::sign_on::SignOn;
 use syncline_base::guard::{Guard, LOCAL, NamedToken, own};
 use syncline_base::secret;
 use syncline_base::secret::renew::{Renewable, Renewal};
-use syncline_outbox::OpenIdProvider;
-use syncline_outbox::wire::Wire;
+use syncline_connector::OpenIdProvider;
+use syncline_connector::http::wire::Wire;
 
 use crate::Error;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use syncline_actors::process::Process;
 use syncline_base::telemetry::zero::{ConnectorLabels, Labels, ProcessLabels, SourceLabels};
+use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
 use syncline_integration::Integration;
-use syncline_outbox::contract::ConnectorDef;
 
 /// Lists the names in `integration` that appear as labels. Old versions of a process count: instances still live under them.
 pub(crate) fn collect_labels(integration: &Integration) -> Labels {

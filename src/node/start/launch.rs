@@ -114,6 +114,7 @@ impl Startup<'_> {
             host: host.clone(),
             clock: self.clock.clone(),
             ingress: operator.ingress.clone(),
+            connectors: operator.dispatcher.connectors().clone(),
             dispatcher: operator.dispatcher.clone(),
         };
         background.start(&operator.ingress, queues, &self.tasks);

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use syncline_base::clock;
 use syncline_base::clock::{SharedClock, SystemClock};
 use syncline_base::config::Settings;
+use syncline_connector::http::wire::{SystemWire, Wire};
 use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use syncline_outbox as outbox;
-use syncline_outbox::wire::Wire;
 
 use super::sign_ins::SavedSignIns;
 use super::store::{self, DataDirectory};
+use crate::Error;
 use crate::tasks::deployment::{self, Deployment};
-use crate::{Error, wires};
 
 /// The dependencies of a node besides its settings. Tests and the demo pass their own.
 #[derive(Debug)]
@@ -63,7 +63,7 @@ impl Machine {
         let mut directory = DataDirectory::open(&settings.node.data_dir, &SystemClock)?;
         let seed = clock::seed();
         let journal = store::open(settings, &mut directory, seed).await?;
-        Ok(Self { journal, directory, wire: Arc::new(wires::SystemWire::new()?), seed })
+        Ok(Self { journal, directory, wire: Arc::new(SystemWire::new()?), seed })
     }
 
     /// Returns the integration that an admin has applied to all nodes; `None` if each runs the files of its own directory.

@@ -23,10 +23,10 @@ use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver as _, DeliverError, Priority};
 use syncline_base::telemetry;
+use syncline_connector::contract::{ConnectorDef, ReconcileRule};
 use syncline_host::RECONCILE;
 use syncline_ingress::cursor::PageLoopDetector;
 use syncline_journal::{self as journal, JournalHead, SharedJournal};
-use syncline_outbox::contract::{ConnectorDef, ReconcileRule};
 use syncline_outbox::results::StoredResult;
 use tokio::sync::watch;
 

@@ -20,6 +20,7 @@ use syncline_connector::contract::{
     BodyTemplate, ConnectorAuth, ConnectorDef, Idempotency, OperationDef, Owner, RESPONSE_MAX_DEFAULT,
     RequestTemplate, Setting, UncertaintyPolicy,
 };
+use syncline_connector::protocol::ProtocolList;
 
 use crate::context::ConnectorContext;
 use crate::work::{OperationRules as _, PendingEffect, StepReport, StepResult, build_outcome};
@@ -44,6 +45,7 @@ fn operation() -> OperationDef {
     let request = RequestTemplate {
         method: Method::POST,
         path: Vec::new(),
+        route: None,
         follow: None,
         query: Vec::new(),
         headers: Vec::new(),
@@ -71,7 +73,9 @@ pub(crate) fn contract() -> ConnectorDef {
         owner: Owner { team: "platform".into(), escalate: "".into() },
         class: syncline_actors::class::ServiceClass::default(),
         base_url: Setting::Plain(String::new()),
+        protocols: ProtocolList::HTTP_ONLY,
         auth: ConnectorAuth::None,
+        mechanism: None,
         headers: Vec::new(),
         query_secrets: Vec::new(),
         body_secrets: Vec::new(),

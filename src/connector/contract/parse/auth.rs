@@ -66,6 +66,7 @@ const ALGORITHMS: [(&str, JwtAlgorithm); 4] = [
 pub(super) struct ParsedAuth {
     /// `None` if it has mistakes.
     pub(super) auth: Option<ConnectorAuth>,
+    pub(super) mechanism: Option<&'static str>,
     pub(super) headers: Vec<(HeaderName, Vec<Setting>)>,
     pub(super) query_secrets: Vec<(String, Setting)>,
     pub(super) body_secrets: Vec<(String, Setting)>,
@@ -87,13 +88,10 @@ pub(super) fn parse_auth(item: &Item<'_>, switches: Switches) -> ParsedAuth {
     let Some(mut fields) = item.fields() else { return ParsedAuth::default() };
     let Some(scheme) = fields.choice("scheme", &SCHEMES) else { return ParsedAuth::default() };
     let mut parser = AuthParser { fields, switches, is_person: false };
-    let mut headers = parser.parse_headers(matches!(scheme.value, SchemeWord::Headers));
-    if matches!(scheme.value, SchemeWord::Basic)
-        && let Some(mechanism) = parser.fields.optional_choice("mechanism", &MECHANISMS)
-    {
-        let name = HeaderName::from_static(crate::broker::MECHANISM_HEADER);
-        headers.push((name, vec![Setting::Plain(mechanism.value.to_owned())]));
-    }
+    let headers = parser.parse_headers(matches!(scheme.value, SchemeWord::Headers));
+    let is_basic = matches!(scheme.value, SchemeWord::Basic);
+    let mechanism = if is_basic { parser.fields.optional_choice("mechanism", &MECHANISMS) } else { None };
+    let mechanism = mechanism.map(|mechanism| mechanism.value);
     let certificate = parser.fields.optional_map("client_certificate").and_then(|fields| {
         let mut own = AuthParser { fields, switches, is_person: false };
         let pair = own.parse_public("certificate").zip(own.parse_secret("key"));
@@ -103,7 +101,7 @@ pub(super) fn parse_auth(item: &Item<'_>, switches: Switches) -> ParsedAuth {
     let (query_secrets, body_secrets) = (parser.parse_secrets("query"), parser.parse_secrets("body"));
     let auth = parser.parse_scheme(scheme.value);
     parser.fields.finish();
-    ParsedAuth { auth, headers, query_secrets, body_secrets, certificate }
+    ParsedAuth { auth, mechanism, headers, query_secrets, body_secrets, certificate }
 }
 
 struct AuthParser<'n> {

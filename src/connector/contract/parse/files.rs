@@ -11,21 +11,11 @@ use syncline_actors::value::Value;
 use super::{CALL_NAMES, TemplateFormats, compile, parse_leaf, parse_path, parse_tree};
 use crate::contract::{
     AttachmentTemplate, BodyTemplate, FormattedBody, FormulaTree, MailTemplate, PathPiece, RequestTemplate,
-    Setting,
 };
-use crate::place::{has_folders, has_mailboxes};
 
 /// The fields of a mail that are expressions; true for those that every mail has.
 const FIELDS: [(&str, bool); 6] =
     [("from", true), ("to", true), ("cc", false), ("bcc", false), ("reply_to", false), ("subject", true)];
-
-/// Returns true if the address leads to a folder or a mailbox, as far as the file says it.
-pub(super) fn is_folder(base_url: Option<&Setting>) -> bool {
-    let Some(Setting::Plain(address) | Setting::Ref { default: Some(address), .. }) = base_url else {
-        return false;
-    };
-    has_folders(address) || has_mailboxes(address)
-}
 
 /// Returns true if the operation writes a file or sends a mail. Both can be repeated.
 pub(super) fn has_action(fields: &mut Fields<'_>) -> bool {
@@ -58,7 +48,7 @@ fn parse_put(fields: &mut Fields<'_>, path: &Item<'_>, formats: &TemplateFormats
 
 fn make_template(method: Method, path: Vec<PathPiece>, body: BodyTemplate) -> RequestTemplate {
     let (follow, query, headers, answer) = (None, Vec::new(), Vec::new(), Arc::default());
-    RequestTemplate { method, path, follow, query, headers, body, answer }
+    RequestTemplate { method, path, route: None, follow, query, headers, body, answer }
 }
 
 fn parse_mail(mut mail: Fields<'_>) -> Option<MailTemplate> {

@@ -1,12 +1,11 @@
 //! Parses `publish:`, by which an operation sends a message to a broker, and checks that brokers and other systems are not mixed up.
 
-use http::{HeaderName, Method};
+use http::HeaderName;
 use syncline_actors::document::{Fields, Item};
 
-use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, Setting};
+use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, RouteTemplate};
 use super::{CALL_NAMES, compile, parse_pieces};
-use crate::broker::{BrokerKind, SectionKeys};
-use crate::http::encode::encode;
+use crate::protocol::{ProtocolSpec, SectionKeys};
 
 /// The headers that every message has unless the operation writes them itself, with their expressions.
 const HEADERS: [(&str, &str); 2] = [
@@ -15,14 +14,9 @@ const HEADERS: [(&str, &str); 2] = [
     ("correlation-id", "correlation_id"),
 ];
 
-pub(super) fn is_broker(base_url: &Setting, auth: &ConnectorAuth) -> Option<bool> {
-    let has_kind = |address| BrokerKind::of_connector(address, auth).is_some();
-    base_url.as_written().map(has_kind).or_else(|| has_kind("").then_some(true))
-}
-
-/// Parses `publish:`. The destination (exchange, topic or subject) and the key become the last two parts of the address; either may be empty.
+/// Parses `publish:`. The destination (exchange, topic or subject) or the key may be empty.
 /// [`check`] compares the keys with the kind of broker.
-pub(super) fn parse(mut fields: Fields<'_>) -> Option<(Method, Vec<PathPiece>)> {
+pub(super) fn parse(mut fields: Fields<'_>) -> Option<RouteTemplate> {
     let destinations = [
         fields.optional("exchange"),
         fields.optional("topic"),
@@ -34,19 +28,12 @@ pub(super) fn parse(mut fields: Fields<'_>) -> Option<(Method, Vec<PathPiece>)> 
     fields.finish();
     let [destination, key] =
         [destination, key].map(|item| item.map_or_else(|| Some(Vec::new()), |item| parse_name(&item)));
-    let slash = || PathPiece::Text("/".to_owned());
-    Some((Method::POST, [vec![slash()], destination?, vec![slash()], key?].concat()))
+    Some(RouteTemplate { destination: destination?, key: key? })
 }
 
-/// Parses a name such as `order.{input.status}` into pieces of a path, with its fixed text percent-encoded.
+/// Parses a name such as `order.{input.status}`.
 fn parse_name(item: &Item<'_>) -> Option<Vec<PathPiece>> {
-    let text = item.text()?.value;
-    let pieces = parse_pieces(item, &text)?;
-    let encode = |piece| match piece {
-        PathPiece::Text(text) => PathPiece::Text(encode(&text)),
-        value @ PathPiece::Value(_) => value,
-    };
-    Some(pieces.into_iter().map(encode).collect())
+    parse_pieces(item, &item.text()?.value)
 }
 
 /// Adds the headers that every message has.
@@ -64,10 +51,13 @@ pub(super) fn complete(template: &mut RequestTemplate, item: &Item<'_>) {
 }
 
 /// Checks that operations publish as the kind of broker wants it, and that it has a way to sign in.
-pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, has_certificate: bool) {
-    let Some(address) = base_url.as_written() else { return };
-    let kind = BrokerKind::of_connector(address, auth);
-    let profile = kind.map(BrokerKind::profile);
+pub(super) fn check(
+    root: &Item<'_>,
+    spec: Option<&ProtocolSpec>,
+    auth: &ConnectorAuth,
+    has_certificate: bool,
+) {
+    let profile = spec.and_then(|spec| spec.broker);
     let keys = profile.and_then(|profile| profile.publish);
     let takes_only_messages = profile.is_some_and(|profile| profile.takes_only_messages);
     let operations = root.node().get("operations");
@@ -89,15 +79,17 @@ pub(super) fn check(root: &Item<'_>, base_url: &Setting, auth: &ConnectorAuth, h
         }
     }
     if let Some(mechanism) = root.node().get("auth").and_then(|auth| auth.get("mechanism"))
-        && kind != Some(BrokerKind::Kafka)
+        && !spec.is_some_and(|spec| spec.takes_mechanism)
     {
         Item::at(mechanism, "auth.mechanism", root.reader()).refuse("`mechanism` is for Kafka", "delete it");
     }
     if takes_only_messages && has_certificate {
         root.refuse("a message broker gets no client certificate", "delete `auth.client_certificate`");
     }
-    if let Some(Err((message, fix))) = kind.map(|kind| kind.check_auth(auth)) {
-        root.refuse(message, fix);
+    if let Some(rule) =
+        spec.and_then(|spec| spec.logins).filter(|rule| takes_only_messages && !auth.meets(rule))
+    {
+        root.refuse(rule.mistake, "write `auth: {scheme: basic, username: NAME, password: {ref: env:NAME}}`");
     }
 }
 

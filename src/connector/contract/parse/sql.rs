@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use http::Method;
 use syncline_actors::document::{Fields, Item};
-use syncline_actors::value::Value;
 
 use super::{CALL_NAMES, compile, parse_member, parse_tree};
-use crate::contract::{BodyTemplate, FormulaTree, RequestTemplate};
+use crate::contract::{BodyTemplate, Formula, RequestTemplate, SqlTemplate};
 
 /// The first words of a query.
 const QUERIES: [&str; 3] = ["select", "with", "values"];
@@ -41,12 +40,12 @@ fn parse_statements(fields: &mut Fields<'_>) -> Vec<String> {
     items.iter().filter_map(Item::text).map(|text| text.value).collect()
 }
 
-/// Returns the template of a request whose body is the call as JSON.
+/// Returns the template of a call. Its method says whether it only reads.
 fn build_template(
     fields: &mut Fields<'_>,
     statements: Vec<String>,
     is_read_only: bool,
-    once: Option<FormulaTree>,
+    once: Option<(String, Formula)>,
 ) -> Option<RequestTemplate> {
     fields.boolean("check", true);
     let parameters = fields.optional_entries("parameters");
@@ -54,35 +53,32 @@ fn build_template(
         .iter()
         .map(|(name, item)| parse_member(&name.value, item, |item| parse_tree(item, &CALL_NAMES)));
     let parameters: Vec<_> = parameters.collect();
-    let call = [
-        ("statements", FormulaTree::Literal(Value::list(statements.into_iter().map(Value::from)))),
-        ("parameters", FormulaTree::Map(parameters.into_iter().collect::<Option<_>>()?)),
-        ("is_read_only", FormulaTree::Literal(Value::Bool(is_read_only))),
-        ("once", once.unwrap_or(FormulaTree::Literal(Value::Null))),
-    ];
+    let call = SqlTemplate {
+        statements,
+        parameters: parameters.into_iter().collect::<Option<_>>()?,
+        is_read_only,
+        once,
+    };
     Some(RequestTemplate {
         method: if is_read_only { Method::GET } else { Method::POST },
         path: Vec::new(),
+        route: None,
         follow: None,
         query: Vec::new(),
         headers: Vec::new(),
-        body: BodyTemplate::Sql(FormulaTree::Map(call.map(|(name, part)| (name.to_owned(), part)).into())),
+        body: BodyTemplate::Sql(Box::new(call)),
         answer: Arc::default(),
     })
 }
 
-fn parse_calls_table(item: &Item<'_>) -> Option<FormulaTree> {
+fn parse_calls_table(item: &Item<'_>) -> Option<(String, Formula)> {
     let table = item.text()?.value;
     if !table.split('.').all(super::is_name) {
         let fix = "use lower-case letters, digits and `_`, e.g. `syncline_calls`";
         item.refuse(format!("`{table}` is not a name for this table"), fix);
         return None;
     }
-    let key = FormulaTree::Leaf(compile(item, "key", &CALL_NAMES)?);
-    Some(FormulaTree::Map(vec![
-        ("table".to_owned(), FormulaTree::Literal(Value::from(table))),
-        ("key".to_owned(), key),
-    ]))
+    Some((table, compile(item, "key", &CALL_NAMES)?))
 }
 
 /// Returns true if a statement looks like one that only reads. If that is wrong, the database refuses it.

@@ -8,7 +8,7 @@ use syncline_actors::expr::Scope;
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::Mask;
 use syncline_actors::value::Value;
-use syncline_outbox::contract::{ListRule, ReconcileRule};
+use syncline_connector::contract::{ListRule, ReconcileRule};
 
 /// The result of comparing a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -287,7 +287,7 @@ mod tests {
     use syncline_actors::decision::Effect;
     use syncline_actors::id::EffectId;
     use syncline_actors::time::Timestamp;
-    use syncline_outbox::contract;
+    use syncline_connector::contract;
 
     use super::*;
 
