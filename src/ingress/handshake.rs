@@ -14,6 +14,10 @@ use subtle::ConstantTimeEq as _;
 use syncline_actors::format::{BodyFormat, FormatKind};
 use syncline_actors::value::Value;
 
+mod named;
+
+pub(crate) use named::{NamedHandshake, SOAP_ACK};
+
 use super::identify::pointer::Pointer;
 use super::verify::{AllowedAddress, TemplatePiece, Verifier, split_template};
 
@@ -28,7 +32,7 @@ const SECRET: &str = "{secret}";
 
 /// A handshake: the request to recognise, and its answer.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `when` and `answer`")]
 pub struct HandshakeRule {
     /// The requests that ask this.
     pub when: HandshakeQuestion,
@@ -39,7 +43,7 @@ pub struct HandshakeRule {
 
 /// Conditions for a request, all of which must hold. A value is a text, `"*"` for any, or `"{secret}"` for a secret with `only: handshake`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `method`, `signed`, `query`, `headers` or `body`")]
 pub struct HandshakeQuestion {
     /// The method.
     #[serde(default)]
@@ -111,7 +115,7 @@ impl<'de> Deserialize<'de> for Signedness {
 /// The configured answer to a handshake. Texts may have `{query:NAME}`, `{header:NAME}` and `{json:/POINTER}`, and a header `{challenge:NAME}`: the answer
 /// of Standard Webhooks to the challenge in that header.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `status`, `headers`, `body` or `confirm`")]
 pub struct HandshakeAnswer {
     /// The status.
     #[serde(default = "ok")]
@@ -139,7 +143,7 @@ fn ok() -> u16 {
 
 /// The body of an answer.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "this is not the body of an answer, expected a text, or a map of texts")]
 pub enum AnswerBody {
     /// Plain text.
     Text(String),
@@ -149,7 +153,7 @@ pub enum AnswerBody {
 
 /// An address by whose call a subscription is confirmed.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `address` and `allowed`")]
 pub struct ConfirmRule {
     /// The address, e.g. `{json:/SubscribeURL}`.
     pub address: String,
@@ -157,7 +161,7 @@ pub struct ConfirmRule {
     pub allowed: Vec<String>,
 }
 
-/// Deserializes rules; `none` is an empty list.
+/// Deserializes rules, or the name of a handshake; `none` is an empty list.
 pub(super) fn rules<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<HandshakeRule>, D::Error> {
     struct Rules;
 
@@ -171,6 +175,8 @@ pub(super) fn rules<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<HandshakeR
         fn visit_str<E: serde::de::Error>(self, word: &str) -> Result<Self::Value, E> {
             if word == "none" {
                 Ok(Vec::new())
+            } else if let Some(named) = NamedHandshake::find(word) {
+                Ok(named.to_rules())
             } else {
                 Err(E::invalid_value(serde::de::Unexpected::Str(word), &self))
             }

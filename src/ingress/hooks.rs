@@ -306,7 +306,9 @@ impl SourceReceiver {
         let status = StatusCode::from_u16(ack.status).unwrap_or(StatusCode::OK);
         let xml = [(header::CONTENT_TYPE, "text/xml; charset=utf-8")];
         match &ack.body {
-            Some(body) if body.trim_start().starts_with('<') => (status, xml, body.clone()).into_response(),
+            Some(body) if self.source.preset.acknowledges_with_xml() => {
+                (status, xml, body.clone()).into_response()
+            }
             Some(body) => (status, body.clone()).into_response(),
             None => status.into_response(),
         }

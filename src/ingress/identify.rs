@@ -28,7 +28,7 @@ pub const ID_MAX: usize = 512;
 /// A place is `header:NAME`, `json:/pointer` (RFC 6901), `body-sha256`, or for the type alone `text:VALUE`. With `each` there is
 /// `outer:/pointer` too, into the request with the item that leads to the message in place of each list.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `id`, and perhaps `type`, `dedupe` and `each`")]
 pub struct IdentifyRule {
     /// The place of the id; several places are joined.
     pub id: IdPlaces,
@@ -59,7 +59,7 @@ impl IdentifyRule {
 
 /// One place or several.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "this is not a place, expected one such as `json:/id`, or a list of them")]
 pub enum IdPlaces {
     /// One place.
     One(String),
@@ -221,7 +221,6 @@ impl Identifier {
         if dedupe.contains(&KeyPart::Type) && identify.event_type.is_none() {
             mistakes.push("`identify.dedupe`: has `type`, but `identify.type` is missing".to_owned());
         }
-        mistakes.extend(find_single_items(identify));
         if each.is_none() && list_places(identify).any(|(_, place)| place.starts_with("outer:")) {
             mistakes.push("`identify`: `outer:` is the request around an element, but `identify.each` is missing; add it".to_owned());
         }
@@ -429,8 +428,8 @@ fn list_places(identify: &IdentifyRule) -> impl Iterator<Item = (&'static str, &
     ids.chain(identify.event_type.as_deref().map(|place| ("type", place))).chain(dedupe)
 }
 
-/// Returns a mistake for each place that reads one fixed item of a list: the other items would be acknowledged and never read.
-fn find_single_items(identify: &IdentifyRule) -> impl Iterator<Item = String> {
+/// Returns a warning for each place that reads one fixed item of a list: the other items would be acknowledged and never read.
+pub(crate) fn find_single_items(identify: &IdentifyRule) -> impl Iterator<Item = String> {
     list_places(identify).filter_map(|(key, place)| {
         let pointer = place.strip_prefix("json:").or_else(|| place.strip_prefix("outer:"))?;
         let pointer: Pointer = pointer.parse().ok()?;

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use include_dir::{Dir, include_dir};
 use serde::Deserialize;
-use syncline_actors::document::{Fields, Item, Reader, YamlKey, YamlKind, YamlNode};
+use syncline_actors::document::{Fields, Item, Reader, Severity, YamlKey, YamlKind, YamlNode};
 use syncline_actors::format::{BodyFormat, FormatKind};
 
-use super::handshake::{self, HandshakeRule, Handshakes};
-use super::identify::{Identifier, IdentifyRule};
+use super::handshake::{self, HandshakeRule, Handshakes, NamedHandshake, SOAP_ACK};
+use super::identify::{Identifier, IdentifyRule, find_single_items};
 use super::verify::{VerifyRule, duration};
 
 /// The built-in presets.
@@ -17,7 +17,10 @@ static BUILTIN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../config/sources
 
 /// A preset for one kind of sender. A source names a preset and overrides what differs.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(
+    deny_unknown_fields,
+    expecting = "a map with `preset`, `title`, `docs`, `verify`, `identify`, `retry_span` and `retention`"
+)]
 pub struct Preset {
     /// The name, equal to the name of its file.
     pub preset: String,
@@ -48,7 +51,7 @@ pub struct Preset {
 
 /// The response to a stored message.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `status`, and perhaps `body`")]
 pub struct AckResponse {
     /// The status, 200 to 299.
     pub status: u16,
@@ -60,6 +63,12 @@ pub struct AckResponse {
 impl Default for AckResponse {
     fn default() -> Self {
         Self { status: 200, body: None }
+    }
+}
+
+impl AckResponse {
+    fn looks_like_xml(&self) -> bool {
+        self.body.as_deref().is_some_and(|body| body.trim_start().starts_with('<'))
     }
 }
 
@@ -94,11 +103,6 @@ impl Preset {
         let mut mistakes = self.verify.find_mistakes();
         mistakes.extend(Identifier::compile(&self.identify).err().unwrap_or_default());
         Handshakes::compile(&self.handshake, &mut mistakes);
-        if self.format.kind == FormatKind::Json
-            && self.ack.body.as_deref().is_some_and(|body| body.trim_start().starts_with('<'))
-        {
-            mistakes.push("`ack.body`: a sender that expects XML sends no JSON; write how it sends: `format: xml`, `soap` or `form`".to_owned());
-        }
         if !(200..300).contains(&self.ack.status) {
             mistakes.push(format!(
                 "`ack.status`: {} does not mean success, so the sender would repeat the message; use 200 to 299",
@@ -113,6 +117,34 @@ impl Preset {
             ));
         }
         mistakes
+    }
+
+    /// Returns the settings that work but can lose messages, in the form of [`Preset::find_mistakes`].
+    fn find_risks(&self) -> Vec<String> {
+        let mut risks: Vec<String> = find_single_items(&self.identify).collect();
+        if self.ack.looks_like_xml() && !self.acknowledges_with_xml() {
+            risks.push("`ack.body`: a sender that expects XML sends no JSON, so its messages would end in quarantine; write how it sends: `format: xml`, `soap` or `form`".to_owned());
+        }
+        risks
+    }
+
+    /// Returns true if the body of the ack is sent as XML, and not as plain text.
+    pub(crate) fn acknowledges_with_xml(&self) -> bool {
+        self.ack.looks_like_xml()
+            && (self.format.kind != FormatKind::Json || self.ack.body.as_deref() == Some(SOAP_ACK))
+    }
+
+    /// Reads a whole preset. Mistakes are reported to the reader.
+    fn read(item: &Item<'_>) -> Option<Self> {
+        Some(item.deserialize::<Self>()?.with_named_ack(item.node()))
+    }
+
+    /// Sets the body of the ack, if `file` names a handshake that has one.
+    fn with_named_ack(mut self, file: &YamlNode) -> Self {
+        if let Some(body) = NamedHandshake::find_in(file).and_then(|named| named.ack) {
+            self.ack.body = Some(body.to_owned());
+        }
+        self
     }
 }
 
@@ -144,7 +176,7 @@ impl Presets {
     pub fn read(&mut self, file: &str, text: &str, reader: &Reader) {
         let Some(node) = reader.read(file, text) else { return };
         let item = Item::root(&node, reader);
-        let Some(preset) = item.deserialize::<Preset>() else { return };
+        let Some(preset) = Preset::read(&item) else { return };
         // The public address is set by the source, not by the preset.
         let mut whole = preset.clone();
         whole.verify.url.public_base = Some("https://hooks.example".to_owned());
@@ -178,7 +210,7 @@ impl Presets {
                 );
             }
         }
-        Item::root(&node, source.reader()).deserialize()
+        Preset::read(&Item::root(&node, source.reader()))
     }
 
     /// Returns the preset with this name.
@@ -217,6 +249,7 @@ fn merge_entry(entries: &mut Vec<(YamlKey, YamlNode)>, key: &YamlKey, value: &Ya
 
 /// The handshakes in a source's file.
 #[derive(Deserialize)]
+#[serde(transparent)]
 struct InlineRules(#[serde(deserialize_with = "handshake::rules")] Vec<HandshakeRule>);
 
 /// Parses the settings of a source without a preset. Mistakes are reported to the reader.
@@ -244,19 +277,24 @@ pub(super) fn parse_inline(top: &mut Fields<'_>) -> Option<Preset> {
         retry_span,
         retention: retry_span,
     };
-    Some(preset)
+    Some(preset.with_named_ack(top.item().node()))
 }
 
-/// Reports every mistake of a preset at its place in the file.
+/// Reports every mistake and risk of a preset at its place in the file.
 pub(super) fn refuse_mistakes(preset: &Preset, item: &Item<'_>) {
-    preset
-        .find_mistakes()
-        .iter()
-        .for_each(|mistake| refuse(item, &mistake.replace("verify.url.public_base", "public_base")));
+    for mistake in preset.find_mistakes() {
+        report(item, &mistake.replace("verify.url.public_base", "public_base"), Severity::Error);
+    }
+    for risk in preset.find_risks() {
+        report(item, &risk, Severity::Warning);
+    }
+    if let Some((named, node)) = NamedHandshake::find_in(item.node()).zip(item.node().get("handshake")) {
+        named.warn(&Item::at(node, "handshake", item.reader()));
+    }
 }
 
 /// Reports a mistake, written as "`key`: problem; fix".
-fn refuse(item: &Item<'_>, mistake: &str) {
+fn report(item: &Item<'_>, mistake: &str, severity: Severity) {
     let (key, mistake) =
         mistake.strip_prefix('`').and_then(|rest| rest.split_once("`: ")).unwrap_or(("", mistake));
     let (mistake, fix) = mistake
@@ -271,5 +309,9 @@ fn refuse(item: &Item<'_>, mistake: &str) {
         let (open, close) = if in_list.is_some() { ("[", "]") } else { (".", "") };
         path.extend([open, part, close]);
     }
-    Item::at(node, path.trim_start_matches('.'), item.reader()).refuse(mistake, fix);
+    let at = Item::at(node, path.trim_start_matches('.'), item.reader());
+    match severity {
+        Severity::Error => at.refuse(mistake, fix),
+        Severity::Warning => at.warn(mistake, fix),
+    }
 }

@@ -549,7 +549,7 @@ fn parse_send(item: &Item<'_>, names: &Names, each: &[Arc<EachRule>]) -> Option<
         correlation,
         map,
     };
-    refuse_first_item(item, &send);
+    warn_of_first_item(item, &send);
     Some(send)
 }
 
@@ -558,8 +558,8 @@ fn child_item<'n>(item: &Item<'n>, key: &str) -> Item<'n> {
     Item::at(node, format!("{}.{key}", item.path()), item.reader())
 }
 
-/// Rejects a key such as `body.lines[0]` and warns about such mappings: the other items of the list would be acknowledged and lost.
-fn refuse_first_item(item: &Item<'_>, send: &SendRule) {
+/// Warns of a key or a mapping such as `body.lines[0]`: the other items of the list would be acknowledged and lost.
+fn warn_of_first_item(item: &Item<'_>, send: &SendRule) {
     let is_counted =
         |list: &str| send.when.as_ref().is_some_and(|when| when.source().contains(&format!("size({list})")));
     let first = |expr: &Expr| expr.first_items_of().find(|list| !is_counted(list));
@@ -570,7 +570,7 @@ fn refuse_first_item(item: &Item<'_>, send: &SendRule) {
     };
     if let Some(list) = first(&send.key) {
         let message = format!("the key comes from the first item of `{list}`: the others would be lost");
-        child_item(item, "to").refuse(message, fix(&list));
+        child_item(item, "to").warn(message, fix(&list));
     }
     send.map.visit_exprs(&mut |expr, _| {
         if let Some(list) = first(expr) {

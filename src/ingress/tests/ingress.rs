@@ -5,6 +5,7 @@ mod drift;
 mod formats;
 mod handshakes;
 mod lists;
+mod named_handshakes;
 mod notation;
 mod overload;
 mod senders;

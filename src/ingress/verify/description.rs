@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 
 /// The rule for authenticating requests. Contains no secret.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `scheme`")]
 pub struct VerifyRule {
     /// The authentication scheme.
     pub scheme: VerifyScheme,
@@ -98,7 +98,7 @@ impl VerifyScheme {
 
 /// The source of a sender's public key: a certificate at an address that each request names, or a key that is requested. Keys are cached for a day.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `address`")]
 pub struct PublicationRule {
     /// The address: `header:NAME`, `json:/POINTER`, or the address itself.
     pub address: String,
@@ -170,7 +170,7 @@ pub enum SecretEncoding {
 
 /// The place and format of the signature.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `headers`, `query` or `json`")]
 pub struct Signature {
     /// Header names: at least one must be present and none repeated. `x-docusign-signature-*` matches all headers with that prefix.
     /// `basic` and `bearer` read `authorization` by default.
@@ -195,7 +195,7 @@ pub struct Signature {
 
 /// The format of a header with signatures. If it can hold several, one match is enough.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields)]
+#[serde(tag = "kind", rename_all = "snake_case", deny_unknown_fields, expecting = "a map with `kind`")]
 pub enum SignatureFormat {
     /// The value is the signature.
     Whole {},
@@ -273,7 +273,7 @@ pub enum Encoding {
 
 /// The place, format and tolerance of a request's timestamp.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map with `from`")]
 pub struct TimestampRule {
     /// `header:NAME`, `sig:KEY` (a key of `kv`), `sig:#N` (an item of `positional`, from 0) or `claim:NAME` (of a `jwt`).
     pub from: String,
@@ -304,7 +304,7 @@ pub enum Unit {
 
 /// The address that the sender called, before any proxy.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a map, e.g. with `public_base`")]
 pub struct UrlRule {
     /// The part before the path, e.g. `https://hooks.acme.example`. Set by the source; a preset cannot know it.
     #[serde(default)]

@@ -186,7 +186,7 @@ fn a_handshake_that_would_lose_messages_or_answer_nobody_is_refused_at_its_line(
             "{rule}: {told}"
         );
     }
-    assert!(problems("handshake: cloudevents_options").contains("a preset such as `cloudevents`"));
+    assert!(problems("handshake: cloudevents").contains("a preset such as `cloudevents`"));
     assert_eq!(problems("handshake: none"), "");
     let token = "handshake: [{when: {method: GET, signed: false, query: {token: \"{secret}\"}}, answer: {body: \"{query:a}\"}}]";
     assert!(problems(token).contains("only: handshake"), "{}", problems(token));

@@ -221,7 +221,7 @@ fn problems(text: &str) -> String {
 }
 
 #[test]
-fn a_source_that_reads_one_item_of_many_is_refused() {
+fn a_source_that_reads_one_item_of_many_is_warned_of() {
     let sends = |key: &str, more: &str| {
         let send = format!(
             "{{event: order.x, to: {{process: order, key: \"{key}\"}}, map: {{id: \"body.id\"}}{more}}}"

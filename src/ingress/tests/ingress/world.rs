@@ -282,11 +282,20 @@ impl World {
             schemas.add(file, text, file, &reader);
         }
         assert!(reader.problems().is_empty(), "{}", reader.problems());
+        Self::serve(sources.iter().map(|text| source(text)).collect(), schemas, body_max, bytes_in_flight_max)
+    }
+
+    pub(super) fn serve(
+        sources: Vec<SourceDef>,
+        schemas: Schemas,
+        body_max: usize,
+        bytes_in_flight_max: usize,
+    ) -> Self {
         let entities = Arc::new(Entities::default());
         let addresses = Arc::new(Addresses::default());
         let means = IngressDeps {
             blobs: BlobStore::new(()),
-            sources: sources.iter().map(|text| source(text)).collect(),
+            sources,
             schemas,
             entities: entities.clone(),
             messages: entities.clone(),
