@@ -4,10 +4,10 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use syncline_actors::value::Value;
 
-use super::cloudevents;
-use super::verify::public_key::PublicKey;
-use super::verify::token::SenderJwt;
-use super::verify::{Algorithm, VerifyScheme};
+use crate::inputs::command::cloudevents;
+use crate::verify::public_key::PublicKey;
+use crate::verify::token::SenderJwt;
+use crate::verify::{Algorithm, VerifyScheme};
 
 /// Reads a public key or a certificate for RSA or ECDSA.
 pub fn read_public_key(text: &str) -> bool {

@@ -7,41 +7,19 @@
 //! ```
 //! Success is reported only after the durable append. An authenticated message that cannot be understood is stored whole in quarantine
 //! before it is acknowledged. An unauthenticated request leaves only a metric and a log line.
+//!
+//! `source` reads the files of sources, `verify` authenticates requests, `inputs` has the ways in which messages arrive, and `pipeline` is
+//! the path that they share from there.
 
-mod admission;
-mod ask_sender;
-pub mod batches;
-mod body;
-mod clicks;
-mod cloudevents;
-mod commands;
-mod consume;
-pub mod cursor;
-pub mod decode;
 pub mod drift;
-mod events;
-pub mod fate;
-pub mod feed;
 #[doc(hidden)]
 pub mod fuzz;
-pub mod gate;
-pub mod handshake;
-mod hooks;
 pub mod identify;
-mod ignored;
-pub mod poll;
-pub mod preset;
-mod receiver;
+mod inputs;
+mod pipeline;
 pub mod rehearse;
-mod rejected;
-mod replay;
-mod rewind;
-pub mod sign;
 pub mod source;
-mod turns;
 pub mod verify;
-pub mod versions;
-mod watch;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -67,13 +45,19 @@ use syncline_base::secret::renew::Renewal;
 use syncline_base::secret::{self, SecretLookup};
 use tokio::sync::Semaphore;
 
-pub use ask_sender::SenderApi;
-pub use clicks::ClickHandler;
 use gate::Schemas;
-use receiver::SourceReceiver;
-pub use replay::{ReplayError, ReplayInput};
+pub use inputs::batch as batches;
+pub use inputs::poll::{self, cursor};
+pub use inputs::webhook::{ClickHandler, SenderApi};
+use inputs::{admission, body, command, watch, webhook};
+use pipeline::ignored;
+use pipeline::receiver::SourceReceiver;
+pub use pipeline::replay::{ReplayError, ReplayInput};
+pub use pipeline::{decode, fate, feed, gate};
 use source::SourceDef;
+pub use source::{handshake, preset, versions};
 use syncline_actors::format::rows;
+pub use verify::sign;
 
 /// The error of [`Ingress::open`]. Nothing was started.
 #[derive(Debug, thiserror::Error)]
@@ -220,7 +204,7 @@ pub struct Ingress {
     room: Arc<Semaphore>,
     arrivals: body::ArrivalPool,
     admission: admission::AdmissionControl,
-    keys: commands::IdempotencyKeys,
+    keys: command::IdempotencyKeys,
     /// The cursors that polls have visited, to detect loops.
     trails: cursor::PageLoopDetector,
     ignored: ignored::IgnoredMessages,
@@ -272,7 +256,7 @@ impl Ingress {
         let room = Arc::new(Semaphore::new(body::permits_for(limits.bytes_in_flight_max)));
         let arrivals = body::ArrivalPool::new(limits.bytes_in_flight_max, largest);
         let admission = admission::AdmissionControl::new(limits.requests_max);
-        let keys = commands::IdempotencyKeys::default();
+        let keys = command::IdempotencyKeys::default();
         let trails = cursor::PageLoopDetector::default();
         let ingress = Self {
             receivers,
@@ -301,9 +285,9 @@ impl Ingress {
     /// Returns the HTTP routes.
     pub fn router(self: &Arc<Self>) -> Router {
         Router::new()
-            .route("/hooks/{source}", any(hooks::receive))
-            .route("/v1/commands", post(commands::receive))
-            .route("/v1/events", post(events::receive))
+            .route("/hooks/{source}", any(webhook::receive))
+            .route("/v1/commands", post(command::receive))
+            .route("/v1/events", post(command::events::receive))
             .route("/v1/batches/{source}", post(batches::receive))
             .with_state(self.clone())
     }

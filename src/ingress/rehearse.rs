@@ -8,10 +8,10 @@ use syncline_actors::expr::LazyValue;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 
-use super::gate::{ReceivedMessage, Schemas, check_and_map};
-use super::hooks::UNTYPED;
-use super::identify::{Identifier, ListElement, RawMessage};
-use super::source::SourceDef;
+use crate::identify::{Identifier, ListElement, RawMessage};
+use crate::pipeline::UNTYPED;
+use crate::pipeline::gate::{ReceivedMessage, Schemas, check_and_map};
+use crate::source::SourceDef;
 
 /// Returns the canonical messages that a source makes of a message, in order. `event_type` replaces the type that the message itself has; polled
 /// items and rows of files have none.

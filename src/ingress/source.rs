@@ -22,19 +22,22 @@ use syncline_base::config::ByteSize;
 use syncline_base::secret::SecretRef;
 use syncline_base::wildcard::is_match;
 
-use super::handshake::HandshakeRule;
-use super::identify::IdentifyRule;
-use super::preset::{ADJUSTABLE, Preset, Presets};
-use super::versions::EvolutionRules;
+use crate::identify::IdentifyRule;
 
 mod consume;
 mod encoding;
+pub mod handshake;
+pub mod preset;
 mod pull;
+pub mod versions;
 mod watch;
 
 pub use consume::ConsumeRule;
 pub use encoding::EncodingRule;
+use handshake::HandshakeRule;
+use preset::{ADJUSTABLE, Preset, Presets};
 pub use pull::{BatchRule, PollRule};
+use versions::EvolutionRules;
 pub use watch::{MailRule, WatchRule};
 
 /// Variables available in a source's expressions.
@@ -278,7 +281,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         watch.rules.is_hashed = batch.as_ref().is_some_and(|batch: &BatchRule| batch.id.is_none());
         watch
     });
-    super::preset::refuse_mistakes(&preset, item);
+    preset::refuse_mistakes(&preset, item);
     if secrets.iter().all(|def| def.is_for_handshake) && preset.verify.needs_secret() && !asked_only {
         item.refuse(
             "the source has no secret, so its messages cannot be verified",
@@ -398,7 +401,7 @@ fn parse_preset(top: &mut Fields<'_>, presets: &Presets) -> Option<Preset> {
     let format = top.optional("format").map(|item| item.deserialize());
     let mut preset = match named {
         Some(name) => find_preset(top, presets, &name)?,
-        None if top.item().node().get("verify").is_some() => super::preset::parse_inline(top)?,
+        None if top.item().node().get("verify").is_some() => preset::parse_inline(top)?,
         None if top.item().node().get("consume").is_some() => consume::build_preset(top)?,
         None => {
             top.item().refuse(

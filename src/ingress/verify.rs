@@ -32,6 +32,7 @@ pub(crate) mod public_key;
 mod published;
 mod refusal;
 mod secrets;
+pub mod sign;
 mod signature;
 mod template;
 #[cfg(test)]

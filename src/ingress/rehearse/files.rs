@@ -20,8 +20,8 @@ use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
 use syncline_base::folder::{FileVersion, FolderPart};
 use syncline_base::problem::HttpProblem;
 
-use crate::gate::Schemas;
-use crate::poll::PollError;
+use crate::inputs::poll::PollError;
+use crate::pipeline::gate::Schemas;
 use crate::source::SourceDef;
 use crate::verify::KeyRequest;
 use crate::{Ingress, IngressDeps, IngressLimits, SenderApi, StoredMessages};

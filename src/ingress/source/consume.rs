@@ -4,8 +4,8 @@ use http::HeaderMap;
 use syncline_actors::document::{Fields, Item, Spanned};
 
 use super::SourceDef;
+use super::preset::Preset;
 use crate::identify::{ID_MAX, IdPlaces, IdentifyRule, MessageIdentity};
-use crate::preset::Preset;
 
 /// Default number of messages that a broker sends before some are settled.
 const PREFETCH: u16 = 200;

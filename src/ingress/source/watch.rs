@@ -7,8 +7,8 @@ use syncline_actors::format::BodyFormat;
 use syncline_actors::schedule::Schedule;
 use syncline_base::folder::{FolderRules, MailboxRules};
 
+use super::preset::Preset;
 use crate::identify::{IdPlaces, IdentifyRule};
-use crate::preset::Preset;
 
 /// The default time for which a file must be unchanged before it is read.
 const SETTLED: Duration = Duration::from_secs(5);

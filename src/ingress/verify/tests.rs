@@ -36,7 +36,7 @@ fn request<'a>(headers: &'a HeaderMap, body: &'a str) -> RawRequest<'a> {
 /// Signs a request with these secrets at `at`.
 fn signed(verify: &VerifyRule, secrets: Vec<Secret>, at: i64) -> HeaderMap {
     let none = HeaderMap::new();
-    let signer = crate::sign::Signer::compile(verify, secrets).unwrap();
+    let signer = super::sign::Signer::compile(verify, secrets).unwrap();
     signer.sign(&request(&none, BODY), at).unwrap().headers
 }
 
@@ -273,7 +273,7 @@ fn neither_a_verifier_nor_a_secret_shows_its_value() {
     let none = HeaderMap::new();
     let signature = Signature { headers: vec!["x-token".into()], ..Signature::default() };
     let verify = VerifyRule { signature, ..VerifyRule::new(VerifyScheme::HeaderToken, None) };
-    let signer = crate::sign::Signer::compile(&verify, vec![secret()]).unwrap();
+    let signer = super::sign::Signer::compile(&verify, vec![secret()]).unwrap();
     let told = format!("{signer:?} {:?}", signer.sign(&request(&none, BODY), NOW).unwrap());
     assert!(!told.contains("a secret"), "{told}");
 }

@@ -1,0 +1,390 @@
+//! `POST /v1/batches/{source}`: imports a file in which each row is a message of the source. It is authentic because an operator uploads
+//! it, and its data are that person's words.
+//!
+//! The file is streamed, so it may be of any size. A row always has the same id: uploaded again from the beginning or from the middle, by
+//! anyone and after any crash, it is a duplicate.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Body;
+use axum::extract::{Path, Query, State};
+use axum::http::{Request, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use bytes::Bytes;
+use futures::StreamExt as _;
+use syncline_actors::class::{Latency, ServiceClass};
+use syncline_actors::expr::Scope;
+use syncline_actors::format::FileRows;
+use syncline_actors::rights::ActionKind;
+use syncline_actors::sender;
+use syncline_actors::value::Value;
+use syncline_base::guard::Principal;
+use syncline_base::outcome::BatchReport;
+use syncline_base::problem::HttpProblem;
+
+use crate::pipeline::fate::Fate;
+use crate::pipeline::feed::{FeedItem, FeedSender};
+use crate::pipeline::receiver::SourceReceiver;
+use crate::rows::{Header, Row, RowFormat};
+use crate::source::SourceDef;
+use crate::{Ingress, IngressState};
+
+/// The longest pause allowed in an upload.
+const IDLE: Duration = Duration::from_secs(30);
+
+/// Rows stored before more of the file is read.
+const PART: usize = 256;
+
+/// The query parameters of an upload: the type of its rows, and where they begin.
+#[derive(Debug)]
+pub(crate) struct BatchParameters {
+    /// The format if the body is UTF-8 and begins with its first row; `None` for CSV as its sender writes it.
+    pub(crate) format: Option<RowFormat>,
+    /// The name or hash that identifies the file.
+    pub(crate) file: String,
+    /// The line of the first row in this request.
+    pub(crate) line: u64,
+    pub(crate) message: Option<String>,
+}
+
+pub(crate) async fn receive(
+    State(ingress): IngressState,
+    Path(source): Path<String>,
+    Query(parameters): Query<BTreeMap<String, String>>,
+    request: Request<Body>,
+) -> Response {
+    match Box::pin(serve(&ingress, &source, parameters, request)).await {
+        Ok(report) => Json(report).into_response(),
+        Err(problem) => problem.into_response(),
+    }
+}
+
+/// Authenticates an upload and imports its rows.
+async fn serve(
+    ingress: &Ingress,
+    source: &str,
+    parameters: BTreeMap<String, String>,
+    request: Request<Body>,
+) -> Result<BatchReport, HttpProblem> {
+    let (parts, body) = request.into_parts();
+    let who = (ingress.admit)(&parts.headers)?;
+    let receiver = ingress
+        .receivers
+        .get(source)
+        .ok_or_else(|| HttpProblem::not_found(format!("there is no source `{source}`")))?;
+    ingress.rights.check(&who, ActionKind::Send, source, None).await?;
+    let sender = sender::name(&receiver.source.name, &who.0).into();
+    let reader = RowReader::new(&receiver.source, BatchParameters::parse(parameters)?)?;
+    let mut import = Import::new(ingress, receiver, sender, reader);
+    import.by = Some(who.clone());
+    let stopped = import.read(body).await?;
+    // Rows read before the upload broke off are stored all the same.
+    import.flush().await?;
+    let counted = import.report.rows;
+    assert!(
+        counted == import.found && import.report.adds_up(),
+        "{counted} of {} rows are accounted for",
+        import.found
+    );
+    tracing::info!(
+        source,
+        who = who.0,
+        file = import.reader.parameters.file,
+        rows = counted,
+        "batch imported"
+    );
+    match stopped {
+        None => Ok(import.report),
+        Some(Interruption { why, line }) => Err(import.unreadable_problem(&why).with("line", line)),
+    }
+}
+
+impl BatchParameters {
+    fn parse(mut parameters: BTreeMap<String, String>) -> Result<Self, HttpProblem> {
+        let delimiter = parameters.remove("delimiter");
+        let format = match parameters.remove("format").as_deref() {
+            Some("csv") => delimiter
+                .map(|delimiter| {
+                    RowFormat::csv(&delimiter).ok_or_else(|| {
+                        HttpProblem::bad_request("`delimiter` is one character, e.g. `delimiter=;`")
+                    })
+                })
+                .transpose()?,
+            Some("ndjson") => Some(RowFormat::Ndjson),
+            _ => {
+                return Err(HttpProblem::bad_request(
+                    "the format is missing: send `format=csv` or `format=ndjson`",
+                ));
+            }
+        };
+        let file = parameters.remove("file").filter(|file| (1..=128).contains(&file.len())).ok_or_else(|| {
+            HttpProblem::bad_request("`file` is missing or longer than 128 characters: send `file=<hash or name>`; the ids of the rows depend on it")
+        })?;
+        let line = match parameters.remove("line").map(|line| line.parse::<u64>()) {
+            None => 1,
+            Some(Ok(line)) if line > 0 => line,
+            Some(_) => return Err(HttpProblem::bad_request("`line` is the number of a line, from 1")),
+        };
+        let message = parameters.remove("message");
+        if let Some(other) = parameters.keys().next() {
+            let known = "format, file, message, delimiter, line";
+            return Err(HttpProblem::bad_request(format!(
+                "there is no parameter `{other}` here; known: {known}"
+            )));
+        }
+        Ok(Self { format, file, line, message })
+    }
+}
+
+/// The reason why a file was not read to its end, and the line to continue at.
+pub(crate) struct Interruption {
+    pub(crate) why: String,
+    pub(crate) line: u64,
+}
+
+/// A row that cannot be read: its line, its bytes and the reason.
+pub(crate) type UnreadableRow = (u64, Bytes, String);
+
+/// The state of an import between two parts of its file.
+#[derive(Debug)]
+pub(crate) struct RowReader {
+    parameters: BatchParameters,
+    message: String,
+    pub(crate) rows: FileRows,
+    header: Option<Header>,
+}
+
+impl RowReader {
+    /// Creates the reader for a file of the source.
+    ///
+    /// # Errors
+    /// The type of the rows is unknown.
+    pub(crate) fn new(source: &SourceDef, parameters: BatchParameters) -> Result<Self, HttpProblem> {
+        let only = || (source.messages.len() == 1).then(|| source.messages.keys().next().cloned()).flatten();
+        let declared = || source.batch.as_ref().map(|batch| batch.message.value.clone());
+        let names = || source.messages.keys().cloned().collect::<Vec<_>>().join(", ");
+        let message = parameters.message.clone().or_else(declared).or_else(only).ok_or_else(|| {
+            HttpProblem::bad_request(format!("the message type of the rows is missing: add --message TYPE (in the API, `message=TYPE`); there are: {}", names()))
+        })?;
+        if !source.messages.contains_key(&message) {
+            let detail = format!("source `{}` has no message `{message}`, only {}", source.name, names());
+            return Err(HttpProblem::bad_request(detail));
+        }
+        let first = if parameters.format == Some(RowFormat::Ndjson) { parameters.line } else { 1 };
+        let declared = source.batch.as_ref().and_then(|batch| batch.format.as_ref());
+        Ok(Self {
+            rows: match parameters.format {
+                Some(format) => FileRows::plain(format, first),
+                None => FileRows::new(declared),
+            },
+            parameters,
+            message,
+            header: None,
+        })
+    }
+
+    /// Returns the type of the rows.
+    pub(crate) fn message(&self) -> &str {
+        &self.message
+    }
+}
+
+/// The import of one file, or of a part of it.
+pub(crate) struct Import<'i> {
+    ingress: &'i Ingress,
+    receiver: &'i SourceReceiver,
+    /// The source, or the person who uploads the file.
+    sender: Arc<str>,
+    /// The person who uploads the file. Their rights are checked for each row.
+    by: Option<Principal>,
+    pub(crate) reader: RowReader,
+    /// The rows that begin before this line are stored already.
+    pub(crate) from_line: u64,
+    /// Unreadable rows that the caller keeps; `None` if they are rejected, because their sender gets the report.
+    pub(crate) unreadable: Option<Vec<UnreadableRow>>,
+    /// Rows read, without the header.
+    found: u64,
+    /// Rows that are not stored yet, by line. An error is the reason to reject the row.
+    pending: Vec<(u64, Result<FeedItem, String>)>,
+    pub(crate) report: BatchReport,
+    /// Rows that were read, but are stored nowhere.
+    pub(crate) refused: usize,
+}
+
+impl<'i> Import<'i> {
+    pub(crate) fn new(
+        ingress: &'i Ingress,
+        receiver: &'i SourceReceiver,
+        sender: Arc<str>,
+        reader: RowReader,
+    ) -> Self {
+        Self {
+            ingress,
+            receiver,
+            sender,
+            by: None,
+            reader,
+            from_line: 0,
+            unreadable: None,
+            found: 0,
+            pending: Vec::new(),
+            report: BatchReport::default(),
+            refused: 0,
+        }
+    }
+
+    /// Reads and stores the file. Returns the reason if it stopped before the end.
+    async fn read(&mut self, body: Body) -> Result<Option<Interruption>, HttpProblem> {
+        let mut stream = body.into_data_stream();
+        loop {
+            let why = match tokio::time::timeout(IDLE, stream.next()).await {
+                Ok(Some(Ok(part))) => {
+                    self.reader.rows.push(&part);
+                    match self.take_rows().await? {
+                        None => continue,
+                        stopped => return Ok(stopped),
+                    }
+                }
+                Ok(None) => {
+                    self.reader.rows.end();
+                    return self.take_rows().await;
+                }
+                Ok(Some(Err(error))) => format!("the file could not be read to its end: {error}"),
+                Err(_elapsed) => "no data arrived for a while".to_owned(),
+            };
+            return Ok(Some(Interruption { why, line: self.reader.rows.line() }));
+        }
+    }
+
+    /// Processes the complete rows in the buffer.
+    pub(crate) async fn take_rows(&mut self) -> Result<Option<Interruption>, HttpProblem> {
+        loop {
+            match self.reader.rows.next_row() {
+                Ok(Some(row)) => self.push_row(row)?,
+                Ok(None) => return Ok(None),
+                Err(unclosed) => {
+                    return Ok(Some(Interruption { why: unclosed.to_string(), line: unclosed.next.line }));
+                }
+            }
+            if self.pending.len() >= PART {
+                self.flush().await?;
+            }
+        }
+    }
+
+    fn push_row(&mut self, row: Row) -> Result<(), HttpProblem> {
+        if self.reader.header.is_none() && self.reader.parameters.format != Some(RowFormat::Ndjson) {
+            let declared = self.receiver.source.batch.as_ref().and_then(|batch| batch.format.as_ref());
+            let header = Header::read(&row).and_then(|header| match declared {
+                Some(format) => header.with_comma_numbers(format.dialect()),
+                None => Ok(header),
+            });
+            self.reader.header = Some(header.map_err(HttpProblem::bad_request)?);
+            self.report.read_as = self.reader.rows.read_as().to_owned();
+            if self.reader.parameters.line > 1 {
+                // The header comes first, whatever line the rows begin at.
+                self.reader.rows.set_line(self.reader.parameters.line);
+            }
+            return Ok(());
+        }
+        if row.line < self.from_line {
+            return Ok(());
+        }
+        self.found += 1;
+        let (line, raw) = (row.line, row.raw.clone());
+        let parsed = self.parse_row(row);
+        match (&mut self.unreadable, parsed) {
+            (Some(unreadable), Err(why)) => unreadable.push((line, raw, why)),
+            (_, parsed) => self.pending.push((line, parsed)),
+        }
+        Ok(())
+    }
+
+    fn parse_row(&self, row: Row) -> Result<FeedItem, String> {
+        if let Some(fault) = &row.fault {
+            return Err(fault.clone());
+        }
+        let line = row.line;
+        let raw = match &self.reader.header {
+            Some(header) => header.row_to_json(&row)?,
+            None => row.raw,
+        };
+        let body = Value::read_json(&raw, raw.len(), None);
+        let body = body.map_err(|error| format!("it is not JSON: {error}"))?.value;
+        let declared = self.receiver.source.batch.as_ref().and_then(|batch| batch.id.as_ref());
+        let id = match declared {
+            None => format!("batch:{}:{line}", self.reader.parameters.file),
+            Some(expr) => {
+                let id = expr.eval(&Scope::new().with("body", &body));
+                id.map_err(|error| format!("`batch.id`: {error}"))?.to_plain_text()
+            }
+        };
+        Ok(FeedItem {
+            id,
+            event_type: self.reader.message.clone(),
+            raw,
+            body,
+            for_ever: true,
+            is_untyped: self.reader.header.is_some(),
+        })
+    }
+
+    /// Stores the pending rows and records the fate of each.
+    pub(crate) async fn flush(&mut self) -> Result<(), HttpProblem> {
+        let (mut rows, mut pieces) = (Vec::new(), Vec::new());
+        for (line, piece) in std::mem::take(&mut self.pending) {
+            rows.push((line, piece.map(|piece| pieces.push(piece))));
+        }
+        let class = ServiceClass { latency: Latency::Batch, ..self.receiver.source.class };
+        let sender = FeedSender { name: &self.sender, by: self.by.as_ref() };
+        let fed = Box::pin(self.ingress.feed(self.receiver, sender, &pieces, class)).await;
+        let fates = fed.map_err(|why| self.busy_problem(rows.first().map(|(line, _)| *line), &why))?;
+        let mut fates = fates.into_iter();
+        for (line, piece) in rows {
+            match piece {
+                Ok(()) => self.count(line, fates.next().expect("each piece has a fate")),
+                Err(why) => self.report.reject(line, why),
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, line: u64, (fate, why): (Fate, Option<String>)) {
+        self.refused += usize::from(fate == Fate::Refused);
+        let report = &mut self.report;
+        let count = match fate {
+            Fate::Accepted => &mut report.accepted,
+            Fate::Duplicate => &mut report.duplicate,
+            Fate::Ignored => &mut report.ignored,
+            Fate::Quarantined => &mut report.quarantined,
+            Fate::Rejected | Fate::Refused => return report.reject(line, why.unwrap_or_default()),
+        };
+        *count += 1;
+        report.rows += 1;
+        if fate == Fate::Quarantined {
+            report.note_row(line, fate.word(), why.unwrap_or_default());
+        }
+    }
+
+    /// Returns the error for a file that cannot be read further. Earlier rows stay stored.
+    fn unreadable_problem(&self, why: &str) -> HttpProblem {
+        HttpProblem::unprocessable(why.to_owned()).with("report", self.report_json())
+    }
+
+    /// Returns the error for a node that is busy. It is safe to upload the file again from `line` on, or from its beginning.
+    fn busy_problem(&self, line: Option<u64>, why: &str) -> HttpProblem {
+        let problem = HttpProblem::busy(StatusCode::SERVICE_UNAVAILABLE, 1, why.to_owned())
+            .with("report", self.report_json());
+        match line {
+            Some(line) => problem.with("line", line),
+            None => problem,
+        }
+    }
+
+    fn report_json(&self) -> serde_json::Value {
+        serde_json::to_value(&self.report).unwrap_or_default()
+    }
+}

@@ -1,0 +1,177 @@
+//! Polled sources: the processing of a page.
+//!
+//! The call itself is an effect of the entity `poll/<source>` and is sent like any other, under the connector's contract. Its answer is
+//! processed here: each item becomes a message of the source, with an id that stays the same whenever the item is read again.
+
+pub mod cursor;
+mod rewind;
+
+use sha2::{Digest as _, Sha256};
+use syncline_actors::class::{Latency, ServiceClass};
+use syncline_actors::expr::{Expr, Scope};
+use syncline_actors::value::Value;
+
+use crate::Ingress;
+use crate::pipeline::fate::FateCounts;
+use crate::pipeline::feed::{FeedItem, FeedSender};
+use crate::source::PollRule;
+
+/// Maximum number of items in one page. A connector limits the size of an answer; this limits its number of items.
+const ITEMS_MAX: usize = 10_000;
+
+/// The reason why a page was not processed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PollError {
+    /// The page does not match the source's configuration, or the cursor does not advance: a person must investigate.
+    Unusable(String),
+    /// Some items could not be stored now: read the page again.
+    Later(String),
+}
+
+impl Ingress {
+    /// Stores every item in a page of `source`. `result` is the result of the operation, `cursor` the start of the page. Returns the data
+    /// for the polling entity: the next cursor, whether there is more, and the number of items by fate.
+    ///
+    /// # Errors
+    /// See [`PollError`].
+    pub async fn store_page(&self, source: &str, cursor: &Value, result: &Value) -> Result<Value, PollError> {
+        let unusable = |what: String| PollError::Unusable(what);
+        let receiver = self
+            .receivers
+            .get(source)
+            .ok_or_else(|| unusable(format!("there is no source `{source}` any more")))?;
+        if receiver.source.watch.is_some() {
+            return Box::pin(self.store_part(receiver, cursor, result)).await;
+        }
+        let poll = receiver
+            .source
+            .poll
+            .as_ref()
+            .ok_or_else(|| unusable(format!("source `{source}` is not polled any more")))?;
+        let scope = Scope::new().with("result", result).with("cursor", cursor);
+        let eval = |what: &str, expr: &Expr| {
+            expr.eval(&scope).map_err(|error| unusable(format!("`poll.{what}`: {error}")))
+        };
+        let items = eval("items", &poll.items)?;
+        let items = match items.as_list() {
+            Some(items) if items.len() <= ITEMS_MAX => items,
+            Some(items) => {
+                return Err(unusable(format!(
+                    "a page has {} items, at most {ITEMS_MAX} are read",
+                    items.len()
+                )));
+            }
+            None => return Err(unusable(format!("`poll.items` gives {}, not a list", items.kind_name()))),
+        };
+        let next = poll.next_cursor(&scope, cursor, items).map_err(unusable)?;
+        let more = match &poll.more {
+            Some(expr) => eval("more", expr)?.as_bool().unwrap_or(false),
+            None => result.get("more").and_then(Value::as_bool).unwrap_or(false),
+        };
+        let pieces =
+            items.iter().map(|item| poll.to_piece(item)).collect::<Result<Vec<_>, _>>().map_err(unusable)?;
+        let class = ServiceClass {
+            latency: receiver.source.class.latency.max(Latency::Minutes),
+            ..receiver.source.class
+        };
+        let sender = FeedSender { name: &receiver.source.name, by: None };
+        let fates = Box::pin(self.feed(receiver, sender, &pieces, class)).await;
+        let fates = fates.map_err(PollError::Later)?;
+        let mut counts = FateCounts::default();
+        for (fate, _) in &fates {
+            counts.add(*fate);
+        }
+        if !more {
+            self.trails.end(source);
+            // Otherwise every run would read the same items again. While there is more, pages may be sorted either way.
+            let next = if cursor::goes_back(cursor, &next) { cursor } else { &next };
+            return Ok(page_report(next, more, items.len(), &counts));
+        }
+        if next == *cursor || self.trails.detect_loop(source, cursor, &next) {
+            self.trails.end(source);
+            return Err(unusable(format!(
+                "`{}` says that there is more, but the next page is one that was read already. Where more records than a page holds may have one \
+                 time, the cursor needs an id beside it: `cursor: {{since: last.updated, after: last.id}}`, see docs/sources.md",
+                poll.call.value
+            )));
+        }
+        Ok(page_report(&next, more, items.len(), &counts))
+    }
+
+    /// Completes the data of a `poll.rewind` command: without a cursor, the source starts again at its first one.
+    ///
+    /// # Errors
+    /// The cursor does not fit the source.
+    pub(crate) fn resolve_rewind(&self, source: &str, data: &Value) -> Result<Value, String> {
+        let receiver = self.receivers.get(source);
+        if let Some(consume) = receiver.and_then(|receiver| receiver.source.consume.as_ref()) {
+            return rewind::resolve_position(source, consume, data);
+        }
+        if data.get("to").is_some() {
+            return Err(format!(
+                "source `{source}` reads no topic or stream: give a cursor instead of a position"
+            ));
+        }
+        if receiver.is_some_and(|receiver| receiver.source.watch.is_some()) && data.get("cursor").is_some() {
+            return Err(format!(
+                "source `{source}` reads files, which have no cursor: to read one again, put it into the folder again"
+            ));
+        }
+        let poll = receiver.and_then(|receiver| receiver.source.poll.as_ref());
+        let Some(poll) = poll else { return Ok(data.clone()) };
+        let given = data.get("cursor").cloned().unwrap_or_default();
+        let cursor = cursor::resolve_requested(&poll.start, &given)
+            .map_err(|why| format!("source `{source}`: {why}"))?;
+        Ok(Value::map([("cursor", cursor)]))
+    }
+}
+
+pub(crate) fn page_report(cursor: &Value, more: bool, read: usize, counts: &FateCounts) -> Value {
+    let number = |count: usize| Value::Int(i64::try_from(count).unwrap_or(i64::MAX));
+    Value::map([
+        ("cursor", cursor.clone()),
+        ("more", Value::Bool(more)),
+        ("read", number(read)),
+        ("accepted", number(counts.accepted)),
+        ("duplicate", number(counts.duplicate)),
+        ("ignored", number(counts.ignored)),
+        ("quarantined", number(counts.quarantined)),
+        ("rejected", number(counts.rejected)),
+    ])
+}
+
+impl PollRule {
+    /// Returns the cursor after a page.
+    fn next_cursor(&self, scope: &Scope<'_>, cursor: &Value, items: &[Value]) -> Result<Value, String> {
+        let Some(next) = &self.cursor else { return Ok(cursor.clone()) };
+        let last = items.last();
+        // An empty page has no last item to continue after.
+        if last.is_none()
+            && next.references().iter().any(|path| path.first().is_some_and(|name| name == "last"))
+        {
+            return Ok(cursor.clone());
+        }
+        let last = last.cloned().unwrap_or_default();
+        let next = next.eval(&scope.clone().with("last", &last));
+        next.map(|next| cursor::advance(cursor, next)).map_err(|error| format!("`poll.cursor`: {error}"))
+    }
+
+    fn to_piece(&self, item: &Value) -> Result<FeedItem, String> {
+        let raw = item.to_json();
+        let id = match &self.id {
+            Some(expr) => expr
+                .eval(&Scope::new().with("item", item))
+                .map_err(|error| format!("`poll.id`: {error}"))?
+                .to_plain_text(),
+            None => hex::encode(&Sha256::digest(&raw)[..16]),
+        };
+        Ok(FeedItem {
+            id: format!("poll:{id}"),
+            event_type: self.message.value.clone(),
+            raw: raw.into(),
+            body: item.clone(),
+            for_ever: true,
+            is_untyped: false,
+        })
+    }
+}
