@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
+use super::catalog::METRICS;
+use super::metric::{Metric, MetricKind};
 use super::trace::TraceContext;
-use super::{METRICS, Metric, MetricKind};
 use crate::clock::{Clock as _, SystemClock};
 
 /// The media type of [`to_open_metrics`].
@@ -76,7 +77,8 @@ fn to_family(name: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{GaugeSnapshot, MESSAGE_DURATION, Metrics, count_fenced, record_process_end};
+    use super::super::catalog::MESSAGE_DURATION;
+    use super::super::{GaugeSnapshot, Metrics, count_fenced, record_process_end};
     use super::*;
 
     #[test]

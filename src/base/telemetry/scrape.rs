@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::{
+use super::catalog::{
     BREAKER, CALLS, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS, JOURNAL_DURATION, LATE,
-    MESSAGE_DURATION, Metric, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
+    MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
 };
+use super::metric::Metric;
 
 /// Outcomes of messages that need nobody's attention.
 const GOOD_MESSAGES: [&str; 3] = ["accepted", "duplicate", "ignored"];

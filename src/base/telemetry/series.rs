@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use foldhash::fast::RandomState;
 use metrics::{Counter, Histogram};
 
-use super::Metric;
+use super::metric::Metric;
 
 /// True if the registry of the process is installed. Its series live as long as the process, so they may be cached.
 static BEGUN: AtomicBool = AtomicBool::new(false);

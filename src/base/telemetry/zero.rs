@@ -3,12 +3,13 @@
 //! `rate()` and `increase()` compare two readings of a series. A series that first appears at 200 shows no increase, so an alert would
 //! miss the very burst that created it. All names in the integration are known when a node starts, so their series are registered then.
 
-use super::{
+use super::catalog::{
     CONFLICTS, DRIFT, EFFECT_AGE, EFFECT_ATTEMPTS, EFFECT_DURATION, EFFECTS, FENCED, FORWARDED,
-    HTTP_REQUESTS, INGRESS_EVENTS, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES, MILESTONES, MOVED, Metric,
-    OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, REPLAYS, ROOM_FULL,
-    SPANS, series,
+    HTTP_REQUESTS, INGRESS_EVENTS, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES, MILESTONES, MOVED, OUTDATED,
+    PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, REPLAYS, ROOM_FULL, SPANS,
 };
+use super::metric::Metric;
+use super::series;
 
 /// The label values of an integration.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -149,7 +150,9 @@ impl Metric {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{GaugeSnapshot, METRICS, MetricKind, Metrics, register_access};
+    use super::super::catalog::METRICS;
+    use super::super::metric::MetricKind;
+    use super::super::{GaugeSnapshot, Metrics, register_access};
     use super::*;
 
     fn labels() -> Labels {

@@ -1,0 +1,232 @@
+//! The gauges, which a node collects just before its metrics are read.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::catalog::{
+    BALANCE, BREAKER, BUILD, CALLS, CONFIG, DAMAGE, DELETION_PAUSED, EXCEPTION_AGE, EXCEPTIONS, FILES,
+    HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING, MOVING,
+    NAMESAKES, PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS, SHARDS,
+    SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, SUSPECT, UNAUTHENTIC,
+};
+use super::metric::Metric;
+
+/// The gauges of a connector.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct ConnectorGauges {
+    /// Effects queued in the store.
+    pub waiting: u64,
+    /// Queued effects that are not urgent.
+    pub patient: u64,
+    /// True if an urgent call has waited longer than its class tolerates.
+    pub late: bool,
+    /// The time for which the oldest urgent effect has been due.
+    pub oldest: Duration,
+    /// Calls in flight.
+    pub in_flight: u64,
+    /// True if an operator has paused it.
+    pub paused: bool,
+    /// True if its circuit breaker holds calls back.
+    pub breaker_open: bool,
+}
+
+/// A node's part of the message counts of a source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct BalanceGauges {
+    /// Messages answered with success.
+    pub received: u64,
+    /// Number of these messages that were duplicates.
+    pub duplicate: u64,
+    /// Journaled messages that were applied.
+    pub applied: u64,
+    /// Journaled messages that were ignored.
+    pub ignored: u64,
+    /// Journaled messages that were rejected.
+    pub rejected: u64,
+    /// Journaled messages that were quarantined.
+    pub quarantined: u64,
+    /// Journaled messages that were deferred.
+    pub deferred: u64,
+    /// Deferred messages that were processed later, in a shard of this node.
+    pub resumed: u64,
+    /// Messages answered with success but not in the journal.
+    pub missing: u64,
+}
+
+/// The gauges of a node in a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct ClusterGauges {
+    /// Nodes that are up, as seen by this one.
+    pub members: u64,
+    /// Shards that are moving away from it.
+    pub moving: u64,
+    /// Shards of the cluster that accept no messages until an admin accepts their data loss.
+    pub suspect: u64,
+    /// Datagrams from other processes with its name, since the start.
+    pub namesakes: u64,
+    /// Datagrams that were encrypted with an unknown key or changed, since the start.
+    pub unauthentic: u64,
+    /// Requests to other nodes by outcome, since the start.
+    pub calls: [(&'static str, u64); 5],
+}
+
+/// The gauges of an objective, for the entities of this node.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub struct SloGauges {
+    /// Instances that reached the milestone in time.
+    pub good: u64,
+    /// Instances that did not.
+    pub bad: u64,
+    /// Instances that still can.
+    pub open: u64,
+    /// The share of instances that should be good.
+    pub target: f64,
+    /// The share of the error budget that is left.
+    pub budget_remaining: f64,
+}
+
+/// All gauges, collected just before metrics are read.
+#[derive(Debug, Clone, PartialEq, Default)]
+pub struct GaugeSnapshot {
+    /// Process instances by (process, state).
+    pub instances: BTreeMap<(String, String), u64>,
+    /// Open exceptions by (process, class).
+    pub exceptions: BTreeMap<(String, String), u64>,
+    /// Age of the oldest open exception, by (process, class).
+    pub exception_ages: BTreeMap<(String, String), Duration>,
+    /// The time for which the oldest instance has been in a state, by (process, state).
+    pub oldest: BTreeMap<(String, String), Duration>,
+    /// Late instances by process.
+    pub late: BTreeMap<String, u64>,
+    /// Objectives by name.
+    pub slos: BTreeMap<String, SloGauges>,
+    /// Connectors by name.
+    pub connectors: BTreeMap<String, ConnectorGauges>,
+    /// Sources polled by this node; true if one has failed for longer than its class tolerates.
+    pub polls: BTreeMap<String, bool>,
+    /// Files that wait in the folders that this node watches, by source.
+    pub files: BTreeMap<String, u64>,
+    /// Messages that wait in the queues that this node reads, by source.
+    pub queues: BTreeMap<String, u64>,
+    /// This node's part of the message counts, by source.
+    pub balance: BTreeMap<String, BalanceGauges>,
+    /// Shards served by this node.
+    pub shards: u64,
+    /// The gauges of the cluster, if the node belongs to one.
+    pub cluster: Option<ClusterGauges>,
+    /// Time since the oldest renewal among its leases.
+    pub lease_age: Duration,
+    /// Time left until a lease must be renewed.
+    pub lease_margin: Duration,
+    /// The highest epoch of its shards.
+    pub highest_epoch: u64,
+    /// True if expired data is not deleted, because clocks disagree.
+    pub is_deletion_paused: bool,
+    /// Damaged entities and lists in the store.
+    pub damage: u64,
+    /// Entities in memory.
+    pub residents: u64,
+    /// Size of the messages in progress, in bytes.
+    pub in_flight_bytes: u64,
+    /// The hash of the integration.
+    pub config_hash: String,
+}
+
+/// A time series of a gauge: its name and the values of its labels.
+pub(super) type Series = (&'static str, Vec<String>);
+
+impl GaugeSnapshot {
+    pub(super) fn gauges(&self) -> BTreeMap<Series, (Metric, f64)> {
+        let mut gauges = BTreeMap::new();
+        let mut put = |metric: Metric, labels: &[&str], value: f64| {
+            let labels = labels.iter().map(|label| (*label).to_owned()).collect();
+            gauges.insert((metric.name, labels), (metric, value));
+        };
+        for ((process, state), count) in &self.instances {
+            put(INSTANCES, &[process, state], to_float(*count));
+        }
+        for ((process, class), count) in &self.exceptions {
+            put(EXCEPTIONS, &[process, class], to_float(*count));
+        }
+        for ((process, class), age) in &self.exception_ages {
+            put(EXCEPTION_AGE, &[process, class], age.as_secs_f64());
+        }
+        for ((process, state), age) in &self.oldest {
+            put(STEP_OLDEST, &[process, state], age.as_secs_f64());
+        }
+        for (process, late) in &self.late {
+            put(PROCESS_LATE, &[process], to_float(*late));
+        }
+        for (name, slo) in &self.slos {
+            for (outcome, count) in [("good", slo.good), ("bad", slo.bad), ("open", slo.open)] {
+                put(SLO_INSTANCES, &[name, outcome], to_float(count));
+            }
+            put(SLO_TARGET, &[name], slo.target);
+            put(SLO_BUDGET, &[name], slo.budget_remaining);
+        }
+        for (name, connector) in &self.connectors {
+            put(QUEUE_DEPTH, &[name], to_float(connector.waiting));
+            put(QUEUE_PATIENT, &[name], to_float(connector.patient));
+            put(LATE, &["connector", name], f64::from(u8::from(connector.late)));
+            put(QUEUE_OLDEST, &[name], connector.oldest.as_secs_f64());
+            put(CALLS, &[name], to_float(connector.in_flight));
+            put(PAUSED, &[name], f64::from(u8::from(connector.paused)));
+            put(BREAKER, &[name], f64::from(u8::from(connector.breaker_open)));
+        }
+        for (source, line) in &self.balance {
+            for (what, count) in [
+                ("received", line.received),
+                ("duplicate", line.duplicate),
+                ("applied", line.applied),
+                ("ignored", line.ignored),
+                ("rejected", line.rejected),
+                ("quarantined", line.quarantined),
+                ("deferred", line.deferred),
+                ("resumed", line.resumed),
+            ] {
+                put(BALANCE, &[source, what], to_float(count));
+            }
+            put(MISSING, &[source], to_float(line.missing));
+        }
+        for (name, late) in &self.polls {
+            put(LATE, &["source", name], f64::from(u8::from(*late)));
+        }
+        for (source, waiting) in &self.files {
+            put(FILES, &[source], to_float(*waiting));
+        }
+        for (name, waiting) in &self.queues {
+            put(SOURCE_WAITING, &[name], to_float(*waiting));
+        }
+        if let Some(cluster) = &self.cluster {
+            put(MEMBERS, &[], to_float(cluster.members));
+            put(MOVING, &[], to_float(cluster.moving));
+            put(SUSPECT, &[], to_float(cluster.suspect));
+        }
+        put(SHARDS, &[], to_float(self.shards));
+        put(LEASE_AGE, &[], self.lease_age.as_secs_f64());
+        put(LEASE_MARGIN, &[], self.lease_margin.as_secs_f64());
+        put(HIGHEST_EPOCH, &[], to_float(self.highest_epoch));
+        put(DELETION_PAUSED, &[], f64::from(u8::from(self.is_deletion_paused)));
+        put(DAMAGE, &[], to_float(self.damage));
+        put(RESIDENTS, &[], to_float(self.residents));
+        put(IN_FLIGHT_BYTES, &[], to_float(self.in_flight_bytes));
+        put(CONFIG, &[&self.config_hash], 1.0);
+        put(BUILD, &[env!("CARGO_PKG_VERSION")], 1.0);
+        gauges
+    }
+
+    /// Copies the totals that gossip and transport count themselves into their metrics.
+    pub(super) fn set_total(&self) {
+        let Some(cluster) = &self.cluster else { return };
+        NAMESAKES.set_total(&[], cluster.namesakes);
+        UNAUTHENTIC.set_total(&[], cluster.unauthentic);
+        for (outcome, total) in cluster.calls {
+            PEER_CALLS.set_total(&[outcome], total);
+        }
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "a gauge is a float; counts stay far below 2^53")]
+fn to_float(count: u64) -> f64 {
+    count as f64
+}
