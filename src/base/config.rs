@@ -6,6 +6,7 @@
 
 mod check;
 mod layer;
+pub(crate) mod reference;
 mod traces;
 mod units;
 
@@ -17,8 +18,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::secret::SecretRef;
+pub use check::is_loopback;
 pub use layer::SettingOrigin;
+use reference::SecretRef;
 pub use traces::TraceSettings;
 pub use units::ByteSize;
 use units::span;

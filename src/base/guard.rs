@@ -12,7 +12,6 @@ pub mod sign_on;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -27,6 +26,7 @@ use syncline_actors::time::Timestamp;
 
 use crate::clock::{self, Clock, SharedClock};
 use crate::config::Role;
+pub use crate::config::is_loopback;
 use crate::problem::HttpProblem;
 use crate::secret::renew::{Renewable, Renewal};
 use pass::PassPurpose;
@@ -306,17 +306,6 @@ fn check_local(headers: &HeaderMap, role: Role) -> Result<Principal, HttpProblem
 
 fn host(headers: &HeaderMap) -> Option<&str> {
     headers.get(header::HOST).map(|host| host.to_str().unwrap_or_default())
-}
-
-/// Returns true if a `Host` header, with or without a port, can only mean this machine.
-pub fn is_loopback(host: &str) -> bool {
-    let Ok(authority) = host.parse::<http::uri::Authority>() else { return false };
-    let name = authority.host();
-    let address = name.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
-    match address {
-        Ok(address) => address.to_canonical().is_loopback(),
-        Err(_) => name.eq_ignore_ascii_case("localhost") || name.to_ascii_lowercase().ends_with(".localhost"),
-    }
 }
 
 fn bearer(headers: &HeaderMap) -> Option<&str> {

@@ -7,8 +7,8 @@ use std::time::Duration;
 use syncline_actors::placement::Regions;
 
 use super::layer::SettingOrigins;
+use super::reference;
 use super::{ClusterSettings, ClusterTlsSettings, Mistake, SettingOrigin, Settings, StoreKind, TierSetting};
-use crate::{guard, secret};
 
 /// Returns all violations. Skips rules about keys that are `wrong` already, since their values are unknown.
 pub(super) fn check(settings: &Settings, origins: &SettingOrigins, wrong: &[Mistake]) -> Vec<Mistake> {
@@ -120,7 +120,7 @@ impl SettingRules<'_> {
                 self.report("auth.tokens", text);
             }
             // Missing tokens are reported when the node starts.
-            if let Err(error @ secret::Error::Guessable(_)) = token.token.resolve_token() {
+            if let Err(error @ reference::Error::Guessable(_)) = token.token.resolve_token() {
                 self.report("auth.tokens", format!("the token of `{}`: {error}", token.name));
             }
         }
@@ -436,7 +436,7 @@ fn is_safe_address(address: &str) -> bool {
     is_plain
         && match uri.scheme_str() {
             Some("https") => host.is_some(),
-            Some("http") => host.is_some_and(guard::is_loopback),
+            Some("http") => host.is_some_and(is_loopback),
             _ => false,
         }
 }
@@ -444,4 +444,15 @@ fn is_safe_address(address: &str) -> bool {
 /// Returns true if only this machine can reach the address. Handles IPv4 addresses written as IPv6.
 fn is_loopback(ip: IpAddr) -> bool {
     ip.to_canonical().is_loopback()
+}
+
+/// Returns true if a `Host` header, with or without a port, can only mean this machine.
+pub fn is_loopback(host: &str) -> bool {
+    let Ok(authority) = host.parse::<http::uri::Authority>() else { return false };
+    let name = authority.host();
+    let address = name.trim_start_matches('[').trim_end_matches(']').parse::<std::net::IpAddr>();
+    match address {
+        Ok(address) => address.to_canonical().is_loopback(),
+        Err(_) => name.eq_ignore_ascii_case("localhost") || name.to_ascii_lowercase().ends_with(".localhost"),
+    }
 }

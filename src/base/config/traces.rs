@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 
 use serde::{Deserialize, Serialize};
 
-use crate::secret::SecretRef;
+use super::reference::SecretRef;
 
 /// The path at which a collector takes traces.
 const PATH: &str = "/v1/traces";
@@ -65,7 +65,7 @@ impl TraceSettings {
                 "the address has a user, a query or a fragment; put credentials into `traces.headers`",
             );
         }
-        (scheme == "http" && !self.insecure && !crate::guard::is_loopback(host.as_str())).then_some(
+        (scheme == "http" && !self.insecure && !super::is_loopback(host.as_str())).then_some(
             "spans would cross the network unencrypted; write `https://`, or set `traces.insecure = true` (or OTEL_EXPORTER_OTLP_INSECURE=true)",
         )
     }
