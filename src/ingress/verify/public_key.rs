@@ -3,25 +3,22 @@
 use std::fmt;
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::STANDARD;
 use ring::signature::{
-    ECDSA_P256_SHA256_ASN1, ECDSA_P256_SHA256_FIXED, ECDSA_P384_SHA384_ASN1,
-    RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY, RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_2048_8192_SHA512,
-    UnparsedPublicKey, VerificationAlgorithm,
+    ECDSA_P256_SHA256_ASN1, ECDSA_P384_SHA384_ASN1, RSA_PKCS1_2048_8192_SHA1_FOR_LEGACY_USE_ONLY,
+    RSA_PKCS1_2048_8192_SHA256, RSA_PKCS1_2048_8192_SHA512, VerificationAlgorithm,
 };
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, SubjectPublicKeyInfoDer, alg_id};
 use rustls::server::ParsedCertificate;
 use serde_json::Value as Json;
+use syncline_base::jose::VerifyingKey;
 
 use super::description::{Algorithm, VerifyScheme};
 
 /// A sender's public key with the algorithm that it signs with.
 #[derive(Clone)]
-pub(crate) struct PublicKey {
-    algorithm: &'static dyn VerificationAlgorithm,
-    bytes: Vec<u8>,
-}
+pub(crate) struct PublicKey(pub(super) VerifyingKey);
 
 impl fmt::Debug for PublicKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,7 +29,7 @@ impl fmt::Debug for PublicKey {
 impl PublicKey {
     /// Returns true if `signature` is that of `content`.
     pub(crate) fn verifies(&self, content: &[u8], signature: &[u8]) -> bool {
-        UnparsedPublicKey::new(self.algorithm, &self.bytes).verify(content, signature).is_ok()
+        self.0.verifies(content, signature)
     }
 
     /// Reads a public key or a certificate in PEM, or the base64 text of a public key without its frame. The error completes a sentence
@@ -61,7 +58,7 @@ impl PublicKey {
             VerifyScheme::Ecdsa if is(alg_id::ECDSA_P384.as_ref()) => &ECDSA_P384_SHA384_ASN1,
             _ => return Err("is a public key of another kind than `verify.scheme` says".to_owned()),
         };
-        Ok(Self { algorithm: verification, bytes: bytes.to_vec() })
+        Ok(Self(VerifyingKey::Encoded(verification, bytes.to_vec())))
     }
 
     /// Reads a JSON Web Key (RFC 7517) for ES256: the document itself, its `key`, or the one in `keys` with this id. The error completes a
@@ -75,16 +72,7 @@ impl PublicKey {
         if key["expired_at"].as_i64().is_some_and(|at| at.saturating_mul(1000) <= now) {
             return Err("has expired".to_owned());
         }
-        let coordinate = |name: &str| {
-            let bytes = URL_SAFE_NO_PAD.decode(key[name].as_str()?.trim_end_matches('=')).ok()?;
-            (bytes.len() == 32).then_some(bytes)
-        };
-        match (key["crv"].as_str(), coordinate("x"), coordinate("y")) {
-            (Some("P-256"), Some(x), Some(y)) => {
-                Ok(Self { algorithm: &ECDSA_P256_SHA256_FIXED, bytes: [&[4][..], &x, &y].concat() })
-            }
-            _ => Err("is not a key for ES256".to_owned()),
-        }
+        VerifyingKey::from_jwk(key, "ES256").map(Self).ok_or_else(|| "is not a key for ES256".to_owned())
     }
 }
 
@@ -114,6 +102,8 @@ fn read_element(der: &[u8], tag: u8) -> Option<(&[u8], &[u8])> {
 
 #[cfg(test)]
 mod tests {
+    use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
     use super::*;
 
     const P256: &str = "-----BEGIN PUBLIC KEY-----
@@ -126,7 +116,8 @@ MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEaxfR8uEsQkf4vOblY6RA8ncDfYEt
         let bare: String = P256.lines().filter(|line| !line.starts_with('-')).collect();
         for text in [P256, &bare] {
             let key = PublicKey::read(text, VerifyScheme::Ecdsa, Algorithm::Sha256).unwrap();
-            assert_eq!((key.bytes.len(), key.bytes[0]), (65, 4));
+            let VerifyingKey::Encoded(_, bytes) = key.0 else { panic!("it is a point") };
+            assert_eq!((bytes.len(), bytes[0]), (65, 4));
         }
         let refused = PublicKey::read(P256, VerifyScheme::Rsa, Algorithm::Sha256).unwrap_err();
         assert!(refused.contains("another kind"), "{refused}");

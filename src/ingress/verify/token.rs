@@ -1,9 +1,8 @@
 //! Verifies JSON Web Tokens (RFC 7519) that a sender puts into a header, with claims that cover the body.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::Value as Json;
 use subtle::ConstantTimeEq as _;
+use syncline_base::jose::Jwt;
 
 use super::explain::Trace;
 use super::published::KeyAddress;
@@ -15,25 +14,21 @@ use super::{RawRequest, Verification, Verifier, VerifyError, shorten};
 /// Maximum length of a token, in bytes.
 const TOKEN_MAX: usize = 8_192;
 
-/// A token in its parts. Nothing of it is authentic yet.
-pub(crate) struct SenderJwt {
-    /// The signed text.
-    signed: String,
-    signature: Vec<u8>,
+/// A sender's token in its parts. Nothing of it is authentic yet.
+pub(crate) struct SenderJwt<'t> {
+    jwt: Jwt<'t>,
     key_id: String,
     claims: Json,
 }
 
-impl SenderJwt {
-    pub(crate) fn parse(text: &str) -> Option<Self> {
-        let (signed, signature) = text.rsplit_once('.').filter(|_| text.len() <= TOKEN_MAX)?;
-        let (header, claims) = signed.split_once('.')?;
-        let decode = |part: &str| URL_SAFE_NO_PAD.decode(part).ok();
-        let read = |part: &str| serde_json::from_slice::<Json>(&decode(part)?).ok();
-        let header = read(header)?;
+impl<'t> SenderJwt<'t> {
+    pub(crate) fn parse(text: &'t str) -> Option<Self> {
+        if text.len() > TOKEN_MAX {
+            return None;
+        }
         // The token must not choose how it is verified.
-        let key_id = header["kid"].as_str().filter(|_| header["alg"] == "ES256")?.to_owned();
-        Some(Self { signed: signed.to_owned(), signature: decode(signature)?, key_id, claims: read(claims)? })
+        let jwt = Jwt::parse(text).filter(|jwt| jwt.algorithm == "ES256")?;
+        Some(Self { key_id: jwt.key_id.clone()?, claims: serde_json::from_slice(&jwt.claims).ok()?, jwt })
     }
 }
 
@@ -84,7 +79,7 @@ pub(super) fn check(
     let key =
         verifier.published.find(KeyAddress { url: address, key_id: Some(token.key_id.clone()) }, now)?;
     trace.record("key", || format!("{:?} is known", shorten(&token.key_id)));
-    if !key.verifies(token.signed.as_bytes(), &token.signature) {
+    if !token.jwt.is_signed_by(&key.0) {
         return Err(VerifyError::NoMatch);
     }
     trace.record("match", || "with the sender's key".to_owned());
