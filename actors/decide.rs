@@ -5,18 +5,20 @@
 
 use std::sync::{Arc, OnceLock};
 
-use crate::budget::Budget;
-use crate::decision::{
+use syncline_expr::mapping::Mapping;
+use syncline_model::budget::Budget;
+use syncline_model::builtin::BUILTIN;
+use syncline_model::decision::{
     Answer, BusinessKey, Change, Decision, Effect, Ending, Exception, ExceptionClass, Rejection, Verdict,
     exception_number,
 };
-use crate::entity::{State, Step, apply};
-use crate::envelope::{Body, Envelope, Outcome, OutcomeClass};
-use crate::id::EffectId;
-use crate::mapping::Mapping;
-use crate::ownership::PROCESS;
-use crate::process::{BUILTIN, EffectDef, FailurePath, OutOfTurn, Process, Transition, Trigger};
-use crate::value::Value;
+use syncline_model::entity::{State, Step, apply};
+use syncline_model::envelope::{Body, Envelope, Outcome, OutcomeClass};
+use syncline_model::id::EffectId;
+use syncline_model::ownership::PROCESS;
+use syncline_model::value::Value;
+
+use crate::process::{EffectDef, FailurePath, OutOfTurn, Process, Transition, Trigger};
 
 mod agreed;
 mod by_hand;
@@ -150,7 +152,7 @@ struct Draft<'a> {
     effects: u16,
     exceptions: u64,
     hops: usize,
-    /// The sender of the data that is being processed, by its name in [`sender`](crate::sender).
+    /// The sender of the data that is being processed, by its name in [`sender`](syncline_model::people::sender).
     writer: Arc<str>,
     /// The message's revision at its source.
     revision: Option<Value>,
@@ -780,7 +782,7 @@ impl<'a> Draft<'a> {
         payload: &Payload,
     ) -> Result<(Arc<str>, Arc<str>), Rejection> {
         let Some(by) = &def.by else { return Ok((def.connector.clone(), def.operation.clone())) };
-        let text = |expr: &crate::expr::Expr| {
+        let text = |expr: &syncline_expr::Expr| {
             let value = expr.eval(&self.scope(payload).as_scope());
             let value = value.map_err(|e| Rejection::Expression(format!("effect `{name}`: {e}").into()))?;
             Ok(Arc::from(value.to_plain_text()))

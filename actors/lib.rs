@@ -3,57 +3,33 @@
 //! Start with [`decide::decide`]: it takes an entity's [`entity::State`], an [`envelope::Envelope`] and a [`process::Process`], and returns
 //! a [`decision::Decision`]. Once the host has written that to the journal as a [`record::Record`], [`entity::State::fold`] applies it to
 //! the state. The ractor actors are in `src/host`.
+//!
+//! Data, expressions and formats are the crates `syncline-model`, `syncline-expr` and `syncline-formats`, whose modules are re-exported
+//! here. A crate that needs nothing else depends on them instead, so that an edit of a decision does not rebuild it.
 
-pub mod activity;
-mod amount;
-pub mod approval;
-pub mod blob;
-pub mod budget;
-mod builtin;
-pub mod cases;
-mod cause;
-pub mod class;
-pub mod clocks;
-pub mod close;
 pub mod decide;
-pub mod decision;
-pub mod document;
-pub mod entity;
-pub mod envelope;
-pub mod expr;
-pub mod field_path;
-pub mod figures;
-pub mod format;
-pub mod hash;
-pub mod id;
-pub mod inbox;
-pub mod lease;
-pub mod letter;
-pub mod mapping;
-pub mod mask;
-pub mod migration;
-pub mod notice;
-pub mod outbox;
-pub mod ownership;
 pub mod people;
-pub mod placement;
 pub mod process;
-pub mod quarantine;
-pub mod reading;
-pub mod record;
-pub mod retry;
-pub mod rights;
-pub mod schedule;
-pub mod schema;
-pub mod search;
-pub mod sender;
-pub mod slo;
-pub mod subscription;
-pub mod table;
+pub mod rehearse;
+pub mod reports;
+pub mod stream;
 #[cfg(test)]
 mod testing;
-pub mod text_template;
-pub mod time;
-pub mod triage;
-pub mod value;
-pub mod whatif;
+
+pub use people::{activity, inbox, notice, rights};
+pub use process::{field_path, migration};
+pub use rehearse::{cases, whatif};
+pub use reports::{close, figures, slo};
+pub use syncline_expr::{self as expr, mapping, reading, subscription, text_template};
+pub use syncline_formats::{self as format, schema};
+pub use syncline_model::builtin::{approval, blob, letter, quarantine};
+pub use syncline_model::document::table;
+pub use syncline_model::entity::search;
+pub use syncline_model::people::{sender, triage};
+pub use syncline_model::placement::lease;
+pub use syncline_model::time::{clocks, retry, schedule};
+pub use syncline_model::value::mask;
+pub use syncline_model::{
+    budget, class, decision, document, entity, envelope, hash, id, outbox, ownership, placement, record,
+    time, value,
+};

@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
-use crate::decide::{decide, decide_rejection, is_stranded};
-use crate::decision::{Decision, Rejection, Verdict};
-use crate::document::Reader;
-use crate::entity::State;
-use crate::envelope::{
+use syncline_model::decision::{Decision, Rejection, Verdict};
+use syncline_model::document::Reader;
+use syncline_model::entity::State;
+use syncline_model::envelope::{
     Action, Body, Command, Envelope, Event, Intervention, Outcome, OutcomeClass, TimerFired,
 };
-use crate::id::{EntityId, Epoch};
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
+use crate::decide::{decide, decide_rejection, is_stranded};
 use crate::process::{Process, check, parse};
-use crate::record::{Hash, Record};
-use crate::time::Timestamp;
-use crate::value::Value;
 
 /// Compiles a definition and asserts that it has no mistakes.
 pub(crate) fn process(text: &str) -> Process {

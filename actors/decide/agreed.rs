@@ -2,19 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use syncline_model::builtin::approval::{ApprovedChange, ProposedChange};
+use syncline_model::decision::{Rejection, Verdict};
+use syncline_model::entity::State;
+use syncline_model::envelope::{Body, Intervention};
+use syncline_model::hash::Hash;
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::by_hand::reject;
 use super::evidence::collect_choice_reads;
 use super::{Draft, build_stranded_check};
-use crate::approval::{ApprovedChange, ProposedChange};
-use crate::decision::{Rejection, Verdict};
-use crate::entity::State;
-use crate::envelope::{Body, Intervention};
-use crate::hash::Hash;
-use crate::id::EntityId;
 use crate::process::ahead::Lookahead;
 use crate::process::{Process, Trigger};
-use crate::time::Timestamp;
-use crate::value::Value;
 
 /// The name of the salt in what [`capture_basis`] returns. Values under this name are masked wherever they are shown.
 pub const SALT: &str = "approval_salt";

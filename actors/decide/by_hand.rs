@@ -6,17 +6,19 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::builtin::BUILTIN;
+use syncline_model::decision::{Exception, ExceptionClass, Rejection};
+use syncline_model::envelope::{Body, Intervention, Migration};
+use syncline_model::ownership::{OPERATOR, root};
+use syncline_model::people::sender;
+use syncline_model::value::Value;
+
 use super::{Draft, Payload};
-use crate::decision::{Exception, ExceptionClass, Rejection};
-use crate::envelope::{Body, Intervention, Migration};
-use crate::expr::Expr;
-use crate::field_path::FieldPath;
-use crate::mapping::Mapping;
-use crate::ownership::{OPERATOR, root};
+use crate::process::Trigger;
 use crate::process::ahead::Lookahead;
-use crate::process::{BUILTIN, Trigger};
-use crate::sender;
-use crate::value::Value;
+use crate::process::field_path::FieldPath;
 
 impl<'a> Draft<'a> {
     // ---- fields ----

@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use syncline_model::decision::{Exception, ExceptionClass, Rejection, Verdict};
+use syncline_model::envelope::{Body, Command, Intervention, TakenChoice};
+use syncline_model::people::sender;
+use syncline_model::value::{Entries, Value};
+
 use super::by_hand::{is_empty, reject};
 use super::{Draft, Payload};
-use crate::decision::{Exception, ExceptionClass, Rejection, Verdict};
-use crate::envelope::{Body, Command, Intervention, TakenChoice};
-use crate::field_path::FieldPath;
+use crate::process::field_path::FieldPath;
 use crate::process::form::{ChoiceAction, FormField, HoldChoice, REASON};
 use crate::process::{FieldKind, Hold};
-use crate::sender;
-use crate::value::{Entries, Value};
 
 impl<'a> Draft<'a> {
     /// Takes a choice.

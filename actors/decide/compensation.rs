@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use syncline_model::decision::{Change, Effect, ExceptionClass, Rejection};
+use syncline_model::entity::Step;
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::value::Value;
+
 use super::{Draft, Payload};
-use crate::decision::{Change, Effect, ExceptionClass, Rejection};
-use crate::entity::Step;
-use crate::envelope::{Outcome, OutcomeClass};
 use crate::process::Trigger;
-use crate::value::Value;
 
 /// Number of steps kept per name if they have no undo. Long-lived entities repeat the same steps forever.
 const STEPS_KEPT: usize = 16;
@@ -92,7 +93,7 @@ impl Draft<'_> {
 
     /// Returns the pending effects that must end before the next step is undone: compensating calls, and effects that have an undo. Others,
     /// such as a notice about the cancellation, do not count.
-    fn list_awaited(&self) -> Vec<crate::id::EffectId> {
+    fn list_awaited(&self) -> Vec<syncline_model::id::EffectId> {
         self.state
             .pending
             .values()

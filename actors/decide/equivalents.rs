@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use syncline_model::entity::State;
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
+
 use super::{Draft, build_stranded_check};
-use crate::entity::State;
-use crate::id::EntityId;
 use crate::process::form::ChoiceAction;
 use crate::process::{Process, Trigger};
-use crate::time::Timestamp;
 
 /// A way to continue an instance without naming a choice or a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

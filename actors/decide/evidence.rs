@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::decision::Change;
-use crate::entity::State;
-use crate::ownership::root;
+use syncline_model::decision::Change;
+use syncline_model::entity::State;
+use syncline_model::ownership::root;
+use syncline_model::record::Record;
+
 use crate::process::ahead::Lookahead;
 use crate::process::form::ChoiceAction;
 use crate::process::{Process, Trigger};
-use crate::record::Record;
 
 /// Returns the changes that `records` made to the data behind a choice: the fields that the hold shows, and those that are read when the choice is
 /// taken. `state` is the current one; the records are those after the one that the person saw. O(size of the definition and of the records).

@@ -5,15 +5,16 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Scope;
+use syncline_expr::subscription::{IDS, Subscription};
+use syncline_model::decision::{Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
+use syncline_model::envelope::{Intervention, Outcome, OutcomeClass};
+use syncline_model::hash::Hash;
+use syncline_model::ownership::{PROCESS, SubscriberSync, SyncStatus, root};
+use syncline_model::value::Value;
+
 use super::{Draft, HOPS_MAX, PENDING_MAX, Payload, TriggerResult};
-use crate::decision::{Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
-use crate::envelope::{Intervention, Outcome, OutcomeClass};
-use crate::expr::Scope;
-use crate::hash::Hash;
-use crate::ownership::{PROCESS, SubscriberSync, SyncStatus, root};
 use crate::process::Trigger;
-use crate::subscription::{IDS, Subscription};
-use crate::value::Value;
 
 impl Draft<'_> {
     /// Sends updates to every outdated subscriber and takes the transition for `in_sync` or `out_of_sync`.

@@ -2,20 +2,21 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_model::budget::Budget;
+use syncline_model::decision::Exception;
+use syncline_model::entity::State;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::EntityId;
+use syncline_model::ownership::OPERATOR;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::waiting::build_stranded_check;
 use super::{Draft, Payload};
-use crate::budget::Budget;
-use crate::decision::Exception;
-use crate::entity::State;
-use crate::envelope::Envelope;
-use crate::expr::Expr;
-use crate::field_path::FieldPath;
-use crate::id::EntityId;
-use crate::ownership::OPERATOR;
+use crate::process::field_path::FieldPath;
 use crate::process::form::{ChoiceAction, FormField, FormOption, HoldChoice, OptionSource};
 use crate::process::{FieldKind, Process};
-use crate::time::Timestamp;
-use crate::value::Value;
 
 /// Maximum number of elements of a list that one input shows.
 const ROWS_MAX: usize = 200;

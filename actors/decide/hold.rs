@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_model::decision::{Exception, ExceptionClass, Rejection};
+use syncline_model::value::Value;
+
 use super::{Draft, Payload};
-use crate::decision::{Exception, ExceptionClass, Rejection};
-use crate::expr::Expr;
 use crate::process::{Hold, StateDef};
-use crate::value::Value;
 
 impl Draft<'_> {
     /// Opens the hold of the state just entered.
@@ -86,9 +87,10 @@ struct HoldContent {
 
 #[cfg(test)]
 mod tests {
-    use crate::cases;
-    use crate::document::Reader;
+    use syncline_model::document::Reader;
+
     use crate::process::parse;
+    use crate::rehearse::cases;
 
     const PROCESS: &str = r##"
 process: parcel

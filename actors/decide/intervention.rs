@@ -1,14 +1,16 @@
 //! Interventions: a person retries or resolves an exception.
 
+use syncline_model::builtin::approval::APPROVAL;
+use syncline_model::builtin::letter::ENTITY;
+use syncline_model::decision::{Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
+use syncline_model::envelope::{Action, Body, Intervention, Outcome, OutcomeClass};
+use syncline_model::ownership::OPERATOR;
+use syncline_model::people::triage::TriageChange;
+use syncline_model::value::Value;
+
 use super::by_hand::reject;
 use super::{Draft, Payload, TriggerResult};
-use crate::approval::APPROVAL;
-use crate::decision::{Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
-use crate::envelope::{Action, Body, Intervention, Outcome, OutcomeClass};
-use crate::ownership::OPERATOR;
-use crate::process::{ENTITY, Trigger};
-use crate::triage::TriageChange;
-use crate::value::Value;
+use crate::process::Trigger;
 
 impl Draft<'_> {
     pub(super) fn handle_intervention(&mut self, intervention: &Intervention) -> Result<Verdict, Rejection> {
@@ -186,7 +188,10 @@ impl Draft<'_> {
         self.continue_after_effect()
     }
 
-    pub(super) fn find_deferred(&self, exception: &Exception) -> Option<crate::entity::DeferredMessage> {
+    pub(super) fn find_deferred(
+        &self,
+        exception: &Exception,
+    ) -> Option<syncline_model::entity::DeferredMessage> {
         let id = exception.detail.get("message").and_then(Value::as_text)?;
         self.state.deferred.iter().find(|waiting| &*waiting.id == id).cloned()
     }

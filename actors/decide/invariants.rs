@@ -1,8 +1,8 @@
 //! Invariants that are checked whenever a decision changes an entity.
 
-use crate::decision::{Change, ExceptionClass};
-use crate::entity::State;
-use crate::ownership::SyncStatus;
+use syncline_model::decision::{Change, ExceptionClass};
+use syncline_model::entity::State;
+use syncline_model::ownership::SyncStatus;
 
 /// Checks that `change` fits the state to which it is about to be applied. One that does not was decided wrongly: from then on the
 /// entity's state would differ from the lists in the store, and every later decision would build on that.

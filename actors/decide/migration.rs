@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use syncline_expr::subscription::EFFECT;
+use syncline_model::decision::{Change, ExceptionClass, Rejection, Verdict};
+use syncline_model::envelope::{Body, Migration};
+use syncline_model::time::Timestamp;
+use syncline_model::value::{Entries, SmolStr, Value};
+
 use super::{Draft, MILESTONE, Payload};
-use crate::decision::{Change, ExceptionClass, Rejection, Verdict};
-use crate::envelope::{Body, Migration};
 use crate::process::{Timer, TimerDue};
-use crate::subscription::EFFECT;
-use crate::time::Timestamp;
-use crate::value::{Entries, SmolStr, Value};
 
 impl Draft<'_> {
     pub(super) fn migrate(&mut self, migration: &Migration) -> Result<Verdict, Rejection> {

@@ -1,13 +1,14 @@
-//! Writes fields: directly if no system owns them, otherwise by the rules of [`ownership`](crate::ownership).
+//! Writes fields: directly if no system owns them, otherwise by the rules of [`ownership`](syncline_model::ownership).
 
 use std::sync::Arc;
 
+use syncline_model::decision::{Change, Exception, ExceptionClass, Rejection};
+use syncline_model::envelope::{Body, Intervention};
+use syncline_model::ownership::{ConflictPolicy, OPERATOR, Ownership, WriteDecision, decide_write};
+use syncline_model::people::sender;
+use syncline_model::value::Value;
+
 use super::Draft;
-use crate::decision::{Change, Exception, ExceptionClass, Rejection};
-use crate::envelope::{Body, Intervention};
-use crate::ownership::{ConflictPolicy, OPERATOR, Ownership, WriteDecision, decide_write};
-use crate::sender;
-use crate::value::Value;
 
 impl Draft<'_> {
     /// Writes `value` to `field` on behalf of the current writer.

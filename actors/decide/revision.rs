@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use syncline_model::decision::{Change, Rejection};
+use syncline_model::ownership::{Freshness, classify_revision};
+use syncline_model::value::Value;
+
 use super::{Draft, Payload};
-use crate::decision::{Change, Rejection};
-use crate::ownership::{Freshness, classify_revision};
-use crate::value::Value;
 
 impl Draft<'_> {
     /// Returns true if messages of this type carry a revision.

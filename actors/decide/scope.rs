@@ -2,13 +2,14 @@
 
 use std::sync::{Arc, OnceLock};
 
+use syncline_expr::{LazyValue, LazyVariable, Scope};
+use syncline_model::builtin::letter;
+use syncline_model::entity::Step;
+use syncline_model::envelope::{Body, Command, Event, Outcome};
+use syncline_model::hash::Hash;
+use syncline_model::value::Value;
+
 use super::Draft;
-use crate::entity::Step;
-use crate::envelope::{Body, Command, Event, Outcome};
-use crate::expr::{LazyValue, LazyVariable, Scope};
-use crate::hash::Hash;
-use crate::letter;
-use crate::value::Value;
 
 /// The part of the scope that comes from the message being processed.
 #[derive(Debug, Default)]

@@ -1,13 +1,14 @@
 //! Messages to other entities, sent as effects.
 
+use syncline_expr::Expr;
+use syncline_model::builtin::letter::Letter;
+use syncline_model::decision::{Change, Effect};
+use syncline_model::envelope::{Body, Command, Event};
+use syncline_model::id::EntityId;
+use syncline_model::value::Value;
+
 use super::{Draft, Payload};
-use crate::decision::{Change, Effect};
-use crate::envelope::{Body, Command, Event};
-use crate::expr::Expr;
-use crate::id::EntityId;
-use crate::letter::Letter;
 use crate::process::{LetterContent, SendDef, SendTarget};
-use crate::value::Value;
 
 impl Draft<'_> {
     /// Builds the outbox content of a message to another entity; `input` is the message's data, `item` the list element for which it

@@ -1,9 +1,10 @@
 //! Runs the test cases of the shipped processes, and checks general properties of decisions.
 
-use crate::cases;
-use crate::document::Reader;
+use syncline_model::document::Reader;
+use syncline_model::document::table::Table;
+
 use crate::process::{check, parse};
-use crate::table::Table;
+use crate::rehearse::cases;
 
 mod by_hand;
 mod choice;
@@ -140,9 +141,10 @@ states:
 
 #[test]
 fn an_event_that_takes_too_many_steps_waits_with_an_exception_and_stops_nothing_else() {
-    use crate::decision::Verdict;
+    use syncline_model::decision::Verdict;
+    use syncline_model::value::Value;
+
     use crate::testing::{TestEntity, process};
-    use crate::value::Value;
     let (process, list) =
         (process(COMPARES), |from: i64, to: i64| format!("{:?}", (from..to).collect::<Vec<_>>()));
     let mut stock = TestEntity::new(&process, "1");

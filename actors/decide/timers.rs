@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use syncline_model::decision::{Change, Exception, ExceptionClass, Rejection, Verdict};
+use syncline_model::envelope::{Body, TimerFired};
+use syncline_model::ownership::PROCESS;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::{Draft, MILESTONE, Payload};
-use crate::decision::{Change, Exception, ExceptionClass, Rejection, Verdict};
-use crate::envelope::{Body, TimerFired};
-use crate::ownership::PROCESS;
 use crate::process::parse::read_time;
 use crate::process::{StateDef, Timer, TimerDue};
-use crate::time::Timestamp;
-use crate::value::Value;
 
 impl<'a> Draft<'a> {
     /// Sets the timers of a state that is entered.

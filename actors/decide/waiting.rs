@@ -10,16 +10,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use syncline_model::builtin::approval::APPROVAL;
+use syncline_model::decision::{Change, Ending, Exception, ExceptionClass, Rejection};
+use syncline_model::entity::State;
+use syncline_model::envelope::{Body, Envelope, Intervention, TimerFired};
+use syncline_model::id::EntityId;
+use syncline_model::ownership::OPERATOR;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::{Draft, MILESTONE, Payload};
-use crate::approval::APPROVAL;
-use crate::decision::{Change, Ending, Exception, ExceptionClass, Rejection};
-use crate::entity::State;
-use crate::envelope::{Body, Envelope, Intervention, TimerFired};
-use crate::id::EntityId;
-use crate::ownership::OPERATOR;
 use crate::process::{Process, StateDef, Transition, Trigger};
-use crate::time::Timestamp;
-use crate::value::Value;
 
 /// Maximum time that messages wait for their instance to begin before an exception opens.
 const UNCLAIMED_MAX: Duration = Duration::from_hours(24);

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::ownership::root;
+
 use super::{Hold, Process, StateDef, TimerDue, Transition, Trigger};
-use crate::envelope::OutcomeClass;
-use crate::expr::Expr;
-use crate::mapping::Mapping;
-use crate::ownership::root;
 
 /// Collects the fields and results that a process reads from a step onward.
 #[derive(Debug)]

@@ -4,14 +4,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::builtin::approval::APPROVAL;
+use syncline_model::document::{Place, Problem, Severity, path_of_key, suggest};
+use syncline_model::envelope::OutcomeClass;
+
 use super::{
     EffectDef, FailurePath, FieldKind, OutOfTurn, Process, SendDef, StateDef, TimerDue, Transition, Trigger,
 };
-use crate::approval::APPROVAL;
-use crate::document::{Place, Problem, Severity, path_of_key, suggest};
-use crate::envelope::OutcomeClass;
-use crate::expr::Expr;
-use crate::mapping::Mapping;
 
 mod amount;
 mod close;
@@ -656,7 +657,8 @@ fn list_exits(state: &StateDef) -> impl Iterator<Item = &Transition> {
 
 pub use masks::find_unmasked_copies;
 pub use owners::{check_subscription, list_owners as owners, report_unknown_fields};
-pub use reads::{MemberReads, list_data_reads, list_result_reads};
+pub use reads::{list_data_reads, list_result_reads};
+pub use syncline_expr::reads::MemberReads;
 
 /// Returns the connector operations that a process calls, each with a place. For checks across files.
 pub fn list_calls(process: &Process) -> BTreeMap<(Arc<str>, Arc<str>), Place> {

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::document::Place;
+use syncline_model::value::Value;
+
 use super::{FieldKind, Hold, StateDef, Transition, Trigger};
-use crate::document::Place;
-use crate::expr::Expr;
-use crate::field_path::FieldPath;
-use crate::mapping::Mapping;
-use crate::value::Value;
+use crate::process::field_path::FieldPath;
 
 /// Name of the choice of a hold that declares none.
 pub const TRY_AGAIN: &str = "Try again";

@@ -1,8 +1,9 @@
 //! Types of fields, and conversion of values to them.
 
+use syncline_expr::ValueType;
+use syncline_model::value::Value;
+
 use super::Process;
-use crate::expr::ValueType;
-use crate::value::Value;
 
 /// The type of a field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

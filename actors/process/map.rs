@@ -3,9 +3,10 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use syncline_model::decision::Ending;
+use syncline_model::envelope::OutcomeClass;
+
 use super::{Process, StateDef, Transition, Trigger};
-use crate::decision::Ending;
-use crate::envelope::OutcomeClass;
 
 /// A step of a process, and what can interrupt it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -117,7 +118,8 @@ impl StateDef {
 
 #[cfg(test)]
 mod tests {
-    use crate::document::Reader;
+    use syncline_model::document::Reader;
+
     use crate::process::parse;
 
     /// Renders a map: `step (hold, ~other state)`.

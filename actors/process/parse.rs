@@ -3,23 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use syncline_expr::mapping::Mapping;
+use syncline_expr::{Expr, Names, reading};
+use syncline_model::class::ServiceClass;
+use syncline_model::decision::Ending;
+use syncline_model::document::{Fields, Item, Reader, Spanned, YamlKind, YamlNode};
+use syncline_model::entity::amount::AmountFields;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::id::check_kind;
+use syncline_model::ownership::{ConflictPolicy, Ownership};
+use syncline_model::value::Value;
+use syncline_model::value::mask::Mask;
+
 use super::{
     EffectDef, FailurePath, Field, FieldKind, Hold, MessageDef, Milestone, NAMES, OutOfTurn, Owner, Process,
     ProtectedFields, StateDef, Transition, Trigger,
 };
-use crate::amount::AmountFields;
-use crate::class::ServiceClass;
-use crate::close::CloseRules;
-use crate::decision::Ending;
-use crate::document::{Fields, Item, Reader, Spanned, YamlKind, YamlNode};
-use crate::envelope::OutcomeClass;
-use crate::expr::{Expr, Names};
-use crate::id::check_kind;
-use crate::mapping::Mapping;
-use crate::mask::Mask;
-use crate::ownership::{ConflictPolicy, Ownership};
-use crate::reading;
-use crate::value::Value;
+use crate::process::close::CloseRules;
 
 mod form;
 mod send;

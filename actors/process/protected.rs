@@ -6,11 +6,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::ownership::root;
+
 use super::ahead::Lookahead;
 use super::{Process, StateDef, Transition, Trigger};
-use crate::expr::Expr;
-use crate::mapping::Mapping;
-use crate::ownership::root;
 
 /// The protected fields of a process.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

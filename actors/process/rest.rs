@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use syncline_model::envelope::OutcomeClass;
+
 use super::{FailurePath, Process, StateDef, Transition, Trigger};
-use crate::envelope::OutcomeClass;
 
 impl Process {
     /// Sets [`StateDef::rests`] for each state: true if the state has `waits_for`. If no state of the definition has it, the definition

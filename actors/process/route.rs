@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use syncline_model::decision::Ending;
+use syncline_model::entity::State;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::time::Timestamp;
+
 use super::{Process, StateDef, Trigger};
-use crate::decision::Ending;
-use crate::entity::State;
-use crate::envelope::OutcomeClass;
-use crate::time::Timestamp;
 
 /// A step on an entity's path through its process.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -139,8 +140,9 @@ pub fn list_steps(process: &Process, state: &State, visited: &[(Arc<str>, Timest
 
 #[cfg(test)]
 mod tests {
+    use syncline_model::document::Reader;
+
     use super::*;
-    use crate::document::Reader;
     use crate::process::parse;
 
     const PROCESS: &str = r##"

@@ -23,7 +23,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use syncline_actors::id::{Epoch, SHARDS, ShardId};
+use syncline_model::id::{Epoch, SHARDS, ShardId};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 

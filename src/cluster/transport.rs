@@ -28,8 +28,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use syncline_actors::id::NodeId;
 use syncline_base::clock::SharedClock;
+use syncline_model::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 

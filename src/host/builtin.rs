@@ -1,8 +1,8 @@
 //! The built-in processes: quarantine, polling, reconciliation, notices, approvals, operations, sign-ins, cross-references, the integration that
 //! was applied to all nodes, and what the node reports about itself.
 
-use syncline_actors::document::Reader;
 use syncline_actors::process::{Catalog, Process, check, parse};
+use syncline_model::document::Reader;
 
 /// The kind of the entities that poll sources: `poll/<source>`.
 pub const POLL: &str = "poll";
@@ -61,9 +61,9 @@ pub fn add_builtin(catalog: &mut Catalog) {
 
 #[cfg(test)]
 mod tests {
-    use syncline_actors::approval::APPROVAL;
     use syncline_actors::cases;
-    use syncline_actors::letter::XREF;
+    use syncline_model::builtin::approval::APPROVAL;
+    use syncline_model::builtin::letter::XREF;
 
     use super::*;
 

@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock};
 use ractor::ActorRef;
-use syncline_actors::id::{EntityId, SHARDS, ShardId};
-use syncline_actors::lease;
 use syncline_actors::process::Catalog;
-use syncline_actors::search::SearchFields;
 use syncline_base::clock::{Moment, SharedClock};
 use syncline_base::deliver::DeliverError;
 use syncline_base::telemetry::trace::{self, SpanRole};
 use syncline_journal::{self as journal, EntityStore};
+use syncline_model::entity::search::SearchFields;
+use syncline_model::id::{EntityId, SHARDS, ShardId};
+use syncline_model::placement::lease;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 

@@ -1,8 +1,8 @@
 //! Process definitions that running instances need but that no file has any more. The store keeps the text of each version ever used.
 
-use syncline_actors::document::Reader;
 use syncline_actors::process::{Catalog, parse};
 use syncline_journal::{EntityStore, Error};
+use syncline_model::document::Reader;
 
 /// Adds the stored definitions that `catalog` lacks. Logs an alarm for a text that this version of the program cannot read; its instances
 /// wait.

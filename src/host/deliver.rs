@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::NodeId;
 use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
+use syncline_model::envelope::Envelope;
+use syncline_model::id::NodeId;
 
 use super::Host;
 use super::core::Core;

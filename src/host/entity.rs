@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use ractor::actor::messages::BoxedState;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::{EntityId, Epoch};
 use syncline_base::deliver::{DeliverError, Reply};
 use syncline_base::telemetry::trace::{self, SpanRole, TraceSpan};
+use syncline_model::envelope::Envelope;
+use syncline_model::id::{EntityId, Epoch};
 use tokio::time::Instant;
 
 use super::core::Core;

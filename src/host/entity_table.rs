@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
 use ractor::ActorRef;
-use syncline_actors::entity::State;
-use syncline_actors::id::{EntityId, Epoch};
-use syncline_actors::record::Hash;
 use syncline_base::deliver::{DeliverError, InFlightLimit};
+use syncline_model::entity::State;
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::record::Hash;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Duration, Instant};
 

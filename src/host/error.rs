@@ -1,8 +1,8 @@
 //! The host's errors. Those of messages are [`DeliverError`]s.
 
-use syncline_actors::id::EntityId;
 use syncline_base::deliver::DeliverError;
 use syncline_journal as journal;
+use syncline_model::id::EntityId;
 
 /// The reason why a host cannot start. Nothing was started.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -20,18 +20,18 @@ use std::time::Duration;
 
 use ractor::{Actor as _, ActorRef};
 use syncline_actors::decide::decide;
-use syncline_actors::decision::{Decision, Rejection};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::{EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::placement::{Region, Regions};
 use syncline_actors::process::{Catalog, Process};
-use syncline_actors::record::Record;
 use syncline_base::clock::{Moment, SharedClock};
 use syncline_base::codec;
 use syncline_base::deliver::DeliverError;
 use syncline_base::opaque::Opaque;
 use syncline_journal::{EntityStore, Grant};
+use syncline_model::decision::{Decision, Rejection};
+use syncline_model::entity::State;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
+use syncline_model::placement::{Region, Regions};
+use syncline_model::record::Record;
 use tokio::sync::oneshot;
 
 mod builtin;
@@ -49,7 +49,6 @@ mod permits;
 mod pipeline;
 mod quarantine;
 mod shard;
-pub mod stream;
 mod tally;
 pub mod timer;
 
@@ -60,7 +59,8 @@ use self::message::ShardMessage;
 pub use builtin::{BALANCE, DEPLOYMENT, NOTICE, POLL, RECONCILE, UPKEEP, add_builtin};
 pub use error::Error;
 pub use observer::{HostObserver, HostStats, KindStats, NoopObserver, WorkHints};
-pub use syncline_actors::outbox::QUARANTINE;
+pub use syncline_actors::stream;
+pub use syncline_model::outbox::QUARANTINE;
 pub use tally::{is_received, source_label};
 
 /// The settings of a host. Every limit holds for the whole node unless it says otherwise.

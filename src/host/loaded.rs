@@ -5,25 +5,25 @@ use std::sync::atomic::Ordering;
 
 use syncline_actors::activity;
 use syncline_actors::decide::{decide_rejection, reject_undecidable};
-use syncline_actors::decision::{Answer, BusinessKey, Change, Decision, Rejection, Verdict};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::{Body, Envelope};
 use syncline_actors::figures::list_counters;
-use syncline_actors::id::{EffectId, EntityId, Epoch};
 use syncline_actors::inbox::add_context;
-use syncline_actors::outbox::RowChanges;
 use syncline_actors::process::Process;
-use syncline_actors::quarantine::POISON;
-use syncline_actors::record::{Hash, Record};
-use syncline_actors::search::IndexEntry;
-use syncline_actors::subscription::IDS;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::codec;
 use syncline_base::deliver::{DeliverError, InFlightLimit, Reply};
+use syncline_expr::subscription::IDS;
 use syncline_journal::{
     self as journal, Append, AppendResult, DedupKey, EntitySnapshot, History, StoredHistory,
 };
+use syncline_model::builtin::quarantine::POISON;
+use syncline_model::decision::{Answer, BusinessKey, Change, Decision, Rejection, Verdict};
+use syncline_model::entity::State;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::envelope::{Body, Envelope};
+use syncline_model::id::{EffectId, EntityId, Epoch};
+use syncline_model::outbox::RowChanges;
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 use tokio::time::Instant;
 
 use super::core::Core;
@@ -434,7 +434,7 @@ fn is_refusal(record: &Record) -> bool {
     matches!(record.answer.verdict, Verdict::Rejected(_))
 }
 
-fn find_ending(record: &Record) -> Option<syncline_actors::decision::Ending> {
+fn find_ending(record: &Record) -> Option<syncline_model::decision::Ending> {
     record.changes.iter().find_map(|change| match change {
         Change::Ended { ending } => Some(*ending),
         _ => None,

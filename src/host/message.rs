@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::EntityId;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
+use syncline_model::entity::State;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::EntityId;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::permits::Permit;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
-use syncline_actors::id::{Epoch, ShardId};
 use syncline_base::clock::Moment;
 use syncline_journal::{self as journal, Grant};
+use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::oneshot;
 
 use super::core::Core;

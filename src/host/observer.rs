@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use syncline_actors::decision::{Answer, Ending, Exception};
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
-use syncline_actors::outbox::{ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::record::Record;
 use syncline_base::deliver::{DeliverError, Priority};
+use syncline_model::decision::{Answer, Ending, Exception};
+use syncline_model::envelope::Envelope;
+use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
+use syncline_model::outbox::{ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::record::Record;
 
 /// Receives new work as soon as it is durable, so that a worker need not wait for its next poll of the store. Must not block.
 ///

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use syncline_actors::class::Latency;
 use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, limit_room};
+use syncline_model::class::Latency;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Divisor: the pools for work that can wait are this many times smaller.
@@ -122,7 +122,7 @@ impl Permits {
 
 #[cfg(test)]
 mod tests {
-    use syncline_actors::class::{Criticality, ServiceClass};
+    use syncline_model::class::{Criticality, ServiceClass};
 
     use super::*;
 

@@ -10,14 +10,14 @@
 use std::sync::Arc;
 
 use syncline_actors::decide::decide_rejection;
-use syncline_actors::decision::{Change, Rejection};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::Epoch;
-use syncline_actors::outbox::RowChanges;
-use syncline_actors::record::{Hash, Record};
 use syncline_base::telemetry::trace::{self, TraceContext};
 use syncline_journal::{self as journal, Append, AppendResult};
+use syncline_model::decision::{Change, Rejection};
+use syncline_model::entity::State;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::Epoch;
+use syncline_model::outbox::RowChanges;
+use syncline_model::record::{Hash, Record};
 use tokio::time::Instant;
 
 use super::core::Core;

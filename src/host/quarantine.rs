@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use syncline_actors::decision::{Answer, Rejection, Verdict};
-use syncline_actors::id::EntityId;
-use syncline_actors::outbox::QUARANTINE;
-use syncline_actors::quarantine::{POISON, QuarantinedMessage};
 use syncline_base::deliver::{DeliverError, Priority, Reply};
+use syncline_model::builtin::quarantine::{POISON, QuarantinedMessage};
+use syncline_model::decision::{Answer, Rejection, Verdict};
+use syncline_model::id::EntityId;
+use syncline_model::outbox::QUARANTINE;
 
 use super::core::Core;
 use super::entity_table::Route;

@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use ractor::actor::messages::BoxedState;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
-use syncline_actors::id::{EntityId, Epoch, ShardId};
 use syncline_base::deliver::DeliverError;
+use syncline_model::id::{EntityId, Epoch, ShardId};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::Duration;
 

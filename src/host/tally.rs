@@ -1,12 +1,12 @@
 //! Counters for the balance of received messages, written in the same append as the record that they count.
 
-use syncline_actors::decision::{Change, Verdict};
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::LETTER_PREFIX;
-use syncline_actors::outbox::BalanceCounter;
-use syncline_actors::record::Record;
 use syncline_base::codec;
 use syncline_base::deliver::DeliverError;
+use syncline_model::decision::{Change, Verdict};
+use syncline_model::envelope::Envelope;
+use syncline_model::id::LETTER_PREFIX;
+use syncline_model::outbox::BalanceCounter;
+use syncline_model::record::Record;
 
 use super::QUARANTINE;
 use super::core::Core;
@@ -76,11 +76,11 @@ impl LoadedEntity {
 
 #[cfg(test)]
 mod tests {
-    use syncline_actors::envelope::{Body, Event};
-    use syncline_actors::id::{EffectId, EntityId};
-    use syncline_actors::letter;
-    use syncline_actors::time::Timestamp;
-    use syncline_actors::value::Value;
+    use syncline_model::builtin::letter;
+    use syncline_model::envelope::{Body, Event};
+    use syncline_model::id::{EffectId, EntityId};
+    use syncline_model::time::Timestamp;
+    use syncline_model::value::Value;
 
     use super::*;
 

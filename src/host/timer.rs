@@ -8,14 +8,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use syncline_actors::envelope::{Body, Envelope, TimerFired};
-use syncline_actors::id::EntityId;
-use syncline_actors::outbox::TimerRow;
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver, Priority};
 use syncline_base::telemetry::trace;
 use syncline_journal::TimerStore;
+use syncline_model::envelope::{Body, Envelope, TimerFired};
+use syncline_model::id::EntityId;
+use syncline_model::outbox::TimerRow;
+use syncline_model::time::Timestamp;
 use tokio::sync::Notify;
 
 /// The source of timers' messages.

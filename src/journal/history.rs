@@ -1,9 +1,9 @@
 //! Rebuilds an entity's state from stored data, checking that each record follows the one before.
 
-use syncline_actors::entity::State;
-use syncline_actors::id::{EntityId, Epoch};
-use syncline_actors::record::{Hash, Record};
 use syncline_base::codec;
+use syncline_model::entity::State;
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::record::{Hash, Record};
 
 use super::{EntitySnapshot, StoredHistory};
 

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use syncline_actors::id::EntityId;
-use syncline_actors::search::IndexEntry;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::EntityId;
 
 use crate::{Error, keys, rows};
 

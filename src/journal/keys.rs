@@ -4,8 +4,8 @@
 //! endian; times are shifted to be unsigned. Ids contain no control characters, so a zero byte ends them; free text is preceded by its
 //! length.
 
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::time::Timestamp;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::time::Timestamp;
 
 /// Returns `order/SO-1001\0`. Keys sort like [`EntityId`], because `/` is below every character that a kind may contain.
 pub(super) fn entity(entity: &EntityId) -> Vec<u8> {

@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use syncline_actors::decision::Answer;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-pub use syncline_actors::outbox::ExceptionFilter;
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, RowChanges, TimerRow};
-use syncline_actors::record::Hash;
-use syncline_actors::search::IndexEntry;
-use syncline_actors::sender;
-use syncline_actors::time::Timestamp;
+use syncline_model::decision::Answer;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+pub use syncline_model::outbox::ExceptionFilter;
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, RowChanges, TimerRow};
+use syncline_model::people::sender;
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 use tokio::sync::mpsc;
 
 mod history;

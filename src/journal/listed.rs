@@ -1,6 +1,6 @@
 //! Builds a list of exceptions: rows that match a filter, up to its limits in number and bytes.
 
-use syncline_actors::outbox::ExceptionRow;
+use syncline_model::outbox::ExceptionRow;
 
 use super::ExceptionFilter;
 

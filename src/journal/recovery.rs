@@ -20,7 +20,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::join_all;
 use parking_lot::MutexGuard;
-use syncline_actors::id::{Epoch, ShardId};
+use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 

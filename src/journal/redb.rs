@@ -16,10 +16,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::time::Timestamp;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 

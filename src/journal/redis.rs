@@ -17,11 +17,11 @@ use futures::future::{join_all, try_join_all};
 use parking_lot::Mutex;
 use redis::{Cmd, Value};
 use secrecy::SecretString;
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, SHARDS, ShardId};
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::{SharedClock, SystemClock};
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, SHARDS, ShardId};
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::time::Timestamp;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

@@ -1,12 +1,12 @@
 //! Stored values: a few fixed bytes that the writer needs without decoding, followed by frames that only readers decode.
 
-use syncline_actors::class::Latency;
-use syncline_actors::decision::Answer;
-use syncline_actors::id::EntityId;
-use syncline_actors::outbox::{AttemptProgress, OutboxRow, TimerRow};
-use syncline_actors::record::Hash;
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::class::Latency;
+use syncline_model::decision::Answer;
+use syncline_model::id::EntityId;
+use syncline_model::outbox::{AttemptProgress, OutboxRow, TimerRow};
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 
 use crate::{Append, EntitySnapshot, Error, JournalHead, keys};
 

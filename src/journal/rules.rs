@@ -1,7 +1,7 @@
 //! Checks and changes of stored values that are the same in every store: notes, call-offs, attempt progress and process definitions.
 
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::time::Timestamp;
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::time::Timestamp;
 
 use crate::{Error, NOTE_KEY_MAX, NOTE_MAX, NOTES_MAX};
 

@@ -1,10 +1,9 @@
 //! Events of streams in the outbox. They are written in the same append as their record, like effects, but their entity does not wait for
 //! them: they are in no record and no state, and leave the outbox through [`OutboxStore::remove_event`](crate::OutboxStore::remove_event).
 
-use syncline_actors::id::EffectId;
+use syncline_model::id::EffectId;
 
-/// The number of the first event of a record. Its effects have lower numbers. Stored, so never change it.
-pub const FIRST_EVENT: u16 = 10_000;
+pub use syncline_model::outbox::FIRST_EVENT;
 
 /// Returns true if the row of the outbox with this id is an event of a stream.
 pub fn is_event(id: EffectId) -> bool {

@@ -1,12 +1,13 @@
 //! Tests values entered by hand, steps that need a second person, and field types, with cases as users write them.
 
+use syncline_model::decision::{Rejection, Verdict};
+use syncline_model::document::Reader;
+use syncline_model::envelope::{Action, Migration};
+use syncline_model::value::Value;
+
 use super::{hold, load};
-use crate::decision::{Rejection, Verdict};
-use crate::document::Reader;
-use crate::envelope::{Action, Migration};
 use crate::process::{Process, check, parse};
 use crate::testing::TestEntity;
-use crate::value::Value;
 
 const PAYOUT: &str = r##"
 process: payout

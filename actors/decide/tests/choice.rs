@@ -1,11 +1,12 @@
 //! Tests forms and choices of holds, with cases as users write them.
 
+use syncline_model::decision::{Rejection, Verdict};
+use syncline_model::envelope::{Action, TakenChoice};
+use syncline_model::value::Value;
+
 use super::{hold, load};
 use crate::decide::{build_form, find_changed};
-use crate::decision::{Rejection, Verdict};
-use crate::envelope::{Action, TakenChoice};
 use crate::testing::{TestEntity, problems};
-use crate::value::Value;
 
 const CLAIM: &str = r##"
 process: claim

@@ -180,7 +180,7 @@ fn an_answer_is_not_kept_where_only_the_owner_may_write() {
     // value dropped.
     let process = person().replace("keep: {email: \"result.email\"}", "keep: {limit: \"result.limit\"}");
     let problems: Vec<_> = {
-        let reader = crate::document::Reader::default();
+        let reader = syncline_model::document::Reader::default();
         let node = reader.read("p.yaml", &process).expect("reads");
         let process = crate::process::parse::parse(&node, &process, &reader).expect("compiles");
         check::check(&process).iter().map(ToString::to_string).collect()
@@ -239,7 +239,7 @@ fn mistakes_about_owners_are_told() {
         let text = person();
         assert!(text.contains(from), "{from}");
         let text = text.replacen(from, to, 1);
-        let reader = crate::document::Reader::default();
+        let reader = syncline_model::document::Reader::default();
         let node = reader.read("p.yaml", &text).expect("reads");
         let process = crate::process::parse::parse(&node, &text, &reader);
         process.iter().flat_map(check::check).for_each(|problem| reader.note(problem));

@@ -1,9 +1,10 @@
 //! Tests messages between entities: what is sent, what the receiver gets, and mistakes in definitions.
 
+use syncline_model::document::Reader;
+
 use super::load;
-use crate::cases;
-use crate::document::Reader;
 use crate::process::parse;
+use crate::rehearse::cases;
 
 const BADGE: &str = include_str!("send/badge.yaml");
 const CASES: &str = include_str!("send/badge.test.yaml");

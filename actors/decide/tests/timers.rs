@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
+use syncline_model::decision::{Change, Decision, Rejection};
+use syncline_model::document::Reader;
+use syncline_model::entity::State;
+use syncline_model::envelope::{Action, Body, Envelope, Event, Intervention, TimerFired};
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::load;
-use crate::cases;
 use crate::decide::decide;
-use crate::decision::{Change, Decision, Rejection};
-use crate::document::Reader;
-use crate::entity::State;
-use crate::envelope::{Action, Body, Envelope, Event, Intervention, TimerFired};
-use crate::id::{EntityId, Epoch};
 use crate::process::{Process, parse};
-use crate::record::{Hash, Record};
-use crate::time::Timestamp;
-use crate::value::Value;
+use crate::rehearse::cases;
 
 const LEASE: &str = include_str!("timers/lease.yaml");
 const CASES: &str = include_str!("timers/lease.test.yaml");

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use syncline_model::decision::{Change, ExceptionClass, Verdict};
+use syncline_model::envelope::Action;
+use syncline_model::value::Value;
+
 use crate::decide::{build_stranded_check, is_unclaimed};
-use crate::decision::{Change, ExceptionClass, Verdict};
-use crate::envelope::Action;
 use crate::testing::{TestEntity, problems, process};
-use crate::value::Value;
 
 const BOOKING: &str = r##"
 process: booking

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use syncline_model::decision::{Change, ExceptionClass, Rejection, Verdict, exception_number};
+use syncline_model::envelope::{Action, Body, Event, Outcome, OutcomeClass};
+use syncline_model::outbox::RowChanges;
+use syncline_model::value::Value;
+
 use super::hold;
 use crate::decide::{build_stranded_check, is_stranded, list_recovery_options, reject_undecidable};
-use crate::decision::{Change, ExceptionClass, Rejection, Verdict, exception_number};
-use crate::envelope::{Action, Body, Event, Outcome, OutcomeClass};
-use crate::outbox::RowChanges;
 use crate::process::Process;
 use crate::testing::{TestEntity, json, process};
-use crate::value::Value;
 
 const PARCEL: &str = r##"
 process: parcel
@@ -211,7 +212,10 @@ fn an_outcome_that_nobody_can_decide_upon_is_a_dead_letter() {
     let decision =
         reject_undecidable(&process, &parcel.state, &envelope, Rejection::Expression("a panic".into()));
     let mut state = parcel.state.clone();
-    decision.changes.iter().for_each(|change| crate::entity::apply(&mut state, change, 2, parcel.now));
+    decision
+        .changes
+        .iter()
+        .for_each(|change| syncline_model::entity::apply(&mut state, change, 2, parcel.now));
     assert!(state.pending.is_empty());
     assert!(!is_stranded(&process, &state));
     let open = state.exceptions.values().next().expect("a person looks");
@@ -254,7 +258,7 @@ fn a_hold_that_an_older_program_let_vanish_comes_back() {
 #[test]
 fn in_a_definition_without_waits_for_instances_rest_where_only_a_message_leads_on() {
     let text = PARCEL.replace("    waits_for: [parcel.noted]\n", "");
-    let reader = crate::document::Reader::default();
+    let reader = syncline_model::document::Reader::default();
     let node = reader.read("old.yaml", &text).expect("it reads");
     let process = crate::process::parse::parse(&node, &text, &reader).expect("it compiles");
     let rests: Vec<&str> =

@@ -1,7 +1,8 @@
 //! Checks `close:`, whose sums every viewer sees.
 
+use syncline_expr::Expr;
+
 use super::ProcessChecker;
-use crate::expr::Expr;
 
 impl ProcessChecker<'_> {
     pub(super) fn check_close(&mut self) {

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Expr;
+use syncline_model::decision::Ending;
+use syncline_model::document::{path_of_key, suggest};
+use syncline_model::ownership::root;
+
 use super::{FIELDS_ONLY, ProcessChecker, find_unmasked_copies, list_data_reads};
-use crate::decision::Ending;
-use crate::document::{path_of_key, suggest};
-use crate::expr::Expr;
-use crate::ownership::root;
 use crate::process::ahead::Lookahead;
 use crate::process::form::{ChoiceAction, FormField, HoldChoice, OptionSource, REASON};
 use crate::process::{FieldKind, Hold, StateDef, Transition, Trigger};

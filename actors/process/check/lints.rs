@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use syncline_expr::mapping::Mapping;
+use syncline_expr::subscription::IDS;
+use syncline_expr::{Expr, Scope};
+use syncline_model::document::path_of_key;
+use syncline_model::envelope::OutcomeClass;
+
 use super::{ProcessChecker, list_exits};
-use crate::document::path_of_key;
-use crate::envelope::OutcomeClass;
-use crate::expr::{Expr, Scope};
-use crate::mapping::Mapping;
 use crate::process::{FailurePath, FieldKind, Hold, StateDef, Timer, TimerDue, Transition, Trigger};
-use crate::subscription::IDS;
 
 impl<'p> ProcessChecker<'p> {
     pub(super) fn run_lints(&mut self) {
@@ -201,7 +202,7 @@ impl<'p> ProcessChecker<'p> {
     }
 
     /// Returns the first place that reads a field.
-    fn find_reader(&self, field: &str) -> Option<(crate::document::Place, String)> {
+    fn find_reader(&self, field: &str) -> Option<(syncline_model::document::Place, String)> {
         let process = self.process;
         let reads = |references: Vec<Vec<String>>| {
             references.iter().any(|path| path[0] == *process.name && path.get(1).is_some_and(|f| f == field))

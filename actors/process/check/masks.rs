@@ -1,8 +1,9 @@
 //! Checks that masked fields are not copied to unmasked names or into texts, where they would be shown in full.
 
+use syncline_expr::Expr;
+use syncline_model::document::Place;
+
 use super::ProcessChecker;
-use crate::document::Place;
-use crate::expr::Expr;
 use crate::process::{Hold, Process};
 
 impl ProcessChecker<'_> {

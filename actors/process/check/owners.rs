@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use syncline_expr::mapping::Mapping;
+use syncline_expr::subscription::{EFFECT, IDS, Subscription};
+use syncline_model::document::{Place, Problem};
+use syncline_model::ownership::{ConflictPolicy, PROCESS};
+
 use super::ProcessChecker;
-use crate::document::{Place, Problem};
-use crate::mapping::Mapping;
-use crate::ownership::{ConflictPolicy, PROCESS};
 use crate::process::{FieldKind, Process, Transition, Trigger};
-use crate::subscription::{EFFECT, IDS, Subscription};
 
 impl ProcessChecker<'_> {
     pub(super) fn check_owners(&mut self) {

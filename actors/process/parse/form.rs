@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use syncline_expr::mapping::Mapping;
+use syncline_expr::reading;
+use syncline_model::document::{Fields, Item, Spanned, YamlKind};
+
 use super::{KINDS, ProcessParser, read_names};
-use crate::document::{Fields, Item, Spanned, YamlKind};
-use crate::field_path::FieldPath;
-use crate::mapping::Mapping;
+use crate::process::field_path::FieldPath;
 use crate::process::form::{ChoiceAction, FormField, FormOption, HoldChoice, OptionSource};
 use crate::process::{Field, FieldKind};
-use crate::reading;
 
 /// The number of types that can be typed into an input: the first of [`KINDS`].
 const TYPED: usize = 3;

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use syncline_expr::{Names, reading};
+use syncline_model::builtin::letter::ENTITY;
+use syncline_model::document::{Fields, Item, Spanned};
+
 use super::ProcessParser;
-use crate::document::{Fields, Item, Spanned};
-use crate::expr::Names;
-use crate::process::{ENTITY, LetterContent, SendDef, SendTarget};
-use crate::reading;
+use crate::process::{LetterContent, SendDef, SendTarget};
 
 /// The correct form, shown as the fix for a mistake.
 const FORM: &str =

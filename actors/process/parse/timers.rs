@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use syncline_expr::{Expr, Scope, reading};
+use syncline_model::document::{Fields, Item, Spanned, parse_duration};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
+
 use super::{NamedEntries, ProcessParser};
-use crate::document::{Fields, Item, Spanned, parse_duration};
-use crate::expr::{Expr, Scope};
 use crate::process::{Timer, TimerDue};
-use crate::reading;
-use crate::time::Timestamp;
-use crate::value::Value;
 
 /// Shortest interval of an `every` timer; each firing writes a record.
 const EVERY_MIN: Duration = Duration::from_secs(1);

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 
-use syncline_actors::time::Timestamp;
 use syncline_base::secret::private;
+use syncline_model::time::Timestamp;
 
 use super::Error;
 

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use bytes::BufMut as _;
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 
 use super::Error;
 use super::seal::NAME_MAX;

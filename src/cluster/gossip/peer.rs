@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 
 /// Identifies a process of a node: first by boot number, then by how often it rejoined. The greatest is the current one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]

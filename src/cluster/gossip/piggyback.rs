@@ -8,7 +8,7 @@ use std::sync::Arc;
 use bytes::BufMut as _;
 use foca::{BroadcastHandler, Invalidates};
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::{Epoch, NodeId, SHARDS, ShardId};
+use syncline_model::id::{Epoch, NodeId, SHARDS, ShardId};
 
 use super::card::NodeCard;
 use super::peer::SwimPeer;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::id::{Epoch, ShardId};
+use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 

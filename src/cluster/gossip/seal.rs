@@ -14,7 +14,7 @@
 use chacha20poly1305::aead::{Aead as _, KeyInit as _, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 
 use super::key::{KeyId, KeyRing};
 use super::window::{ReplayWindows, SenderProcess};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use foca::{AccumulatingRuntime, Foca, OwnedNotification, PeriodicParams, State, Timer};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use syncline_actors::id::{Epoch, NodeId, ShardId};
+use syncline_model::id::{Epoch, NodeId, ShardId};
 use tokio::time::Instant;
 
 use super::card::{GossipMember, GossipMembers, NodeCard};

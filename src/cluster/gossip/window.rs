@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 
 /// Number of datagrams to remember. One that is further behind the newest counts as a replay.
 const WIDTH: u64 = 128;

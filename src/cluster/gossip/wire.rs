@@ -6,7 +6,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use bytes::{Buf, BufMut};
 use foca::{Header, Member, Message, State};
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 
 use super::peer::{Incarnation, SwimPeer};
 use super::seal::NAME_MAX;

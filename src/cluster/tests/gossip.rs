@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use syncline_actors::id::{Epoch, ShardId};
 use syncline_cluster::gossip::{Gossip, GossipConfig, NodeCard, Seed};
+use syncline_model::id::{Epoch, ShardId};
 
 mod net;
 mod world;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 use tokio::sync::watch;
 
 use super::bounds::Bounds;

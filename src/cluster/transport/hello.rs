@@ -12,7 +12,7 @@
 use std::fmt;
 
 use bytes::{Buf, BufMut as _, BytesMut};
-use syncline_actors::id::NodeId;
+use syncline_model::id::NodeId;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 
 const MAGIC: [u8; 4] = *b"SYNT";

@@ -20,8 +20,8 @@ use rustls::pki_types::{CertificateDer, DnsName, PrivateKeyDer, ServerName, Unix
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
 use rustls::time_provider::TimeProvider;
 use rustls::{CertificateError, ClientConfig, RootCertStore, ServerConfig};
-use syncline_actors::id::NodeId;
 use syncline_base::clock::SharedClock;
+use syncline_model::id::NodeId;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// The paths of a node's certificate, its key and the cluster's authorities, all in PEM.

@@ -12,24 +12,24 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::document::Reader;
-use syncline_actors::entity::State;
-use syncline_actors::envelope::{
-    Action, Body, Command, Envelope, Event, Evidence, Intervention, Migration, Outcome, OutcomeClass,
-    RawBytes, TimerFired,
-};
-use syncline_actors::id::{EntityId, NodeId, ShardId};
-use syncline_actors::outbox::RowChanges;
 use syncline_actors::process::{Catalog, Process, parse};
-use syncline_actors::record::{Hash, Record};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::clock::{SharedClock, TokioClock};
 use syncline_base::codec;
 use syncline_base::deliver::Priority;
 use syncline_host::{Host, HostConfig, HostDeps, NoopObserver};
 use syncline_journal::{Append, DedupKey, EntitySnapshot, EntityStore as _};
 use syncline_journal_memory::MemoryJournal;
+use syncline_model::document::Reader;
+use syncline_model::entity::State;
+use syncline_model::envelope::{
+    Action, Body, Command, Envelope, Event, Evidence, Intervention, Migration, Outcome, OutcomeClass,
+    RawBytes, TimerFired,
+};
+use syncline_model::id::{EntityId, NodeId, ShardId};
+use syncline_model::outbox::RowChanges;
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 const BEGIN: Timestamp = Timestamp(1_764_000_000_000);
 
@@ -164,7 +164,7 @@ fn variant(of: &str, value: &impl std::fmt::Debug) -> String {
 
 #[test]
 fn the_golden_journal_contains_every_stored_form() {
-    use syncline_actors::decision::{Change, Verdict};
+    use syncline_model::decision::{Change, Verdict};
     let mut seen = BTreeSet::new();
     for record in read_frames().iter().flat_map(records) {
         seen.insert(variant("Body", &record.envelope.body));

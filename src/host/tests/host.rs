@@ -8,18 +8,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::join_all;
 use syncline_actors::decide::decide;
-use syncline_actors::decision::{Answer, Rejection, Verdict};
-use syncline_actors::document::Reader;
-use syncline_actors::entity::State;
-use syncline_actors::envelope::{Action, Body, Command, Envelope, Event, Evidence, Intervention, RawBytes};
-use syncline_actors::id::{EntityId, NodeId, ShardId};
-use syncline_actors::outbox::RowChanges;
-use syncline_actors::placement::{Region, Regions};
 use syncline_actors::process::{Catalog, parse};
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::record::Hash;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::clock::{Clock, SharedClock, TokioClock};
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver, DeliverError, InFlightLimit, Priority, Reply};
@@ -29,6 +18,17 @@ use syncline_journal::{
     Append, EntityStore as _, ExceptionFilter, OperationsStore as _, SharedJournal, TimerStore as _,
 };
 use syncline_journal_memory::{FaultAction, MemoryJournal, WriteAudit, WrittenRecord};
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::decision::{Answer, Rejection, Verdict};
+use syncline_model::document::Reader;
+use syncline_model::entity::State;
+use syncline_model::envelope::{Action, Body, Command, Envelope, Event, Evidence, Intervention, RawBytes};
+use syncline_model::id::{EntityId, NodeId, ShardId};
+use syncline_model::outbox::RowChanges;
+use syncline_model::placement::{Region, Regions};
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 mod runs;
 

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::{EntityId, Epoch, NodeId, ShardId};
 use syncline_journal::{Append, AppendResult, Error, Grant, ShardOwnership};
+use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
 use tokio::time::Instant;
 
 use super::store::MemoryStore;

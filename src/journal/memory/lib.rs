@@ -12,17 +12,17 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::record::Hash;
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
 use syncline_journal::share::{Share, ShareRequest};
 use syncline_journal::{
     Append, AppendResult, CompactionCounts, DedupKey, EntitySnapshot, EntityStore, Error, ExceptionFilter,
     Grant, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth, ShardOwnership, StoredHistory,
     TimerStore,
 };
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
 mod group;

@@ -4,12 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use syncline_actors::decision::Answer;
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, RowChanges, TimerRow};
-use syncline_actors::record::Hash;
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
 use syncline_journal::listed::ExceptionListBuilder;
 use syncline_journal::rules::{
     call_off, check_note, definition_changed_error, merge_progress, too_many_notes_error,
@@ -19,6 +13,12 @@ use syncline_journal::{
     Append, AppendResult, CompactionCounts, DedupKey, EntitySnapshot, Error, ExceptionFilter, Grant,
     IndexRow, JournalHead, NOTES_MAX, QueueDepth, ShardOwnership, StoredHistory,
 };
+use syncline_model::decision::Answer;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, RowChanges, TimerRow};
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 
 use super::{WriteAudit, WrittenRecord};
 

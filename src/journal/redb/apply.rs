@@ -1,9 +1,9 @@
 //! The journal's write operations on redb. Several calls may share one group; each makes all its checks before it writes.
 
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::record::Hash;
-use syncline_actors::time::Timestamp;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 
 use super::TransactionFailure;
 use super::prepared::{DedupRow, EffectRow, PreparedAppend};

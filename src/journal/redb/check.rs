@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
-use syncline_actors::entity::State;
-use syncline_actors::id::{EffectId, EntityId};
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::entity::State;
+use syncline_model::id::{EffectId, EntityId};
+use syncline_model::time::Timestamp;
 
 use super::TransactionFailure;
 use super::layers::{StoreView, TableView};
@@ -423,7 +423,7 @@ fn check_row(tables: &CheckedTables<'_>, name: TableName, key: &[u8], value: &[u
             is_in_other(&key[8.min(key.len())..], &|value| keys::read_time(value).map(|(at, _)| at) == due)?
         }
         TableName::Exceptions => {
-            let read: Result<syncline_actors::outbox::ExceptionRow, _> =
+            let read: Result<syncline_model::outbox::ExceptionRow, _> =
                 codec::decode(FrameSchema::ExceptionRow, value);
             read.map_err(|_unread| damaged("an exception"))?.id().as_bytes() == key
         }

@@ -14,10 +14,10 @@ use ::redb::{
     TableHandle as _,
 };
 use parking_lot::RwLock;
-use syncline_actors::id::SHARDS;
 use syncline_base::clock;
 use syncline_base::secret::private;
 use syncline_base::telemetry::sample::sampled;
+use syncline_model::id::SHARDS;
 
 use super::backup::BackupView;
 use super::control::{ControlFile, ControlFileState, ExpectedFiles, control_path, find_mismatch};

@@ -1,9 +1,9 @@
 //! Encodes appends in advance, so that the writing thread only moves bytes.
 
-use syncline_actors::id::EffectId;
-use syncline_actors::outbox::{OutboxRow, RowChanges, TimerRow};
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::id::EffectId;
+use syncline_model::outbox::{OutboxRow, RowChanges, TimerRow};
+use syncline_model::time::Timestamp;
 
 use crate::index::encode_list;
 use crate::rows::{encode_dedup, encode_effect, encode_error, encode_head, encode_timer_value, encode_value};

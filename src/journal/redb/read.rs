@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use syncline_actors::id::{EntityId, ShardId};
-use syncline_actors::outbox::{ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::id::{EntityId, ShardId};
+use syncline_model::outbox::{ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::time::Timestamp;
 
 use super::TransactionFailure;
 use super::layers::StoreView;

@@ -9,16 +9,16 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use ::redb::Database;
-use syncline_actors::decision::{Answer, Change, Verdict};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::{Body, Envelope, Event};
-use syncline_actors::id::{EntityId, Epoch, SHARDS};
-use syncline_actors::inbox::ExceptionContext;
-use syncline_actors::outbox::{ExceptionRow, RowChanges};
-use syncline_actors::record::{Hash, Record};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::decision::{Answer, Change, Verdict};
+use syncline_model::entity::State;
+use syncline_model::envelope::{Body, Envelope, Event};
+use syncline_model::id::{EntityId, Epoch, SHARDS};
+use syncline_model::outbox::cause::ExceptionContext;
+use syncline_model::outbox::{ExceptionRow, RowChanges};
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::backup::TargetStore;
 use super::layers::{StoreView, split_row};

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
 use redis::Value;
-use syncline_actors::id::{EntityId, ShardId};
-use syncline_actors::outbox::ExceptionRow;
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::id::{EntityId, ShardId};
+use syncline_model::outbox::ExceptionRow;
+use syncline_model::time::Timestamp;
 
 use super::functions::FunctionCall;
 use super::{Redis, reply, request};

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use syncline_actors::id::{EffectId, EntityId, ShardId};
+use syncline_model::id::{EffectId, EntityId, ShardId};
 
 /// Number of slots in a Redis Cluster.
 pub(super) const SLOTS: u16 = 16_384;

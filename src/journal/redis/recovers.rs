@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use parking_lot::MutexGuard;
-use syncline_actors::id::{Epoch, NodeId, ShardId};
+use syncline_model::id::{Epoch, NodeId, ShardId};
 
 use super::functions::FunctionCall;
 use super::reply::{self, ScriptReply};

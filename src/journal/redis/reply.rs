@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use redis::Value;
-use syncline_actors::id::{EntityId, Epoch, ShardId};
+use syncline_model::id::{EntityId, Epoch, ShardId};
 
 use crate::Error;
 

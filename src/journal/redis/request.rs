@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use redis::Value;
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, OutboxRow};
-use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::time::Timestamp;
 
 use super::functions::FunctionCall;
 use super::{names, reply};

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::{Epoch, ShardId};
 use syncline_base::secret::renew::Renewable;
+use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::watch;
 
 use super::names::KeyNames;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, RedisError, Value};
-use syncline_actors::id::ShardId;
+use syncline_model::id::ShardId;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 

@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::decision::{Answer, Change, Effect, Exception, ExceptionClass, Verdict};
-use syncline_actors::envelope::{Body, Envelope, Event, OutcomeClass};
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::RowChanges;
-use syncline_actors::record::{Hash, Record};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::codec;
 use syncline_journal::{Append, AppendResult, DedupKey, Grant, Journal, SharedJournal};
+use syncline_model::decision::{Answer, Change, Effect, Exception, ExceptionClass, Verdict};
+use syncline_model::envelope::{Body, Envelope, Event, OutcomeClass};
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::RowChanges;
+use syncline_model::record::{Hash, Record};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 /// An entity id from its text.
 pub(crate) fn id(text: &str) -> EntityId {

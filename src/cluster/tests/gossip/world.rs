@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::id::NodeId;
 use syncline_cluster::gossip::{Gossip, GossipConfig, GossipKey, GossipMembers, KeyRing, NodeCard, Seed};
+use syncline_model::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 

@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use syncline_actors::id::NodeId;
 use syncline_cluster::transport::{Error, Peer, TransportConfig};
+use syncline_model::id::NodeId;
 use tokio::time::Instant;
 
 use super::net::{Net, Weather};

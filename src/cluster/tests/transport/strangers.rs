@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use bytes::{BufMut as _, BytesMut};
-use syncline_actors::id::NodeId;
 use syncline_cluster::transport::{Error, HandshakeRefusal, Network, Peer, ProtocolVersions};
+use syncline_model::id::NodeId;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::net::Net;

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use rustls::pki_types::ServerName;
-use syncline_actors::id::NodeId;
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::Clock;
 use syncline_cluster::transport::{Error, HandshakeRefusal, Network, Peer, StartError, Tcp};
+use syncline_model::id::NodeId;
+use syncline_model::time::Timestamp;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::strangers::{hello, read_refusal};

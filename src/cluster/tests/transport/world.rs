@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use syncline_actors::id::NodeId;
 use syncline_base::clock::{SharedClock, SystemClock};
 use syncline_cluster::transport::{
     Error, Handler, Network, Peer, ProtocolVersions, StartError, TlsFiles, Transport, TransportConfig,
     TransportDeps, TransportLimits, TransportRequest,
 };
+use syncline_model::id::NodeId;
 use tokio::sync::{Semaphore, oneshot, watch};
 
 pub(crate) const SECOND: Duration = Duration::from_secs(1);

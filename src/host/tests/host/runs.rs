@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::NodeId;
-use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_host::Host;
 use syncline_journal::EntityStore as _;
 use syncline_journal_memory::FaultAction;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::NodeId;
+use syncline_model::value::Value;
 
 use super::fixture::{World, parcel};
 

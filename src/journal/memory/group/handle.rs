@@ -7,10 +7,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
 use syncline_journal::recovery::{self, RecoverableStore, ResendResult, Tail};
 use syncline_journal::share::{Share, ShareRequest};
 use syncline_journal::{
@@ -18,6 +14,10 @@ use syncline_journal::{
     IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth, ShardOwnership, StoredHistory,
     TimerStore,
 };
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
+use syncline_model::time::Timestamp;
 use tokio::sync::watch;
 
 use super::{GroupReply, GroupServer, ReplicaGroup, StoreNetwork};
@@ -308,7 +308,7 @@ impl RecoverableStore for GroupHandle {
 }
 
 impl GroupHandle {
-    async fn position(&self, entity: &EntityId) -> Result<(u64, syncline_actors::record::Hash), Error> {
+    async fn position(&self, entity: &EntityId) -> Result<(u64, syncline_model::record::Hash), Error> {
         let entity = entity.clone();
         self.read("holder", move |server| server.store.position(&entity)).await
     }

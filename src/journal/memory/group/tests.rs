@@ -1,9 +1,9 @@
 use bytes::Bytes;
-use syncline_actors::decision::{Answer, Verdict};
-use syncline_actors::outbox::RowChanges;
-use syncline_actors::record::Hash;
-use syncline_actors::time::Timestamp;
 use syncline_journal::EntityStore as _;
+use syncline_model::decision::{Answer, Verdict};
+use syncline_model::outbox::RowChanges;
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 
 use super::*;
 

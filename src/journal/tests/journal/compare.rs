@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use proptest::prelude::*;
-use syncline_actors::decision::{Change, Ending, ExceptionClass};
-use syncline_actors::id::{EffectId, Epoch, NodeId};
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::record::Hash;
-use syncline_actors::search::IndexEntry;
 use syncline_journal::redb::Redb;
 use syncline_journal::redis::Redis;
 use syncline_journal::{DedupKey, EntitySnapshot, Grant, SharedJournal};
 use syncline_journal_memory::MemoryJournal;
+use syncline_model::decision::{Change, Ending, ExceptionClass};
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, Epoch, NodeId};
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::record::Hash;
 
 use super::sim::Disk;
 use super::suite::everything;

@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use redb::TableDefinition;
-use syncline_actors::decision::{Change, Ending, ExceptionClass};
-use syncline_actors::entity::State;
-use syncline_actors::id::{EntityId, Epoch};
-use syncline_actors::value::Value;
 use syncline_base::codec;
 use syncline_journal::redb::{BackupFile, Redb, RedbOptions, SalvageReport, SalvageRequest, salvage, verify};
 use syncline_journal::{
     CheckCursor, EntitySnapshot, EntityStore as _, Error, History, OperationsStore as _, SharedJournal,
 };
+use syncline_model::decision::{Change, Ending, ExceptionClass};
+use syncline_model::entity::State;
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::value::Value;
 
 use super::sim::Chance;
 use crate::kit::{

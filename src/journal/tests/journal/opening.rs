@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use redb::TableDefinition;
-use syncline_actors::id::Epoch;
 use syncline_journal::redb::{Redb, RedbOptions};
 use syncline_journal::{Append, EntityStore as _, Error, OperationsStore as _, SharedJournal};
+use syncline_model::id::Epoch;
 
 use super::suite::everything;
 use crate::kit::{Chain, copy_store, emit_effect, file_of, id, take_all, timer};
@@ -350,7 +350,7 @@ async fn a_store_of_the_release_without_a_log_is_taken_over() {
     let journal: SharedJournal = Arc::new(open(&path).unwrap());
     take_all(&*journal).await;
     let mut chain = Chain::new("order/new");
-    chain.epoch = syncline_actors::id::Epoch(2);
+    chain.epoch = syncline_model::id::Epoch(2);
     chain.write(&journal, "m", 1, vec![]).await;
     assert_eq!(journal.census().await.unwrap().values().sum::<u64>(), 51);
 }

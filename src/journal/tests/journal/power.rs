@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use syncline_actors::id::{NodeId, ShardId};
-use syncline_actors::record::Hash;
 use syncline_base::codec;
 use syncline_journal::redb::{Redb, RedbOptions};
 use syncline_journal::{AppendResult, Error, SharedJournal};
+use syncline_model::id::{NodeId, ShardId};
+use syncline_model::record::Hash;
 
 use super::sim::{Chance, Disk};
 use crate::kit::{Chain, emit_effect, id, settle_effect};

@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::class::Latency;
-use syncline_actors::decision::{Change, Ending, ExceptionClass};
-use syncline_actors::id::{EffectId, Epoch, NodeId, ShardId};
-use syncline_actors::outbox::{AttemptProgress, BalanceCounter, ExceptionRow};
-use syncline_actors::record::Hash;
-use syncline_actors::search::IndexEntry;
-use syncline_actors::time::Timestamp;
 use syncline_base::codec;
 use syncline_journal::{
     Append, AppendResult, CompactionCounts, EntitySnapshot, Error, ExceptionFilter, Grant, SharedJournal,
     StoredHistory, next_page_start,
 };
+use syncline_model::class::Latency;
+use syncline_model::decision::{Change, Ending, ExceptionClass};
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::{EffectId, Epoch, NodeId, ShardId};
+use syncline_model::outbox::{AttemptProgress, BalanceCounter, ExceptionRow};
+use syncline_model::record::Hash;
+use syncline_model::time::Timestamp;
 
 use crate::kit::{
     Chain, at, close_exception, effect, emit_effect, id, key, open_exception, settle_effect, take_all, timer,

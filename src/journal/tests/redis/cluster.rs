@@ -3,9 +3,9 @@
 use std::process::Command;
 use std::time::Duration;
 
-use syncline_actors::decision::ExceptionClass;
 use syncline_journal::redis::{Redis, RedisOptions};
 use syncline_journal::{AppendResult, ExceptionFilter, SharedJournal};
+use syncline_model::decision::ExceptionClass;
 
 use crate::kit::{Chain, at, emit_effect, open_exception, take_all, timer};
 use crate::server::{Server, three_masters, three_masters_with_replicas};

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use syncline_actors::id::{Epoch, NodeId, ShardId};
 use syncline_journal::redis::{DurabilityTier, Redis, RedisOptions};
 use syncline_journal::{AppendResult, Error, Grant, SharedJournal};
+use syncline_model::id::{Epoch, NodeId, ShardId};
 
 use crate::kit::{Chain, take_all};
 use crate::server::Server;

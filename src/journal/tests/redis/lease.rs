@@ -5,10 +5,10 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use redis::{ConnectionLike as _, Value};
-use syncline_actors::id::{Epoch, NodeId};
-use syncline_actors::lease::Lease;
-use syncline_actors::time::Timestamp;
 use syncline_journal::redis::Redis;
+use syncline_model::id::{Epoch, NodeId};
+use syncline_model::placement::lease::Lease;
+use syncline_model::time::Timestamp;
 
 use crate::server::Server;
 

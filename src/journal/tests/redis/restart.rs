@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::record::Hash;
 use syncline_base::codec;
 use syncline_journal::redis::{Redis, RedisOptions};
 use syncline_journal::{AppendResult, EntityStore as _, Error, SharedJournal};
+use syncline_model::record::Hash;
 
 use crate::kit::{Chain, id, take_all};
 use crate::server::Server;
@@ -161,7 +161,7 @@ async fn leases_keep_others_out_until_they_run_out() {
     let lease = Duration::from_millis(600);
     let open = async |node: &'static str, boot| {
         let redis = Redis::open(RedisOptions { lease, boot, ..server.options() }).await.unwrap();
-        (redis, syncline_actors::id::NodeId(node.into()))
+        (redis, syncline_model::id::NodeId(node.into()))
     };
     let (a, a_name) = open("a", 1).await;
     let (b, b_name) = open("b", 1).await;
@@ -180,7 +180,7 @@ async fn leases_keep_others_out_until_they_run_out() {
     a.release(&grants[1..]).await.unwrap();
     assert_eq!(b.acquire(&shards[1..], &b_name).await.unwrap().len(), 1);
     let holdings = b.holdings().await.unwrap();
-    let of = |shard: syncline_actors::id::ShardId| holdings[usize::from(shard.0)].clone();
+    let of = |shard: syncline_model::id::ShardId| holdings[usize::from(shard.0)].clone();
     assert_eq!((of(shards[0]).node, of(shards[0]).boot), (Some(a_name.clone()), 2));
     assert_eq!(of(shards[1]).node, Some(b_name.clone()));
     while b.acquire(&shards[..1], &b_name).await.unwrap().is_empty() {

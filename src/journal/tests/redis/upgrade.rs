@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use syncline_actors::decision::ExceptionClass;
-use syncline_actors::id::NodeId;
 use syncline_journal::redis::{Library, Redis, RedisOptions};
 use syncline_journal::{AppendResult, EntitySnapshot, Error, ExceptionFilter, SharedJournal};
+use syncline_model::decision::ExceptionClass;
+use syncline_model::id::NodeId;
 
 use crate::kit::{Chain, at, close_exception, emit_effect, open_exception, settle_effect, timer};
 use crate::server::Server;

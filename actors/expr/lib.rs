@@ -1,0 +1,10 @@
+//! Expressions in CEL ([`Expr`]), and what is built from them: mappings, subscriptions and text templates. No I/O, no clock, no async code.
+
+mod cel;
+pub mod mapping;
+pub mod reading;
+pub mod reads;
+pub mod subscription;
+pub mod text_template;
+
+pub use self::cel::*;

@@ -1,0 +1,32 @@
+//! The names of the processes that are part of the program.
+
+pub mod approval;
+pub mod blob;
+pub mod letter;
+pub mod quarantine;
+
+use crate::builtin::approval::APPROVAL;
+use crate::builtin::blob::BLOB;
+use crate::builtin::letter::XREF;
+
+/// The processes that are part of the program. Their events come from the program itself, never from a caller.
+pub const BUILTIN: [&str; 12] = [
+    "quarantine",
+    "poll",
+    "reconcile",
+    "balance",
+    "upkeep",
+    "notice",
+    "deployment",
+    APPROVAL,
+    OPERATION,
+    CONNECTION,
+    XREF,
+    BLOB,
+];
+
+/// The kind of the entities that keep the sign-in of a person to a system, and the connector that their effects name.
+pub const CONNECTION: &str = "connection";
+
+/// The kind of the entities that keep the audit trail of operations on the node.
+pub const OPERATION: &str = "operation";

@@ -1,3 +1,0 @@
-//! Tests of the comparison of schemas, judged by a validator.
-
-mod schema;
