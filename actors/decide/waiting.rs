@@ -15,7 +15,7 @@ use syncline_model::decision::{Change, Ending, Exception, ExceptionClass, Reject
 use syncline_model::entity::State;
 use syncline_model::envelope::{Body, Envelope, Intervention, TimerFired};
 use syncline_model::id::EntityId;
-use syncline_model::ownership::OPERATOR;
+use syncline_model::ownership::{OPERATOR, SyncStatus};
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
@@ -31,7 +31,7 @@ const LOOK: &str = "stalled";
 /// Returns true if a running instance waits for nothing definite and no exception says so. O(timers + exceptions); evaluates no expression.
 pub fn is_stranded(process: &Process, state: &State) -> bool {
     let def = process.states.get(&state.status);
-    is_live(state) && !is_awaited(def, state) && !state.exceptions.values().any(is_stalled)
+    is_live(state) && !is_awaited(process, def, state) && !state.exceptions.values().any(is_stalled)
 }
 
 /// Returns true if messages have waited too long, since `since`, for an instance that has not begun, and no exception reports it yet. Their key may
@@ -100,7 +100,7 @@ fn is_stalled(exception: &Exception) -> bool {
 }
 
 /// Returns true if the instance waits for something other than an exception of class `stalled`.
-fn is_awaited(def: Option<&StateDef>, state: &State) -> bool {
+fn is_awaited(process: &Process, def: Option<&StateDef>, state: &State) -> bool {
     if def.is_some_and(|def| def.hold.is_some()) {
         // A person must act as long as the state lasts; an approval must not disappear.
         return state.exceptions.values().any(|exception| exception.class == ExceptionClass::Hold);
@@ -109,6 +109,16 @@ fn is_awaited(def: Option<&StateDef>, state: &State) -> bool {
         || def.is_some_and(|def| def.rests)
         || state.timers.keys().any(|name| !name.starts_with(MILESTONE))
         || state.exceptions.values().any(|exception| advances_instance(exception.class))
+        || def.is_some_and(|def| awaits_next_change(process, def, state))
+}
+
+/// Returns true if a record waits for a subscriber whose update failed, in a process without `waits_for`. Such a process cannot say where
+/// it rests, so the next change of the record, which sends the update again, counts as something to wait for.
+fn awaits_next_change(process: &Process, def: &StateDef, state: &State) -> bool {
+    let mut systems = state.origins.iter().flat_map(|origins| origins.systems.values());
+    def.on.contains_key(&Trigger::InSync)
+        && systems.any(|known| matches!(known.stand, SyncStatus::Failed { .. }))
+        && !process.declares_waits()
 }
 
 /// Returns true if resolving an exception of this class moves the instance on.
@@ -127,7 +137,7 @@ impl<'a> Draft<'a> {
             return Ok(());
         }
         let is_told = self.state.exceptions.values().any(is_stalled);
-        if is_awaited(def, &self.state) {
+        if is_awaited(self.process, def, &self.state) {
             if is_told {
                 self.close_exceptions(is_stalled, "the process continues");
             }

@@ -314,7 +314,11 @@ impl<'p> ProcessChecker<'p> {
             }
         }
         if !process.is_certain_to_continue(name, state) {
-            let message = format!("{STRANDS} in state `{name}`: it may never be left");
+            let mut message = format!("{STRANDS} in state `{name}`: it may never be left");
+            let awaits_sync = |state: &StateDef| state.on.contains_key(&Trigger::InSync);
+            if !process.declares_waits() && process.states.values().any(awaits_sync) {
+                message.push_str("; without any `waits_for`, closing a failed update leaves its system behind until the next change");
+            }
             let fix = "if it rests there until a message comes, say so: `waits_for: [MESSAGE]`; else give it a time (`after`) or a `hold`";
             self.warn(&state.place, format!("states.{name}"), message, fix);
         }

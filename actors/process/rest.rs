@@ -11,7 +11,7 @@ impl Process {
     /// Sets [`StateDef::rests`] for each state: true if the state has `waits_for`. If no state of the definition has it, the definition
     /// predates the keyword; then an instance may rest wherever only a message leads on.
     pub(super) fn set_rests(&mut self) {
-        let says = self.states.values().any(|state| !state.waits_for.is_empty());
+        let says = self.declares_waits();
         let anywhere = &self.anywhere;
         for (name, state) in &mut self.states {
             state.rests = if says {
@@ -20,6 +20,11 @@ impl Process {
                 !leaves_by_itself(state) && accepts_messages(name, state, anywhere)
             };
         }
+    }
+
+    /// Returns true if any state has `waits_for`.
+    pub(crate) fn declares_waits(&self) -> bool {
+        self.states.values().any(|state| !state.waits_for.is_empty())
     }
 
     /// Returns true if an instance is certain to leave the state `name`, or a person is asked. O(size of the state).

@@ -1,7 +1,7 @@
 //! Tests values entered by hand, steps that need a second person, and field types, with cases as users write them.
 
 use syncline_model::decision::{Rejection, Verdict};
-use syncline_model::document::Reader;
+use syncline_model::document::{Reader, Severity};
 use syncline_model::envelope::{Action, Migration};
 use syncline_model::value::Value;
 
@@ -282,6 +282,18 @@ fn comparisons_that_one_person_gets_round_are_told() {
         let (_, problems) = read(&PAYOUT.replacen(from, to, 1));
         assert!(problems.contains(expected), "{to}: {problems}");
     }
+}
+
+#[test]
+fn a_comparison_of_the_source_with_a_name_loads_with_a_warning() {
+    let check_guard = |guard| {
+        let text = PAYOUT.replacen("second_person: payout.asked_by", &format!("when: \"{guard}\""), 1);
+        let (process, problems) = read(&text);
+        (check::check(&process).iter().any(|problem| problem.severity == Severity::Error), problems)
+    };
+    let (is_refused, problems) = check_guard("message.source != 'api:' + payout.asked_by");
+    assert!(!is_refused && problems.contains("could approve their own request"), "{problems}");
+    assert!(check_guard("message.person != payout.asked_by").0);
 }
 
 #[test]

@@ -54,8 +54,16 @@ impl ProcessChecker<'_> {
             guard.source()
         );
         let fix = format!("write `second_person: {asked}` beside `when`");
-        if names_person || guard.source().contains("api:") {
+        if names_person {
             self.error(&transition.place, path, message, fix);
+        } else if guard.source().contains("api:") {
+            // Released integrations compare `message.source`, and must keep loading.
+            self.warn(
+                &transition.place,
+                path,
+                format!("{message}, and could approve their own request"),
+                fix,
+            );
         } else {
             self.warn(&transition.place, path, message, format!("if it is about people, {fix}"));
         }
