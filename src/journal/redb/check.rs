@@ -215,7 +215,7 @@ fn check_records(
                         "snapshot {seq} is of another record {seq} than the one that is kept"
                     )));
                 }
-                if gives_state && folded.state != history.state {
+                if gives_state && !is_same_state(&folded.state, &history.state) {
                     return Ok(Err(format!("snapshot {seq} is not what the records up to {seq} give")));
                 }
                 history.state.clone_from(&folded.state);
@@ -228,6 +228,12 @@ fn check_records(
         history = folded;
     }
     Ok(check_head(history, last, stored))
+}
+
+/// Returns true if a snapshot holds the state that the records give. It may lack `is_touched`: snapshots before version 5 have no such
+/// flag, and a state that continues from one of them is written without it.
+fn is_same_state(snapshot: &State, records: &State) -> bool {
+    snapshot == records || *snapshot == State { is_touched: false, ..records.clone() }
 }
 
 /// Compares the end of the records with the list of entities and the snapshot.
@@ -523,4 +529,18 @@ pub(super) fn check_counters(view: &StoreView<'_>) -> Result<Vec<DamageFinding>,
         DamageFinding { entity: None, problem }
     };
     Ok(places.into_iter().filter(differs).map(to_damage).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_snapshot_may_lack_the_flag_that_older_builds_did_not_keep() {
+        let older = State { seq: 15, status: "cancelled".into(), ..State::default() };
+        let touched = State { is_touched: true, ..older.clone() };
+        assert!(is_same_state(&older, &touched));
+        assert!(!is_same_state(&touched, &older));
+        assert!(!is_same_state(&older, &State { status: "paid".into(), ..touched }));
+    }
 }
