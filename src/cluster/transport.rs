@@ -29,6 +29,7 @@ use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use syncline_base::clock::SharedClock;
+use syncline_base::opaque::Opaque;
 use syncline_model::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
@@ -276,8 +277,8 @@ impl TransportParts {
 /// A node's endpoint for requests to and from other nodes. Clones share it.
 #[derive(Clone)]
 pub struct Transport {
-    parts: Arc<TransportParts>,
-    links: Arc<Mutex<BTreeMap<NodeId, Arc<PeerLink>>>>,
+    parts: Opaque<Arc<TransportParts>>,
+    links: Opaque<Mutex<BTreeMap<NodeId, Arc<PeerLink>>>>,
     address: SocketAddr,
 }
 
@@ -340,7 +341,7 @@ impl Transport {
             shutdown.await;
             all.stage.send_replace(TransportStage::Over);
         });
-        Ok(Self { parts, links: Arc::default(), address })
+        Ok(Self { parts: Opaque::new(parts), links: Opaque::new(Mutex::default()), address })
     }
 
     /// Returns the address it listens on, with the actual port.

@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use redis::{Cmd, Value};
 use secrecy::SecretString;
 use syncline_base::clock::{SharedClock, SystemClock};
+use syncline_base::opaque::Opaque;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, SHARDS, ShardId};
 use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
@@ -174,8 +175,8 @@ impl RedisOptions {
 /// The journal in Redis, which several nodes use at once.
 #[derive(Debug)]
 pub struct Redis {
-    shared: Arc<RedisContext>,
-    servers: Servers,
+    shared: Opaque<Arc<RedisContext>>,
+    servers: Opaque<Servers>,
     /// Epochs reported by other nodes.
     heard: Mutex<BTreeMap<ShardId, Epoch>>,
     /// The node that acquired shards through this handle.
@@ -198,8 +199,8 @@ impl Redis {
         let shared = Arc::new(RedisContext::new(options));
         let servers = Servers::new(shared.clone());
         let redis = Arc::new(Self {
-            shared,
-            servers,
+            shared: Opaque::new(shared),
+            servers: Opaque::new(servers),
             heard: Mutex::default(),
             node: Mutex::default(),
             tail: Mutex::default(),
