@@ -27,9 +27,17 @@ impl Item<'_> {
 fn split_fix(message: &str) -> (String, String) {
     let message = message.replace("expected struct", "expected a map of");
     match message.split_once(", expected ") {
-        Some((mistake, expected)) => (mistake.to_owned(), format!("write {expected}")),
+        Some((mistake, expected)) => (mistake.to_owned(), format!("write {}", describe_expected(expected))),
         None if message.starts_with("missing field") => (message, "add it".to_owned()),
         None => (message, "look at the documentation of this part".to_owned()),
+    }
+}
+
+/// Replaces the name of a Rust integer by words.
+fn describe_expected(expected: &str) -> &str {
+    match expected {
+        "u8" | "u16" | "u32" | "u64" | "usize" | "i32" | "i64" => "a whole number",
+        other => other,
     }
 }
 
@@ -196,6 +204,11 @@ mod tests {
         let ack = read("ack: {status: 202, body: null, how: later, more: {a: [x, y]}}").unwrap();
         let more = BTreeMap::from([("a".to_owned(), vec!["x".to_owned(), "y".to_owned()])]);
         assert_eq!(ack, Ack { status: 202, body: None, how: How::Later, more });
+    }
+
+    #[test]
+    fn a_fix_names_no_rust_type() {
+        assert!(read("ack: {status: many}").unwrap_err().ends_with("fix: write a whole number"));
     }
 
     #[test]
