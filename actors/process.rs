@@ -32,6 +32,7 @@ pub mod check;
 pub(crate) mod close;
 pub mod field_path;
 pub mod form;
+pub mod keys;
 mod kind;
 pub mod map;
 pub mod migration;

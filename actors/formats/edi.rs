@@ -17,7 +17,7 @@ use std::fmt::Write as _;
 use syncline_model::value::{Oddity, ParsedBody, Value};
 
 pub(super) use guide::GuideChoice;
-pub use guide::{Guide, Guides};
+pub use guide::{Guide, Guides, keys as guide_keys};
 pub(super) use write::write;
 
 use document::{ContentFault, ParsedDocument, read_document};

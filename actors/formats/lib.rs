@@ -11,6 +11,7 @@ mod file;
 mod fit;
 mod form;
 mod growth;
+pub mod keys;
 mod mt940;
 mod multipart;
 pub mod rows;

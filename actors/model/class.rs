@@ -3,6 +3,8 @@
 //! A process, a source or a connector declares its class under `class:`. The latency selects the lane in which messages and effects wait;
 //! the criticality determines what load shedding rejects first.
 
+pub mod keys;
+
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};

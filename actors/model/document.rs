@@ -26,6 +26,7 @@
 mod duration;
 mod fields;
 mod item;
+mod key;
 mod parse;
 mod problem;
 mod suggest;
@@ -39,6 +40,7 @@ use std::sync::Arc;
 pub use duration::parse_duration;
 pub use fields::Fields;
 pub use item::{Item, Numeric, Reader};
+pub use key::{InnerKeys, Key, KeyPresence, KeyTable, MapCount};
 pub use parse::{DEPTH_MAX, SIZE_MAX, parse, parse_up_to};
 pub use problem::{Problem, Problems, Severity};
 pub use suggest::suggest;

@@ -3,6 +3,7 @@
 //! Steps that need a second person compare two names with this list. An unlisted name belongs to nobody and can never be the second person.
 
 mod action_kind;
+pub mod keys;
 pub mod sender;
 pub mod triage;
 

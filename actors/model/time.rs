@@ -1,6 +1,7 @@
 //! Timestamps. Decisions receive the time as a value and never read a clock.
 
 pub mod clocks;
+pub mod keys;
 pub mod retry;
 pub mod schedule;
 

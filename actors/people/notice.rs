@@ -23,6 +23,7 @@ pub use decide::{
 };
 
 mod decide;
+pub mod keys;
 
 /// Exceptions younger than this are left for the next message, because the store may not list all of them yet.
 const SETTLE: Duration = Duration::from_secs(5);

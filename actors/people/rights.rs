@@ -10,6 +10,7 @@
 
 mod cases;
 mod implied;
+pub mod keys;
 mod second_person;
 mod sight;
 

@@ -4,6 +4,8 @@
 //! it with both definitions, and [`MigrationPlan::build_migration`] applies it to one instance. The result is sent to the entity as an
 //! [`Action::Migrate`](syncline_model::envelope::Action::Migrate), and decided and journaled there like any other message.
 
+pub mod keys;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -27,6 +27,7 @@ use crate::decide::{decide, decide_rejection};
 use crate::process::{MessageDef, Process};
 
 mod form;
+pub mod keys;
 
 pub use form::check;
 

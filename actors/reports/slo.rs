@@ -4,6 +4,8 @@
 //! [OpenSLO](https://openslo.com) v1: one service and one objective per file, a ratio of a milestone's instances, a rolling window. Counts
 //! are additive: each node counts its own entities.
 
+pub mod keys;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

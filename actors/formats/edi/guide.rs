@@ -2,6 +2,7 @@
 //!
 //! The program has guides for common documents (`config/builtin/edi`). A file of the integration with the same name replaces one.
 
+pub mod keys;
 mod model;
 mod parse;
 

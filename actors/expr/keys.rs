@@ -1,0 +1,42 @@
+//! The keys of owners, mappings and subscriptions, with their help.
+
+use syncline_model::document::{Key, KeyTable};
+
+/// The keys in `owner`.
+#[rustfmt::skip]
+pub static OWNER: KeyTable = KeyTable {
+    title: "Owner",
+    intro: "In `owner`.",
+    keys: &[
+        Key::required("team", "who is responsible"),
+        Key::optional("escalate", "where to reach the team, e.g. a chat channel; `lint` insists on it"),
+    ],
+};
+
+/// The keys of a loop in a mapping.
+#[rustfmt::skip]
+pub static MAPPING: KeyTable = KeyTable {
+    title: "Mappings",
+    intro: r#"Each key is a member of the result; its value is an expression, a map or a list. Text needs its own quotes: `"'open'"`. `name?` is left out if what it reads is absent or null. These keys make a list:"#,
+    keys: &[
+        Key::required("each", "the list to go through"),
+        Key::required("as", "the name of the current item"),
+        Key::optional("where", "only items for which this is true"),
+        Key::required("map", "what each item becomes"),
+    ],
+};
+
+/// The keys in `subscribes`, by kind of master data.
+#[rustfmt::skip]
+pub static SUBSCRIPTION: KeyTable = KeyTable {
+    title: "Subscribes",
+    intro: "In `subscribes`, by kind of master data. See [master data](connectors.md#subscribing-to-master-data).",
+    keys: &[
+        Key::optional("when", "condition: which records"),
+        Key::required("operation", "the operation that sends a change to the system"),
+        Key::optional("create", "another operation for a record that the system does not know yet"),
+        Key::required("with", "mapping from the record to the operation's input"),
+        Key::optional("id", "expression: the id that the system gives the record"),
+        Key::optional("required", "`false`: the record counts as in sync without this system"),
+    ],
+};

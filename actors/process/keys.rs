@@ -1,0 +1,212 @@
+//! The keys of process files, with their help.
+
+use syncline_expr::keys::OWNER;
+use syncline_model::class::keys::CLASS;
+use syncline_model::document::{Key, KeyTable};
+
+/// The keys of `processes/<name>.yaml`.
+#[rustfmt::skip]
+pub static PROCESS: KeyTable = KeyTable {
+    title: "Processes",
+    intro: "`processes/<name>.yaml`. See [processes](processes.md).",
+    keys: &[
+        Key::required("process", "the name; entities are called `<name>/<key>`"),
+        Key::required("version", "a number; a changed process needs a higher one"),
+        Key::optional("title", "the name for people"),
+        Key::required("owner", "its [owner](#owner)").table(&OWNER),
+        Key::optional("class", "its [class](#class)").table(&CLASS),
+        Key::required("initial", "the state in which an entity begins"),
+        Key::optional("fields", "[the data](#fields) that an entity holds").by_name().or_type("string").table(&FIELD),
+        Key::optional("amount", "the amount at stake, for [the inbox](exceptions.md#the-inbox)").members(&[
+            Key::required("field", "names a number"),
+            Key::optional("currency", "names a text"),
+        ]),
+        Key::optional("record", "`true` for [master data](processes.md#master-data) that other systems subscribe to, or a map").or_type("boolean").members(&[
+            Key::required("when", "it is sent only once this is true"),
+        ]),
+        Key::required("messages", "[the messages](#messages) that it understands").by_name().table(&MESSAGE),
+        Key::required("effects", "[the calls and messages](#effects) that it may send").by_name().table(&EFFECT),
+        Key::required("states", "[its states](#states)").by_name().table(&STATE),
+        Key::optional("anywhere", "[transitions](#transitions) that apply in every state, by trigger").by_name().or_list().table(&TRANSITION),
+        Key::optional("milestones", "[deadlines](#milestones)").by_name().table(&MILESTONE),
+        Key::optional("close", "its part in [the month-end close](#close)").table(&CLOSE),
+        Key::optional("goal", "the milestone at which an entity is done, for [figures](reports.md#comparing-periods); by default its end with `end: completed`"),
+    ],
+};
+
+/// The keys in `fields`, by name.
+#[rustfmt::skip]
+pub static FIELD: KeyTable = KeyTable {
+    title: "Fields",
+    intro: "In `fields`, by name. Short form: `name: text`.",
+    keys: &[
+        Key::required("type", "`text`, `number`, `bool`, `list`, `map` or `any`"),
+        Key::optional("owner", "the system of record of this field ([who owns a field](processes.md#field-ownership))"),
+        Key::optional("conflict", "if another system writes it: `hold` (default), `reject`, `accept`"),
+        Key::optional("mask", "`true` shows only its last four characters; `false` shows a field whose name has the words of a masked one ([masking](processes.md#masking))"),
+        Key::optional("search", "`true` if people [find the entity](processes.md#search) by its value"),
+        Key::optional("by_hand", "whether people [may correct it](access.md#a-second-person)"),
+    ],
+};
+
+/// The keys in `messages`, by name.
+#[rustfmt::skip]
+pub static MESSAGE: KeyTable = KeyTable {
+    title: "Messages",
+    intro: "In `messages`, by name.",
+    keys: &[
+        Key::required("is", "`event` (something happened) or `command` (somebody asks for something)"),
+        Key::optional("starts", "`true` if it may begin a new entity"),
+        Key::optional("business_key", "expression; a second message with the same value is a duplicate, whatever its id"),
+        Key::optional("revision", "expression; an older revision than the newest seen is ignored"),
+        Key::optional("out_of_turn", "if the state has no transition for it: `defer` (default for events), `reject` (default for commands), `ignore`, or `hold`: as `defer`, with an exception if it is never used"),
+    ],
+};
+
+/// The keys in `effects`, by name.
+#[rustfmt::skip]
+pub static EFFECT: KeyTable = KeyTable {
+    title: "Effects",
+    intro: "In `effects`, by name. Each has `call` or `send`.",
+    keys: &[
+        Key::optional("call", "`connector.operation`; in built-in processes also a map of expressions").or_type("string").members(&[
+            Key::required("connector", ""),
+            Key::required("operation", ""),
+        ]),
+        Key::optional("send", "a [message to another entity](processes.md#messages-between-entities)").members(&[
+            Key::required("to", "").members(&[
+                Key::optional("process", ""),
+                Key::optional("key", ""),
+                Key::optional("entity", "instead of both, a whole id"),
+            ]),
+            Key::optional("event", "its name; one of the two"),
+            Key::optional("command", "its name; one of the two"),
+            Key::optional("forward", "built-in processes only"),
+        ]),
+        Key::optional("each", "expression: a list: one call or message for each element, which `with` and `send.to` know as `item`"),
+        Key::optional("with", "mapping: what is sent"),
+        Key::optional("keep", "fields to set from the answer"),
+        Key::optional("undo", "the effect that undoes this one (compensation)"),
+        Key::optional("failure", "where a failure goes: `transition` (default: the state handles `<effect>.failed`), `exception`, `ignore`"),
+    ],
+};
+
+/// The keys in `states`, by name.
+#[rustfmt::skip]
+pub static STATE: KeyTable = KeyTable {
+    title: "States",
+    intro: "In `states`, by name.",
+    keys: &[
+        Key::optional("set", "fields to set on entry"),
+        Key::optional("call", "effects to send on entry"),
+        Key::optional("always", "transitions that are tried at once").or_list().table(&TRANSITION),
+        Key::optional("on", "transitions by [trigger](processes.md#transitions)").by_name().or_list().table(&TRANSITION),
+        Key::optional("after", "transitions by time spent in the state: `{4h: …}`").by_name().or_list().table(&TRANSITION),
+        Key::optional("every", "the same, repeated: `{1d: …}`").by_name().or_list().table(&TRANSITION),
+        Key::optional("at", "a list of dates").in_list().members(&[
+            Key::required("time", "expression"),
+            Key::optional("before", "a duration"),
+            Key::group("[transition keys](#transitions)", "").table(&TRANSITION),
+        ]),
+        Key::optional("hold", "a person must decide, see [holds](#holds)").table(&HOLD),
+        Key::optional("waits_for", "messages from outside that are enough to wait for ([why](processes.md#what-a-state-waits-for))"),
+        Key::optional("commit", "`true`: earlier steps are no longer undone"),
+        Key::optional("end", "the entity ends here: `completed`, `cancelled` or `failed`"),
+    ],
+};
+
+/// The keys in `always`, `on`, `after`, `every`, `at` and `anywhere`.
+#[rustfmt::skip]
+pub static TRANSITION: KeyTable = KeyTable {
+    title: "Transitions",
+    intro: "In `always`, `on`, `after`, `every`, `at` and `anywhere`. One, or a list of which the first that applies is taken.",
+    keys: &[
+        Key::optional("when", "expression; the transition applies only if it is true"),
+        Key::optional("second_person", "expression: who asked; somebody else must send this message ([details](access.md#a-second-person))"),
+        Key::optional("set", "fields to set; `name?` leaves the field alone if the source is absent"),
+        Key::optional("call", "effects to send"),
+        Key::optional("undo", "expression with the reason: undo every completed step, the last one first"),
+        Key::optional("to", "the next state"),
+        Key::optional("except", "in `anywhere` only: states in which it does not apply"),
+    ],
+};
+
+/// The keys in `hold`.
+#[rustfmt::skip]
+pub static HOLD: KeyTable = KeyTable {
+    title: "Holds",
+    intro: "In `hold`. See [forms and choices](processes.md#forms-and-choices).",
+    keys: &[
+        Key::required("reason", "expression: the sentence that people read"),
+        Key::optional("missing", "expression: a list of what is missing"),
+        Key::optional("owner", "the team that decides; by default the process's owner"),
+        Key::optional("owner_by", "`owner` as an expression"),
+        Key::optional("cause", "expression: what holds with the same cause have in common, for [the inbox](exceptions.md#the-inbox); `reason` for the whole sentence. Without it, the reason without ids and numbers"),
+        Key::optional("fix", r#"[the inputs](#inputs) for data that the person may correct, by path: `account_id`, `shipping.city`, or `"lines[].tax_class"` for each element of a list"#).by_name().or_type("string").table(&INPUT),
+        Key::optional("choices", "[the choices](#choices), by the words on their buttons; without it, one to try again").by_name().table(&CHOICE),
+    ],
+};
+
+/// The keys in `fix` of a hold, and in `ask` of a choice.
+#[rustfmt::skip]
+pub static INPUT: KeyTable = KeyTable {
+    title: "Inputs",
+    intro: "In `fix` of a hold, and in `ask` of a choice. Short form: the label alone.",
+    keys: &[
+        Key::optional("label", "its label; made of the name by default"),
+        Key::optional("type", "`text` (default), `number` or `bool`, if the field has no type of its own"),
+        Key::optional("choices", "the allowed values: a list, a map from value to label, or an expression: either"),
+        Key::optional("help", "a hint for filling it in"),
+        Key::optional("of", r#"in a list: expression: the element (`item`), e.g. `"item.sku"`"#),
+        Key::optional("where", "in a list: only elements for which this is true"),
+    ],
+};
+
+/// The keys in `choices` of a hold.
+#[rustfmt::skip]
+pub static CHOICE: KeyTable = KeyTable {
+    title: "Choices",
+    intro: "In `choices` of a hold. Each does one thing.",
+    keys: &[
+        Key::optional("retry", "`true`: write the corrected data and try again"),
+        Key::optional("to", "write the corrected data and go to this state"),
+        Key::optional("command", "send this command in the person's name; `with` is a mapping of its data"),
+        Key::optional("with", "send this command in the person's name; `with` is a mapping of its data"),
+        Key::optional("cancel", "`true`: cancel the entity"),
+        Key::optional("call", "effects to send, e.g. a command to another entity; the hold lasts"),
+        Key::optional("ask", "what the person must enter: a name, a list of names, or [inputs](#inputs) by name. It is added to the data of the command; `reason` is also the reason in the audit trail"),
+    ],
+};
+
+/// The keys in `milestones`, by name.
+#[rustfmt::skip]
+pub static MILESTONE: KeyTable = KeyTable {
+    title: "Milestones",
+    intro: "In `milestones`, by name.",
+    keys: &[
+        Key::required("reached_in", "the states that count as reached"),
+        Key::optional("within", "the time allowed since the entity began; required, unless the milestone has `counts` and no `escalate`"),
+        Key::optional("escalate", "effects to send when the time is over"),
+        Key::optional("counts", "the title of a figure: how many reached it"),
+        Key::optional("saves", "the title of a figure: how many reached it without a person"),
+    ],
+};
+
+/// The keys in `close`.
+#[rustfmt::skip]
+pub static CLOSE: KeyTable = KeyTable {
+    title: "Close",
+    intro: "In `close`. Its expressions read only the fields. See [the month-end close](reports.md#month-end-close).",
+    keys: &[
+        Key::optional("day", "the date under which an entity counts; if absent or null, the day on which it began"),
+        Key::required("interface", "the system that reported the money"),
+        Key::required("currency", "the money that was reported"),
+        Key::required("total", "the money that was reported"),
+        Key::required("parts", "where that money is now: amounts by name, which must add up to the total"),
+        Key::optional("unsettled", "by state in which an entity is not in step").by_name().members(&[
+            Key::required("with", "the other system"),
+            Key::required("why", "a plain text"),
+            Key::optional("amount", "the total by default"),
+        ]),
+    ],
+};

@@ -1,0 +1,90 @@
+//! The keys of the test files of processes, with their help.
+
+use syncline_expr::keys::SUBSCRIPTION;
+use syncline_model::document::{Key, KeyTable};
+
+/// The keys of `processes/<name>.test.yaml`.
+#[rustfmt::skip]
+pub static TEST_FILE: KeyTable = KeyTable {
+    title: "Test files",
+    intro: "`processes/<name>.test.yaml`. See [testing](processes.md#testing).",
+    keys: &[
+        Key::required("process", "the process under test"),
+        Key::optional("version", "its version; the newest by default"),
+        Key::optional("from", "who sends the messages, unless a step says otherwise"),
+        Key::optional("people", "as in [people](#people)"),
+        Key::optional("data", "default data, by message"),
+        Key::optional("answers", "what `run` answers, by effect"),
+        Key::optional("replies", "the message that another entity sends back, by effect"),
+        Key::optional("subscribers", "systems that [subscribe](#subscribes) to the master data").by_name().table(&SUBSCRIPTION),
+        Key::required("cases", "").in_list().members(&[
+            Key::required("name", ""),
+            Key::optional("key", "the entity's business key"),
+            Key::required("steps", "see [steps](#steps)").in_list().table(&STEP),
+        ]),
+    ],
+};
+
+/// The keys in `steps` of a case.
+#[rustfmt::skip]
+pub static STEP: KeyTable = KeyTable {
+    title: "Steps",
+    intro: "In `steps` of a case.",
+    keys: &[
+        Key::optional("when", "a message, `<effect>.ok` (`.failed`, `.dead`, `.cancelled`), `retry` or `resolve`"),
+        Key::optional("wait", "let this time pass"),
+        Key::optional("decide", "take a choice of the open hold"),
+        Key::optional("run", "`true`: answer every effect that waits"),
+        Key::optional("then", "[what must be true](#expectations) now").table(&EXPECTATION),
+        Key::group("with a message", "").members(&[
+            Key::optional("data", ""),
+            Key::optional("from", "its sender"),
+        ]),
+        Key::group("with an answer", "").members(&[
+            Key::optional("result", ""),
+            Key::optional("detail", ""),
+        ]),
+        Key::group("with `retry`", "").members(&[
+            Key::optional("set", "fields to correct"),
+            Key::optional("by", "who does it"),
+            Key::optional("class", "of the exception that is meant"),
+        ]),
+        Key::group("with `resolve`", "").members(&[
+            Key::optional("result", "one of them"),
+            Key::optional("to", "one of them"),
+            Key::optional("cancel", "one of them"),
+            Key::optional("by", ""),
+            Key::optional("class", ""),
+        ]),
+        Key::group("with `decide`", "").members(&[
+            Key::optional("set", "corrected data by path"),
+            Key::optional("data", "values that the choice asks for"),
+            Key::optional("by", ""),
+            Key::optional("reason", ""),
+        ]),
+    ],
+};
+
+/// The keys in `then` of a step.
+#[rustfmt::skip]
+pub static EXPECTATION: KeyTable = KeyTable {
+    title: "Expectations",
+    intro: "In `then` of a step.",
+    keys: &[
+        Key::optional("state", "the state"),
+        Key::optional("verdict", "`applied`, `deferred`, `ignored`, `rejected` or `duplicate`"),
+        Key::optional("ended", "`completed`, `cancelled`, `failed` or `not`"),
+        Key::optional("fields", "values of fields; which system wrote them last"),
+        Key::optional("written_by", "values of fields; which system wrote them last"),
+        Key::optional("calls", "effects that were sent, as a list or with their input; effects that were cancelled"),
+        Key::optional("called_off", "effects that were sent, as a list or with their input; effects that were cancelled"),
+        Key::optional("systems", "of master data: `in_sync`, `pending`, `failed`, `stale` or `not_told`, by system"),
+        Key::optional("reached", "milestones"),
+        Key::optional("missed", "milestones"),
+        Key::optional("exceptions", "the open exceptions").in_list().members(&[
+            Key::optional("class", ""),
+            Key::optional("owner", ""),
+            Key::optional("summary", ""),
+        ]),
+    ],
+};
