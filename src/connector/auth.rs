@@ -21,9 +21,9 @@ use bytes::Bytes;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_base::secret::renew::Renewable;
+use syncline_model::time::Timestamp;
 
 use crate::http::encode::encode;
 use crate::http::wire::{ClientIdentity, Wire, WireError, WireRequest};

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use http::header::{CONTENT_ENCODING, CONTENT_TYPE, LOCATION};
 use http::{HeaderMap, Method};
-use syncline_actors::expr::Scope;
-use syncline_actors::format::{BodyFormat, FormatKind};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::{Oddity, Value};
+use syncline_expr::Scope;
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::time::Timestamp;
+use syncline_model::value::{Oddity, Value};
 
 use crate::contract::formula::{Formula, read_body};
 use crate::contract::template::plain_text;

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use http::header::{AUTHORIZATION, CONTENT_LENGTH};
 use http::{HeaderMap, HeaderValue};
-use syncline_actors::blob::BlobRef;
-use syncline_actors::expr::Scope;
-use syncline_actors::value::Value;
 use syncline_base::blobs::{BlobError, BlobStore, collect};
 use syncline_base::clock::SharedClock;
+use syncline_expr::Scope;
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::value::Value;
 
 use crate::auth::connection::ConnectionStore;
 use crate::auth::{ConnectorCredentials, TokenNumber, to_sensitive_header};

@@ -20,12 +20,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderName;
-use syncline_actors::class::ServiceClass;
-pub use syncline_actors::people::Owner;
-use syncline_actors::process::check::MemberReads;
-use syncline_actors::retry::RetryPolicy;
-use syncline_actors::subscription::Subscription;
-use syncline_actors::value::Value;
+use syncline_expr::reads::MemberReads;
+use syncline_expr::subscription::Subscription;
+use syncline_model::class::ServiceClass;
+pub use syncline_model::people::Owner;
+use syncline_model::time::retry::RetryPolicy;
+use syncline_model::value::Value;
 
 pub use crate::auth::CredentialStyle;
 pub use crate::auth::jwt::JwtAlgorithm;

@@ -2,7 +2,7 @@
 
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
-use syncline_actors::value::{JsonError, ParsedBody, Value};
+use syncline_model::value::{JsonError, ParsedBody, Value};
 
 /// Parses JSON that Syncline has written, exactly. Returns `None` if it is invalid.
 pub(crate) fn from_json(bytes: &[u8]) -> Option<Value> {

@@ -18,12 +18,12 @@ use http::{HeaderMap, HeaderValue, Method};
 use parking_lot::Mutex;
 use ring::digest::{SHA256, digest};
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_base::config::OidcSettings;
 use syncline_base::guard::sign_on::{IdentityProvider, SignOnAttempt, SignOnError};
 use syncline_base::secret::renew::Renewable;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use crate::auth::CredentialStyle;
 use crate::auth::token::{ClientProof, TokenClient, TokenError, is_code};

@@ -5,7 +5,7 @@ use std::fmt;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::HeaderMap;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use crate::error::WireError;
 

@@ -8,10 +8,10 @@ use http::header::ACCEPT;
 use http::{HeaderMap, HeaderValue};
 use lru::LruCache;
 use parking_lot::Mutex;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_encodings::{BinarySchema, SchemaLanguage, SchemaText};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use crate::auth::ConnectorCredentials;
 use crate::http::encode::encode;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use reqwest::Url;
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 use crate::auth::aws::AwsSigner;
 use crate::auth::connection::PersonGrant;

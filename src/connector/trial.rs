@@ -9,11 +9,11 @@ use bytes::Bytes;
 use http::HeaderMap;
 use reqwest::Url;
 use secrecy::ExposeSecret as _;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::expr::Scope;
-use syncline_actors::value::Value;
 use syncline_base::clock::{self, SharedClock};
 use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
+use syncline_expr::Scope;
+use syncline_model::envelope::Envelope;
+use syncline_model::value::Value;
 
 use crate::auth::connection::{ConnectionStore, NoStates};
 use crate::auth::seal::random;

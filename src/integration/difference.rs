@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use syncline_actors::process::{Catalog, Process, check};
-use syncline_actors::schema::{VersionPair, compare, sort_versions};
 use syncline_actors::slo::Slo;
-use syncline_actors::table::Table;
-use syncline_actors::value::{SmolStr, Value};
+use syncline_formats::schema::{VersionPair, compare, sort_versions};
 use syncline_ingress::source::{MessageRule, SourceDef};
+use syncline_model::document::table::Table;
+use syncline_model::value::{SmolStr, Value};
 
 use super::{Files, Integration};
 use crate::loader::version_pointers;

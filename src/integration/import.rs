@@ -13,8 +13,8 @@ mod wsdl;
 
 use std::collections::BTreeSet;
 
-use syncline_actors::document::{self, Problem, YamlNode, suggest};
 use syncline_connector::contract;
+use syncline_model::document::{self, Problem, YamlNode, suggest};
 
 use request::write_operation;
 use schema::ApiSchemas;

@@ -21,18 +21,18 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use syncline_actors::document::Problems;
 use syncline_actors::migration::MigrationPlan;
 use syncline_actors::notice::Notices;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::Slo;
-use syncline_actors::table::Tables;
 use syncline_connector::contract::ConnectorDef;
 use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
+use syncline_model::document::Problems;
+use syncline_model::document::table::Tables;
 
 mod difference;
 mod files;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
-use syncline_actors::format::edi::{Guide, Guides};
-use syncline_actors::table::{Table, Tables};
 use syncline_connector::protocol::ProtocolList;
+use syncline_formats::edi::{Guide, Guides};
+use syncline_model::document::table::{Table, Tables};
+use syncline_model::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
 
 use crate::Integration;
 use crate::files::{Files, hash_files, is_table};

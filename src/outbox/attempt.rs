@@ -8,11 +8,6 @@ pub(crate) mod renewal;
 pub(crate) mod spans;
 mod stream;
 
-use syncline_actors::envelope::{Outcome, OutcomeClass};
-use syncline_actors::outbox::{AttemptProgress, OutboxRow};
-use syncline_actors::retry::RetryDecision;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_connector::auth::TokenNumber;
 use syncline_connector::classify::{
     AnsweredEffect, AttemptResult, ProbeResult, RetryAdvice, classify, classify_probe, clip, outcome_label,
@@ -23,6 +18,11 @@ use syncline_connector::http::blobs::store_answer;
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_journal as journal;
 use syncline_journal::stream::is_event;
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::time::Timestamp;
+use syncline_model::time::retry::RetryDecision;
+use syncline_model::value::Value;
 
 use super::context::ConnectorContext;
 use super::shards::ShardView as _;

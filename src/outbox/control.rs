@@ -7,9 +7,9 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::id::Epoch;
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::time::Timestamp;
+use syncline_model::id::Epoch;
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::Timestamp;
 use tokio::sync::Notify;
 
 use self::retries::OldestRetries;

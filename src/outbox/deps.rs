@@ -5,13 +5,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::id::{Epoch, ShardId};
 use syncline_base::blobs::BlobStore;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{Deliver, ReadState};
 use syncline_connector::http::wire::Wire;
 use syncline_journal::OutboxStore;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::id::{Epoch, ShardId};
 
 use super::results::ResultSink;
 

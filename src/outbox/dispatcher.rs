@@ -5,9 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use syncline_actors::class::Latency;
-use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
-use syncline_actors::outbox::OutboxRow;
 use syncline_base::opaque::Opaque;
 use syncline_base::secret::SecretLookup;
 use syncline_base::secret::renew::Renewal;
@@ -17,6 +14,9 @@ use syncline_connector::queue::{QueueOptions, QueueReader};
 use syncline_connector::registry::SchemaRegistry;
 use syncline_connector::{ConnectorClients, ConnectorDeps, Error, SignInAddress, SignInError};
 use syncline_journal::OutboxStore;
+use syncline_model::class::Latency;
+use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
+use syncline_model::outbox::OutboxRow;
 use tokio::task::JoinSet;
 
 use super::attempt::{post, renewal};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
+
 pub use syncline_connector::contract::{BreakerRule, Rate};
 
 /// A token bucket (Turner, 1986). Counts in whole numbers and keeps remainders, so that no rate drifts.

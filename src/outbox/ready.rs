@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use syncline_actors::class::Latency;
+use syncline_model::class::Latency;
 
 use super::work::{EffectKey, PendingEffect};
 
@@ -89,11 +89,11 @@ impl ReadyQueues {
 
 #[cfg(test)]
 mod tests {
-    use syncline_actors::decision::Effect;
-    use syncline_actors::id::{EffectId, EntityId, Epoch};
-    use syncline_actors::outbox::{AttemptProgress, OutboxRow};
-    use syncline_actors::time::Timestamp;
-    use syncline_actors::value::Value;
+    use syncline_model::decision::Effect;
+    use syncline_model::id::{EffectId, EntityId, Epoch};
+    use syncline_model::outbox::{AttemptProgress, OutboxRow};
+    use syncline_model::time::Timestamp;
+    use syncline_model::value::Value;
 
     use super::*;
 

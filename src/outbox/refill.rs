@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use syncline_actors::class::Latency;
-use syncline_actors::time::Timestamp;
+use syncline_model::class::Latency;
+use syncline_model::time::Timestamp;
 
 /// Minimum time between two pages, so that retries due a millisecond apart share one.
 const PAGE_PAUSE: Duration = Duration::from_millis(10);

@@ -6,8 +6,8 @@
 use std::fmt;
 
 use async_trait::async_trait;
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::value::Value;
+use syncline_model::outbox::OutboxRow;
+use syncline_model::value::Value;
 
 /// The result that the entity gets.
 #[derive(Debug, Clone, PartialEq)]

@@ -24,14 +24,14 @@ mod events;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use syncline_actors::class::Latency;
-use syncline_actors::envelope::Outcome;
-use syncline_actors::id::{EntityId, Epoch, ShardId};
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::time::Timestamp;
 use syncline_connector::contract::ConnectorDef;
 use syncline_journal::share::ShareRequest;
 use syncline_journal::stream::is_event;
+use syncline_model::class::Latency;
+use syncline_model::envelope::Outcome;
+use syncline_model::id::{EntityId, Epoch, ShardId};
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::Timestamp;
 
 use self::budget::{CallBudget, WaitReason};
 use super::control::WorkerStatus;

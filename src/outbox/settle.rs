@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use syncline_actors::envelope::{Body, Envelope, Outcome, OutcomeClass};
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_journal as journal;
 use syncline_journal::stream::is_event;
+use syncline_model::envelope::{Body, Envelope, Outcome, OutcomeClass};
+use syncline_model::outbox::OutboxRow;
+use syncline_model::value::Value;
 
 use super::deps::DispatcherDeps;
 use super::results::StoredResult;

@@ -5,10 +5,10 @@ use std::fmt;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use syncline_actors::id::{Epoch, ShardId};
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
+use syncline_model::id::{Epoch, ShardId};
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::Timestamp;
 use tokio::sync::watch;
 
 use super::deps::EpochLookup;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use syncline_actors::class::ServiceClass;
-use syncline_actors::time::Timestamp;
 use syncline_connector::contract;
+use syncline_model::class::ServiceClass;
+use syncline_model::time::Timestamp;
 
 /// A connector as operators see it.
 #[derive(Debug, Clone, PartialEq, Eq)]

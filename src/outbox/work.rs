@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use syncline_actors::envelope::{Outcome, OutcomeClass};
-use syncline_actors::id::{EffectId, EntityId, Epoch};
-use syncline_actors::outbox::{AttemptProgress, OutboxRow};
-use syncline_actors::process::ENTITY;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_connector::classify::clip;
 use syncline_connector::contract::{ConnectorDef, OperationDef, UncertaintyPolicy};
 use syncline_journal::stream::is_event;
+use syncline_model::builtin::letter::ENTITY;
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::id::{EffectId, EntityId, Epoch};
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::shards::ShardView;
 

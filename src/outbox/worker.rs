@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::class::Latency;
-use syncline_actors::envelope::Outcome;
-use syncline_actors::id::Epoch;
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::time::Timestamp;
 use syncline_base::telemetry::trace;
 use syncline_connector::auth::NO_TOKEN;
 use syncline_journal::share::{Share, ShareRequest};
+use syncline_model::class::Latency;
+use syncline_model::envelope::Outcome;
+use syncline_model::id::Epoch;
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::time::Timestamp;
 use tokio::task::{Id, JoinError, JoinSet};
 
 use super::attempt::spans::begin_attempt;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use syncline_actors::value::Value;
 use syncline_base::clock::SystemClock;
 use syncline_connector::contract::read_with;
 use syncline_connector::http::wire::SystemWire;
 use syncline_connector::protocol::{AddressPolicy, CallFamily};
 use syncline_connector::trial::{Trial, TrialDeps, TrialError, try_operation};
+use syncline_model::value::Value;
 
 use super::PROTOCOLS;
 

@@ -6,7 +6,7 @@ use reqwest::Url;
 use ring::digest::{SHA256, digest};
 use ring::hmac;
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use super::oauth1::encode_again;
 use super::to_sensitive_header;

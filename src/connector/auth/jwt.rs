@@ -13,8 +13,8 @@ use ring::signature::{
 };
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::seal::random;
 

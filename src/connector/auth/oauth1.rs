@@ -7,7 +7,7 @@ use http::HeaderValue;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use ring::hmac;
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use super::to_sensitive_header;
 use crate::http::encode::encode;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http::HeaderMap;
 use secrecy::ExposeSecret as _;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use super::ConnectorCredentials;
 use super::connection::{PersonGrant, VendorConnection, explain_lost_key, explain_sign_in};

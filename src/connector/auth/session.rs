@@ -7,8 +7,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::{COOKIE, SET_COOKIE};
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
+use syncline_model::time::Timestamp;
 
 use super::to_sensitive_header;
 use crate::http::wire::{Wire, WireError, WireRequest, WireResponse};

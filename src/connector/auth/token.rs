@@ -6,8 +6,8 @@ use bytes::Bytes;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, Method};
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::CredentialStyle;
 use super::build_basic_header;

@@ -11,8 +11,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::HeaderMap;
 use ring::digest::{SHA256, digest};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::ConnectorClients;
 use crate::auth::connection::PersonGrant;

@@ -1,8 +1,8 @@
 //! Puts the secrets of `auth.body` into a body before it is written, so that each format escapes them and no expression can read them.
 
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_actors::format::{FormatKind, MemberOrder};
-use syncline_actors::value::Value;
+use syncline_formats::{FormatKind, MemberOrder};
+use syncline_model::value::Value;
 
 /// Secrets by their dotted paths.
 pub(crate) type BodySecrets = [(String, SecretString)];

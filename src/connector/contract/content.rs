@@ -3,9 +3,9 @@
 
 use http::Method;
 use http::header::CONTENT_TYPE;
-use syncline_actors::expr::Scope;
-use syncline_actors::value::Value;
 use syncline_base::folder::FolderRules;
+use syncline_expr::Scope;
+use syncline_model::value::Value;
 
 use super::formula::Formula;
 use super::template::{FormulaTree, PathPiece, RelativeRequest, join_pieces};

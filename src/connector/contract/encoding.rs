@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
-use syncline_actors::document::Spanned;
 use syncline_encodings::{BinarySchema, SchemaLanguage};
+use syncline_model::document::Spanned;
 
 use super::template::FormulaTree;
 use crate::http::wire::Wire;

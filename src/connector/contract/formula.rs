@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use http::HeaderMap;
 use http::header::CONTENT_TYPE;
-use syncline_actors::expr::{Expr, Names, Scope};
-use syncline_actors::format::{BodyFormat, FormatError};
-use syncline_actors::table::Tables;
-use syncline_actors::value::{ParsedBody, Value};
+use syncline_expr::{Expr, Names, Scope};
+use syncline_formats::{BodyFormat, FormatError};
+use syncline_model::document::table::Tables;
+use syncline_model::value::{ParsedBody, Value};
 
 /// A compiled expression and the text it came from.
 #[derive(Debug, Clone)]

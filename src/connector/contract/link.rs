@@ -1,6 +1,6 @@
 //! Links into a system: where people see a record there.
 
-use syncline_actors::document::Item;
+use syncline_model::document::Item;
 
 use crate::http::encode::encode;
 

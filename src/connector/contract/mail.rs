@@ -2,9 +2,9 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use syncline_actors::expr::Scope;
-use syncline_actors::text_template::TextTemplate;
-use syncline_actors::value::{Entries, Value};
+use syncline_expr::Scope;
+use syncline_expr::text_template::TextTemplate;
+use syncline_model::value::{Entries, Value};
 
 use super::formula::Formula;
 use super::template::{FormattedBody, FormulaTree};

@@ -5,14 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::{HeaderName, HeaderValue, Method};
-use syncline_actors::class::ServiceClass;
-use syncline_actors::document::{Fields, Item, Problems, Reader, Spanned, YamlKind, suggest};
-use syncline_actors::format::{BodyFormat, FormatKind};
-use syncline_actors::id::check_kind;
-use syncline_actors::process::{CONNECTION, ENTITY};
-use syncline_actors::reading;
-use syncline_actors::retry::RetryPolicy;
-use syncline_actors::subscription::{self, Subscription};
+use syncline_expr::reading;
+use syncline_expr::subscription::{self, Subscription};
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::builtin::CONNECTION;
+use syncline_model::builtin::letter::ENTITY;
+use syncline_model::class::ServiceClass;
+use syncline_model::document::{Fields, Item, Problems, Reader, Spanned, YamlKind, suggest};
+use syncline_model::id::check_kind;
+use syncline_model::time::retry::RetryPolicy;
 
 use super::{
     BodyTemplate, BreakerRule, CONCURRENCY_DEFAULT, ConnectorDef, Detail, FormattedBody, FormulaTree,

@@ -3,11 +3,10 @@
 
 use std::sync::Arc;
 
-use syncline_actors::document::{Fields, Item, Spanned};
-use syncline_actors::expr::{Expr, Names};
-use syncline_actors::mapping::Mapping;
-use syncline_actors::reading;
-use syncline_actors::schedule::Schedule;
+use syncline_expr::mapping::Mapping;
+use syncline_expr::{Expr, Names, reading};
+use syncline_model::document::{Fields, Item, Spanned};
+use syncline_model::time::schedule::Schedule;
 
 /// The reconciliation rule for one kind of record.
 #[derive(Debug, Clone)]

@@ -11,10 +11,10 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use reqwest::Url;
 use secrecy::ExposeSecret as _;
-use syncline_actors::blob::BlobRef;
-use syncline_actors::expr::Scope;
-use syncline_actors::format::{BodyFormat, FormatKind, MemberOrder};
-use syncline_actors::value::{Entries, Value};
+use syncline_expr::Scope;
+use syncline_formats::{BodyFormat, FormatKind, MemberOrder};
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::value::{Entries, Value};
 
 use super::body_secrets::{BodySecrets, insert_secrets};
 use super::content::{CallContent, FolderTemplate, RouteTemplate, SqlTemplate};

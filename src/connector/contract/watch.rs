@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::Method;
-use syncline_actors::table::Tables;
 use syncline_base::folder::FolderRules;
+use syncline_model::document::table::Tables;
 
 use super::{
     BodyTemplate, FolderTemplate, Formula, Idempotency, OperationDef, PathPiece, RequestTemplate,

@@ -11,11 +11,11 @@ use http::header::CONTENT_TYPE;
 use http_body_util::StreamBody;
 use hyper::body::Frame;
 use parking_lot::Mutex;
-use syncline_actors::blob::BlobRef;
-use syncline_actors::format::{BodyFormat, FormatKind};
-use syncline_actors::value::Value;
 use syncline_base::blobs::{BlobError, BlobStore, BlobStream};
 use syncline_base::deliver::DeliverError;
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::value::Value;
 
 use super::wire::WireResponse;
 

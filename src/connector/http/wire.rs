@@ -10,10 +10,10 @@ use bytes::Bytes;
 use http::header::{CONTENT_ENCODING, RETRY_AFTER};
 use http::{HeaderMap, Method};
 use parking_lot::Mutex;
-use syncline_actors::retry::parse_retry_time;
-use syncline_actors::time::Timestamp;
 use syncline_base::opaque::Opaque;
 use syncline_base::unpack::{UnpackError, unpack};
+use syncline_model::time::Timestamp;
+use syncline_model::time::retry::parse_retry_time;
 
 use super::blobs::RequestBlobs;
 pub use crate::error::WireError;

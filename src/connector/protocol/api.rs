@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method};
-use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
+use syncline_model::time::Timestamp;
 
 use super::call::PublishCall;
 use crate::auth::ConnectorCredentials;

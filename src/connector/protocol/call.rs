@@ -5,8 +5,8 @@ use std::fmt;
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
-use syncline_actors::value::Value;
 use syncline_base::folder::FolderRules;
+use syncline_model::value::Value;
 
 use super::mail::MailRequest;
 use crate::http::wire::{WireError, WireResponse};

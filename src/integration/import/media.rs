@@ -1,6 +1,6 @@
 //! Media types of a description: which one a connector uses, and the format that it stands for.
 
-use syncline_actors::document::YamlNode;
+use syncline_model::document::YamlNode;
 
 use super::schema::ApiSchemas;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use syncline_actors::document::YamlNode;
+use syncline_model::document::YamlNode;
 
 use super::ApiOperation;
 use super::media::{

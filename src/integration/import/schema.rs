@@ -1,6 +1,6 @@
 //! Schemas of a description: references, the properties of an object, and examples.
 
-use syncline_actors::document::{YamlKind, YamlNode};
+use syncline_model::document::{YamlKind, YamlNode};
 
 /// Maximum number of references followed one after another; a description may have circles.
 const STEPS_MAX: usize = 32;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use syncline_actors::document::{YamlKey, YamlNode};
+use syncline_model::document::{YamlKey, YamlNode};
 
 use super::schema::ApiSchemas;
 use super::writer::{quote, to_name, write_comment, write_scalar};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use syncline_actors::document::{YamlKind, YamlNode};
+use syncline_model::document::{YamlKind, YamlNode};
 
 use super::schema::ApiSchemas;
 use super::writer::{quote, write_comment, write_member, write_scalar};

@@ -1,6 +1,6 @@
-use syncline_actors::expr::Scope;
-use syncline_actors::value::Value;
 use syncline_connector::contract::{ConnectorAuth, Idempotency, UncertaintyPolicy};
+use syncline_expr::Scope;
+use syncline_model::value::Value;
 
 use super::*;
 

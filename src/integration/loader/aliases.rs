@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_actors::letter::XREF;
 use syncline_actors::process::{Catalog, SendTarget, check};
-use syncline_actors::subscription;
+use syncline_expr::subscription;
 use syncline_ingress::source::SourceDef;
+use syncline_model::builtin::letter::XREF;
 
 use super::Loader;
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Place, Problem, Spanned};
-use syncline_actors::expr::Expr;
-use syncline_actors::mapping::Mapping;
 use syncline_actors::process::{Catalog, Process, check};
 use syncline_connector::contract::{self, ConnectorDef, OperationDef, ReconcileRule};
+use syncline_expr::Expr;
+use syncline_expr::mapping::Mapping;
+use syncline_model::document::{Item, Place, Problem, Spanned};
 
 use super::Loader;
 

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use syncline_actors::document::{Place, Problem, suggest};
-use syncline_actors::mapping::Mapping;
 use syncline_actors::process::{Process, check};
 use syncline_connector::contract::OperationDef;
+use syncline_expr::mapping::Mapping;
+use syncline_model::document::{Place, Problem, suggest};
 
 use super::Loader;
 

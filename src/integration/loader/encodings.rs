@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::Spanned;
 use syncline_connector::contract::{BodyTemplate, ConnectorDef, OutgoingSchema};
 use syncline_encodings::{BinarySchema, Error, SchemaLanguage, SchemaText};
 use syncline_ingress::source::{EncodingRule, SourceDef};
+use syncline_model::document::Spanned;
 
 use super::Loader;
 use crate::files::Files;

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_actors::document::Spanned;
-use syncline_actors::expr::Expr;
 use syncline_actors::process::{Process, check};
-use syncline_actors::subscription::Subscription;
 use syncline_connector::contract::{ConnectorDef, ReconcileRule};
+use syncline_expr::Expr;
+use syncline_expr::subscription::Subscription;
+use syncline_model::document::Spanned;
 
 use super::Loader;
 

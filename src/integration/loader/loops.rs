@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncline_actors::document::{Place, Problem};
 use syncline_actors::process::{Catalog, LetterContent, Process, SendTarget, Transition, Trigger};
+use syncline_model::document::{Place, Problem};
 
 use super::Loader;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use syncline_actors::document::{Item, Problem};
 use syncline_actors::migration::{self, MigrationPlan};
 use syncline_actors::process::Catalog;
+use syncline_model::document::{Item, Problem};
 
 use super::Loader;
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Problem, Spanned, suggest};
-use syncline_actors::mapping::Mapping;
 use syncline_actors::notice::{DecisionRules, Notices};
-use syncline_actors::people::Owner;
 use syncline_base::secret::SecretRef;
 use syncline_connector::contract::ConnectorDef;
+use syncline_expr::mapping::Mapping;
 use syncline_ingress::source::SourceDef;
+use syncline_model::document::{Item, Problem, Spanned, suggest};
+use syncline_model::people::Owner;
 
 use super::Loader;
 use crate::Integration;

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Place, Problem};
-use syncline_actors::letter::{self, XREF};
-use syncline_actors::ownership::{OPERATOR, PROCESS};
-use syncline_actors::people::People;
-use syncline_actors::process::{
-    BUILTIN, Catalog, LetterContent, MessageDef, Process, SendTarget, check, parse,
-};
+use syncline_actors::process::{Catalog, LetterContent, MessageDef, Process, SendTarget, check, parse};
 use syncline_actors::rights::Rights;
 use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
+use syncline_model::builtin::BUILTIN;
+use syncline_model::builtin::letter::{self, XREF};
+use syncline_model::document::{Item, Place, Problem};
+use syncline_model::ownership::{OPERATOR, PROCESS};
+use syncline_model::people::People;
 
 use super::Loader;
 

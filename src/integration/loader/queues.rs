@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Problem, YamlNode};
 use syncline_connector::contract::ConnectorDef;
 use syncline_connector::protocol::BrokerProfile;
 use syncline_ingress::source::{ConsumeRule, SourceDef};
+use syncline_model::document::{Item, Problem, YamlNode};
 
 use super::Loader;
 

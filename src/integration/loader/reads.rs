@@ -4,12 +4,12 @@
 
 use std::collections::BTreeMap;
 
-use syncline_actors::document::{Problem, Severity, YamlKind, YamlNode, suggest};
-use syncline_actors::expr::{Expr, Names, ValueType};
-use syncline_actors::format::edi::Guide;
-use syncline_actors::schema::{Schema, Type};
+use syncline_expr::{Expr, Names, ValueType};
+use syncline_formats::edi::Guide;
+use syncline_formats::schema::{Schema, Type};
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::{NAMES, SourceDef};
+use syncline_model::document::{Problem, Severity, YamlKind, YamlNode, suggest};
 
 use super::Loader;
 

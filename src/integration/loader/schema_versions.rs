@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use syncline_actors::document::{Place, Problem, Reader, YamlNode};
-use syncline_actors::schema::{Finding, Schema, check_compatibility, compare_versions, sort_versions};
+use syncline_formats::schema::{Finding, Schema, check_compatibility, compare_versions, sort_versions};
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::{MessageRule, SourceDef};
+use syncline_model::document::{Place, Problem, Reader, YamlNode};
 
 use super::Loader;
 use crate::files::Files;
@@ -121,8 +121,7 @@ pub fn find_incompatibilities(meaning: &MessageRule, schemas: &Schemas) -> Vec<F
 
 /// Returns the JSON pointers to a message's version number, which differs between versions by design.
 pub(crate) fn version_pointers(meaning: &MessageRule) -> Vec<String> {
-    let references =
-        meaning.version.as_ref().map(syncline_actors::expr::Expr::references).unwrap_or_default();
+    let references = meaning.version.as_ref().map(syncline_expr::Expr::references).unwrap_or_default();
     let of_body = references.iter().filter(|path| path.first().is_some_and(|root| root == "body"));
     of_body.map(|path| path[1..].iter().flat_map(|part| ["/", part]).collect()).collect()
 }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::Item;
 use syncline_actors::process::Catalog;
 use syncline_actors::slo::{self, Slo};
+use syncline_model::document::Item;
 
 use super::Loader;
 

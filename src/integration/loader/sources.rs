@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::{Item, Problem, Spanned};
 use syncline_actors::process::Catalog;
 use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
+use syncline_model::document::{Item, Problem, Spanned};
 
 use super::Loader;
 use crate::files::is_binary_schema;

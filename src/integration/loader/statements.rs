@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use syncline_actors::document::{Place, Problem, YamlNode, suggest};
 use syncline_connector::contract::ConnectorDef;
 use syncline_connector::protocol::{CallFamily, Protocol, SqlChecker, SqlMistake, SqlMistakeKind};
+use syncline_model::document::{Place, Problem, YamlNode, suggest};
 
 use super::Loader;
 use crate::files::DATABASES;

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_actors::document::{Fields, Item, Problem, Spanned};
 use syncline_actors::process::{Catalog, Process, check};
 use syncline_connector::contract::{ConnectorDef, OperationDef};
 use syncline_host::stream::{ProcessStream, Streams};
+use syncline_model::document::{Fields, Item, Problem, Spanned};
 
 use super::Loader;
 

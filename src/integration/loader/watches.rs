@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncline_actors::document::Problem;
 use syncline_connector::contract::{ConnectorAuth, ConnectorDef, Setting, watch_folder};
 use syncline_connector::protocol::CallFamily;
 use syncline_ingress::source::{SourceDef, WatchRule};
+use syncline_model::document::Problem;
 
 use super::Loader;
 

@@ -8,19 +8,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::Method;
-use syncline_actors::decision::{Answer, Verdict};
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::letter::Letter;
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::process::ENTITY;
-use syncline_actors::retry::RetryPolicy;
-use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_connector::contract::{
     BodyTemplate, ConnectorAuth, ConnectorDef, Idempotency, OperationDef, Owner, RESPONSE_MAX_DEFAULT,
     RequestTemplate, Setting, UncertaintyPolicy,
 };
 use syncline_connector::protocol::ProtocolList;
+use syncline_model::builtin::letter::{ENTITY, Letter};
+use syncline_model::decision::{Answer, Verdict};
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::retry::RetryPolicy;
+use syncline_model::value::Value;
 
 use crate::context::ConnectorContext;
 use crate::work::{OperationRules as _, PendingEffect, StepReport, StepResult, build_outcome};
@@ -71,7 +70,7 @@ pub(crate) fn contract() -> ConnectorDef {
         name: ENTITY.into(),
         title: "Other entities".into(),
         owner: Owner { team: "platform".into(), escalate: "".into() },
-        class: syncline_actors::class::ServiceClass::default(),
+        class: syncline_model::class::ServiceClass::default(),
         base_url: Setting::Plain(String::new()),
         protocols: ProtocolList::HTTP_ONLY,
         auth: ConnectorAuth::None,

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::process::CONNECTION;
-use syncline_actors::retry::RetryPolicy;
-use syncline_actors::value::Value;
 use syncline_connector::auth::ConnectorCredentials;
 use syncline_connector::auth::renewal::{RenewalError, ask_for_tokens, explain, is_final};
 use syncline_connector::auth::token::TokenError;
 use syncline_connector::contract::{ConnectorDef, OperationDef};
+use syncline_model::builtin::CONNECTION;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::time::retry::RetryPolicy;
+use syncline_model::value::Value;
 
 use super::post;
 use crate::context::ConnectorContext;

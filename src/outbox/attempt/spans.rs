@@ -1,7 +1,7 @@
 //! The span of one attempt to carry out an effect.
 
-use syncline_actors::outbox::OutboxRow;
 use syncline_base::telemetry::trace::{self, CORRELATION_ID, SpanRole, TraceSpan};
+use syncline_model::outbox::OutboxRow;
 
 use crate::context::ConnectorContext;
 use crate::work::{CallKind, PendingEffect, StepReport, StepResult};

@@ -1,10 +1,10 @@
 //! Publishes the events of streams. Unlike an effect, an event has no outcome and is never given up: it is sent again, whatever went wrong,
 //! until it is accepted, and then it is removed from the store. Its entity learns nothing of that.
 
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::outbox::AttemptProgress;
-use syncline_actors::time::Timestamp;
 use syncline_connector::classify::clip;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::outbox::AttemptProgress;
+use syncline_model::time::Timestamp;
 
 use crate::context::ConnectorContext;
 use crate::work::{ConnectorRules as _, PendingEffect, StepReport, StepResult};

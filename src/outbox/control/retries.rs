@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 
 use parking_lot::Mutex;
-use syncline_actors::class::Latency;
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::time::Timestamp;
+use syncline_model::class::Latency;
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::Timestamp;
 
 use crate::context::ConnectorContext;
 use crate::shards::ShardView as _;

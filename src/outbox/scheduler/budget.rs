@@ -7,10 +7,10 @@
 
 use std::time::Duration;
 
-use syncline_actors::retry::RetryPolicy;
-use syncline_actors::time::Timestamp;
 use syncline_connector::contract::ConnectorDef;
 use syncline_journal::share::{Share, ShareRate, ShareRequest};
+use syncline_model::time::Timestamp;
+use syncline_model::time::retry::RetryPolicy;
 
 use crate::limits::{Breaker, BreakerGate, Bucket};
 use crate::status::BreakerState;

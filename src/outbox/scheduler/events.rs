@@ -1,11 +1,11 @@
 //! The scheduler's event handlers: each updates the state of a connector's effects.
 
-use syncline_actors::class::Latency;
-use syncline_actors::id::Epoch;
-use syncline_actors::outbox::OutboxRow;
-use syncline_actors::time::Timestamp;
 use syncline_journal::share::Share;
 use syncline_journal::stream::is_event;
+use syncline_model::class::Latency;
+use syncline_model::id::Epoch;
+use syncline_model::outbox::OutboxRow;
+use syncline_model::time::Timestamp;
 
 use super::{DuePage, EffectStage, NoAnswer, Scheduler, SchedulerContext};
 use crate::ready::QUEUE_MAX;

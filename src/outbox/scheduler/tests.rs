@@ -5,10 +5,10 @@ mod random;
 
 use std::time::Duration;
 
-use syncline_actors::class::Latency;
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::id::Epoch;
 use syncline_journal::share::Share;
+use syncline_model::class::Latency;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::id::Epoch;
 
 use super::super::limits::{BreakerRule, Rate};
 use super::super::status::BreakerState;

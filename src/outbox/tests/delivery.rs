@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use syncline_actors::envelope::{Outcome, OutcomeClass};
-use syncline_actors::value::Value;
 use syncline_base::clock::Clock as _;
 use syncline_base::deliver::DeliverError;
 use syncline_journal::OutboxStore as _;
 use syncline_journal_memory::FaultAction;
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::value::Value;
 use syncline_outbox::{BreakerState, ConnectorStatus, Dispatcher};
 use world::{World, answer, answer_with, fail_as_lost, fail_as_unsent, ms};
 

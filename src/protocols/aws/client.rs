@@ -8,11 +8,11 @@ use base64::engine::general_purpose::STANDARD;
 use http::{HeaderMap, HeaderValue};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value as Json, json};
-use syncline_actors::time::Timestamp;
 use syncline_connector::http::encode::{encode, encode_form};
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_connector::protocol::ApiCall;
 use syncline_connector::queue::{QueueOptions, QueuedMessage};
+use syncline_model::time::Timestamp;
 
 use crate::shared::cloud::reader::{LeasedMessage, LeasingQueue};
 use crate::shared::cloud::{ApiClient, ApiRefusal, MESSAGE_ID, OutgoingMessage, add_header, parse_json};

@@ -7,11 +7,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::HeaderMap;
 use serde_json::{Value as Json, json};
-use syncline_actors::time::Timestamp;
 use syncline_connector::http::encode::encode;
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_connector::protocol::ApiCall;
 use syncline_connector::queue::{QueueOptions, QueuePosition, QueuedMessage};
+use syncline_model::time::Timestamp;
 use tokio::time::timeout;
 
 use crate::shared::cloud::reader::{LeasedMessage, LeasingQueue};

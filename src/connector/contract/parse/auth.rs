@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use http::header::HeaderName;
-use syncline_actors::document::{Fields, Item, Spanned, YamlKind};
-use syncline_actors::value::Value;
+use syncline_model::document::{Fields, Item, Spanned, YamlKind};
+use syncline_model::value::Value;
 
 use super::{Secrecy, Switches, check_address, parse_header_name, parse_positive_duration, parse_setting};
 use crate::contract::{

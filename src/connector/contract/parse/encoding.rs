@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use syncline_actors::document::{Fields, Item};
+use syncline_model::document::{Fields, Item};
 
 use super::super::{BodyTemplate, EncodedBody, OutgoingSchema, RequestTemplate};
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use http::Method;
-use syncline_actors::document::{Fields, Item};
-use syncline_actors::format::BodyFormat;
-use syncline_actors::text_template::TextTemplate;
-use syncline_actors::value::Value;
+use syncline_expr::text_template::TextTemplate;
+use syncline_formats::BodyFormat;
+use syncline_model::document::{Fields, Item};
+use syncline_model::value::Value;
 
 use super::{CALL_NAMES, TemplateFormats, compile, parse_leaf, parse_path, parse_tree};
 use crate::contract::{

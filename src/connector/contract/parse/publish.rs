@@ -1,7 +1,7 @@
 //! Parses `publish:`, by which an operation sends a message to a broker, and checks that brokers and other systems are not mixed up.
 
 use http::HeaderName;
-use syncline_actors::document::{Fields, Item};
+use syncline_model::document::{Fields, Item};
 
 use super::super::{ConnectorAuth, FormulaTree, PathPiece, RequestTemplate, RouteTemplate};
 use super::{CALL_NAMES, compile, parse_pieces};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use http::Method;
-use syncline_actors::document::{Fields, Item};
+use syncline_model::document::{Fields, Item};
 
 use super::{CALL_NAMES, compile, parse_member, parse_tree};
 use crate::contract::{BodyTemplate, Formula, RequestTemplate, SqlTemplate};

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::class::Latency;
-use syncline_actors::decision::Effect;
-use syncline_actors::envelope::{Outcome, OutcomeClass};
-use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
-use syncline_actors::outbox::{AttemptProgress, OutboxRow};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_connector::contract::{self, ConnectorDef};
 use syncline_journal::share::ShareRequest;
 use syncline_journal::stream::{FIRST_EVENT, is_event};
+use syncline_model::class::Latency;
+use syncline_model::decision::Effect;
+use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::super::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
 use crate::shards::ShardView;

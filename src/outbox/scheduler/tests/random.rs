@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use proptest::prelude::*;
-use syncline_actors::class::Latency;
-use syncline_actors::envelope::OutcomeClass;
-use syncline_actors::id::{Epoch, ShardId};
-use syncline_actors::value::Value;
+use syncline_model::class::Latency;
+use syncline_model::envelope::OutcomeClass;
+use syncline_model::id::{Epoch, ShardId};
+use syncline_model::value::Value;
 
 use super::bench::{Bench, key, progress_until};
 use crate::limits::{BreakerRule, Rate};

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use syncline_actors::envelope::{Outcome, OutcomeClass};
+use syncline_model::envelope::{Outcome, OutcomeClass};
 
 use super::world::{WireResult, World, answer, answer_with, ms};
 

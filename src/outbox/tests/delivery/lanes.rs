@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use syncline_actors::class::Latency;
+use syncline_model::class::Latency;
 
 use super::world::{World, answer, ms};
 

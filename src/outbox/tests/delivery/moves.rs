@@ -2,8 +2,8 @@
 
 use std::sync::atomic::Ordering;
 
-use syncline_actors::envelope::OutcomeClass;
 use syncline_base::deliver::DeliverError;
+use syncline_model::envelope::OutcomeClass;
 
 use super::world::{World, answer, fail_as_lost, ms};
 use super::{PUT, erp, erp_status, erp_with};

@@ -8,7 +8,7 @@ use ring::signature::{
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde_json::{Value as Json, json};
-use syncline_actors::envelope::OutcomeClass;
+use syncline_model::envelope::OutcomeClass;
 
 use super::world::{World, answer, answer_with, ms};
 
