@@ -76,7 +76,7 @@ impl SettingRules<'_> {
     /// Requires TLS and a token for other than loopback addresses. No setting turns this off.
     fn check_exposure(&mut self) {
         let listen = self.settings.http.listen;
-        if is_loopback(listen.ip()) {
+        if is_loopback_ip(listen.ip()) {
             return;
         }
         let mut lacks = Vec::new();
@@ -305,7 +305,7 @@ impl SettingRules<'_> {
     /// Checks the settings that communicating nodes need.
     fn check_cluster_with_listener(&mut self, listen: SocketAddr) {
         let cluster = &self.settings.cluster;
-        let beyond = !is_loopback(listen.ip());
+        let beyond = !is_loopback_ip(listen.ip());
         if self.settings.journal.store == StoreKind::Embedded {
             let text = "nodes of a cluster share their store, and the embedded one belongs to one process; set `journal.store` to \
                         `redis` and `journal.redis.urls`, or leave `cluster.listen` out";
@@ -442,7 +442,7 @@ fn is_safe_address(address: &str) -> bool {
 }
 
 /// Returns true if only this machine can reach the address. Handles IPv4 addresses written as IPv6.
-fn is_loopback(ip: IpAddr) -> bool {
+fn is_loopback_ip(ip: IpAddr) -> bool {
     ip.to_canonical().is_loopback()
 }
 
