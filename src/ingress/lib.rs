@@ -39,6 +39,7 @@ use syncline_base::blobs::BlobStore;
 use syncline_base::clock::{self, SharedClock};
 use syncline_base::deliver::{Deliver, DeliverError};
 use syncline_base::guard::Principal;
+use syncline_base::opaque::Opaque;
 use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::{HttpProblem, Refusal};
 use syncline_base::secret::renew::Renewal;
@@ -191,7 +192,7 @@ impl fmt::Debug for IngressDeps {
 
 /// The ingress of a node, shared by all requests.
 pub struct Ingress {
-    receivers: BTreeMap<Arc<str>, SourceReceiver>,
+    receivers: Opaque<BTreeMap<Arc<str>, SourceReceiver>>,
     schemas: Schemas,
     entities: Arc<dyn Deliver>,
     messages: Arc<dyn StoredMessages>,
@@ -212,7 +213,7 @@ pub struct Ingress {
     clicks: OnceLock<Arc<dyn ClickHandler>>,
     /// Converts Avro and Protobuf. Set after the start, because it needs the connectors.
     decoder: OnceLock<Arc<dyn decode::MessageDecoder>>,
-    folders: watch::WatchedFolders,
+    folders: Opaque<watch::WatchedFolders>,
 }
 
 impl fmt::Debug for Ingress {
@@ -259,7 +260,7 @@ impl Ingress {
         let keys = command::IdempotencyKeys::default();
         let trails = cursor::PageLoopDetector::default();
         let ingress = Self {
-            receivers,
+            receivers: Opaque::new(receivers),
             schemas,
             entities,
             messages,
@@ -277,7 +278,7 @@ impl Ingress {
             ignored: ignored::IgnoredMessages::default(),
             clicks: OnceLock::new(),
             decoder: OnceLock::new(),
-            folders: watch::WatchedFolders::default(),
+            folders: Opaque::new(watch::WatchedFolders::default()),
         };
         Ok(Arc::new(ingress))
     }

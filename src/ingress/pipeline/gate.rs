@@ -17,6 +17,7 @@ use syncline_actors::letter::Letter;
 use syncline_actors::schema::{self, Schema, UnsupportedPart};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
+use syncline_base::opaque::Opaque;
 
 use crate::drift::{self, DriftLog, DriftPolicy, SchemaDrift, Shape};
 use crate::source::versions::{self, describe_with_fix};
@@ -153,7 +154,7 @@ pub struct Schemas {
 /// A compiled schema: the validator for messages, the model to compare versions with, and the fields it declares.
 #[derive(Debug)]
 struct CompiledSchema {
-    validator: jsonschema::Validator<instance::BorrowedJson>,
+    validator: Opaque<jsonschema::Validator<instance::BorrowedJson>>,
     model: Schema,
     outside: Vec<UnsupportedPart>,
     shape: Shape,
@@ -184,7 +185,7 @@ impl Schemas {
                 // A part that is not understood may declare further properties, so no field can be called new.
                 let is_understood = outside.iter().all(|outside| outside.is_slip);
                 let shape = if is_understood { Shape::from_schema(&model) } else { Shape::default() };
-                let compiled = CompiledSchema { validator, model, outside, shape };
+                let compiled = CompiledSchema { validator: Opaque::new(validator), model, outside, shape };
                 self.compiled.insert(key.to_owned(), compiled);
             }
             Err(error) => {
