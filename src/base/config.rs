@@ -562,7 +562,8 @@ fn read(path: &Path) -> Result<(PathBuf, String), Error> {
 /// The settings as documented in [`DEFAULT`].
 impl Default for Settings {
     fn default() -> Self {
-        toml::from_str(DEFAULT).expect("a test reads config/syncline.toml")
+        // By way of a table, like all settings: reading the text directly would compile the deserializers a second time.
+        Self::deserialize(layer::defaults()).expect("a test reads config/syncline.toml")
     }
 }
 

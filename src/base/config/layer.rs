@@ -363,7 +363,7 @@ fn suggest_variable(rest: &str) -> Option<String> {
     Some(format!("{PREFIX}{}", written(&key, "__")))
 }
 
-fn defaults() -> Table {
+pub(super) fn defaults() -> Table {
     toml::from_str(DEFAULT).expect("a test reads config/syncline.toml")
 }
 
