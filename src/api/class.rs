@@ -13,8 +13,8 @@ pub struct ServiceClassInfo {
     pub failure_tolerance: String,
 }
 
-impl From<syncline_actors::class::ServiceClass> for ServiceClassInfo {
-    fn from(class: syncline_actors::class::ServiceClass) -> Self {
+impl From<syncline_model::class::ServiceClass> for ServiceClassInfo {
+    fn from(class: syncline_model::class::ServiceClass) -> Self {
         Self {
             latency: class.latency.word().to_owned(),
             criticality: class.criticality.word().to_owned(),

@@ -10,10 +10,10 @@ use std::fmt::Debug;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use syncline_model::value::Value;
 
 use super::{Principal, Refusal, to_raw_json};
 use crate::csv;
-use syncline_actors::value::Value;
 
 /// The side of a difference that is right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 /// One page of a list.
 #[derive(Debug, Serialize, Deserialize)]

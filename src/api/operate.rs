@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use syncline_actors::blob::BlobRef;
-use syncline_actors::id::EntityId;
-use syncline_actors::time::Timestamp;
 use syncline_base::blobs::BlobStream;
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
 
 use super::{
     AcceptLossRequest, Board, ClockConfirmation, ClusterInfo, ConnectorInfo, DecideRequest, DeployRequest,

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::blob::{Blob, BlobRef, CHUNK_BYTES};
-use syncline_actors::envelope::{Evidence, RawBytes};
-use syncline_actors::id::EntityId;
+use syncline_model::builtin::blob::{Blob, BlobRef, CHUNK_BYTES};
+use syncline_model::envelope::{Evidence, RawBytes};
+use syncline_model::id::EntityId;
 
 use crate::deliver::DeliverError;
 

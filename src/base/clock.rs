@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
 /// A source of the current time.

@@ -9,7 +9,7 @@
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use syncline_actors::record::{Hash, Record};
+use syncline_model::record::{Hash, Record};
 
 mod depth;
 
@@ -333,15 +333,16 @@ mod tests {
 
     use proptest::prelude::*;
     use serde::Deserialize;
-    use syncline_actors::decision::{Answer, Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
-    use syncline_actors::entity::State;
-    use syncline_actors::envelope::{Body, Command, Envelope, Evidence, RawBytes};
-    use syncline_actors::id::{EffectId, EntityId, Epoch};
-    use syncline_actors::inbox::{Amount, ExactDecimal, ExceptionContext};
-    use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
-    use syncline_actors::time::Timestamp;
-    use syncline_actors::triage::Triage;
-    use syncline_actors::value::Value;
+    use syncline_model::decision::{Answer, Change, Effect, Exception, ExceptionClass, Rejection, Verdict};
+    use syncline_model::entity::State;
+    use syncline_model::entity::amount::{Amount, ExactDecimal};
+    use syncline_model::envelope::{Body, Command, Envelope, Evidence, RawBytes};
+    use syncline_model::id::{EffectId, EntityId, Epoch};
+    use syncline_model::outbox::cause::ExceptionContext;
+    use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
+    use syncline_model::people::triage::Triage;
+    use syncline_model::time::Timestamp;
+    use syncline_model::value::Value;
 
     use super::*;
 
@@ -433,7 +434,7 @@ mod tests {
             traceparent: None,
             since: Timestamp(1),
             progress: progress(),
-            latency: syncline_actors::class::Latency::Realtime,
+            latency: syncline_model::class::Latency::Realtime,
         };
         golden("outbox_row-1", FrameSchema::OutboxRow, &row);
         let (name, due) = ("remind".into(), Timestamp(9));

@@ -7,7 +7,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 /// The use of a signed decision. A signature for one use is not valid for the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use syncline_actors::class::{Criticality, Latency, ServiceClass};
-use syncline_actors::decision::{Answer, Verdict};
-use syncline_actors::entity::State;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::{EntityId, IdError, ShardId};
+use syncline_model::class::{Criticality, Latency, ServiceClass};
+use syncline_model::decision::{Answer, Verdict};
+use syncline_model::entity::State;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::{EntityId, IdError, ShardId};
 
 use crate::outcome::MessageOutcome;
 

@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use secrecy::{ExposeSecret as _, SecretString};
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use crate::clock::{self, Clock, SharedClock};
 use crate::config::Role;

@@ -8,10 +8,10 @@ use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
-use syncline_actors::id::EntityId;
 use syncline_api::{ExceptionQuery, Principal, RecordQuery};
 use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
+use syncline_model::id::EntityId;
 
 use super::ConsoleState;
 

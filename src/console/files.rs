@@ -6,8 +6,8 @@ use axum::extract::rejection::PathRejection;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use syncline_actors::id::EntityId;
 use syncline_base::problem::HttpProblem;
+use syncline_model::id::EntityId;
 
 use super::Backend;
 use super::operations::to_problem;

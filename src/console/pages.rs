@@ -35,9 +35,9 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use syncline_actors::id::EntityId;
 use syncline_api::{InterventionRequest, MessageOutcome, PROPOSED};
 use syncline_base::problem::HttpProblem;
+use syncline_model::id::EntityId;
 
 use super::extractors::{EntityPath, QueryParams};
 use super::files::{FilePath, download};

@@ -11,11 +11,11 @@ use std::slice;
 
 use jsonschema::error::{TypeKind, ValidationErrorKind};
 use parking_lot::Mutex;
-use syncline_actors::document::Fields;
-use syncline_actors::schema::Schema;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::{Oddity, Value};
 use syncline_base::telemetry;
+use syncline_formats::schema::Schema;
+use syncline_model::document::Fields;
+use syncline_model::time::Timestamp;
+use syncline_model::value::{Oddity, Value};
 
 /// Maximum number of differences reported for one message; with more, it is a different kind of message rather than drift.
 const DRIFTS_MAX: usize = 32;
@@ -275,7 +275,7 @@ fn describe(kind: DriftKind, path: &str, error: &jsonschema::ValidationError<'_>
 }
 
 fn type_name(value: &serde_json::Value) -> &'static str {
-    syncline_actors::schema::Type::of(value).word()
+    syncline_formats::schema::Type::of(value).word()
 }
 
 /// Suggests a rename if exactly one field is missing and one is new in the same object.

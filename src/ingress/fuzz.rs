@@ -2,7 +2,7 @@
 
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderName, HeaderValue};
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 use crate::inputs::command::cloudevents;
 use crate::verify::public_key::PublicKey;

@@ -13,8 +13,8 @@ use http::header::HeaderName;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
-use syncline_actors::value::Value;
 use syncline_base::clock;
+use syncline_model::value::Value;
 
 pub use elements::ListElement;
 use elements::ListPointer;

@@ -31,10 +31,6 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::routing::{any, post};
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::EntityId;
-use syncline_actors::rights::ActionKind;
-use syncline_actors::value::Value;
 use syncline_base::blobs::BlobStore;
 use syncline_base::clock::{self, SharedClock};
 use syncline_base::deliver::{Deliver, DeliverError};
@@ -44,6 +40,11 @@ use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::{HttpProblem, Refusal};
 use syncline_base::secret::renew::Renewal;
 use syncline_base::secret::{self, SecretLookup};
+use syncline_formats::rows;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::EntityId;
+use syncline_model::people::ActionKind;
+use syncline_model::value::Value;
 use tokio::sync::Semaphore;
 
 use gate::Schemas;
@@ -57,7 +58,6 @@ pub use pipeline::replay::{ReplayError, ReplayInput};
 pub use pipeline::{decode, fate, feed, gate};
 use source::SourceDef;
 pub use source::{handshake, preset, versions};
-use syncline_actors::format::rows;
 pub use verify::sign;
 
 /// The error of [`Ingress::open`]. Nothing was started.

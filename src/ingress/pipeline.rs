@@ -22,13 +22,13 @@ mod turns;
 use std::sync::Arc;
 
 use http::HeaderMap;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::expr::LazyVariable;
-use syncline_actors::format::BodyFormat;
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::time::Timestamp;
 use syncline_base::deliver::Priority;
 use syncline_base::guard::Principal;
+use syncline_expr::LazyVariable;
+use syncline_formats::BodyFormat;
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::envelope::Envelope;
+use syncline_model::time::Timestamp;
 
 use crate::Ingress;
 use crate::verify::Verification;

@@ -3,10 +3,10 @@
 pub mod files;
 
 use axum::http::HeaderMap;
-use syncline_actors::envelope::{Envelope, Evidence, RawBytes};
-use syncline_actors::expr::LazyValue;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_expr::LazyValue;
+use syncline_model::envelope::{Envelope, Evidence, RawBytes};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use crate::identify::{Identifier, ListElement, RawMessage};
 use crate::pipeline::UNTYPED;

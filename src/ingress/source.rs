@@ -7,20 +7,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::class::ServiceClass;
-use syncline_actors::document::{Fields, Item, Spanned};
-use syncline_actors::envelope::Evidence;
-use syncline_actors::expr::{Expr, Names};
-use syncline_actors::format::{BodyFormat, CONVERTED};
-use syncline_actors::id::{EntityId, IdError, is_region};
-use syncline_actors::letter;
-use syncline_actors::mapping::Mapping;
-use syncline_actors::mask::Mask;
-use syncline_actors::process::Owner;
-use syncline_actors::reading;
 use syncline_base::config::ByteSize;
 use syncline_base::secret::SecretRef;
 use syncline_base::wildcard::is_match;
+use syncline_expr::mapping::Mapping;
+use syncline_expr::{Expr, Names, reading};
+use syncline_formats::{BodyFormat, CONVERTED};
+use syncline_model::builtin::letter;
+use syncline_model::class::ServiceClass;
+use syncline_model::document::{Fields, Item, Spanned};
+use syncline_model::envelope::Evidence;
+use syncline_model::id::{EntityId, IdError, is_region};
+use syncline_model::people::Owner;
+use syncline_model::value::mask::Mask;
 
 use crate::identify::IdentifyRule;
 
@@ -144,7 +143,7 @@ pub struct SecretDef {
     /// True if it only answers handshakes, and no message is accepted with it.
     pub is_for_handshake: bool,
     /// The secret is not accepted after this time.
-    pub not_after: Option<syncline_actors::time::Timestamp>,
+    pub not_after: Option<syncline_model::time::Timestamp>,
 }
 
 impl SendRule {
@@ -218,7 +217,7 @@ pub struct SendRule {
 pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let mut top = item.fields()?;
     let name = top.text("source")?;
-    if syncline_actors::id::check_kind(&name.value.replace('-', "_")).is_err() {
+    if syncline_model::id::check_kind(&name.value.replace('-', "_")).is_err() {
         reading::refuse(
             item.reader(),
             &name,
@@ -437,7 +436,7 @@ fn find_preset(top: &mut Fields<'_>, presets: &Presets, name: &Spanned<String>) 
     let changes: Vec<_> =
         ADJUSTABLE.into_iter().filter_map(|key| top.optional(key).map(|item| (key, item))).collect();
     let Some(preset) = presets.get(&name.value) else {
-        let fix = match syncline_actors::document::suggest(&name.value, presets.names()) {
+        let fix = match syncline_model::document::suggest(&name.value, presets.names()) {
             Some(near) => format!("did you mean `{near}`?"),
             None => format!("use one of: {}", presets.names().collect::<Vec<_>>().join(", ")),
         };
@@ -454,7 +453,7 @@ fn parse_secret(item: &Item<'_>) -> Option<SecretDef> {
     let optional = fields.boolean("optional", false);
     let only = fields.optional_choice("only", &[("handshake", true)]);
     let not_after = fields.optional_text("not_after").and_then(|text| {
-        let at = syncline_actors::time::Timestamp::parse(&text.value);
+        let at = syncline_model::time::Timestamp::parse(&text.value);
         if at.is_none() {
             reading::refuse(
                 item.reader(),

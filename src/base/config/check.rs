@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use syncline_actors::placement::Regions;
+use syncline_model::placement::Regions;
 
 use super::layer::SettingOrigins;
 use super::reference;

@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize as _;
-use syncline_actors::document::suggest;
+use syncline_model::document::suggest;
 use toml::de::{DeTable, DeValue};
 use toml::{Table, Value};
 

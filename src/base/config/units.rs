@@ -15,7 +15,7 @@ pub(super) mod span {
         deserializer: D,
     ) -> Result<Duration, D::Error> {
         let text = String::deserialize(deserializer)?;
-        syncline_actors::document::parse_duration(&text).map_err(serde::de::Error::custom)
+        syncline_model::document::parse_duration(&text).map_err(serde::de::Error::custom)
     }
 
     /// Writes a duration in milliseconds.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 /// The purpose of a pass. A pass is valid for one purpose only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt::{self, Debug};
 use std::io::IsTerminal as _;
 
-use syncline_actors::envelope::Envelope;
+use syncline_model::envelope::Envelope;
 use tracing::field::{Field, Visit};
 use tracing::{Span, Subscriber};
 use tracing_subscriber::EnvFilter;

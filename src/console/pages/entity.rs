@@ -1,9 +1,9 @@
 //! The page of one entity: its state, data, pending calls and history.
 
 use maud::{Markup, html};
-use syncline_actors::blob::BlobRef;
-use syncline_actors::value::Value;
 use syncline_api::{EntityInfo, Page, RecordOverview, TimelineEntry};
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::value::Value;
 
 use super::words::{entity_path, render_fields, render_minute, to_words};
 use super::{RECORDS, record};

@@ -8,9 +8,9 @@ use axum::response::{IntoResponse, Redirect};
 use axum::routing::{get, post};
 use futures::stream;
 use maud::{Markup, html};
-use syncline_actors::id::EntityId;
 use syncline_api::{EntityInfo, ExceptionQuery, Refusal, TriageRequest, csv_head, csv_line};
 use syncline_base::problem::HttpProblem;
+use syncline_model::id::EntityId;
 
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::visitor::{Decider, Visitor};

@@ -280,7 +280,7 @@ mod tests {
 
     #[test]
     fn every_class_has_its_words() {
-        use syncline_actors::decision::ExceptionClass as C;
+        use syncline_model::decision::ExceptionClass as C;
         for class in [
             C::Hold,
             C::DeadLetter,

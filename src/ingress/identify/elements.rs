@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use serde_json::value::RawValue;
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 use super::pointer::{Pointer, PointerError};
 

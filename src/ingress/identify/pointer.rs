@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::de::{DeserializeSeed, Deserializer as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 use super::IdentifyError;
 

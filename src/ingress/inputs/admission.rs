@@ -14,9 +14,9 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use parking_lot::Mutex;
-use syncline_actors::class::Criticality;
 use syncline_base::problem::HttpProblem;
 use syncline_base::{clock, telemetry};
+use syncline_model::class::Criticality;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 

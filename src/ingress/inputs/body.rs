@@ -18,11 +18,11 @@ use bytes::{Bytes, BytesMut};
 use http_body_util::BodyExt as _;
 use hyper::body::Body as _;
 use parking_lot::{Mutex, MutexGuard};
-use syncline_actors::class::Criticality;
 use syncline_base::deliver::limit_room;
 use syncline_base::problem::HttpProblem;
 use syncline_base::serve::places::network;
 use syncline_base::telemetry;
+use syncline_model::class::Criticality;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, timeout_at};
 

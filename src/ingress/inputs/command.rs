@@ -22,16 +22,16 @@ use axum::response::{IntoResponse as _, Response};
 use lru::LruCache;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
-use syncline_actors::class::Criticality;
-use syncline_actors::envelope::{self, Command, Envelope, Evidence, RawBytes};
-use syncline_actors::id::EntityId;
-use syncline_actors::letter::check_external_id;
-use syncline_actors::sender;
-use syncline_actors::value::Value;
 use syncline_base::deliver::Priority;
 use syncline_base::guard::Principal;
 use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::HttpProblem;
+use syncline_model::builtin::letter::check_external_id;
+use syncline_model::class::Criticality;
+use syncline_model::envelope::{self, Command, Envelope, Evidence, RawBytes};
+use syncline_model::id::EntityId;
+use syncline_model::people::sender;
+use syncline_model::value::Value;
 
 use crate::{Ingress, IngressState, to_problem, traceparent};
 
@@ -177,7 +177,7 @@ impl ParsedCommand {
         let text = |key: &str| match members.get(key) {
             None => Ok(None),
             Some(value) => match value.as_text() {
-                Some(text) => syncline_actors::id::check_text("the text", text, 512)
+                Some(text) => syncline_model::id::check_text("the text", text, 512)
                     .map(|()| Some(text.to_owned()))
                     .map_err(|error| HttpProblem::bad_request(format!("`{key}`: {error}"))),
                 None => Err(HttpProblem::bad_request(format!("`{key}` must be text"))),

@@ -7,9 +7,9 @@ pub mod cursor;
 mod rewind;
 
 use sha2::{Digest as _, Sha256};
-use syncline_actors::class::{Latency, ServiceClass};
-use syncline_actors::expr::{Expr, Scope};
-use syncline_actors::value::Value;
+use syncline_expr::{Expr, Scope};
+use syncline_model::class::{Latency, ServiceClass};
+use syncline_model::value::Value;
 
 use crate::Ingress;
 use crate::pipeline::fate::FateCounts;

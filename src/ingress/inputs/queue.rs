@@ -8,10 +8,10 @@ use bytes::Bytes;
 use futures::future::join_all;
 use http::{HeaderMap, header};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::expr::LazyVariable;
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::value::Value;
 use syncline_base::unpack::unpack;
+use syncline_expr::LazyVariable;
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::value::Value;
 
 use crate::Ingress;
 use crate::identify::{MessageIdentity, RawMessage};

@@ -8,12 +8,12 @@ use axum::extract::{Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request as HttpRequest, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use syncline_actors::class::Criticality;
-use syncline_actors::time::Timestamp;
 use syncline_base::deliver::Priority;
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry::{self, sample::sampled};
 use syncline_base::unpack::{UnpackError, unpack};
+use syncline_model::class::Criticality;
+use syncline_model::time::Timestamp;
 
 use super::body::BufferedBody;
 use crate::pipeline::VerifiedRequest;

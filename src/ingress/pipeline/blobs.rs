@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use axum::http::{HeaderValue, header};
 use bytes::Bytes;
-use syncline_actors::blob::{Blob, BlobRef};
-use syncline_actors::envelope::Evidence;
-use syncline_actors::format::{BodyFormat, CONVERTED, FormatKind};
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::value::Value;
 use syncline_base::deliver::DeliverError;
+use syncline_formats::{BodyFormat, CONVERTED, FormatKind};
+use syncline_model::builtin::blob::{Blob, BlobRef};
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::envelope::Evidence;
+use syncline_model::value::Value;
 
 use super::{IngressStep, UNTYPED, VerifiedRequest};
 use crate::Ingress;

@@ -9,10 +9,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use axum::http::{HeaderMap, HeaderName};
 use bytes::Bytes;
-use syncline_actors::envelope::{Evidence, RawBytes};
-use syncline_actors::expr::LazyVariable;
-use syncline_actors::value::Value;
 use syncline_base::deliver::DeliverError;
+use syncline_expr::LazyVariable;
+use syncline_model::envelope::{Evidence, RawBytes};
+use syncline_model::value::Value;
 
 use super::receiver::SourceReceiver;
 use super::replay::to_header_map;

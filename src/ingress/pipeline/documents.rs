@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use syncline_actors::expr::LazyVariable;
-use syncline_actors::format::edi::EdiMessage;
-use syncline_actors::format::{CONVERTED, FormatKind};
-use syncline_actors::quarantine::QuarantinedMessage;
+use syncline_expr::LazyVariable;
+use syncline_formats::edi::EdiMessage;
+use syncline_formats::{CONVERTED, FormatKind};
+use syncline_model::builtin::quarantine::QuarantinedMessage;
 
 use super::{IngressStep, UNTYPED, VerifiedRequest, WebhookContext};
 use crate::identify::{IdentifyError, RawMessage};

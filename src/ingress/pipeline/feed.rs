@@ -8,12 +8,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::join_all;
 use http::HeaderMap;
-use syncline_actors::class::ServiceClass;
-use syncline_actors::expr::LazyVariable;
-use syncline_actors::format::{BodyFormat, CONVERTED};
-use syncline_actors::value::Value;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_base::guard::Principal;
+use syncline_expr::LazyVariable;
+use syncline_formats::{BodyFormat, CONVERTED};
+use syncline_model::class::ServiceClass;
+use syncline_model::value::Value;
 
 use super::fate::Fate;
 use super::receiver::SourceReceiver;

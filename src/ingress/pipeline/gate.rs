@@ -8,16 +8,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jsonschema::PatternOptions;
-use syncline_actors::document::{Problem, Reader};
-use syncline_actors::envelope::{Body, Command, Envelope, Event, Evidence};
-use syncline_actors::expr::{Expr, ExprError, LazyValue, LazyVariable, Scope};
-use syncline_actors::format;
-use syncline_actors::id::EntityId;
-use syncline_actors::letter::Letter;
-use syncline_actors::schema::{self, Schema, UnsupportedPart};
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
 use syncline_base::opaque::Opaque;
+use syncline_expr::{Expr, ExprError, LazyValue, LazyVariable, Scope};
+use syncline_formats as format;
+use syncline_formats::schema::{self, Schema, UnsupportedPart};
+use syncline_model::builtin::letter::Letter;
+use syncline_model::document::{Problem, Reader};
+use syncline_model::envelope::{Body, Command, Envelope, Event, Evidence};
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use crate::drift::{self, DriftLog, DriftPolicy, SchemaDrift, Shape};
 use crate::source::versions::{self, describe_with_fix};
@@ -44,7 +44,7 @@ pub struct ReceivedMessage<'r> {
     pub dedupe: &'r str,
     /// The sender's type.
     pub event_type: &'r str,
-    /// The sender's name, see [`sender`](syncline_actors::sender): that of the source, or of a person who sends in its name.
+    /// The sender's name, see [`sender`](syncline_model::people::sender): that of the source, or of a person who sends in its name.
     pub sender: &'r Arc<str>,
     /// The body.
     pub body: &'r Value,
@@ -166,7 +166,7 @@ impl Schemas {
         let schema = match serde_json::from_str(text) {
             Ok(schema) => schema,
             Err(error) => {
-                let place = syncline_actors::document::Place {
+                let place = syncline_model::document::Place {
                     file: file.into(),
                     line: u32::try_from(error.line().max(1)).unwrap_or(u32::MAX),
                     column: u32::try_from(error.column().max(1)).unwrap_or(u32::MAX),
@@ -189,7 +189,7 @@ impl Schemas {
                 self.compiled.insert(key.to_owned(), compiled);
             }
             Err(error) => {
-                let place = syncline_actors::document::Place::start_of(file);
+                let place = syncline_model::document::Place::start_of(file);
                 let path = error.instance_path().to_string();
                 let problem = Problem::error(place, path, format!("not a JSON Schema: {error}"));
                 reader.note(problem.fix("see https://json-schema.org/draft/2020-12"));

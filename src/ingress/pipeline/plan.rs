@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use axum::http::header;
 use bytes::Bytes;
-use syncline_actors::blob::sanitize_content_type;
-use syncline_actors::budget::Budget;
-use syncline_actors::envelope::{Envelope, Evidence, RawBytes};
-use syncline_actors::expr::{LazyValue, LazyVariable};
-use syncline_actors::format::{BodyFormat, CONVERTED, FormatError};
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::value::{Oddity, ParsedBody, Value};
 use syncline_base::deliver::DeliverError;
+use syncline_expr::{LazyValue, LazyVariable};
+use syncline_formats::{BodyFormat, CONVERTED, FormatError};
+use syncline_model::budget::Budget;
+use syncline_model::builtin::blob::sanitize_content_type;
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::envelope::{Envelope, Evidence, RawBytes};
+use syncline_model::value::{Oddity, ParsedBody, Value};
 
 use super::gate::{GateError, ReceivedMessage, check_and_map, find_target};
 use super::quarantine::QuarantineReason;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use axum::http::header;
 use sha2::{Digest as _, Sha256};
-use syncline_actors::envelope::{Envelope, Evidence, RawBytes};
-use syncline_actors::format::FormatError;
-use syncline_actors::id::EntityId;
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::value::Value;
+use syncline_formats::FormatError;
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::envelope::{Envelope, Evidence, RawBytes};
+use syncline_model::id::EntityId;
+use syncline_model::value::Value;
 
 use super::gate::GateError;
 use super::{VerifiedRequest, WebhookContext};

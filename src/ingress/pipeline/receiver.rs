@@ -2,8 +2,8 @@
 
 use axum::http::{HeaderMap, HeaderName};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::value::Value;
 use syncline_base::secret::renew::Renewable;
+use syncline_model::value::Value;
 
 use super::turns::MappingLimiter;
 use crate::identify::Identifier;

@@ -1,9 +1,9 @@
 //! Finds rejected messages whose sender would not learn of the rejection. A system gets its ack all the same and never hears of it, so they go to quarantine.
 
-use syncline_actors::decision::{Answer, Rejection, Verdict};
-use syncline_actors::envelope::{Body, Envelope};
-use syncline_actors::quarantine::POISON;
-use syncline_actors::sender;
+use syncline_model::builtin::quarantine::POISON;
+use syncline_model::decision::{Answer, Rejection, Verdict};
+use syncline_model::envelope::{Body, Envelope};
+use syncline_model::people::sender;
 
 /// Returns the reason to show to a person, if the message was rejected and nobody else learns of it.
 pub(crate) fn describe_unheard(message: &Envelope, answer: &Answer) -> Option<String> {

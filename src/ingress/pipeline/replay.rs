@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::blob::{Blob, BlobRef};
-use syncline_actors::budget::Budget;
-use syncline_actors::envelope::{Envelope, Evidence};
-use syncline_actors::expr::LazyValue;
-use syncline_actors::format::BodyFormat;
-use syncline_actors::id::EntityId;
-use syncline_actors::letter::check_external_id;
-use syncline_actors::sender;
-use syncline_actors::value::{Entries, Value};
 use syncline_base::blobs::BlobError;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
+use syncline_expr::LazyValue;
+use syncline_formats::BodyFormat;
+use syncline_model::budget::Budget;
+use syncline_model::builtin::blob::{Blob, BlobRef};
+use syncline_model::builtin::letter::check_external_id;
+use syncline_model::envelope::{Envelope, Evidence};
+use syncline_model::id::EntityId;
+use syncline_model::people::sender;
+use syncline_model::value::{Entries, Value};
 
 use super::gate::{ReceivedMessage, check_and_map};
 use super::receiver::SourceReceiver;

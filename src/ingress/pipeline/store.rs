@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use syncline_actors::decision::Verdict;
-use syncline_actors::envelope::Envelope;
-use syncline_actors::letter::check_external_id;
-use syncline_actors::quarantine::QuarantinedMessage;
-use syncline_actors::rights::ActionKind;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_base::problem::{HttpProblem, Refusal as Denial};
 use syncline_base::telemetry::{self, sample::sampled};
+use syncline_model::builtin::letter::check_external_id;
+use syncline_model::builtin::quarantine::QuarantinedMessage;
+use syncline_model::decision::Verdict;
+use syncline_model::envelope::Envelope;
+use syncline_model::people::ActionKind;
 
 use super::fate::Fate;
 use super::rejected::describe_unheard;

@@ -6,7 +6,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use syncline_actors::budget::Budget;
+use syncline_model::budget::Budget;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
@@ -55,8 +55,8 @@ impl MappingLimiter {
 mod tests {
     use std::time::Duration;
 
-    use syncline_actors::expr::{Expr, Names, Scope};
-    use syncline_actors::value::Value;
+    use syncline_expr::{Expr, Names, Scope};
+    use syncline_model::value::Value;
 
     use super::*;
 

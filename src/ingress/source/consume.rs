@@ -1,7 +1,7 @@
 //! The section `consume:` of a source whose messages wait in a queue.
 
 use http::HeaderMap;
-use syncline_actors::document::{Fields, Item, Spanned};
+use syncline_model::document::{Fields, Item, Spanned};
 
 use super::SourceDef;
 use super::preset::Preset;

@@ -1,6 +1,6 @@
 //! The section `encoding:` of a source whose queue has messages in Avro or Protobuf.
 
-use syncline_actors::document::{Fields, Item, Spanned};
+use syncline_model::document::{Fields, Item, Spanned};
 
 /// The place of the schemas that a source's messages were written with.
 #[derive(Debug)]

@@ -11,8 +11,8 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::{Deserialize, Deserializer};
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
-use syncline_actors::format::{BodyFormat, FormatKind};
-use syncline_actors::value::Value;
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::value::Value;
 
 mod named;
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use include_dir::{Dir, include_dir};
 use serde::Deserialize;
-use syncline_actors::document::{Fields, Item, Reader, Severity, YamlKey, YamlKind, YamlNode};
-use syncline_actors::format::{BodyFormat, FormatKind};
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::document::{Fields, Item, Reader, Severity, YamlKey, YamlKind, YamlNode};
 
 use super::handshake::{self, HandshakeRule, Handshakes, NamedHandshake, SOAP_ACK};
 use crate::identify::{Identifier, IdentifyRule, find_single_items};

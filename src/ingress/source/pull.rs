@@ -1,12 +1,11 @@
 //! Sections of a source that does not send by itself: `poll:` and `batch:`.
 
-use syncline_actors::document::{Fields, Item, Spanned};
-use syncline_actors::expr::{Expr, Names};
-use syncline_actors::format::{BodyFormat, FormatKind};
-use syncline_actors::mapping::Mapping;
-use syncline_actors::reading;
-use syncline_actors::schedule::Schedule;
-use syncline_actors::value::Value;
+use syncline_expr::mapping::Mapping;
+use syncline_expr::{Expr, Names, reading};
+use syncline_formats::{BodyFormat, FormatKind};
+use syncline_model::document::{Fields, Item, Spanned};
+use syncline_model::time::schedule::Schedule;
+use syncline_model::value::Value;
 
 /// Default maximum of pages per run.
 const PAGES: u32 = 100;

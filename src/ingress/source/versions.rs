@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use syncline_actors::document::{Fields, Item, Place, Spanned};
-use syncline_actors::expr::{Names, Scope};
-use syncline_actors::mapping::Mapping;
-use syncline_actors::reading;
-use syncline_actors::schema::{Compatibility, MODES, compare_versions};
-use syncline_actors::value::Value;
+use syncline_expr::mapping::Mapping;
+use syncline_expr::{Names, Scope, reading};
+use syncline_formats::schema::{Compatibility, MODES, compare_versions};
+use syncline_model::document::{Fields, Item, Place, Spanned};
+use syncline_model::value::Value;
 
 use crate::drift::DriftPolicy;
 

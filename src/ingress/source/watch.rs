@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use syncline_actors::document::{Fields, Spanned};
-use syncline_actors::format::BodyFormat;
-use syncline_actors::schedule::Schedule;
 use syncline_base::folder::{FolderRules, MailboxRules};
+use syncline_formats::BodyFormat;
+use syncline_model::document::{Fields, Spanned};
+use syncline_model::time::schedule::Schedule;
 
 use super::preset::Preset;
 use crate::identify::{IdPlaces, IdentifyRule};

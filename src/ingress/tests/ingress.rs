@@ -17,8 +17,8 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use proptest::prelude::*;
-use syncline_actors::envelope::Body as MessageBody;
 use syncline_base::deliver::{DeliverError, InFlightLimit};
+use syncline_model::envelope::Body as MessageBody;
 use world::{GONE, NOW, NextAnswer, OLD, SECRET, SHOP, World, sign_request};
 
 const PAID: &[u8] = br#"{"type":"paid","order":"A-1","amount":10.10,"at":"2026-11-23T09:59:00Z"}"#;

@@ -1,6 +1,6 @@
 //! Explains a verification step by step, for a person who asks why a request was rejected.
 
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use super::{RawRequest, SourceKey, Verifier, VerifyError, VerifyScheme};
 

@@ -3,7 +3,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use http::header::HeaderName;
-use syncline_actors::time::Timestamp;
+use syncline_model::time::Timestamp;
 
 use super::VerifyError;
 use super::description::{SignatureFormat, TimestampRule, Unit};

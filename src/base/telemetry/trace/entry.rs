@@ -6,8 +6,8 @@
 use std::cell::RefCell;
 use std::pin::Pin;
 
-use syncline_actors::envelope::Envelope;
-use syncline_actors::id::LETTER_PREFIX;
+use syncline_model::envelope::Envelope;
+use syncline_model::id::LETTER_PREFIX;
 use tokio::time::Instant;
 
 use super::{CORRELATION_ID, SpanRole, TRACER, TraceContext, TraceSpan, Tracer, begin_child, build_log_span};

@@ -1,7 +1,7 @@
-use syncline_actors::envelope::{Body, Envelope, Event};
-use syncline_actors::id::EntityId;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::envelope::{Body, Envelope, Event};
+use syncline_model::id::EntityId;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use super::entry::JOINED_MAX;
 use super::*;

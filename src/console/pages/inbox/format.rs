@@ -1,7 +1,7 @@
 //! Amounts, ages and counts in the inbox.
 
-use syncline_actors::time::Timestamp;
 use syncline_api::{ExceptionInfo, Money};
+use syncline_model::time::Timestamp;
 
 use crate::pages::board::format_duration;
 use crate::pages::words::to_words;

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use axum::extract::Form;
 use maud::{Markup, html};
 use serde::Deserialize;
-use syncline_actors::outbox::QUARANTINE;
 use syncline_api::{CauseGroup, ExceptionInfo, ExceptionQuery};
 use syncline_base::problem::HttpProblem;
+use syncline_model::outbox::QUARANTINE;
 
 use super::format::{format_age, format_count, format_number};
 use super::{MANY_MAX, OF_EACH, many, to_address};

@@ -12,8 +12,6 @@ use http_body_util::BodyExt as _;
 use secrecy::SecretString;
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
-use syncline_actors::blob::BlobRef;
-use syncline_actors::id::EntityId;
 use syncline_api::{
     self as api, AcceptLossRequest, Board, CloseChecklist, ClusterInfo, ComparedSystem, ConnectorInfo,
     DecideRequest, DecisionForm, DriftInfo, DriftReport, EntityInfo, EntitySummary, ExceptionInfo,
@@ -30,6 +28,8 @@ use syncline_base::clock::{SharedClock, SystemClock};
 use syncline_base::config::Role;
 use syncline_base::guard::Guard;
 use syncline_console::{ConsoleOptions, router_with};
+use syncline_model::builtin::blob::BlobRef;
+use syncline_model::id::EntityId;
 use tower::ServiceExt as _;
 
 /// The fake's request log and the switches that control its answers.
@@ -651,7 +651,7 @@ impl Operate for Fake {
         Ok("The books".into())
     }
 
-    async fn revoke_session(&self, id: &str, _: syncline_actors::time::Timestamp) -> Result<(), Refusal> {
+    async fn revoke_session(&self, id: &str, _: syncline_model::time::Timestamp) -> Result<(), Refusal> {
         self.note(format!("revoke {id}"))
     }
 

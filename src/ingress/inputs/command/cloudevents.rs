@@ -6,10 +6,10 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
-use syncline_actors::id::{EntityId, check_text};
-use syncline_actors::process::BUILTIN;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::builtin::BUILTIN;
+use syncline_model::id::{EntityId, check_text};
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 /// Maximum length of an attribute, in bytes.
 const ATTRIBUTE_MAX: usize = 512;

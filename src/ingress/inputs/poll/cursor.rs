@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 /// Maximum size of a cursor given by a person, in bytes.
 const GIVEN_MAX: usize = 64 * 1024;

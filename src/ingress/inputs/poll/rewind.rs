@@ -1,7 +1,7 @@
 //! Checks the position that a source of a topic or stream is asked to go back to.
 
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 use crate::source::ConsumeRule;
 

@@ -6,10 +6,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::future::join_all;
-use syncline_actors::blob::Blob;
-use syncline_actors::value::Value;
 use syncline_base::folder::{FileProgress, FileVersion, FolderCursor, FolderPart, PART_MAX};
 use syncline_base::wildcard::is_match;
+use syncline_model::builtin::blob::Blob;
+use syncline_model::value::Value;
 
 use super::mime::{ReceivedMail, summarize};
 use super::{OpenFile, PlannedFile, StoredPart, UnreadablePart, WholeFile};

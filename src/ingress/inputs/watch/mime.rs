@@ -12,9 +12,9 @@ use mail_parser::decoders::html::html_to_text;
 use mail_parser::decoders::quoted_printable::quoted_printable_decode;
 use mail_parser::{Addr, Address, ContentType, Message, MessageParser, MimeHeaders};
 use sha2::{Digest as _, Sha256};
-use syncline_actors::blob::Blob;
-use syncline_actors::time::Timestamp;
-use syncline_actors::value::Value;
+use syncline_model::builtin::blob::Blob;
+use syncline_model::time::Timestamp;
+use syncline_model::value::Value;
 
 /// Maximum bytes of the headers of a mail or a part.
 const HEADERS_MAX: usize = 256 << 10;

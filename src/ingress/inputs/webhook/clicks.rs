@@ -6,9 +6,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use axum::http::header;
 use axum::http::request::Parts;
-use syncline_actors::value::Value;
 use syncline_base::problem::{HttpProblem, Refusal};
 use syncline_base::telemetry;
+use syncline_model::value::Value;
 
 use crate::Ingress;
 use crate::pipeline::receiver::SourceReceiver;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet, btree_map};
 
 use jsonschema::JsonType;
 use jsonschema::json::{Array, Json, JsonNumber, Node, NodeIdentity, Object};
-use syncline_actors::value::{Entries, SmolStr, Value};
+use syncline_model::value::{Entries, SmolStr, Value};
 
 /// The instance type that validators are compiled for.
 #[derive(Debug)]

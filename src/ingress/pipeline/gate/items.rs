@@ -1,8 +1,8 @@
 //! Splits a message that contains a list into one message per item, also for nested lists.
 
-use syncline_actors::envelope::Envelope;
-use syncline_actors::expr::{ITEMS_MAX, Scope};
-use syncline_actors::value::Value;
+use syncline_expr::{ITEMS_MAX, Scope};
+use syncline_model::envelope::Envelope;
+use syncline_model::value::Value;
 
 use super::{GateError, ReceivedMessage, build_envelope, evaluate, mapping_error};
 use crate::identify::ID_MAX;

@@ -1,6 +1,6 @@
 //! Handshakes that a file gives by name instead of as rules, e.g. `handshake: slack_url_verification`. They load with a warning.
 
-use syncline_actors::document::{Item, Reader, YamlNode};
+use syncline_model::document::{Item, Reader, YamlNode};
 
 use super::HandshakeRule;
 

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use serde_json::json;
-use syncline_actors::envelope::Body as MessageBody;
+use syncline_model::envelope::Body as MessageBody;
 
 use super::world::{NextAnswer, World};
 

@@ -1,9 +1,9 @@
 //! Message versions and drift: upcasting, counting and holding messages, and the entities that they were
 //! meant for.
 
-use syncline_actors::envelope::Body;
-use syncline_actors::value::Value;
 use syncline_ingress::drift::DriftKind;
+use syncline_model::envelope::Body;
+use syncline_model::value::Value;
 
 use super::world::World;
 

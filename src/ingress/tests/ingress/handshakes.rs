@@ -3,11 +3,11 @@
 use axum::body::Body;
 use axum::http::{HeaderMap, Method, Request, StatusCode};
 use serde_json::json;
-use syncline_actors::document::{Item, Reader};
 use syncline_ingress::preset::Presets;
 use syncline_ingress::sign::Signer;
 use syncline_ingress::source;
 use syncline_ingress::verify::{RawRequest as Signable, Secret};
+use syncline_model::document::{Item, Reader};
 
 use super::world::{HttpAnswer, NOW, World};
 

@@ -2,11 +2,11 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use syncline_actors::document::{Item, Reader};
-use syncline_actors::value::Value;
 use syncline_ingress::ReplayInput;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source;
+use syncline_model::document::{Item, Reader};
+use syncline_model::value::Value;
 
 use super::world::World;
 

@@ -3,10 +3,10 @@
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use serde_json::json;
-use syncline_actors::document::{Item, Reader};
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::source::{self, SourceDef};
+use syncline_model::document::{Item, Reader};
 
 use super::world::{HttpAnswer, World};
 

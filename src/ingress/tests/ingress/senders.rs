@@ -6,11 +6,11 @@ use std::path::Path;
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, StatusCode};
 use serde_json::Value as Json;
-use syncline_actors::envelope::Body as MessageBody;
 use syncline_ingress::preset::Presets;
 use syncline_ingress::sign::Signer;
 use syncline_ingress::verify::{RawRequest as Signable, Secret, VerifyRule, VerifyScheme};
 use syncline_integration as integration;
+use syncline_model::envelope::Body as MessageBody;
 
 use super::world::{HttpAnswer, NOW, World, source};
 

@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::json;
-use syncline_actors::value::Value;
+use syncline_model::value::Value;
 
 use super::world::World;
 
