@@ -177,61 +177,60 @@ fn find_serde_keys(code: &str) -> BTreeSet<String> {
     keys
 }
 
+/// Lists the Rust files below `directory`, without tests.
+fn list_product_files(directory: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let is_product = |path: &PathBuf| path.file_stem().is_some_and(|stem| stem != "tests");
+    let list = |path: PathBuf| if path.is_dir() { list_product_files(&path) } else { vec![path] };
+    let files = paths.filter(is_product).flat_map(list);
+    files.filter(|path| path.extension().is_some_and(|extension| extension == "rs")).collect()
+}
+
+/// Returns the `keys.rs` that declares the keys of a parser: the one in its own folder, or the nearest above it.
+fn find_declarations(parser: &Path) -> Option<PathBuf> {
+    let declares = |file: &PathBuf| file.exists() && code(file).contains(": KeyTable = ");
+    parser.with_extension("").ancestors().map(|folder| folder.join("keys.rs")).find(declares)
+}
+
+/// The keys that a `keys.rs` declares.
+fn find_declared_keys(code: &str) -> BTreeSet<String> {
+    let calls = code.split("Key::required(").skip(1).chain(code.split("Key::optional(").skip(1));
+    calls.filter_map(|call| call.split('"').nth(1)).map(str::to_owned).collect()
+}
+
 #[test]
-fn every_key_of_an_integration_file_is_in_the_reference() {
-    let reference = text("docs/reference.md");
-    let is_listed = |key: &String| {
-        [format!("`{key}`"), format!(".{key}`"), format!("`{key}:")]
-            .iter()
-            .any(|form| reference.contains(form))
-    };
-    let parsers = [
-        "actors/model/class.rs",
-        "actors/formats/edi/guide/parse.rs",
-        "actors/process/migration.rs",
-        "actors/people/notice.rs",
-        "actors/people/notice/decide.rs",
-        "actors/model/people.rs",
-        "actors/process/parse.rs",
-        "actors/process/parse/form.rs",
-        "actors/process/parse/send.rs",
-        "actors/process/parse/timers.rs",
-        "actors/rehearse/cases/form.rs",
-        "actors/expr/reading.rs",
-        "actors/model/time/schedule.rs",
-        "actors/reports/slo.rs",
-        "actors/expr/subscription.rs",
-        "src/ingress/poll.rs",
-        "src/ingress/preset.rs",
-        "src/ingress/source.rs",
-        "src/ingress/source/consume.rs",
-        "src/ingress/source/encoding.rs",
-        "src/ingress/source/pull.rs",
-        "src/ingress/source/watch.rs",
-        "src/ingress/versions.rs",
-        "src/node/integration/streams.rs",
-        "src/connector/contract/parse.rs",
-        "src/connector/contract/parse/auth.rs",
-        "src/connector/contract/parse/encoding.rs",
-        "src/connector/contract/parse/files.rs",
-        "src/connector/contract/parse/publish.rs",
-        "src/connector/contract/parse/sql.rs",
-        "src/connector/contract/reconcile.rs",
-    ];
-    let described = [
-        "actors/formats/settings.rs",
-        "src/ingress/handshake.rs",
-        "src/ingress/identify.rs",
-        "src/ingress/preset.rs",
-        "src/ingress/verify/description.rs",
-    ];
-    let mut keys: BTreeSet<String> =
-        parsers.iter().flat_map(|file| find_parser_keys(&code(&root().join(file)))).collect();
-    assert!(keys.len() > 150, "the keys were not found: {keys:?}");
-    keys.extend(described.iter().flat_map(|file| find_serde_keys(&code(&root().join(file)))));
-    assert!(keys.contains("strip_prefix") && keys.contains("dedupe"), "the presets were not found: {keys:?}");
-    let missing: Vec<&String> = keys.iter().filter(|key| !is_listed(key)).collect();
-    assert_eq!(missing, Vec::<&String>::new(), "add them to docs/reference.md");
+fn parsers_read_the_keys_that_are_declared_beside_them() {
+    let files = ["actors", "src"].map(|folder| list_product_files(&root().join(folder))).concat();
+    let mut beside: std::collections::BTreeMap<PathBuf, String> = std::collections::BTreeMap::new();
+    let (mut all, mut wrong) = (BTreeSet::new(), Vec::new());
+    for file in files.iter().filter(|file| !file.ends_with("keys.rs")) {
+        let (code, declarations) = (code(file), find_declarations(file));
+        let reads_fields = code.contains("Fields<") || code.contains(".fields()");
+        let mut read = if reads_fields { find_parser_keys(&code) } else { BTreeSet::new() };
+        if declarations.is_some() && code.contains("deny_unknown_fields") {
+            read.extend(find_serde_keys(&code));
+        }
+        let declared = declarations.iter().flat_map(|file| find_declared_keys(&self::code(file))).collect();
+        let undeclared = read.difference(&declared);
+        wrong.extend(undeclared.map(|key| format!("{}: `{key}` is not declared", file.display())));
+        all.extend(read);
+        if let Some(declarations) = declarations {
+            beside.entry(declarations).or_default().push_str(&code);
+        }
+    }
+    assert!(all.len() > 150, "the keys were not found: {all:?}");
+    assert!(all.contains("strip_prefix") && all.contains("dedupe"), "the presets were not found: {all:?}");
+    for (declarations, parsers) in &beside {
+        // Parsers also read keys from lists of names, and through serde.
+        let is_read = |key: &String| {
+            [format!("\"{key}\""), format!("pub {key}: "), format!("        {key}: ")]
+                .iter()
+                .any(|form| parsers.contains(form))
+        };
+        let unread = find_declared_keys(&code(declarations)).into_iter().filter(|key| !is_read(key));
+        wrong.extend(unread.map(|key| format!("{}: no parser reads `{key}`", declarations.display())));
+    }
+    assert!(wrong.is_empty(), "a parser and the `keys.rs` beside it must agree: {wrong:#?}");
 }
 
 #[test]

@@ -20,6 +20,7 @@ use super::{CliError, config_dir, differ};
 use crate::integration;
 
 mod files;
+pub(super) mod keys;
 mod messages;
 mod streams;
 

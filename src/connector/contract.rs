@@ -6,6 +6,7 @@ pub(crate) mod body_secrets;
 pub(crate) mod content;
 mod encoding;
 pub(crate) mod formula;
+pub mod keys;
 mod link;
 mod mail;
 mod parse;

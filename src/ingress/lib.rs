@@ -16,6 +16,7 @@ pub mod drift;
 pub mod fuzz;
 pub mod identify;
 mod inputs;
+pub mod keys;
 mod pipeline;
 pub mod rehearse;
 pub mod source;

@@ -43,6 +43,7 @@ mod shipped;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
 pub use files::{Error, Files, hash_files, read_files};
+pub use loader::streams::keys as stream_keys;
 pub use loader::{compile_schema_file, find_incompatibilities};
 pub use shipped::{customer_files, default_files, find_connector_name, starter_files, vendor_files};
 

@@ -26,7 +26,7 @@ mod schema_versions;
 mod slos;
 mod sources;
 mod statements;
-mod streams;
+pub(crate) mod streams;
 mod watches;
 
 pub use encodings::compile_schema_file;

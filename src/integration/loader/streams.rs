@@ -1,5 +1,7 @@
 //! Reads and checks the streams: which business events are published, and by which operation.
 
+pub mod keys;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

@@ -1,0 +1,49 @@
+//! The keys of the test files of sources and streams, with their help.
+
+use syncline_model::document::{Key, KeyTable};
+
+/// The keys of `sources/<name>.test.yaml`.
+#[rustfmt::skip]
+pub(in crate::cli) static SOURCE_TESTS: KeyTable = KeyTable {
+    title: "Tests of sources",
+    intro: "`sources/<name>.test.yaml`. See [testing](sources.md#testing).",
+    keys: &[
+        Key::required("source", "the source under test"),
+        Key::required("cases", "").in_list().members(&[
+            Key::required("name", ""),
+            Key::optional("headers", "or the properties of a message from a queue"),
+            Key::optional("body", "a text is taken as it is, e.g. for XML"),
+            Key::optional("file", "instead, for a source that only reads files: a file's name and content"),
+            Key::optional("text", "instead, for a source that only reads files: a file's name and content"),
+            Key::optional("type", "of a polled item or a row"),
+            Key::optional("then", "the messages that it becomes, in order").in_list().members(&[
+                Key::optional("event", ""),
+                Key::optional("command", ""),
+                Key::optional("to", ""),
+                Key::optional("data", "may leave out members"),
+                Key::optional("quarantined", "for a row of a file"),
+            ]),
+            Key::optional("quarantined", "instead of `then`, a part of the reason"),
+        ]),
+    ],
+};
+
+/// The keys of `streams/<name>.test.yaml`.
+#[rustfmt::skip]
+pub(in crate::cli) static STREAM_TESTS: KeyTable = KeyTable {
+    title: "Tests of streams",
+    intro: "`streams/<name>.test.yaml`. See [testing a stream](brokers.md#testing-a-stream).",
+    keys: &[
+        Key::required("stream", "the stream under test"),
+        Key::required("cases", "").in_list().members(&[
+            Key::required("name", ""),
+            Key::required("record", "e.g. `order/WEB-1`"),
+            Key::required("steps", "").in_list().members(&[
+                Key::required("when", ""),
+                Key::optional("data", ""),
+                Key::optional("from", ""),
+                Key::optional("then", ""),
+            ]),
+        ]),
+    ],
+};

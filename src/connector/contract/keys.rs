@@ -1,0 +1,302 @@
+//! The keys of connector files, with their help.
+
+use syncline_expr::keys::{OWNER, SUBSCRIPTION};
+use syncline_formats::keys::FORMAT;
+use syncline_model::class::keys::CLASS;
+use syncline_model::document::{Key, KeyTable};
+
+/// The keys of `connectors/<name>.yaml`.
+#[rustfmt::skip]
+pub static CONNECTOR: KeyTable = KeyTable {
+    title: "Connectors",
+    intro: "`connectors/<name>.yaml`. See [connectors](connectors.md).",
+    keys: &[
+        Key::required("connector", "the name that processes use"),
+        Key::optional("title", "the name for people"),
+        Key::required("owner", "its [owner](#owner)").table(&OWNER),
+        Key::optional("class", "its [class](#class)").table(&CLASS),
+        Key::required("base_url", r#"the address, or `{ref: "env:NAME"}`; `amqps://` for a [broker](brokers.md#rabbitmq), `kafkas://` and `natss://` for [Kafka and NATS](brokers.md#kafka)"#),
+        Key::required("auth", "[how Syncline signs in](#auth)").table(&AUTH),
+        Key::optional("session", "a token that calls which change something need").members(&[
+            Key::required("path", ""),
+            Key::optional("headers", ""),
+            Key::required("take", "the header to keep"),
+            Key::optional("lasts", "20m by default"),
+        ]),
+        Key::optional("limits", "").members(&[
+            Key::optional("concurrency", "4 by default"),
+            Key::optional("rate", "e.g. `100/s`, `600/m`"),
+            Key::optional("burst", ""),
+        ]),
+        Key::optional("timeout", "for one call; 10s by default"),
+        Key::optional("retry", "exponential backoff").members(&[
+            Key::optional("base", "200ms"),
+            Key::optional("cap", "1m"),
+            Key::optional("within", "24h"),
+            Key::optional("attempts_max", "1000"),
+        ]),
+        Key::optional("breaker", "circuit breaker").members(&[
+            Key::required("failures", "how many in a row open it"),
+            Key::required("open_for", ""),
+        ]),
+        Key::optional("ordered", "`true`: calls of one entity leave in the order of their decisions"),
+        Key::optional("schema", "for a [database](databases.md#connecting) (`postgres://`, `mysql://`): the file in `databases/` that its statements are checked against"),
+        Key::optional("response_max", "bytes of an answer that are read; 1 MiB by default"),
+        Key::optional("link", "where people see its records, e.g. `https://erp.example/orders/{id}` ([links](connectors.md#links))"),
+        Key::optional("format", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
+        Key::optional("answer", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
+        Key::optional("operations", "[what can be called](#operations); a broker that is only read needs none; `{}` for a [schema registry](formats.md#schema-registry)").by_name().table(&OPERATION),
+        Key::optional("subscribes", "[master data](#subscribes) whose changes this system wants").by_name().table(&SUBSCRIPTION),
+        Key::optional("reconcile", "[entities that are compared](#reconcile)").by_name().table(&RECONCILE),
+        Key::optional("sandbox", "`true`: secrets may have a `default` in the file"),
+        Key::optional("insecure", "`true`: plain HTTP to other machines is accepted"),
+        Key::optional("allow_private", "`true`: the address may be in a private network"),
+    ],
+};
+
+/// The keys in `auth`.
+#[rustfmt::skip]
+pub static AUTH: KeyTable = KeyTable {
+    title: "Auth",
+    intro: "In `auth`.",
+    keys: &[
+        Key::required("scheme", "`none`, `headers` (only those), or one of the following"),
+        Key::group("for `basic`", "").members(&[
+            Key::required("username", ""),
+            Key::required("password", ""),
+            Key::optional("mechanism", "for Kafka: `plain`, the default, `scram-sha-256` or `scram-sha-512`"),
+        ]),
+        Key::group("for `api_key`", "").members(&[
+            Key::required("header", ""),
+            Key::required("value", ""),
+        ]),
+        Key::group("for `bearer`", "").members(&[
+            Key::required("token", ""),
+        ]),
+        Key::group("for `oauth2_client_credentials`", "").members(&[
+            Key::required("client_id", ""),
+            Key::required("client_secret", ""),
+            Key::optional("scope", ""),
+            Key::group("[token keys](#token-requests)", "").table(&TOKEN_REQUEST),
+        ]),
+        Key::group("for `oauth2_authorization_code`", "a person [signs in](connectors.md#authentication)").members(&[
+            Key::required("authorize_url", ""),
+            Key::required("client_id", ""),
+            Key::optional("scope", ""),
+            Key::optional("client_secret", "not for a public client"),
+            Key::required("redirect_url", "the address of a node's `/connect/callback`, as the vendor knows it"),
+            Key::required("sealing_key", "encrypts the tokens in the store; one key in each line, the newest first"),
+            Key::optional("authorize_parameters", "added to the address at which the person signs in"),
+            Key::optional("refresh_lasts", "how long the vendor keeps an unused refresh token, if its answers do not say it"),
+            Key::group("[token keys](#token-requests)", "").table(&TOKEN_REQUEST),
+        ]),
+        Key::group("for `oauth2_jwt_bearer`", "a signed statement about whom Syncline acts for").members(&[
+            Key::required("client_id", ""),
+            Key::required("subject", ""),
+            Key::required("assertion", ""),
+            Key::optional("scope", ""),
+            Key::group("[token keys](#token-requests)", "").table(&TOKEN_REQUEST),
+        ]),
+        Key::group("for `oauth1`", "").members(&[
+            Key::required("consumer_key", ""),
+            Key::required("consumer_secret", ""),
+            Key::required("token", ""),
+            Key::required("token_secret", ""),
+            Key::optional("realm", "NetSuite: the account"),
+            Key::optional("hash", "`sha256`, the default, or `sha1`"),
+        ]),
+        Key::group("for `aws_sigv4`", "").members(&[
+            Key::required("access_key", ""),
+            Key::required("secret_key", ""),
+            Key::optional("session_token", ""),
+            Key::required("region", ""),
+            Key::required("service", ""),
+        ]),
+        Key::group("for `digest`", "MD5 or SHA-256, also as a session").members(&[
+            Key::required("username", ""),
+            Key::required("password", ""),
+        ]),
+        Key::group("for `ssh`", "SFTP").members(&[
+            Key::required("username", ""),
+            Key::optional("password", ""),
+            Key::optional("key", "instead of `password`, a private key in OpenSSH's format"),
+            Key::required("host_key", "the server's key or its fingerprint; several are separated by spaces"),
+        ]),
+        Key::optional("headers", r#"with any scheme: headers of every call, e.g. the tenant. A value is text, a secret, or a list of both that is joined: `{Authorization: ["Token ", {ref: "env:A"}]}`"#),
+        Key::optional("query", r#"secrets by name that are added to the query of every operation, or [to its body](connectors.md#secrets-in-the-body): `{sig: {ref: "env:SIGNATURE"}}`. They are neither stored nor shown"#),
+        Key::optional("body", r#"secrets by name that are added to the query of every operation, or [to its body](connectors.md#secrets-in-the-body): `{sig: {ref: "env:SIGNATURE"}}`. They are neither stored nor shown"#),
+        Key::optional("client_certificate", "mutual TLS").members(&[
+            Key::required("certificate", r#"in PEM, e.g. `{ref: "file:/run/secrets/erp.pem"}`"#),
+            Key::required("key", r#"in PEM, e.g. `{ref: "file:/run/secrets/erp.pem"}`"#),
+        ]),
+    ],
+};
+
+/// The keys in a secret of `auth`.
+#[rustfmt::skip]
+pub static SECRET: KeyTable = KeyTable {
+    title: "Secrets",
+    intro: r#"In a secret of `auth`: `{ref: "env:NAME"}`."#,
+    keys: &[
+        Key::required("ref", "`env:NAME` or `file:/path`"),
+        Key::optional("default", "only with `sandbox: true`"),
+    ],
+};
+
+/// The keys in `auth`, for OAuth2.
+#[rustfmt::skip]
+pub static TOKEN_REQUEST: KeyTable = KeyTable {
+    title: "Token requests",
+    intro: "In `auth`, for OAuth2.",
+    keys: &[
+        Key::required("token_url", r#"an address, a path after `base_url`, or `{ref: "env:NAME"}`; so is `authorize_url`"#),
+        Key::optional("style", "`body` (the default) or `basic`: how the credentials are sent"),
+        Key::optional("token_request", "`form` (the default) or `json`"),
+        Key::optional("parameters", r#"further parameters, by name: text or a secret. They replace those that are sent anyway, e.g. `{grant_type: password, username: sync, password: {ref: "env:ERP_PASSWORD"}}`"#),
+        Key::optional("assertion", "instead of `client_secret`, the client proves who it is with a key (`private_key_jwt`)").members(&[
+            Key::required("key", "the private key in PEM"),
+            Key::required("algorithm", "`RS256`, `PS256`, `ES256` or `EdDSA`"),
+            Key::optional("key_id", "the vendor's name for the key"),
+            Key::optional("audience", "the token URL by default; may be a reference"),
+            Key::optional("claims", "further claims, or null to leave one out"),
+        ]),
+        Key::optional("token_header", "the header in which calls carry the token, without `Bearer`, e.g. `x-amz-access-token`"),
+        Key::optional("token_at", "where the answer has the token, e.g. `data.token`; `access_token` by default"),
+    ],
+};
+
+/// The keys in an operation and in its `probe`.
+#[rustfmt::skip]
+pub static REQUEST: KeyTable = KeyTable {
+    title: "Requests",
+    intro: "In an operation and in its `probe`. Each has `method` and `path`, or `publish`, or `sql`.",
+    keys: &[
+        Key::optional("method", "the HTTP request; the path may contain expressions: `/orders/{input.id}`"),
+        Key::optional("path", "the HTTP request; the path may contain expressions: `/orders/{input.id}`"),
+        Key::optional("query", "expressions by name. A `?` after a name leaves it out if it has no value; a list in `query` repeats its name"),
+        Key::optional("headers", "expressions by name. A `?` after a name leaves it out if it has no value; a list in `query` repeats its name"),
+        Key::optional("follow", "expression: an address that the system gave, such as that of the next page. If there is one, it replaces path and query"),
+        Key::optional("format", "the [format](#format) of the body and of the answer. By default JSON; an answer to XML or SOAP has the same format").or_type("string").table(&FORMAT),
+        Key::optional("answer", "the [format](#format) of the body and of the answer. By default JSON; an answer to XML or SOAP has the same format").or_type("string").table(&FORMAT),
+        Key::optional("body", "what is sent, in the declared format or as a form; one of the two. A text is sent as it is. Without either, a `POST`, `PUT` or `PATCH` sends the whole `input`"),
+        Key::optional("form", "what is sent, in the declared format or as a form; one of the two. A text is sent as it is. Without either, a `POST`, `PUT` or `PATCH` sends the whole `input`"),
+        Key::optional("publish", "to a [broker](brokers.md#publishing); values may contain expressions, as in `order.{input.status}`").members(&[
+            Key::optional("exchange", "RabbitMQ"),
+            Key::optional("topic", "Kafka, SNS, Pub/Sub"),
+            Key::optional("subject", "NATS"),
+            Key::optional("queue", "SQS"),
+            Key::optional("key", "not for NATS; for RabbitMQ the routing key, required"),
+        ]),
+        Key::optional("sql", "for a [database](databases.md#statements): a statement, or a list of them for one transaction"),
+        Key::optional("parameters", "with `sql`: the value of each `:name`, as an expression"),
+        Key::optional("check", "with `sql`: `false` if `lint` must not [parse the statements](databases.md#checking-statements)"),
+    ],
+};
+
+/// The keys in `operations`, by name.
+#[rustfmt::skip]
+pub static OPERATION: KeyTable = KeyTable {
+    title: "Operations",
+    intro: "In `operations`, by name.",
+    keys: &[
+        Key::group("[request keys](#requests)", "what is called").table(&REQUEST),
+        Key::optional("put", "instead of a request: [writes a file](files.md#writing-files) of this path, with `body` or `base64`"),
+        Key::optional("base64", "with `put`: expression; a text in Base64, which is decoded and written as bytes"),
+        Key::optional("mail", "instead of a request: [sends a mail](#mails)").table(&MAIL),
+        Key::optional("timeout", "if it differs from the connector's"),
+        Key::optional("encoding", "with `publish`, to write [Avro or Protobuf](formats.md#encoding)").members(&[
+            Key::optional("registry", "a connector, and the subject there"),
+            Key::optional("subject", "a connector, and the subject there"),
+            Key::optional("version", "a number, or `latest`, the default"),
+            Key::optional("schema", "instead of them, a file below `schemas/`"),
+            Key::optional("message", "a Protobuf message's full name; the first by default"),
+        ]),
+        Key::optional("idempotency", "how the system detects a repeat: `header` (it honours the `key` that is sent), `natural` (repeating changes nothing), `harmless` (twice does no harm, as for a message in a chat), `none`. By default `natural` for `GET` and `HEAD`, `header` for `publish`, else `none`"),
+        Key::optional("calls_table", "with `sql`: the table in which the call is recorded, so that it is [applied once](databases.md#applying-a-write-once)"),
+        Key::optional("key_kept", "with `header`: how long the system remembers a key"),
+        Key::optional("uncertain", "if a call may or may not have been applied: `probe` (ask first; the default where there is a probe), `resend` (default where repeating is harmless), `hold` (a person decides; default otherwise)"),
+        Key::optional("ask_first", "`true`: ask the probe's question before the first call too"),
+        Key::optional("probe", "the question").members(&[
+            Key::group("[request keys](#requests)", "").table(&REQUEST),
+            Key::required("found", "conditions"),
+            Key::required("absent", "conditions"),
+            Key::optional("result", ""),
+            Key::optional("after", "2s by default"),
+        ]),
+        Key::optional("outcomes", "[how answers are read](#outcomes); the first match counts").in_list().table(&OUTCOME),
+    ],
+};
+
+/// The keys in `outcomes`.
+#[rustfmt::skip]
+pub static OUTCOME: KeyTable = KeyTable {
+    title: "Outcomes",
+    intro: "In `outcomes`.",
+    keys: &[
+        Key::required("when", "condition over the answer, e.g. `status == 200`"),
+        Key::required("is", "`ok`; `failed` (refused for good); `retry` (may have been applied); `busy` (was not applied, try again); `throttled` (the same, and slow down all calls); `reauthenticate`"),
+        Key::optional("result", "with `ok`: what the process gets"),
+        Key::optional("detail", "a sentence for people, as text or expression"),
+        Key::optional("wait", "with `retry`, `busy`, `throttled`: seconds until the next call"),
+    ],
+};
+
+/// The keys in `mail`.
+#[rustfmt::skip]
+pub static MAIL: KeyTable = KeyTable {
+    title: "Mails",
+    intro: "In `mail`. See [mails](files.md#sending-email).",
+    keys: &[
+        Key::required("from", "expressions: the sender, and one address or a list. An address may have a name: `Anna Berger <anna@acme.example>`"),
+        Key::required("to", "expressions: the sender, and one address or a list. An address may have a name: `Anna Berger <anna@acme.example>`"),
+        Key::optional("cc", "expressions: further addresses; null for none"),
+        Key::optional("bcc", "expressions: further addresses; null for none"),
+        Key::optional("reply_to", "expressions: further addresses; null for none"),
+        Key::required("subject", "expression"),
+        Key::optional("text", "templates of the text, in which `{{ input.number }}` stands for data; one of them or both"),
+        Key::optional("html", "templates of the text, in which `{{ input.number }}` stands for data; one of them or both"),
+        Key::optional("attachments", "a list of files").in_list().members(&[
+            Key::optional("name", "expression"),
+            Key::optional("body", ""),
+            Key::optional("format", ""),
+            Key::optional("base64", "instead of `body`; the type is an expression, e.g. `'application/pdf'`"),
+            Key::optional("type", "instead of `body`; the type is an expression, e.g. `'application/pdf'`"),
+            Key::optional("file", "instead, a stored file, which has its own name and type unless they are given"),
+        ]),
+    ],
+};
+
+/// The keys in `reconcile`, by process.
+#[rustfmt::skip]
+pub static RECONCILE: KeyTable = KeyTable {
+    title: "Reconcile",
+    intro: "In `reconcile`, by process. See [reconciliation](reports.md#reconciliation).",
+    keys: &[
+        Key::optional("every", "its [schedule](#schedule); on demand only without one"),
+        Key::optional("at", "its [schedule](#schedule); on demand only without one"),
+        Key::optional("policy", "`propose` (default: people decide) or `apply` (correct whichever side does not own the field)"),
+        Key::required("read", "the operation that reads one record, and its input"),
+        Key::required("with", "the operation that reads one record, and its input"),
+        Key::optional("when", "condition: entities that the system should know"),
+        Key::optional("absent", "condition: the result says that there is no such record"),
+        Key::required("fields", "what must agree, by name").by_name().members(&[
+            Key::required("ours", ""),
+            Key::required("theirs", ""),
+            Key::optional("owner", "`us` by default, or `them`"),
+        ]),
+        Key::optional("repair", "corrects the system, so that people can [take ours](reports.md#resolving-differences)").members(&[
+            Key::required("call", ""),
+            Key::required("with", ""),
+        ]),
+        Key::optional("take", "sends the system's values to the entity; needed for *Take theirs*").members(&[
+            Key::required("event", ""),
+            Key::required("map", ""),
+        ]),
+        Key::optional("list", "finds records that no entity knows").members(&[
+            Key::required("call", ""),
+            Key::required("items", ""),
+            Key::required("key", ""),
+            Key::optional("cursor", ""),
+        ]),
+    ],
+};
