@@ -1,7 +1,5 @@
 //! The declarations of all metrics.
 
-use std::time::Duration;
-
 use super::metric::{Metric, MetricKind};
 
 /// Buckets for durations of calls, in seconds: those of OpenTelemetry's stable HTTP metrics, continued down to 100 µs because most

@@ -44,10 +44,10 @@ fn add_properties(
     for key in keys {
         match (key.presence, key.inner) {
             (KeyPresence::Group, InnerKeys::Members(inner)) => {
-                add_properties(inner, key.name, properties, definitions)
+                add_properties(inner, key.name, properties, definitions);
             }
             (KeyPresence::Group, InnerKeys::Table(table)) => {
-                add_properties(table.keys, label, properties, definitions)
+                add_properties(table.keys, label, properties, definitions);
             }
             _ => {
                 let mut value = build_value(key, definitions);

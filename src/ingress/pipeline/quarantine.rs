@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::http::header;
 use sha2::{Digest as _, Sha256};
+use syncline_expr::LazyValue as _;
 use syncline_formats::FormatError;
 use syncline_model::builtin::quarantine::QuarantinedMessage;
 use syncline_model::envelope::{Envelope, Evidence, RawBytes};
@@ -114,7 +115,7 @@ impl VerifiedRequest<'_> {
     }
 
     /// Masks the content that people see of a message in quarantine. The evidence has all of it.
-    fn mask_content(&self, content: &Value) -> Value {
+    pub(super) fn mask_content(&self, content: &Value) -> Value {
         if content.weight() > CONTENT_MAX {
             return Value::Null;
         }
