@@ -1,0 +1,85 @@
+"""The other systems, as a release met them: a server that gives the answers which the release's own sandbox gave.
+
+Real systems do not change when Syncline is upgraded, so the sandbox of the program under test cannot stand in for them.
+"""
+
+import contextlib
+import difflib
+import http.client
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import TypedDict
+
+# Stands for the server's own address in recorded answers.
+ADDRESS = "{address}"
+
+
+class Exchange(TypedDict):
+    call: str  # `METHOD PATH BODY`
+    status: int
+    headers: dict[str, str]
+    answer: str
+
+
+class Systems(ThreadingHTTPServer):
+    """Replays `exchanges`; or, once `sandbox_port` is set, forwards calls there and records them."""
+
+    request_queue_size = 128
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), CallHandler)
+        self.address = f"127.0.0.1:{self.server_port}"
+        self.sandbox_port: int | None = None
+        self.exchanges: list[Exchange] = []
+        self.calls: list[str] = []
+        threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
+
+    def server_close(self) -> None:
+        self.shutdown()
+        super().server_close()
+
+    def forward(self, method: str, path: str, body: str, headers: dict[str, str]) -> Exchange:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.sandbox_port)) as connection:
+            connection.request(method, path, body.encode(), headers)
+            response = connection.getresponse()
+            kept = {name: value for name, value in response.getheaders() if name not in ("content-length", "date", "connection")}
+            exchange = Exchange(
+                call=f"{method} {path} {body}",
+                status=response.status,
+                headers={name: value.replace(self.address, ADDRESS) for name, value in kept.items()},
+                answer=response.read().decode().replace(self.address, ADDRESS),
+            )
+        self.exchanges.append(exchange)
+        return exchange
+
+    def replay(self, method: str, path: str, body: str) -> Exchange:
+        """Returns the exchange of this call, or else the most similar one at its path: a call may contain a time."""
+        call = f"{method} {path} {body}"
+        if same := [each for each in self.exchanges if each["call"] == call]:
+            return same[min(self.calls.count(call), len(same) - 1)]
+        similar = [each for each in self.exchanges if each["call"].startswith(f"{method} {path.partition('?')[0]}")]
+        unknown = Exchange(call=call, status=501, headers={}, answer="the release never made this call")
+        return max(similar, key=lambda each: difflib.SequenceMatcher(None, each["call"], call).ratio(), default=unknown)
+
+
+class CallHandler(BaseHTTPRequestHandler):
+    server: Systems
+
+    def answer_call(self) -> None:
+        systems = self.server
+        body = self.rfile.read(int(self.headers.get("content-length", 0))).decode()
+        if systems.sandbox_port:
+            exchange = systems.forward(self.command, self.path, body, dict(self.headers))
+        else:
+            exchange = systems.replay(self.command, self.path, body)
+        systems.calls.append(f"{self.command} {self.path} {body}")
+        answer = exchange["answer"].replace(ADDRESS, systems.address).encode()
+        # A node that is killed leaves calls behind.
+        with contextlib.suppress(ConnectionError):
+            self.send_response_only(exchange["status"])
+            for name, value in (exchange["headers"] | {"content-length": str(len(answer))}).items():
+                self.send_header(name, value.replace(ADDRESS, systems.address))
+            self.end_headers()
+            self.wfile.write(answer)
+
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = answer_call

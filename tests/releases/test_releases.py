@@ -1,0 +1,198 @@
+"""Holds the program in $SYNCLINE to every recorded release."""
+
+import json
+import os
+import time
+import unittest
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from functools import partial
+from pathlib import Path
+
+from tests.releases import scenario, surface
+from tests.releases.driver import PATIENCE_SECONDS, SOON, Failure, Site, wait_until
+
+# Beyond every retention period.
+YEARS = timedelta(days=3 * 365)
+
+
+class ConcurrentSuite(unittest.TestSuite):
+    """Runs a few tests at a time: they share nothing, and mostly wait for their nodes."""
+
+    def run(self, result: unittest.TestResult, debug: bool = False) -> unittest.TestResult:
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda test: test.run(result), self))
+        return result
+
+
+def load_tests(loader: unittest.TestLoader, _found: unittest.TestSuite, _pattern: str) -> unittest.TestSuite:
+    if not os.environ.get("SYNCLINE"):
+        raise Failure("name the program to test: SYNCLINE=target/debug/syncline")
+    releases = sorted(file.parent for file in Path(__file__).parent.glob("*/surface.json"))
+    if not releases:
+        raise Failure("no release is recorded; see README.md")
+    cases = [type(f"Release_{each.name}", (ReleaseTests,), {"release": each, "__module__": __name__}) for each in releases]
+    return ConcurrentSuite(test for case in cases for test in loader.loadTestsFromTestCase(case))
+
+
+def poll(list_problems: Callable[[], list[str]]) -> list[str]:
+    """Returns no problems as soon as there are none, or those that outlast the node's background work."""
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while (problems := list_problems()) and time.monotonic() < deadline:
+        time.sleep(0.25)
+    return problems
+
+
+class ReleaseTests(unittest.TestCase):
+    release: Path
+
+    def setUp(self) -> None:
+        self.recorded = json.loads((self.release / "surface.json").read_text())
+
+    def open_site(self, later: timedelta = timedelta()) -> Site:
+        site = self.enterContext(Site(Path(os.environ["SYNCLINE"]).resolve(), self.release, later))
+        site.replay_systems(self.release)
+        return site
+
+    def list_upgrade_settings(self) -> list[str]:
+        file = self.release / "upgrade.txt"
+        return [line for line in file.read_text().splitlines() if not line.startswith("#")] if file.exists() else []
+
+    def check(self, problems: list[str], what: str, fix: str) -> None:
+        """Reports the problems, and lets the test go on."""
+        with self.subTest(what):
+            if problems:
+                self.fail("\n  ".join([f"users of release {self.release.name} lose {what}:", *problems]) + f"\nfix: {fix}")
+
+    def test_its_integration_has_no_errors_and_passes_its_cases(self) -> None:
+        site = self.open_site()
+        for command in ("lint", "test"):
+            answer = site.run(command, "config")
+            lines = [line for line in (answer.text + answer.errors).splitlines() if line and not line.startswith("  ok ")]
+            problems = [f"exit code {answer.status}", *lines] if answer.status else []
+            self.check(problems, f"`syncline {command} config`", "accept the old form with its old meaning, and warn about it")
+
+    def test_its_commands_and_flags_exist(self) -> None:
+        site = self.open_site()
+        problems = []
+        for command, recorded in self.recorded["commands"].items():
+            if not (now := surface.describe_command(site, command)):
+                problems.append(f"{command} is missing")
+                continue
+            del recorded["subcommands"]  # Each is looked up by itself, which also finds an alias.
+            for part in ("required flags", "required arguments"):
+                before = recorded.pop(part)
+                problems += [f"{command}: {name} is now required" for name in now[part] if name not in before]
+            problems += [f"{command}: {problem}" for problem in surface.list_lost(recorded, now)]
+        self.check(problems, "commands or flags", "keep the old spelling beside the new one")
+
+    def test_its_settings_exist(self) -> None:
+        problems = surface.list_lost(self.recorded["settings"], surface.describe_settings(self.open_site()))
+        self.check(problems, "settings", "keep the key and its type in config/syncline.toml")
+
+    def test_the_manual_names_each_setting_that_its_users_must_add(self) -> None:
+        manual = "".join(page.read_text() for page in (Path(__file__).parents[2] / "docs").glob("*.md"))
+        keys = [setting.partition("=")[0] for setting in self.list_upgrade_settings()]
+        self.check([key for key in keys if key not in manual], "their way to upgrade", "explain the setting in docs/")
+
+    def test_a_node_has_its_calls_fields_metrics_and_routes(self) -> None:
+        site = self.open_site()
+        site.start_node(*self.list_upgrade_settings())
+        scenario.fill_node(site)
+        problems = poll(lambda: [call for call in self.recorded["calls"] if call not in site.systems.calls])
+        self.check(problems, "calls to other systems", "send the same path and body for the same connector file")
+        scenario.write_inputs(site)
+        self.check_answers(site, self.recorded["answers"])
+        self.check_metrics(site, self.recorded["metrics"])
+        routes = surface.describe_routes(site, self.recorded["routes"])
+        self.check(surface.list_lost(self.recorded["routes"], routes), "routes", "keep the route, its method and its status")
+
+    def check_answers(self, site: Site, recorded: dict[str, surface.Facts]) -> None:
+        def compare(question: str) -> list[str]:
+            now = surface.describe_answer(scenario.ask(site, question))
+            return [f"{question}: {problem}" for problem in surface.list_retyped(recorded[question], now)]
+
+        problems: list[str] = []
+        for question in recorded:
+            # After one failure the node has had its time.
+            is_repeated = question in scenario.READS and not problems
+            problems += poll(partial(compare, question)) if is_repeated else compare(question)
+        self.check(problems, "JSON fields", "keep the field and its type, and add a new one beside it")
+
+    def check_metrics(self, site: Site, recorded: surface.Facts) -> None:
+        problems = poll(lambda: surface.list_lost(recorded, surface.describe_metrics(site)))
+        self.check(problems, "metrics", "keep the name, type and labels, and add a new metric beside it")
+
+    def open_store(self, name: str, later: timedelta) -> tuple[Site, dict]:
+        site = self.open_site(later)
+        site.unpack(self.release / f"{name}.tar.xz")
+        if name == "redis":
+            site.start_redis()
+        else:
+            self.verify_store(site, name)
+        site.start_node(*self.list_upgrade_settings())
+        return site, json.loads((site.folder / "contents.json").read_text())
+
+    def verify_store(self, site: Site, name: str) -> None:
+        answer = site.run("store", "verify", "data")
+        problems = [answer.text + answer.errors] if answer.status else []
+        self.check(problems, f"the store `{name}` to `syncline store verify`", "keep reading the old format")
+
+    def check_store_goes_on(self, name: str) -> Site:
+        site, recorded = self.open_store(name, SOON)
+
+        problems = [line for path, answer in recorded.items() for line in surface.list_differences(answer, site.get(path), path)]
+        self.check(problems, f"data of the store `{name}`", "keep reading the old format")
+
+        path = "/v1/entities/order/SO-OPEN"
+        scenario.send_order(site, "SO-OPEN")
+        problems = surface.list_differences(recorded[path]["seq"], site.get(path)["seq"], f"{path}.seq")
+        if not scenario.send_cancellation(site)["duplicate"]:
+            problems.append("a repeated command is taken as new")
+        self.check(problems, f"the message ids of the store `{name}`", "keep reading the old format, and keep the hash of ids")
+
+        scenario.resume_calls(site)
+        self.wait_for_record(site, name, "SO-WAITING", "calculate_tax ok")
+        return site
+
+    def check_store_years_later(self, name: str) -> None:
+        site, recorded = self.open_store(name, YEARS)
+        self.wait_for_record(site, name, "SO-TIMER", "backorder.4h")
+        problems = []
+        for path, timeline in recorded.items():
+            if path.endswith("/timeline"):
+                records = timeline["items"]
+                problems += surface.list_differences(records, site.get(path)["items"][: len(records)], path)
+        self.check(problems, f"history in the store `{name}`", "delete nothing from a store that was long unused")
+
+    def wait_for_record(self, site: Site, name: str, key: str, record: str) -> None:
+        def list_names() -> list[str]:
+            return [item["name"] for item in site.get(f"/v1/entities/order/{key}/timeline")["items"]]
+
+        wait_until(
+            lambda: any(record in each for each in list_names()),
+            lambda: (
+                f"{key} in the store `{name}` of release {self.release.name} has no record `{record}`: {list_names()}\n"
+                "fix: keep reading the old format of waiting calls and timers"
+            ),
+        )
+
+    def test_the_store_of_a_stopped_node_goes_on(self) -> None:
+        site = self.check_store_goes_on("stopped")
+        site.stop("node")
+        self.verify_store(site, "stopped")
+
+    def test_the_store_of_a_killed_node_goes_on(self) -> None:
+        self.check_store_goes_on("killed")
+
+    def test_a_cluster_on_its_redis_goes_on(self) -> None:
+        site = self.check_store_goes_on("redis")
+        self.check_metrics(site, self.recorded["cluster"]["metrics"])
+        self.check_answers(site, self.recorded["cluster"]["answers"])
+
+    def test_years_later_its_embedded_store_has_all_history_and_fires_timers(self) -> None:
+        self.check_store_years_later("killed")
+
+    def test_years_later_its_redis_has_all_history_and_fires_timers(self) -> None:
+        self.check_store_years_later("redis")
