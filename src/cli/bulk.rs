@@ -220,7 +220,7 @@ struct BulkReport {
     #[serde(skip)]
     done: &'static str,
     /// Number of exceptions that accepted the action: the sum of the next four counts.
-    #[serde(skip)]
+    #[serde(rename = "taken")]
     accepted: u64,
     /// The same count, under the name of the action.
     #[serde(flatten)]
