@@ -9,7 +9,6 @@ mod processes;
 mod server;
 mod support;
 
-mod broken_config;
 mod browser;
 mod business;
 mod cluster;

@@ -1,4 +1,4 @@
-//! Entry points through which `tests/fuzz.rs` reaches private parsers. Each returns true if the input was accepted.
+//! Entry points through which the fuzz tests reach private parsers. Each returns true if the input was accepted.
 
 use http::header::WWW_AUTHENTICATE;
 use http::{HeaderMap, HeaderValue};

@@ -1,6 +1,6 @@
 """The shipped processes run with the connectors and sources of config/vendors.
 
-The vendors are played by `Vendors`, so this shows that the files fit the processes. tests/vendor_calls.rs shows that they fit the vendors.
+The vendors are played by `Vendors`, so this shows that the files fit the processes. src/integration/tests/vendor_calls.rs shows that they fit the vendors.
 """
 
 import base64

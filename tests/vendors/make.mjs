@@ -1,4 +1,4 @@
-// Makes the webhooks that tests/webhook_vectors.rs verifies: each is signed by its vendor's own library, or accepted by it, and one that was
+// Makes the webhooks that src/ingress/tests/webhook_vectors.rs verifies: each is signed by its vendor's own library, or accepted by it, and one that was
 // touched is refused. Where a vendor offers no library, the signature is made as its documentation says (`by: documentation`).
 // scripts/webhook-vectors runs this.
 import assert from 'node:assert/strict';

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use syncline::integration::{Files, read, read_files};
+use crate::integration::{Files, read, read_files};
 use syncline_actors::document::Problem;
 
 mod cases;
@@ -28,7 +28,7 @@ type PathAndMessage = (String, String);
 
 /// The shipped integration.
 fn read_shipped_files() -> Files {
-    read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("config")).expect("it can be read")
+    read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config")).expect("it can be read")
 }
 
 /// True if every mistake is to be made, not just one of each kind.

@@ -1,6 +1,6 @@
 //! Fuzzes every parser of external input. None may panic, and whatever parses must survive a round trip.
 //!
-//! The seeds in `tests/fuzz` are mutated by a generator with a fixed seed, a few thousand times for each
+//! The seeds in the folder `fuzz` are mutated by a generator with a fixed seed, a few thousand times for each
 //! parser. `scripts/fuzz` runs for as long as you like, with new mutations. When an input finds a fault, add
 //! it to the seeds of its parser, between lines of `====`.
 #![expect(clippy::disallowed_methods, reason = "a long run ends by the clock of this machine")]
@@ -21,9 +21,9 @@ use syncline_actors::table::Table;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::unpack::{pack_gzip, unpack};
+use syncline_connector::fuzz::{read_digest_challenge, read_id_token, read_private_key};
 use syncline_ingress::fuzz::{read_cloud_events, read_public_key, read_sender_token, read_web_key};
 use syncline_integration::import::{ApiDescription, ConnectorNames};
-use syncline_outbox::fuzz::{read_digest_challenge, read_id_token, read_private_key};
 
 /// The number of mutations per run, unless `FUZZ_SECONDS` is set.
 const ROUNDS: u64 = 3_000;
@@ -201,12 +201,12 @@ fn damaged_expressions_have_a_value_or_an_error() {
 
 #[test]
 fn damaged_descriptions_of_soap_services_are_imported_or_refused() {
-    import_damaged(include_str!("cli/accounting.wsdl"));
+    import_damaged(include_str!("../../../tests/cli/accounting.wsdl"));
 }
 
 #[test]
 fn damaged_api_descriptions_are_imported_or_refused() {
-    import_damaged(include_str!("cli/books.openapi.yaml"));
+    import_damaged(include_str!("../../../tests/cli/books.openapi.yaml"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Mutates every part of `config/processes/*.test.yaml`: no typo may leave a passing case that tests nothing.
 
-use syncline::integration::read;
+use crate::integration::read;
 use syncline_actors::cases;
 use syncline_actors::document::{Place, Reader};
 use syncline_actors::process::Process;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex};
 
+use crate::integration::{self, Integration};
 use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,16 +14,15 @@ use http::{HeaderMap, HeaderName};
 use reqwest::Url;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use syncline::clock::SystemClock;
-use syncline::integration::{self, Integration};
-use syncline::outbox::contract::{
+use syncline_actors::expr::Scope;
+use syncline_actors::notice::{LastNotice, Notice, NoticeDecisions, NoticeKind, NoticeLine};
+use syncline_base::clock::SystemClock;
+use syncline_connector::contract::{
     self, ConnectorAuth, ConnectorDef, Detail, FormulaTree, Idempotency, Meaning, OperationDef, OutcomeRule,
     Setting, UncertaintyPolicy,
 };
-use syncline::outbox::trial::{Trial, TrialDeps, try_operation};
-use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
-use syncline_actors::expr::Scope;
-use syncline_actors::notice::{LastNotice, Notice, NoticeDecisions, NoticeKind, NoticeLine};
+use syncline_connector::http::wire::{Wire, WireError, WireRequest, WireResponse};
+use syncline_connector::trial::{Trial, TrialDeps, try_operation};
 
 /// The placeholder for the idempotency key in recorded calls.
 const KEY: &str = "KEY";
@@ -147,7 +147,7 @@ impl Wire for FakeVendor {
 }
 
 fn root() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
 fn read_recordings() -> Vec<Vendor> {
@@ -167,7 +167,8 @@ impl Vendor {
         let (file, text) = (format!("{}.yaml", self.name), self.read_file());
         let name = integration::find_connector_name(&text).unwrap();
         let connector = if name == self.name.as_str() {
-            contract::read(&file, &text).unwrap_or_else(|problems| panic!("{problems}"))
+            contract::read_with(&file, &text, syncline_protocols::PROTOCOLS)
+                .unwrap_or_else(|problems| panic!("{problems}"))
         } else {
             WITH_VENDORS.connectors[name].clone()
         };

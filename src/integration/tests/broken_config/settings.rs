@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use syncline::config::{DEFAULT, Error, Mistake, SettingOrigin, Settings};
+use syncline_base::config::{DEFAULT, Error, Mistake, SettingOrigin, Settings};
 
 /// Returns the mistakes reported for a settings file containing `text`; empty if it is accepted.
 fn find_mistakes(directory: &Path, text: &str) -> Vec<Mistake> {

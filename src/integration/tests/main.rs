@@ -1,0 +1,15 @@
+//! Tests of reading integrations: broken files, damaged input for every parser, and the calls of the shipped connectors.
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
+
+mod broken_config;
+mod fuzz;
+mod vendor_calls;
+
+/// This crate with all protocols, as the program uses it.
+mod integration {
+    pub(crate) use syncline_integration::{Files, Integration, LoadOutcome, read_files};
+
+    pub(crate) fn read(files: &Files, prefix: &str) -> LoadOutcome {
+        syncline_integration::read_with(files, prefix, syncline_protocols::PROTOCOLS)
+    }
+}
