@@ -26,7 +26,7 @@ pub use units::ByteSize;
 use units::span;
 
 /// The documented default settings: the text of `config/syncline.toml`.
-pub const DEFAULT: &str = include_str!("../../config/syncline.toml");
+pub const DEFAULT: &str = include_str!("syncline.toml");
 
 /// All settings of a node.
 #[derive(Debug, Clone, PartialEq, Deserialize, Serialize)]

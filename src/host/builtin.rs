@@ -26,19 +26,19 @@ pub const DEPLOYMENT: &str = "deployment";
 const FILES: [(&str, &str); 13] = [
     // Instances stay on the version that they began with. Stores keep the text of each version used, but this one is older than that
     // feature.
-    ("builtin/quarantine.v1.yaml", include_str!("../../config/builtin/quarantine.v1.yaml")),
-    ("builtin/quarantine.yaml", include_str!("../../config/builtin/quarantine.yaml")),
-    ("builtin/blob.yaml", include_str!("../../config/builtin/blob.yaml")),
-    ("builtin/balance.yaml", include_str!("../../config/builtin/balance.yaml")),
-    ("builtin/upkeep.yaml", include_str!("../../config/builtin/upkeep.yaml")),
-    ("builtin/notice.yaml", include_str!("../../config/builtin/notice.yaml")),
-    ("builtin/approval.yaml", include_str!("../../config/builtin/approval.yaml")),
-    ("builtin/operation.yaml", include_str!("../../config/builtin/operation.yaml")),
-    ("builtin/poll.yaml", include_str!("../../config/builtin/poll.yaml")),
-    ("builtin/connection.yaml", include_str!("../../config/builtin/connection.yaml")),
-    ("builtin/xref.yaml", include_str!("../../config/builtin/xref.yaml")),
-    ("builtin/deployment.yaml", include_str!("../../config/builtin/deployment.yaml")),
-    ("builtin/reconcile.yaml", include_str!("../../config/builtin/reconcile.yaml")),
+    ("builtin/quarantine.v1.yaml", include_str!("processes/quarantine.v1.yaml")),
+    ("builtin/quarantine.yaml", include_str!("processes/quarantine.yaml")),
+    ("builtin/blob.yaml", include_str!("processes/blob.yaml")),
+    ("builtin/balance.yaml", include_str!("processes/balance.yaml")),
+    ("builtin/upkeep.yaml", include_str!("processes/upkeep.yaml")),
+    ("builtin/notice.yaml", include_str!("processes/notice.yaml")),
+    ("builtin/approval.yaml", include_str!("processes/approval.yaml")),
+    ("builtin/operation.yaml", include_str!("processes/operation.yaml")),
+    ("builtin/poll.yaml", include_str!("processes/poll.yaml")),
+    ("builtin/connection.yaml", include_str!("processes/connection.yaml")),
+    ("builtin/xref.yaml", include_str!("processes/xref.yaml")),
+    ("builtin/deployment.yaml", include_str!("processes/deployment.yaml")),
+    ("builtin/reconcile.yaml", include_str!("processes/reconcile.yaml")),
 ];
 
 fn parse_builtin(file: &str, text: &str) -> Process {

@@ -16,7 +16,7 @@ const VENDORS: &str = "vendors";
 const CUSTOMERS: &str = "vendors/customers";
 
 /// The integration that is built into the program.
-static SHIPPED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../config");
+static SHIPPED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config");
 
 /// Returns the files of the built-in integration: order to cash with the simulated systems.
 pub fn default_files() -> Files {

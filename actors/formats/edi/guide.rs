@@ -18,13 +18,13 @@ use super::syntax::{EdiSegment, ElementPlace};
 
 /// The guides that are part of the program, by name.
 const BUILTIN: [(&str, &str); 7] = [
-    ("810", include_str!("../../../config/builtin/edi/810.yaml")),
-    ("850", include_str!("../../../config/builtin/edi/850.yaml")),
-    ("855", include_str!("../../../config/builtin/edi/855.yaml")),
-    ("997", include_str!("../../../config/builtin/edi/997.yaml")),
-    ("contrl", include_str!("../../../config/builtin/edi/contrl.yaml")),
-    ("orders", include_str!("../../../config/builtin/edi/orders.yaml")),
-    ("ordrsp", include_str!("../../../config/builtin/edi/ordrsp.yaml")),
+    ("810", include_str!("guides/810.yaml")),
+    ("850", include_str!("guides/850.yaml")),
+    ("855", include_str!("guides/855.yaml")),
+    ("997", include_str!("guides/997.yaml")),
+    ("contrl", include_str!("guides/contrl.yaml")),
+    ("orders", include_str!("guides/orders.yaml")),
+    ("ordrsp", include_str!("guides/ordrsp.yaml")),
 ];
 
 /// A description of one kind of document.

@@ -13,7 +13,7 @@ use crate::identify::{Identifier, IdentifyRule, find_single_items};
 use crate::verify::{VerifyRule, duration};
 
 /// The built-in presets.
-static BUILTIN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../config/sources/presets");
+static BUILTIN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/presets");
 
 /// A preset for one kind of sender. A source names a preset and overrides what differs.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
