@@ -7,27 +7,29 @@ use std::path::{Path, PathBuf};
 
 /// External crates that only one of our crates may use. The others use its abstractions.
 const HOMES: &[(&str, &str)] = &[
-    ("aho-corasick", "actors"),
-    ("cel", "actors"),
-    ("minijinja", "actors"),
-    ("saphyr-parser", "actors"),
+    ("aho-corasick", "model"),
+    ("cel", "expr"),
+    ("minijinja", "expr"),
+    ("saphyr-parser", "model"),
     ("arc-swap", "base"),
     ("bincode", "base"),
     ("metrics", "base"),
     ("rustix", "base"),
     ("chacha20poly1305", "cluster"),
     ("foca", "cluster"),
-    ("lapin", "brokers"),
+    ("async-nats", "protocols"),
+    ("rdkafka", "protocols"),
+    ("lapin", "protocols"),
     ("maud", "console"),
     ("apache-avro", "encodings"),
     ("prost-reflect", "encodings"),
     ("protox", "encodings"),
-    ("sqlparser", "databases"),
-    ("sqlx", "databases"),
-    ("lettre", "files"),
-    ("russh", "files"),
-    ("async-imap", "files"),
-    ("object_store", "files"),
+    ("sqlparser", "protocols"),
+    ("sqlx", "protocols"),
+    ("lettre", "protocols"),
+    ("russh", "protocols"),
+    ("async-imap", "protocols"),
+    ("object_store", "protocols"),
     ("mail-parser", "ingress"),
     ("ractor", "host"),
     ("opentelemetry", "node"),
@@ -48,16 +50,13 @@ fn read(path: impl AsRef<Path>) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The crates below `src`, and `actors`, each with its manifest.
+/// The crates below `src` and `actors`, and `actors` itself, each with its manifest.
 fn manifests() -> BTreeMap<String, String> {
-    let folders = fs::read_dir(root().join("src")).expect("src can be read");
-    let named =
-        folders.map(|entry| entry.expect("src can be read").file_name().into_string().expect("a plain name"));
-    let with_manifest = named.filter(|name| root().join("src").join(name).join("Cargo.toml").exists());
-    let mut found: BTreeMap<_, _> =
-        with_manifest.map(|name| (name.clone(), read(format!("src/{name}/Cargo.toml")))).collect();
-    found.insert("actors".to_owned(), read("actors/Cargo.toml"));
-    found
+    let folders = ["src", "actors"].map(|top| fs::read_dir(root().join(top)).expect("it can be read"));
+    let folders = folders.into_iter().flatten().map(|entry| entry.expect("it can be read").path());
+    let crates = folders.chain([root().join("actors")]).filter(|folder| folder.join("Cargo.toml").exists());
+    let name = |folder: &Path| folder.file_name().expect("a folder has a name").display().to_string();
+    crates.map(|folder| (name(&folder), read(folder.join("Cargo.toml")))).collect()
 }
 
 /// The crates that a manifest lists for the program itself, not for tests.
@@ -66,7 +65,7 @@ fn dependencies(manifest: &str) -> BTreeSet<String> {
     let lines = section.lines().take_while(|line| !line.starts_with('['));
     lines
         .filter_map(|line| line.split(['.', ' ', '=']).next())
-        .filter(|name| !name.is_empty())
+        .filter(|name| !name.is_empty() && !name.starts_with('#'))
         .map(str::to_owned)
         .collect()
 }
@@ -118,6 +117,14 @@ fn the_architecture_diagram_matches_the_manifests() {
         .filter(|(_, uses)| !uses.is_empty())
         .collect();
     assert_eq!(drawn, real, "draw in ARCHITECTURE.md what the manifests say, or change them");
+}
+
+#[test]
+fn only_the_program_names_the_protocols() {
+    for (name, manifest) in manifests() {
+        let uses = dependencies(&manifest);
+        assert!(!uses.contains("syncline-protocols"), "`{name}` must be handed the list of protocols");
+    }
 }
 
 #[test]
