@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 #[path = "../src/cluster/tests/authority.rs"]
+#[expect(dead_code, reason = "shared with the tests of the transport")]
 mod authority;
 mod processes;
 #[path = "../src/journal/tests/server.rs"]

@@ -7,7 +7,7 @@ mod vendor_calls;
 
 /// This crate with all protocols, as the program uses it.
 mod integration {
-    pub(crate) use syncline_integration::{Files, Integration, LoadOutcome, read_files};
+    pub(crate) use syncline_integration::*;
 
     pub(crate) fn read(files: &Files, prefix: &str) -> LoadOutcome {
         syncline_integration::read_with(files, prefix, syncline_protocols::PROTOCOLS)

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::*;
-use crate::shared::cloud::OutgoingMessage;
+use crate::shared::cloud::{MESSAGE_ID, OutgoingMessage};
 
 #[test]
 fn a_body_that_only_mentions_a_topic_is_not_an_envelope() {
