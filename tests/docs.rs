@@ -194,7 +194,7 @@ fn find_declarations(parser: &Path) -> Option<PathBuf> {
 
 /// The keys that a `keys.rs` declares.
 fn find_declared_keys(code: &str) -> BTreeSet<String> {
-    let calls = code.split("Key::required(").skip(1).chain(code.split("Key::optional(").skip(1));
+    let calls = code.split("Key::mandatory(").skip(1).chain(code.split("Key::optional(").skip(1));
     calls.filter_map(|call| call.split('"').nth(1)).map(str::to_owned).collect()
 }
 

@@ -8,7 +8,7 @@ pub static OWNER: KeyTable = KeyTable {
     title: "Owner",
     intro: "In `owner`.",
     keys: &[
-        Key::required("team", "who is responsible"),
+        Key::mandatory("team", "who is responsible"),
         Key::optional("escalate", "where to reach the team, e.g. a chat channel; `lint` insists on it"),
     ],
 };
@@ -19,10 +19,10 @@ pub static MAPPING: KeyTable = KeyTable {
     title: "Mappings",
     intro: r#"Each key is a member of the result; its value is an expression, a map or a list. Text needs its own quotes: `"'open'"`. `name?` is left out if what it reads is absent or null. These keys make a list:"#,
     keys: &[
-        Key::required("each", "the list to go through"),
-        Key::required("as", "the name of the current item"),
+        Key::mandatory("each", "the list to go through"),
+        Key::mandatory("as", "the name of the current item"),
         Key::optional("where", "only items for which this is true"),
-        Key::required("map", "what each item becomes"),
+        Key::mandatory("map", "what each item becomes"),
     ],
 };
 
@@ -33,9 +33,9 @@ pub static SUBSCRIPTION: KeyTable = KeyTable {
     intro: "In `subscribes`, by kind of master data. See [master data](connectors.md#subscribing-to-master-data).",
     keys: &[
         Key::optional("when", "condition: which records"),
-        Key::required("operation", "the operation that sends a change to the system"),
+        Key::mandatory("operation", "the operation that sends a change to the system"),
         Key::optional("create", "another operation for a record that the system does not know yet"),
-        Key::required("with", "mapping from the record to the operation's input"),
+        Key::mandatory("with", "mapping from the record to the operation's input"),
         Key::optional("id", "expression: the id that the system gives the record"),
         Key::optional("required", "`false`: the record counts as in sync without this system"),
     ],

@@ -10,23 +10,23 @@ pub static PROCESS: KeyTable = KeyTable {
     title: "Processes",
     intro: "`processes/<name>.yaml`. See [processes](processes.md).",
     keys: &[
-        Key::required("process", "the name; entities are called `<name>/<key>`"),
-        Key::required("version", "a number; a changed process needs a higher one"),
+        Key::mandatory("process", "the name; entities are called `<name>/<key>`"),
+        Key::mandatory("version", "a number; a changed process needs a higher one"),
         Key::optional("title", "the name for people"),
-        Key::required("owner", "its [owner](#owner)").table(&OWNER),
+        Key::mandatory("owner", "its [owner](#owner)").table(&OWNER),
         Key::optional("class", "its [class](#class)").table(&CLASS),
-        Key::required("initial", "the state in which an entity begins"),
+        Key::mandatory("initial", "the state in which an entity begins"),
         Key::optional("fields", "[the data](#fields) that an entity holds").by_name().or_type("string").table(&FIELD),
         Key::optional("amount", "the amount at stake, for [the inbox](exceptions.md#the-inbox)").members(&[
-            Key::required("field", "names a number"),
+            Key::mandatory("field", "names a number"),
             Key::optional("currency", "names a text"),
         ]),
         Key::optional("record", "`true` for [master data](processes.md#master-data) that other systems subscribe to, or a map").or_type("boolean").members(&[
-            Key::required("when", "it is sent only once this is true"),
+            Key::mandatory("when", "it is sent only once this is true"),
         ]),
-        Key::required("messages", "[the messages](#messages) that it understands").by_name().table(&MESSAGE),
-        Key::required("effects", "[the calls and messages](#effects) that it may send").by_name().table(&EFFECT),
-        Key::required("states", "[its states](#states)").by_name().table(&STATE),
+        Key::mandatory("messages", "[the messages](#messages) that it understands").by_name().table(&MESSAGE),
+        Key::mandatory("effects", "[the calls and messages](#effects) that it may send").by_name().table(&EFFECT),
+        Key::mandatory("states", "[its states](#states)").by_name().table(&STATE),
         Key::optional("anywhere", "[transitions](#transitions) that apply in every state, by trigger").by_name().or_list().table(&TRANSITION),
         Key::optional("milestones", "[deadlines](#milestones)").by_name().table(&MILESTONE),
         Key::optional("close", "its part in [the month-end close](#close)").table(&CLOSE),
@@ -40,7 +40,7 @@ pub static FIELD: KeyTable = KeyTable {
     title: "Fields",
     intro: "In `fields`, by name. Short form: `name: text`.",
     keys: &[
-        Key::required("type", "`text`, `number`, `bool`, `list`, `map` or `any`"),
+        Key::mandatory("type", "`text`, `number`, `bool`, `list`, `map` or `any`"),
         Key::optional("owner", "the system of record of this field ([who owns a field](processes.md#field-ownership))"),
         Key::optional("conflict", "if another system writes it: `hold` (default), `reject`, `accept`"),
         Key::optional("mask", "`true` shows only its last four characters; `false` shows a field whose name has the words of a masked one ([masking](processes.md#masking))"),
@@ -55,7 +55,7 @@ pub static MESSAGE: KeyTable = KeyTable {
     title: "Messages",
     intro: "In `messages`, by name.",
     keys: &[
-        Key::required("is", "`event` (something happened) or `command` (somebody asks for something)"),
+        Key::mandatory("is", "`event` (something happened) or `command` (somebody asks for something)"),
         Key::optional("starts", "`true` if it may begin a new entity"),
         Key::optional("business_key", "expression; a second message with the same value is a duplicate, whatever its id"),
         Key::optional("revision", "expression; an older revision than the newest seen is ignored"),
@@ -70,11 +70,11 @@ pub static EFFECT: KeyTable = KeyTable {
     intro: "In `effects`, by name. Each has `call` or `send`.",
     keys: &[
         Key::optional("call", "`connector.operation`; in built-in processes also a map of expressions").or_type("string").members(&[
-            Key::required("connector", ""),
-            Key::required("operation", ""),
+            Key::mandatory("connector", ""),
+            Key::mandatory("operation", ""),
         ]),
         Key::optional("send", "a [message to another entity](processes.md#messages-between-entities)").members(&[
-            Key::required("to", "").members(&[
+            Key::mandatory("to", "").members(&[
                 Key::optional("process", ""),
                 Key::optional("key", ""),
                 Key::optional("entity", "instead of both, a whole id"),
@@ -104,7 +104,7 @@ pub static STATE: KeyTable = KeyTable {
         Key::optional("after", "transitions by time spent in the state: `{4h: …}`").by_name().or_list().table(&TRANSITION),
         Key::optional("every", "the same, repeated: `{1d: …}`").by_name().or_list().table(&TRANSITION),
         Key::optional("at", "a list of dates").in_list().members(&[
-            Key::required("time", "expression"),
+            Key::mandatory("time", "expression"),
             Key::optional("before", "a duration"),
             Key::group("[transition keys](#transitions)", "").table(&TRANSITION),
         ]),
@@ -137,7 +137,7 @@ pub static HOLD: KeyTable = KeyTable {
     title: "Holds",
     intro: "In `hold`. See [forms and choices](processes.md#forms-and-choices).",
     keys: &[
-        Key::required("reason", "expression: the sentence that people read"),
+        Key::mandatory("reason", "expression: the sentence that people read"),
         Key::optional("missing", "expression: a list of what is missing"),
         Key::optional("owner", "the team that decides; by default the process's owner"),
         Key::optional("owner_by", "`owner` as an expression"),
@@ -184,7 +184,7 @@ pub static MILESTONE: KeyTable = KeyTable {
     title: "Milestones",
     intro: "In `milestones`, by name.",
     keys: &[
-        Key::required("reached_in", "the states that count as reached"),
+        Key::mandatory("reached_in", "the states that count as reached"),
         Key::optional("within", "the time allowed since the entity began; required, unless the milestone has `counts` and no `escalate`"),
         Key::optional("escalate", "effects to send when the time is over"),
         Key::optional("counts", "the title of a figure: how many reached it"),
@@ -199,13 +199,13 @@ pub static CLOSE: KeyTable = KeyTable {
     intro: "In `close`. Its expressions read only the fields. See [the month-end close](reports.md#month-end-close).",
     keys: &[
         Key::optional("day", "the date under which an entity counts; if absent or null, the day on which it began"),
-        Key::required("interface", "the system that reported the money"),
-        Key::required("currency", "the money that was reported"),
-        Key::required("total", "the money that was reported"),
-        Key::required("parts", "where that money is now: amounts by name, which must add up to the total"),
+        Key::mandatory("interface", "the system that reported the money"),
+        Key::mandatory("currency", "the money that was reported"),
+        Key::mandatory("total", "the money that was reported"),
+        Key::mandatory("parts", "where that money is now: amounts by name, which must add up to the total"),
         Key::optional("unsettled", "by state in which an entity is not in step").by_name().members(&[
-            Key::required("with", "the other system"),
-            Key::required("why", "a plain text"),
+            Key::mandatory("with", "the other system"),
+            Key::mandatory("why", "a plain text"),
             Key::optional("amount", "the total by default"),
         ]),
     ],

@@ -12,9 +12,9 @@ pub static SOURCE: KeyTable = KeyTable {
     title: "Sources",
     intro: "`sources/<name>.yaml`. See [sources](sources.md).",
     keys: &[
-        Key::required("source", "the name; webhooks go to `/hooks/<name>`"),
+        Key::mandatory("source", "the name; webhooks go to `/hooks/<name>`"),
         Key::optional("title", "the name for people"),
-        Key::required("owner", "its [owner](#owner)").table(&OWNER),
+        Key::mandatory("owner", "its [owner](#owner)").table(&OWNER),
         Key::optional("class", "its [class](#class)").table(&CLASS),
         Key::optional("preset", "a signature scheme that [comes with the program](sources.md#presets), e.g. `stripe`"),
         Key::optional("verify", "[changes to the preset](sources.md#adjusting-a-preset), key by key. Without `preset`, `verify`, `identify` and `retry_span` are required: [presets](#presets)"),
@@ -25,8 +25,8 @@ pub static SOURCE: KeyTable = KeyTable {
         Key::optional("format", "the [format](#format) of its webhooks").or_type("string").table(&FORMAT),
         Key::optional("public_base", "the address that senders call, if they sign it"),
         Key::optional("secrets", "a list; requests signed with any of them are accepted").in_list().members(&[
-            Key::required("id", "a name for logs; Worldpay: the key id; `standard-webhooks-v2a`: the endpoint's id"),
-            Key::required("ref", "`env:NAME` or `file:/path`"),
+            Key::mandatory("id", "a name for logs; Worldpay: the key id; `standard-webhooks-v2a`: the endpoint's id"),
+            Key::mandatory("ref", "`env:NAME` or `file:/path`"),
             Key::optional("optional", "`true`: the source works without it"),
             Key::optional("not_after", "when it expires"),
             Key::optional("only", "`handshake`: it only answers [handshakes](#handshakes)"),
@@ -36,14 +36,14 @@ pub static SOURCE: KeyTable = KeyTable {
         Key::optional("retention", "how long message ids are remembered"),
         Key::optional("body_max", "maximum size of its bodies, e.g. `20 MiB`; `http.body_max` by default, at most half of `limits.in_flight_bytes`"),
         Key::optional("batch", "how rows of [files](files.md#importing-a-file) are read").members(&[
-            Key::required("message", "the type of a row"),
+            Key::mandatory("message", "the type of a row"),
             Key::optional("id", "expression that identifies it"),
             Key::optional("format", "the [dialect](#format) of CSV"),
         ]),
         Key::optional("poll", "how the system is [asked for news](#poll)").table(&POLL),
         Key::optional("watch", "the [folder, bucket or mailbox](#watch) that it reads").table(&WATCH),
         Key::optional("consume", "the [queue or topic](#consume) that it reads").table(&CONSUME),
-        Key::required("messages", "what [each type of message](#message-types) means").by_name().table(&MESSAGE_TYPE),
+        Key::mandatory("messages", "what [each type of message](#message-types) means").by_name().table(&MESSAGE_TYPE),
         Key::optional("encoding", "with `consume`, for [Avro or Protobuf](formats.md#decoding)").members(&[
             Key::optional("registry", "a connector"),
             Key::optional("keys", "`true`: the keys are encoded too"),
@@ -64,7 +64,7 @@ pub static MESSAGE_TYPE: KeyTable = KeyTable {
         Key::optional("version", "expression: the version of the schema; `1` by default"),
         Key::optional("schemas", "the schema file of each version, below `schemas/`"),
         Key::optional("compatibility", "what must hold between versions: `backward` (default), `forward`, `full`, each also with `_transitive`, or `none`. Long form").or_type("string").members(&[
-            Key::required("mode", ""),
+            Key::mandatory("mode", ""),
             Key::optional("undeclared", "`anything` or `absent`"),
         ]),
         Key::optional("upcast", "by old version, how to lift it to the next").by_name().members(&[
@@ -79,7 +79,7 @@ pub static MESSAGE_TYPE: KeyTable = KeyTable {
             Key::optional("new_enum_value", ""),
         ]),
         Key::optional("require", r#"conditions that no schema can express, each under its explanation: `{the lines must add up: "sum(body.lines) == body.total"}`. A message that fails one is quarantined"#),
-        Key::required("send", "[the messages that it becomes](#send); `[]` for none").in_list().table(&SEND),
+        Key::mandatory("send", "[the messages that it becomes](#send); `[]` for none").in_list().table(&SEND),
     ],
 };
 
@@ -92,7 +92,7 @@ pub static SEND: KeyTable = KeyTable {
         Key::optional("event", "the message's name in the process; one of the two"),
         Key::optional("command", "the message's name in the process; one of the two"),
         Key::optional("to", "required: the entity").members(&[
-            Key::required("process", ""),
+            Key::mandatory("process", ""),
             Key::optional("key", "expression"),
             Key::optional("alias", "instead of `key`, [another system's id](sources.md#aliases)"),
         ]),
@@ -101,11 +101,11 @@ pub static SEND: KeyTable = KeyTable {
         Key::optional("correlation", "expression: the id of the business flow"),
         Key::optional("map", "required: the mapping of its data"),
         Key::group("instead of the above", "for each item of a [list](sources.md#lists)").members(&[
-            Key::required("each", ""),
-            Key::required("as", ""),
+            Key::mandatory("each", ""),
+            Key::mandatory("as", ""),
             Key::optional("id", ""),
             Key::optional("where", ""),
-            Key::required("send", "").in_list().table(&SEND),
+            Key::mandatory("send", "").in_list().table(&SEND),
         ]),
     ],
 };
@@ -116,15 +116,15 @@ pub static POLL: KeyTable = KeyTable {
     title: "Poll",
     intro: "In `poll`. See [polled sources](sources.md#polled-sources).",
     keys: &[
-        Key::required("call", "`connector.operation`"),
+        Key::mandatory("call", "`connector.operation`"),
         Key::group("[schedule keys](#schedule)", "when it asks").table(&SCHEDULE),
         Key::optional("pages", "maximum number of pages in one run; 100 by default"),
         Key::optional("start", "the first cursor"),
-        Key::required("items", "expression: the list in the result"),
+        Key::mandatory("items", "expression: the list in the result"),
         Key::optional("cursor", "mapping: where the next page begins"),
         Key::optional("more", "expression: whether another page follows at once"),
         Key::optional("id", "expression: what identifies an item"),
-        Key::required("message", "which of `messages` an item is"),
+        Key::mandatory("message", "which of `messages` an item is"),
     ],
 };
 
@@ -134,7 +134,7 @@ pub static WATCH: KeyTable = KeyTable {
     title: "Watch",
     intro: "In `watch`. See [folders](files.md#watching-a-folder), [mailboxes](files.md#reading-email).",
     keys: &[
-        Key::required("connector", "its `base_url` begins with `file:`, `sftp:`, `imaps:` or `imap:`, or is that of a [bucket](files.md#buckets)"),
+        Key::mandatory("connector", "its `base_url` begins with `file:`, `sftp:`, `imaps:` or `imap:`, or is that of a [bucket](files.md#buckets)"),
         Key::group("[schedule keys](#schedule)", "when it looks").table(&SCHEDULE),
         Key::optional("files", "the names of the files; `*` stands for any text, and is the default. For mails: the attachments that are read as data, in any case; without it, the mail is the message"),
         Key::optional("archive", "where stored files or mails go: the folder `archive` below this one, or the mailbox `Archive`, by default"),
@@ -145,7 +145,7 @@ pub static WATCH: KeyTable = KeyTable {
             Key::optional("marker", "instead of `settled`, the suffix of a second file that marks the first as complete, e.g. `.done`"),
         ]),
         Key::group("for a mailbox", "").members(&[
-            Key::required("mailbox", "e.g. `INBOX`"),
+            Key::mandatory("mailbox", "e.g. `INBOX`"),
             Key::optional("user", "its owner, if the connector signs in with a token"),
             Key::optional("senders", r#"the only addresses that are read, e.g. `["*@initech.example"]`; they must have passed DMARC"#),
             Key::optional("flag", "mails stay and get this flag: `seen`, `flagged` or your own; mails that have it are not read"),
@@ -159,10 +159,10 @@ pub static CONSUME: KeyTable = KeyTable {
     title: "Consume",
     intro: "In `consume`. See [brokers](brokers.md#consuming).",
     keys: &[
-        Key::required("connector", "the broker or database"),
+        Key::mandatory("connector", "the broker or database"),
         Key::optional("prefetch", "how many messages may be in memory; 200 by default"),
         Key::group("for a queue", "").members(&[
-            Key::required("queue", ""),
+            Key::mandatory("queue", ""),
             Key::optional("exclusive", "`false`: others may read it too"),
         ]),
         Key::group("for [Kafka and NATS](brokers.md#kafka)", "").members(&[
@@ -173,10 +173,10 @@ pub static CONSUME: KeyTable = KeyTable {
             Key::optional("subject", "NATS only"),
         ]),
         Key::group("for [Pub/Sub](brokers.md#pubsub)", "").members(&[
-            Key::required("subscription", ""),
+            Key::mandatory("subscription", ""),
         ]),
         Key::group("for [PostgreSQL](databases.md#change-data-capture)", "").members(&[
-            Key::required("slot", ""),
+            Key::mandatory("slot", ""),
             Key::optional("publication", "the slot's name by default"),
         ]),
     ],
@@ -188,24 +188,24 @@ pub static PRESET: KeyTable = KeyTable {
     title: "Presets",
     intro: "`sources/presets/<name>.yaml`, for senders that the program does not know. Take a [shipped one](../config/sources/presets) as a model.",
     keys: &[
-        Key::required("preset", "its name, the name for people, the vendor's documentation"),
-        Key::required("title", "its name, the name for people, the vendor's documentation"),
-        Key::required("docs", "its name, the name for people, the vendor's documentation"),
-        Key::required("verify", "how requests are [verified](#verify)").table(&VERIFY),
-        Key::required("identify", "how messages are told apart").members(&[
-            Key::required("id", "where they are: `header:NAME`, `json:/pointer`, `body-sha256`"),
+        Key::mandatory("preset", "its name, the name for people, the vendor's documentation"),
+        Key::mandatory("title", "its name, the name for people, the vendor's documentation"),
+        Key::mandatory("docs", "its name, the name for people, the vendor's documentation"),
+        Key::mandatory("verify", "how requests are [verified](#verify)").table(&VERIFY),
+        Key::mandatory("identify", "how messages are told apart").members(&[
+            Key::mandatory("id", "where they are: `header:NAME`, `json:/pointer`, `body-sha256`"),
             Key::optional("type", "where they are: `header:NAME`, `json:/pointer`, `body-sha256`"),
             Key::optional("dedupe", "what two deliveries of one message have in common; the id by default; with `arrival` in the list, no message is a duplicate"),
             Key::optional("each", "the [list](sources.md#lists) of messages in a request"),
         ]),
         Key::optional("ack", "the answer to a stored message").members(&[
-            Key::required("status", "200 to 299"),
+            Key::mandatory("status", "200 to 299"),
             Key::optional("body", ""),
         ]),
         Key::optional("format", "the [format](#format) of its requests").or_type("string").table(&FORMAT),
         Key::optional("handshake", "how the sender verifies the endpoint: a list of [challenges with their answers](#handshakes), or `none` (default)").in_list().or_type("string").table(&HANDSHAKE),
-        Key::required("retry_span", "how long the sender repeats a message"),
-        Key::required("retention", "how long ids are remembered"),
+        Key::mandatory("retry_span", "how long the sender repeats a message"),
+        Key::mandatory("retention", "how long ids are remembered"),
     ],
 };
 
@@ -215,7 +215,7 @@ pub static VERIFY: KeyTable = KeyTable {
     title: "Verify",
     intro: "In `verify`.",
     keys: &[
-        Key::required("scheme", "`hmac`, `digest`, `ed25519`, `rsa`, `ecdsa`, `jwt`, `basic`, `bearer`, `header_token`, `body_token`, `query_token`, `none`"),
+        Key::mandatory("scheme", "`hmac`, `digest`, `ed25519`, `rsa`, `ecdsa`, `jwt`, `basic`, `bearer`, `header_token`, `body_token`, `query_token`, `none`"),
         Key::optional("algorithm", "`sha1`, `sha256` (default), `sha512`"),
         Key::optional("secret_encoding", "how the secret is written: `utf8` (default), `base64`, `hex`"),
         Key::optional("strip_prefix", "a prefix of the secret that is not part of the key; the prefix of a private key"),
@@ -227,7 +227,7 @@ pub static VERIFY: KeyTable = KeyTable {
             Key::optional("each", "a pointer to a list of which each item is signed by itself; other pointers are relative to the item"),
             Key::optional("encoding", "`hex`, `base64`, `base64url`"),
             Key::optional("parse", "").members(&[
-                Key::required("kind", "`whole`, or one of the following"),
+                Key::mandatory("kind", "`whole`, or one of the following"),
                 Key::group("`prefix`", "").members(&[
                     Key::optional("prefix", ""),
                 ]),
@@ -255,13 +255,13 @@ pub static VERIFY: KeyTable = KeyTable {
         Key::optional("prehashed", "`true`: the `ed25519` signature is that of the content's SHA-256"),
         Key::optional("claims", r#"for `jwt`: the required values of claims, e.g. `{body_hash: "{sha256}"}`"#),
         Key::optional("published", "where the sender publishes its key").members(&[
-            Key::required("address", "`header:NAME`, `json:/POINTER`, or the address itself"),
+            Key::mandatory("address", "`header:NAME`, `json:/POINTER`, or the address itself"),
             Key::optional("allowed", "beginnings of addresses; `*` stands for a region"),
             Key::optional("ask", "fields to send as JSON: `user` and `password` of the secret, `key_id`"),
         ]),
         Key::optional("timestamp", "").members(&[
-            Key::required("from", "`header:NAME`, `sig:KEY`, `sig:#N`, `claim:NAME`"),
-            Key::required("unit", "`s`, `ms`, `auto`, `rfc3339`, `utc`, `http_date`"),
+            Key::mandatory("from", "`header:NAME`, `sig:KEY`, `sig:#N`, `claim:NAME`"),
+            Key::mandatory("unit", "`s`, `ms`, `auto`, `rfc3339`, `utc`, `http_date`"),
             Key::optional("tolerance", "5m by default"),
         ]),
         Key::optional("url", "the address as the sender signs it").members(&[
@@ -279,7 +279,7 @@ pub static HANDSHAKE: KeyTable = KeyTable {
     title: "Handshakes",
     intro: "In `handshake`, a list. See [handshakes](sources.md#handshakes). Texts of an answer may have `{query:NAME}`, `{header:NAME}`, `{json:/POINTER}` and `{challenge:HEADER}`, the answer of Standard Webhooks to the challenge in that header.",
     keys: &[
-        Key::required("when", "").members(&[
+        Key::mandatory("when", "").members(&[
             Key::optional("method", "`POST`, the default, `GET` or `OPTIONS`"),
             Key::optional("signed", "`true`, the default, `false` or `any`"),
             Key::optional("query", r#"by name, for `body` by pointer: a text, `"*"` or `"{secret}"`"#),
@@ -291,8 +291,8 @@ pub static HANDSHAKE: KeyTable = KeyTable {
             Key::optional("headers", ""),
             Key::optional("body", "a text, or a map that is sent as JSON"),
             Key::optional("confirm", "an address to call first, for authentic requests only").members(&[
-                Key::required("address", ""),
-                Key::required("allowed", "beginnings that it may have"),
+                Key::mandatory("address", ""),
+                Key::mandatory("allowed", "beginnings that it may have"),
             ]),
         ]),
     ],

@@ -82,6 +82,7 @@ fn close_failed_update(text: &str, then: &str) -> String {
     let cases = format!(
         "process: part
 subscribers: {{erp: {{operation: put, with: {{name: part.name}}}}}}
+answers: {{sync_erp: {{}}}}
 cases:
   - name: a person closes a failed update
     steps:

@@ -84,7 +84,7 @@ impl Key {
     }
 
     /// Declares a key that must be there.
-    pub const fn required(name: &'static str, help: &'static str) -> Self {
+    pub const fn mandatory(name: &'static str, help: &'static str) -> Self {
         Self { presence: KeyPresence::Required, ..Self::optional(name, help) }
     }
 

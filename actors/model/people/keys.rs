@@ -8,7 +8,7 @@ pub static PEOPLE: KeyTable = KeyTable {
     title: "People",
     intro: "`people/<any name>.yaml`. See [a second person](access.md#a-second-person).",
     keys: &[
-        Key::required("people", "for each person, the list of names in other systems and tokens, or a map").by_name().or_type("array").members(&[
+        Key::mandatory("people", "for each person, the list of names in other systems and tokens, or a map").by_name().or_type("array").members(&[
             Key::optional("names", ""),
             Key::optional("groups", "for those without a token who [decide in the chat](exceptions.md#deciding-from-a-notification)"),
         ]),

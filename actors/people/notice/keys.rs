@@ -9,7 +9,7 @@ pub static NOTICES: KeyTable = KeyTable {
     title: "Notices",
     intro: "`notices/<any name>.yaml`, one file. See [notifications](exceptions.md#notifications).",
     keys: &[
-        Key::required("notices", "[how teams are notified](#delivery)").table(&DELIVERY),
+        Key::mandatory("notices", "[how teams are notified](#delivery)").table(&DELIVERY),
     ],
 };
 
@@ -19,8 +19,8 @@ pub static DELIVERY: KeyTable = KeyTable {
     title: "Delivery",
     intro: "In `notices`.",
     keys: &[
-        Key::required("call", "the operation that sends a message, e.g. `chat.post`"),
-        Key::required("with", "its input, a mapping; it can use `notice` with `to`, `text`, `title` (its first line), `parts`, `team`, `kind` (`opened`, `reminder`, `raised`, `solved`) and `open` (how many). `parts` has `{text}` for each line, and after a line about one exception `{exception, url, choices}`. A choice has a `name`, the `url` of a page that asks once more, and the value of a `button`, or null if it needs more than a click"),
+        Key::mandatory("call", "the operation that sends a message, e.g. `chat.post`"),
+        Key::mandatory("with", "its input, a mapping; it can use `notice` with `to`, `text`, `title` (its first line), `parts`, `team`, `kind` (`opened`, `reminder`, `raised`, `solved`) and `open` (how many). `parts` has `{text}` for each line, and after a line about one exception `{exception, url, choices}`. A choice has a `name`, the `url` of a page that asks once more, and the value of a `button`, or null if it needs more than a click"),
         Key::optional("page", "the address of the console, for links"),
         Key::optional("decide", "[links and buttons](#links-and-buttons) by which people decide").table(&DECIDE),
         Key::optional("teams", "[rules by team](#teams)").by_name().table(&TEAM),
@@ -39,8 +39,8 @@ pub static TEAM: KeyTable = KeyTable {
         Key::optional("wait", "how long an exception must be open before anybody is told; 1m by default"),
         Key::optional("remind", "time between two reminders; 1d by default"),
         Key::optional("raise", "notifies somebody else").members(&[
-            Key::required("after", ""),
-            Key::required("to", ""),
+            Key::mandatory("after", ""),
+            Key::mandatory("to", ""),
         ]),
         Key::optional("quiet", "an expression over `now`: nothing is sent while it is true"),
         Key::optional("digest", "notifies only on a [schedule](#schedule) instead").table(&SCHEDULE),
@@ -53,20 +53,20 @@ pub static DECIDE: KeyTable = KeyTable {
     title: "Links and buttons",
     intro: "In `notices.decide`. See [deciding](exceptions.md#deciding-from-a-notification).",
     keys: &[
-        Key::required("key", "the key that signs them: `env:NAME` or `file:/path`. If it is not set, notices have neither"),
+        Key::mandatory("key", "the key that signs them: `env:NAME` or `file:/path`. If it is not set, notices have neither"),
         Key::optional("within", "how long they work; 7d by default"),
         Key::optional("buttons", "how clicks come back").members(&[
-            Key::required("source", "whose webhooks are clicks"),
-            Key::required("click", "expression over `body`: the data of the click"),
-            Key::required("value", "expressions over `click`: the button's value, and who clicked, by a name in `people/`"),
-            Key::required("by", "expressions over `click`: the button's value, and who clicked, by a name in `people/`"),
-            Key::required("answer", "tell everybody what was decided, or one person why nothing was, using `click` and `answer.text`").members(&[
-                Key::required("call", ""),
-                Key::required("with", ""),
+            Key::mandatory("source", "whose webhooks are clicks"),
+            Key::mandatory("click", "expression over `body`: the data of the click"),
+            Key::mandatory("value", "expressions over `click`: the button's value, and who clicked, by a name in `people/`"),
+            Key::mandatory("by", "expressions over `click`: the button's value, and who clicked, by a name in `people/`"),
+            Key::mandatory("answer", "tell everybody what was decided, or one person why nothing was, using `click` and `answer.text`").members(&[
+                Key::mandatory("call", ""),
+                Key::mandatory("with", ""),
             ]),
             Key::optional("refuse", "tell everybody what was decided, or one person why nothing was, using `click` and `answer.text`").members(&[
-                Key::required("call", ""),
-                Key::required("with", ""),
+                Key::mandatory("call", ""),
+                Key::mandatory("with", ""),
             ]),
         ]),
     ],

@@ -8,7 +8,7 @@ pub static RIGHTS: KeyTable = KeyTable {
     title: "Rights",
     intro: "`rights/<any name>.yaml`. See [rights](access.md#rights).",
     keys: &[
-        Key::required("rights", "a list of [rules](#rules)").in_list().table(&RULE),
+        Key::mandatory("rights", "a list of [rules](#rules)").in_list().table(&RULE),
     ],
 };
 
@@ -18,7 +18,7 @@ pub static RULE: KeyTable = KeyTable {
     title: "Rules",
     intro: "In `rights`. Each has `only` or `second_person`.",
     keys: &[
-        Key::required("name", "the rule in a few words; a refusal shows it"),
+        Key::mandatory("name", "the rule in a few words; a refusal shows it"),
         Key::optional("actions", "the actions that it concerns; without it, all except [`see`](access.md#read-access)"),
         Key::optional("processes", "the processes that it concerns; all without it"),
         Key::optional("when", "expression: the rule applies only if it is true"),
@@ -37,14 +37,14 @@ pub static TEST_FILE: KeyTable = KeyTable {
     title: "Tests of rights",
     intro: "`rights/<any name>.test.yaml`.",
     keys: &[
-        Key::required("cases", "").in_list().members(&[
-            Key::required("name", ""),
-            Key::required("who", "").members(&[
-                Key::required("name", ""),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
+            Key::mandatory("who", "").members(&[
+                Key::mandatory("name", ""),
                 Key::optional("role", ""),
                 Key::optional("groups", ""),
             ]),
-            Key::required("action", ""),
+            Key::mandatory("action", ""),
             Key::optional("what", ""),
             Key::optional("entity", ""),
             Key::optional("state", ""),

@@ -8,12 +8,12 @@ pub static MIGRATION: KeyTable = KeyTable {
     title: "Migrations",
     intro: "`migrations/<process>.<from>-<to>.yaml`. See [migrations](changes.md#migrations).",
     keys: &[
-        Key::required("process", "the process and both versions"),
-        Key::required("from", "the process and both versions"),
-        Key::required("to", "the process and both versions"),
+        Key::mandatory("process", "the process and both versions"),
+        Key::mandatory("from", "the process and both versions"),
+        Key::mandatory("to", "the process and both versions"),
         Key::optional("same", "states that keep their name"),
         Key::optional("states", "states whose entities continue in another: its name, or a map").by_name().or_type("string").members(&[
-            Key::required("to", ""),
+            Key::mandatory("to", ""),
             Key::optional("enter", "`true` enters it anew"),
         ]),
         Key::optional("stay", "states whose entities stay on the old version"),

@@ -9,7 +9,7 @@ pub static TEST_FILE: KeyTable = KeyTable {
     title: "Test files",
     intro: "`processes/<name>.test.yaml`. See [testing](processes.md#testing).",
     keys: &[
-        Key::required("process", "the process under test"),
+        Key::mandatory("process", "the process under test"),
         Key::optional("version", "its version; the newest by default"),
         Key::optional("from", "who sends the messages, unless a step says otherwise"),
         Key::optional("people", "as in [people](#people)"),
@@ -17,10 +17,10 @@ pub static TEST_FILE: KeyTable = KeyTable {
         Key::optional("answers", "what `run` answers, by effect"),
         Key::optional("replies", "the message that another entity sends back, by effect"),
         Key::optional("subscribers", "systems that [subscribe](#subscribes) to the master data").by_name().table(&SUBSCRIPTION),
-        Key::required("cases", "").in_list().members(&[
-            Key::required("name", ""),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
             Key::optional("key", "the entity's business key"),
-            Key::required("steps", "see [steps](#steps)").in_list().table(&STEP),
+            Key::mandatory("steps", "see [steps](#steps)").in_list().table(&STEP),
         ]),
     ],
 };

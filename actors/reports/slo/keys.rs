@@ -8,25 +8,25 @@ pub static OBJECTIVE: KeyTable = KeyTable {
     title: "Objectives",
     intro: "`slos/<name>.yaml`, in the form of [OpenSLO](https://openslo.com) v1. See [objectives](reports.md#objectives).",
     keys: &[
-        Key::required("apiVersion", "`openslo/v1`, `SLO`"),
-        Key::required("kind", "`openslo/v1`, `SLO`"),
-        Key::required("metadata", "").members(&[
-            Key::required("name", ""),
+        Key::mandatory("apiVersion", "`openslo/v1`, `SLO`"),
+        Key::mandatory("kind", "`openslo/v1`, `SLO`"),
+        Key::mandatory("metadata", "").members(&[
+            Key::mandatory("name", ""),
             Key::optional("displayName", ""),
             Key::optional("labels", "ignored"),
             Key::optional("annotations", "ignored"),
         ]),
-        Key::required("spec", "").members(&[
+        Key::mandatory("spec", "").members(&[
             Key::optional("description", ""),
-            Key::required("service", "the process"),
-            Key::required("indicator", "see [indicator](#indicator)").table(&INDICATOR),
-            Key::required("timeWindow", "a list of one").in_list().members(&[
-                Key::required("duration", ""),
+            Key::mandatory("service", "the process"),
+            Key::mandatory("indicator", "see [indicator](#indicator)").table(&INDICATOR),
+            Key::mandatory("timeWindow", "a list of one").in_list().members(&[
+                Key::mandatory("duration", ""),
                 Key::optional("isRolling", "`true`"),
             ]),
-            Key::required("budgetingMethod", "`Occurrences`"),
-            Key::required("objectives", "a list of one").in_list().members(&[
-                Key::required("target", ""),
+            Key::mandatory("budgetingMethod", "`Occurrences`"),
+            Key::mandatory("objectives", "a list of one").in_list().members(&[
+                Key::mandatory("target", ""),
                 Key::optional("displayName", ""),
             ]),
         ]),
@@ -40,22 +40,22 @@ pub static INDICATOR: KeyTable = KeyTable {
     intro: "In `spec.indicator`.",
     keys: &[
         Key::optional("metadata", "ignored"),
-        Key::required("spec", "").members(&[
-            Key::required("ratioMetric", "").members(&[
+        Key::mandatory("spec", "").members(&[
+            Key::mandatory("ratioMetric", "").members(&[
                 Key::optional("counter", ""),
-                Key::required("good", "").members(&[
-                    Key::required("metricSource", "").members(&[
-                        Key::required("type", "`syncline`"),
-                        Key::required("spec", "").members(&[
+                Key::mandatory("good", "").members(&[
+                    Key::mandatory("metricSource", "").members(&[
+                        Key::mandatory("type", "`syncline`"),
+                        Key::mandatory("spec", "").members(&[
                             Key::optional("milestone", "in `good`"),
                             Key::optional("process", "in `total`"),
                         ]),
                     ]),
                 ]),
-                Key::required("total", "").members(&[
-                    Key::required("metricSource", "").members(&[
-                        Key::required("type", "`syncline`"),
-                        Key::required("spec", "").members(&[
+                Key::mandatory("total", "").members(&[
+                    Key::mandatory("metricSource", "").members(&[
+                        Key::mandatory("type", "`syncline`"),
+                        Key::mandatory("spec", "").members(&[
                             Key::optional("milestone", "in `good`"),
                             Key::optional("process", "in `total`"),
                         ]),

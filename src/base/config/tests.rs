@@ -128,7 +128,7 @@ level = "loud"
         "SYNCLINE_HTTP__REQUEST_TIMEOUT: `http.request_timeout`: the duration `10` has no unit; the default is `\"10s\"`",
         "SYNCLINE_PASSIVATION__IDLE__X: `passivation.idle.x`: `passivation.idle` is a key, not a section",
         "--set drain: there is no value; write `--set section.key=value`",
-        "--set http: `http`: this is a section, not a key; its keys are `body_max`, `body_rate_min`, `connections_max`, `header_timeout`, `listen`, `request_timeout`, `tls`",
+        "--set http: `http`: this is a section, not a key; its keys are `body_max`, `body_rate_min`, `connections_max`, `header_timeout`, `listen`, `request_timeout`, `search_ids_for`, `tls`",
     ];
     assert_eq!(mistakes(file, &environment, &["drain", "http=1"]), expected);
 }

@@ -106,8 +106,8 @@ mod tests {
             title: "Parts",
             intro: "",
             keys: &[
-                Key::required("owner", "[see above](#in-several-files): `[a]` | `b`"),
-                Key::group("for `basic`", "").members(&[Key::required("user", "")]),
+                Key::mandatory("owner", "[see above](#in-several-files): `[a]` | `b`"),
+                Key::group("for `basic`", "").members(&[Key::mandatory("user", "")]),
                 Key::optional("parts", "").in_list().table(&TABLE),
             ],
         };

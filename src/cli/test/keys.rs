@@ -8,9 +8,9 @@ pub(in crate::cli) static SOURCE_TESTS: KeyTable = KeyTable {
     title: "Tests of sources",
     intro: "`sources/<name>.test.yaml`. See [testing](sources.md#testing).",
     keys: &[
-        Key::required("source", "the source under test"),
-        Key::required("cases", "").in_list().members(&[
-            Key::required("name", ""),
+        Key::mandatory("source", "the source under test"),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
             Key::optional("headers", "or the properties of a message from a queue"),
             Key::optional("body", "a text is taken as it is, e.g. for XML"),
             Key::optional("file", "instead, for a source that only reads files: a file's name and content"),
@@ -34,12 +34,12 @@ pub(in crate::cli) static STREAM_TESTS: KeyTable = KeyTable {
     title: "Tests of streams",
     intro: "`streams/<name>.test.yaml`. See [testing a stream](brokers.md#testing-a-stream).",
     keys: &[
-        Key::required("stream", "the stream under test"),
-        Key::required("cases", "").in_list().members(&[
-            Key::required("name", ""),
-            Key::required("record", "e.g. `order/WEB-1`"),
-            Key::required("steps", "").in_list().members(&[
-                Key::required("when", ""),
+        Key::mandatory("stream", "the stream under test"),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
+            Key::mandatory("record", "e.g. `order/WEB-1`"),
+            Key::mandatory("steps", "").in_list().members(&[
+                Key::mandatory("when", ""),
                 Key::optional("data", ""),
                 Key::optional("from", ""),
                 Key::optional("then", ""),

@@ -11,11 +11,11 @@ pub static GUIDE: KeyTable = KeyTable {
         Key::optional("x12", "the type of the document, e.g. `850` or `ORDERS`; one of the two"),
         Key::optional("edifact", "the type of the document, e.g. `850` or `ORDERS`; one of the two"),
         Key::optional("title", "the name for people"),
-        Key::required("version", r#"the version of the standard that is sent: `"004010"`, `"D:96A:UN"`"#),
+        Key::mandatory("version", r#"the version of the standard that is sent: `"004010"`, `"D:96A:UN"`"#),
         Key::optional("group", "required for X12: the code for groups of such documents, e.g. `PO`"),
         Key::optional("ignore", "segments that may come anywhere and are not read"),
         Key::optional("others", "segments that the guide does not mention: `ignore` (default) skips and counts them, `refuse` rejects the document"),
-        Key::required("segments", "[segments and loops](#segments) in their order; a name alone is a segment that is not read").in_list().or_type("string").table(&SEGMENT),
+        Key::mandatory("segments", "[segments and loops](#segments) in their order; a name alone is a segment that is not read").in_list().or_type("string").table(&SEGMENT),
     ],
 };
 
@@ -32,7 +32,7 @@ pub static SEGMENT: KeyTable = KeyTable {
         Key::optional("required", "`true`: a document without it is rejected"),
         Key::optional("max", "how often it may occur; 1 by default. More than one makes a list"),
         Key::optional("elements", r#"by number, or `2.1` for a component: `name type required`, a fixed code (`"=DP"`), or a map"#).by_name().or_type("string").members(&[
-            Key::required("name", "name, type and `required`; types are `text`, `number`, `n0` to `n9`, `date`, `time`, `datetime`"),
+            Key::mandatory("name", "name, type and `required`; types are `text`, `number`, `n0` to `n9`, `date`, `time`, `datetime`"),
             Key::optional("max", "length in characters"),
             Key::optional("codes", "the allowed ones"),
             Key::optional("counts", "the list beside it whose items it counts; checked, and computed for sending"),
