@@ -28,19 +28,33 @@ GROUPS = {
         "src/node/cluster*",
         "src/journal/redis*",
         "src/journal/recovery*",
-        "actors/*lease*",
-        "actors/*placement*",
+        "actors/model/placement*",
         "tests/cluster.rs",
         "tests/partition.rs",
         "tests/processes*",
     ],
-    "servers": ["src/protocols/*", "src/ingress/inputs/queue*", "src/ingress/inputs/watch*", "tests/servers/*"],
+    "servers": [
+        "src/protocols/*",
+        "src/encodings/*",
+        "src/connector/protocol*",
+        "src/node/queues.rs",
+        "src/ingress/inputs/queue*",
+        "src/ingress/inputs/watch*",
+        "tests/servers/*",
+    ],
     "browser": ["src/console/*", "tests/browser*"],
+    "package": ["scripts/package", "deploy/package/*", "tests/package.rs"],
     "bugs": ["tests/simulation/*", "src/node/tests/*"],
 }
 
 # Crates whose behaviour is also tested in another package.
-ALSO = {"syncline-host": ["syncline-simulation"], "syncline-outbox": ["syncline-simulation"]}
+ALSO = {
+    "syncline-host": ["syncline-simulation"],
+    "syncline-outbox": ["syncline-simulation"],
+    "syncline-connector": ["syncline-outbox"],
+    "syncline-journal-memory": ["syncline-journal"],
+    "syncline-api": ["syncline-console"],
+}
 # Files outside the crates, and the packages whose tests read them.
 READERS = {
     "config/*": ["syncline-integration"],

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import time
 import unittest
 from collections.abc import Callable
@@ -55,14 +56,21 @@ class ReleaseTests(unittest.TestCase):
         site.replay_systems(self.release)
         return site
 
+    def read_list(self, name: str) -> list[str]:
+        file = self.release / name
+        return [line for line in file.read_text().splitlines() if line and not line.startswith("#")] if file.exists() else []
+
     def list_upgrade_settings(self) -> list[str]:
-        file = self.release / "upgrade.txt"
-        return [line for line in file.read_text().splitlines() if not line.startswith("#")] if file.exists() else []
+        return self.read_list("upgrade.txt")
+
+    def drop_superseded(self, problems: list[str]) -> list[str]:
+        patterns = self.read_list("superseded.txt")
+        return [problem for problem in problems if not any(re.search(pattern, problem) for pattern in patterns)]
 
     def check(self, problems: list[str], what: str, fix: str) -> None:
         """Reports the problems, and lets the test go on."""
         with self.subTest(what):
-            if problems:
+            if problems := self.drop_superseded(problems):
                 self.fail("\n  ".join([f"users of release {self.release.name} lose {what}:", *problems]) + f"\nfix: {fix}")
 
     def test_its_integration_has_no_errors_and_passes_its_cases(self) -> None:
@@ -111,7 +119,7 @@ class ReleaseTests(unittest.TestCase):
     def check_answers(self, site: Site, recorded: dict[str, surface.Facts]) -> None:
         def compare(question: str) -> list[str]:
             now = surface.describe_answer(scenario.ask(site, question))
-            return [f"{question}: {problem}" for problem in surface.list_retyped(recorded[question], now)]
+            return self.drop_superseded([f"{question}: {problem}" for problem in surface.list_retyped(recorded[question], now)])
 
         problems: list[str] = []
         for question in recorded:
