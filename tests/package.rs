@@ -30,7 +30,11 @@ fn the_installed_package_works_from_an_empty_folder() {
     run(here, "mkdir local empty; tar -xf *.tar.gz -C local --strip-components=1; dpkg-deb -x *.deb root");
 
     for (prefix, installed_at) in [("root/usr", "/usr"), ("local", "/usr/local")] {
-        for file in ["share/man/man1/syncline-run.1.gz", "share/bash-completion/completions/syncline"] {
+        for file in [
+            "share/man/man1/syncline-run.1.gz",
+            "share/bash-completion/completions/syncline",
+            "share/doc/syncline/deploy/prometheus/rules.yml",
+        ] {
             assert!(fs::metadata(here.join(prefix).join(file)).unwrap().len() > 0, "{prefix}/{file}");
         }
         run(here, &format!("{prefix}/bin/syncline lint {prefix}/share/syncline/config"));
