@@ -64,8 +64,15 @@ READERS = {
     "tests/golden/*": ["syncline-base", "syncline-host"],
     "tests/vendors/*": ["syncline-ingress", "syncline-integration"],
 }
-# Files outside the crates, and the modules of tests/fast.rs that read them.
-FAST_READERS = {"*.md": ["docs", "tutorial", "tidy"], "deploy/*": ["deploy"], "*Cargo.toml": ["tidy"]}
+# Files, and the modules of tests/fast.rs and tests/slow.rs that test them.
+ROOT_TESTS = {
+    "*.md": ["docs", "tutorial", "tidy"],
+    "deploy/*": ["deploy"],
+    "*Cargo.toml": ["tidy"],
+    "src/node/operations*": ["node"],
+    "src/node/start*": ["node"],
+    "src/node/tasks*": ["node"],
+}
 
 
 @dataclass
@@ -124,7 +131,7 @@ def select(paths: Iterable[str], packages: dict[str, Package], modules: set[tupl
     selection = Selection()
     for path in paths:
         selection.packages.update(look_up(READERS, path))
-        selection.modules.update(("fast", module) for module in look_up(FAST_READERS, path))
+        selection.modules.update(pair for pair in modules if pair[1] in look_up(ROOT_TESTS, path))
         holders = [name for name, package in packages.items() if path.startswith(package.folder + "/")]
         if holders:
             holder = max(holders, key=lambda name: len(packages[name].folder))

@@ -53,10 +53,10 @@ class Tables(unittest.TestCase):
     def test_every_pattern_matches_a_file(self):
         """After a move, a stale pattern would silently stop choosing its tests."""
         files = touched.list_paths("ls-files")
-        patterns = [*touched.READERS, *touched.FAST_READERS, *(p for group in touched.GROUPS.values() for p in group)]
+        patterns = [*touched.READERS, *touched.ROOT_TESTS, *(p for group in touched.GROUPS.values() for p in group)]
         self.assertEqual([pattern for pattern in patterns if not any(fnmatch(file, pattern) for file in files)], [])
 
     def test_every_name_exists(self):
         names = {name for table in (touched.READERS, touched.ALSO) for names in table.values() for name in names}
         self.assertLessEqual(names | set(touched.ALSO), set(PACKAGES))
-        self.assertLessEqual({("fast", name) for names in touched.FAST_READERS.values() for name in names}, MODULES)
+        self.assertLessEqual({name for names in touched.ROOT_TESTS.values() for name in names}, {name for _, name in MODULES})

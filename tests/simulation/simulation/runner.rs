@@ -127,7 +127,7 @@ impl<B: Copy + Debug + Send + Sync + 'static> Runs<B> {
     pub(crate) fn give_the_same_trace_twice(&self, usual: u64) {
         let (first, count) = (
             setting("SIM_FIRST").unwrap_or(self.first),
-            setting("SIM_SEEDS").map_or(usual, |seeds| seeds / 10),
+            setting("SIM_SEEDS").map_or(usual, |seeds| seeds.div_ceil(10)),
         );
         let all = || self.all(first, count, TraceLevel::All, |_| false);
         for (one, other) in all().iter().zip(&all()) {
