@@ -1,11 +1,15 @@
 //! The only place that reads the clock and draws random numbers. All other code receives them.
 
+mod backoff;
+
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_model::time::Timestamp;
 use tokio::time::Instant;
+
+pub use backoff::Backoff;
 
 /// A source of the current time.
 pub trait Clock: Debug + Send + Sync + 'static {

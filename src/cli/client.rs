@@ -6,7 +6,7 @@ use reqwest::{Method, StatusCode, Url};
 use secrecy::ExposeSecret as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use syncline_base::clock::SystemClock;
+use syncline_base::clock::{Backoff, SystemClock};
 use syncline_base::guard::{self, own};
 use syncline_base::secret::SecretRef;
 
@@ -173,7 +173,8 @@ impl Client {
         patience: Duration,
     ) -> Result<T, CliError> {
         let body = bytes::Bytes::from(body);
-        let (mut pause, mut waited) = (Duration::from_millis(100), Duration::ZERO);
+        let mut backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(5));
+        let mut waited = Duration::ZERO;
         loop {
             let request = self.request(method.clone(), path, query)?.body(body.clone());
             let failure = match self.exchange(request).await {
@@ -187,9 +188,7 @@ impl Client {
             if waited >= patience {
                 return Err(failure);
             }
-            tokio::time::sleep(pause).await;
-            waited += pause;
-            pause = (pause * 2).min(Duration::from_secs(5));
+            waited += backoff.wait().await;
         }
     }
 

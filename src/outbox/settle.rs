@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use syncline_base::clock::Backoff;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_journal as journal;
 use syncline_journal::stream::is_event;
@@ -26,7 +27,7 @@ async fn store_result(deps: &DispatcherDeps, row: &OutboxRow, mut outcome: Outco
     if outcome.class != OutcomeClass::Ok || !deps.results.is_for(row) {
         return Some(outcome);
     }
-    let mut pause = SETTLE_PAUSE;
+    let mut backoff = Backoff::new(SETTLE_PAUSE, SETTLE_PAUSE_MAX);
     loop {
         (deps.epochs)(row.entity.shard())?;
         match deps.results.store(row, &outcome.result).await {
@@ -37,8 +38,7 @@ async fn store_result(deps: &DispatcherDeps, row: &OutboxRow, mut outcome: Outco
             }
             StoredResult::Later(why) => {
                 tracing::debug!(entity = %row.entity, effect = %row.effect.id, why, "result not stored yet");
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(SETTLE_PAUSE_MAX);
+                backoff.wait().await;
                 continue;
             }
         }
@@ -71,7 +71,7 @@ pub(super) async fn deliver_outcome(deps: &DispatcherDeps, work: PendingEffect, 
         body: Body::Outcome(outcome),
         evidence: None,
     };
-    let mut pause = SETTLE_PAUSE;
+    let mut backoff = Backoff::new(SETTLE_PAUSE, SETTLE_PAUSE_MAX);
     loop {
         // Another node may have sent the effect again, so that a refusal or a doubt is no longer the last word. A success is.
         let regained = (deps.epochs)(row.entity.shard()).is_some_and(|current| current != epoch);
@@ -84,8 +84,7 @@ pub(super) async fn deliver_outcome(deps: &DispatcherDeps, work: PendingEffect, 
             Err(DeliverError::NotOwner { .. }) => return,
             Err(error) => {
                 tracing::debug!(entity = %row.entity, effect = %row.effect.id, %error, "outcome not delivered yet");
-                tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(SETTLE_PAUSE_MAX);
+                backoff.wait().await;
             }
         }
     }

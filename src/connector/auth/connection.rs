@@ -22,7 +22,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::digest::{SHA256, digest};
 use secrecy::{ExposeSecret as _, SecretString};
-use syncline_base::clock::SharedClock;
+use syncline_base::clock::{Backoff, SharedClock};
 use syncline_base::deliver::{Deliver, DeliverError, Priority, ReadState, Reply};
 use syncline_model::builtin::CONNECTION;
 use syncline_model::entity::State;
@@ -200,11 +200,10 @@ impl ConnectionStore {
 
     /// Sends an event to a connection until it is stored, however long that takes: its tokens cannot be fetched again.
     pub async fn send_until_stored(&self, connector: &str, id: &str, event: &str, data: Value) {
-        let mut pause = STORE_PAUSE;
+        let mut backoff = Backoff::new(STORE_PAUSE, STORE_PAUSE_MAX);
         while let Err(error) = self.send_event(connector, id.to_owned(), event, data.clone()).await {
             tracing::warn!(connector, event, %error, "tokens not stored yet; trying again");
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(STORE_PAUSE_MAX);
+            backoff.wait().await;
         }
     }
 
@@ -218,7 +217,7 @@ impl ConnectionStore {
         timeout: Duration,
     ) -> Result<StoredAccess, String> {
         let until = tokio::time::Instant::now() + timeout + RENEWAL_SLACK;
-        let (mut pause, mut asked) = (LOOK, false);
+        let (mut backoff, mut asked) = (Backoff::new(LOOK, LOOK_MAX), false);
         loop {
             let found = self.read(connector).await.map_err(|error| error.to_string())?;
             let Some(connection) = found.filter(|found| found.number > 0) else {
@@ -245,8 +244,7 @@ impl ConnectionStore {
             if tokio::time::Instant::now() >= until {
                 return Err("it is being renewed, and the system's sign-in does not answer".to_owned());
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LOOK_MAX);
+            backoff.wait().await;
         }
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::join_all;
 use http::HeaderMap;
+use syncline_base::clock::Backoff;
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_base::guard::Principal;
 use syncline_expr::LazyVariable;
@@ -215,16 +216,12 @@ impl VerifiedRequest<'_> {
         step: IngressStep,
         id: Option<&str>,
     ) -> Result<(Fate, Option<String>), DeliverError> {
-        let (mut pause, mut waited) = (PAUSE, Duration::ZERO);
+        let (mut backoff, mut waited) = (Backoff::new(PAUSE, PAUSE_MAX), Duration::ZERO);
         loop {
             match self.store_message(event_type.clone(), step.clone(), id).await {
                 Ok(fate) => return Ok(fate),
                 Err(error) if !error.is_transient() || waited >= PATIENCE => return Err(error),
-                Err(_) => {
-                    tokio::time::sleep(pause).await;
-                    waited += pause;
-                    pause = (pause * 2).min(PAUSE_MAX);
-                }
+                Err(_) => waited += backoff.wait().await,
             }
         }
     }

@@ -17,6 +17,7 @@ use syncline_actors::placement::Regions;
 use syncline_actors::placement::planner::ShardOwner;
 use syncline_actors::slo::CountsByProcess;
 use syncline_actors::time::Timestamp;
+use syncline_base::clock::Backoff;
 use syncline_base::deliver::{Deliver, DeliverError, InFlightLimit, Priority, ReadState, Reply};
 use syncline_base::telemetry;
 use syncline_base::telemetry::trace::{self, SpanRole, TraceSpan};
@@ -298,13 +299,14 @@ struct HolderSearch<'a> {
     until: Option<Instant>,
     /// True if the last attempt found the shard being handed over.
     is_moving: bool,
-    pause: Duration,
+    backoff: Backoff,
 }
 
 impl<'a> HolderSearch<'a> {
     fn new(others: &'a PeerClient, shard: ShardId) -> Self {
         let changes = others.table.subscribe();
-        Self { others, shard, changes, began: Instant::now(), until: None, is_moving: false, pause: PAUSE }
+        let backoff = Backoff::new(PAUSE, PAUSE_MAX);
+        Self { others, shard, changes, began: Instant::now(), until: None, is_moving: false, backoff }
     }
 
     fn locate(&mut self, host: &Host) -> ShardLocation {
@@ -342,9 +344,8 @@ impl<'a> HolderSearch<'a> {
         if now >= until {
             return false;
         }
-        let wait = self.pause.min(until.saturating_duration_since(now));
+        let wait = self.backoff.advance().min(until.saturating_duration_since(now));
         let _ = tokio::time::timeout(wait, self.changes.wait_for_change()).await;
-        self.pause = (self.pause * 2).min(PAUSE_MAX);
         true
     }
 

@@ -19,7 +19,7 @@ use syncline_actors::value::Value;
 use syncline_api::{
     ApprovalRequest, ApprovalVerdict, MessageOutcome, PROPOSED, Principal, Privileges, Refusal,
 };
-use syncline_base::clock::{SharedClock, seed};
+use syncline_base::clock::{Backoff, SharedClock, seed};
 use syncline_base::config::Role;
 use syncline_base::deliver::{Deliver as _, Priority, Reply};
 use syncline_base::guard::role_name;
@@ -405,14 +405,14 @@ impl ApprovalService {
 
     /// Waits until an approved change is carried out, for some seconds.
     async fn wait_until_applied(&self, id: &EntityId) -> Result<State, Refusal> {
-        let (until, mut pause) = (tokio::time::Instant::now() + FOLLOWED_FOR, Duration::from_millis(5));
+        let until = tokio::time::Instant::now() + FOLLOWED_FOR;
+        let mut backoff = Backoff::new(Duration::from_millis(5), Duration::from_millis(200));
         loop {
             let state = self.router.state(id).await.map_err(|error| to_refusal(&error))?.unwrap_or_default();
             if *state.status != *APPROVED || tokio::time::Instant::now() >= until {
                 return Ok(state);
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(Duration::from_millis(200));
+            backoff.wait().await;
         }
     }
 

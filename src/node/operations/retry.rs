@@ -10,6 +10,7 @@ use syncline_actors::id::EntityId;
 use syncline_actors::mask::Redactor;
 use syncline_actors::value::Value;
 use syncline_api::{self as api, MessageOutcome, Principal, Refusal, ReopenedException};
+use syncline_base::clock::Backoff;
 use syncline_base::deliver::{Deliver as _, Priority, Reply};
 use syncline_base::telemetry;
 use syncline_host as host;
@@ -35,7 +36,7 @@ impl OperationsService {
     /// Waits until the calls that a retry has made are answered, and returns the exception that it led to, if any. `seq` is the record of
     /// the retry, and `before` the state before it.
     async fn watch_retry(&self, entity: &EntityId, before: &State, seq: u64) -> Option<ReopenedException> {
-        let mut pause = Duration::from_millis(10);
+        let mut backoff = Backoff::new(Duration::from_millis(10), Duration::from_millis(200));
         loop {
             // The retry itself is journaled, so it is no error if the state cannot be read now.
             let state = self.router.state(entity).await.ok()??;
@@ -47,8 +48,7 @@ impl OperationsService {
             if state.pending.keys().all(|effect| before.pending.contains_key(effect)) {
                 return None;
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(Duration::from_millis(200));
+            backoff.wait().await;
         }
     }
 
