@@ -2,6 +2,9 @@
 
 use super::tally::{SendFailure, SendOutcome};
 
+/// Maximum number of headers of an answer.
+const HEADERS_MAX: usize = 100;
+
 /// A complete answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct LoadAnswer {
@@ -15,27 +18,25 @@ pub(super) struct LoadAnswer {
 /// # Errors
 /// [`SendFailure::Protocol`] if they are not a final answer of HTTP/1.1.
 pub(super) fn parse_answer(bytes: &[u8]) -> Result<Option<LoadAnswer>, SendFailure> {
-    let Some((first, mut rest)) = split_line(bytes) else { return Ok(None) };
-    let status = first.strip_prefix(b"HTTP/1.1 ").and_then(|after| parse_number(after.get(..3)?, 10));
-    let status = status.and_then(|status| u16::try_from(status).ok()).filter(|status| *status >= 200);
-    let status = status.ok_or(SendFailure::Protocol)?;
+    let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
+    let mut head = httparse::Response::new(&mut headers);
+    let progress = head.parse(bytes).map_err(|_error| SendFailure::Protocol)?;
+    let Some(status) = head.code else { return Ok(None) };
+    if head.version != Some(1) || status < 200 {
+        return Err(SendFailure::Protocol);
+    }
     let mut length = matches!(status, 204 | 304).then_some(0);
     let (mut is_chunked, mut is_last, mut has_retry_after) = (false, false, false);
-    loop {
-        let Some((line, after)) = split_line(rest) else { return Ok(None) };
-        rest = after;
-        if line.is_empty() {
-            break;
-        }
-        let colon = line.iter().position(|byte| *byte == b':').ok_or(SendFailure::Protocol)?;
-        let (name, value) = (&line[..colon], line[colon + 1..].trim_ascii());
-        if name.eq_ignore_ascii_case(b"content-length") {
+    for httparse::Header { name, value } in &*head.headers {
+        if name.eq_ignore_ascii_case("content-length") {
             length = Some(parse_number(value, 10).ok_or(SendFailure::Protocol)?);
         }
-        is_chunked |= name.eq_ignore_ascii_case(b"transfer-encoding");
-        is_last |= name.eq_ignore_ascii_case(b"connection") && value.eq_ignore_ascii_case(b"close");
-        has_retry_after |= name.eq_ignore_ascii_case(b"retry-after");
+        is_chunked |= name.eq_ignore_ascii_case("transfer-encoding");
+        is_last |= name.eq_ignore_ascii_case("connection") && value.eq_ignore_ascii_case(b"close");
+        has_retry_after |= name.eq_ignore_ascii_case("retry-after");
     }
+    let httparse::Status::Complete(head_bytes) = progress else { return Ok(None) };
+    let rest = &bytes[head_bytes..];
     // Without a length, the body lasts until the connection closes. It is not awaited.
     is_last |= !is_chunked && length.is_none();
     let beyond = if is_chunked { skip_chunks(rest)? } else { rest.get(length.unwrap_or(0)..) };
