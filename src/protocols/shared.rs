@@ -11,6 +11,9 @@ pub(crate) mod sql;
 
 use syncline_connector::protocol::{CallFamily, ConnectorPart, LoginKind, LoginRule, ProtocolSpec};
 
+/// The header and attribute that identifies a message.
+pub(crate) const MESSAGE_ID: &str = "message-id";
+
 /// The error of a program without the clients, and its fix; `None` if it has them.
 pub(crate) const NO_CLIENTS: Option<[&str; 2]> = if cfg!(feature = "clients") {
     None

@@ -14,8 +14,9 @@ use syncline_connector::protocol::ApiCall;
 use syncline_connector::queue::{QueueOptions, QueuedMessage};
 use syncline_model::time::Timestamp;
 
+use crate::shared::MESSAGE_ID;
 use crate::shared::cloud::reader::{LeasedMessage, LeasingQueue};
-use crate::shared::cloud::{ApiClient, ApiRefusal, MESSAGE_ID, OutgoingMessage, add_header, parse_json};
+use crate::shared::cloud::{ApiClient, ApiRefusal, OutgoingMessage, add_header, parse_json};
 
 /// The attribute that marks a body in Base64. AWS carries only text.
 const TRANSFER_ENCODING: &str = "content-transfer-encoding";

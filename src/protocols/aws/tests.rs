@@ -3,7 +3,8 @@
 use serde_json::json;
 
 use super::*;
-use crate::shared::cloud::{MESSAGE_ID, OutgoingMessage};
+use crate::shared::MESSAGE_ID;
+use crate::shared::cloud::OutgoingMessage;
 
 #[test]
 fn a_body_that_only_mentions_a_topic_is_not_an_envelope() {

@@ -14,8 +14,9 @@ use syncline_connector::queue::{QueueOptions, QueuePosition, QueuedMessage};
 use syncline_model::time::Timestamp;
 use tokio::time::timeout;
 
+use crate::shared::MESSAGE_ID;
 use crate::shared::cloud::reader::{LeasedMessage, LeasingQueue};
-use crate::shared::cloud::{ApiClient, ApiRefusal, MESSAGE_ID, OutgoingMessage, add_header, parse_json};
+use crate::shared::cloud::{ApiClient, ApiRefusal, OutgoingMessage, add_header, parse_json};
 
 /// The shortest acknowledgement deadline that a subscription can have. A subscriber has no right to read the actual one.
 const LEASE: Duration = Duration::from_secs(10);

@@ -13,9 +13,6 @@ use serde_json::{Value as Json, json};
 use syncline_connector::http::wire::{WireError, WireResponse};
 use syncline_connector::protocol::{ApiCall, ApiCaller, PublishCall};
 
-/// The header and attribute that identifies a message.
-pub(crate) const MESSAGE_ID: &str = "message-id";
-
 /// A message to publish.
 pub(crate) struct OutgoingMessage<'a> {
     /// The queue or topic.

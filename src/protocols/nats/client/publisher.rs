@@ -8,9 +8,10 @@ use bytes::Bytes;
 use http::HeaderMap;
 
 use super::{NATS_MESSAGE_ID, connect, to_lost};
+use crate::shared::MESSAGE_ID;
 use crate::shared::broker::Error;
 use crate::shared::broker::cluster::ClusterAddress;
-use crate::shared::broker::headers::{MESSAGE_ID, list_public};
+use crate::shared::broker::headers::list_public;
 
 /// The code of a request that is wrong.
 const BAD_REQUEST: u16 = 400;

@@ -20,9 +20,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::position::{find_first_unacknowledged, load_message, prepare_consumer, read_time_ms};
 use super::{NATS_MESSAGE_ID, connect, to_lost, to_unreachable};
+use crate::shared::MESSAGE_ID;
 use crate::shared::broker::Error;
 use crate::shared::broker::cluster::ClusterAddress;
-use crate::shared::broker::headers::{HeaderCollector, MESSAGE_ID};
+use crate::shared::broker::headers::HeaderCollector;
 
 /// Time for which the server keeps a request for messages.
 const PULL_EXPIRY: Duration = Duration::from_secs(2);

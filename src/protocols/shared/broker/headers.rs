@@ -5,14 +5,13 @@ use std::fmt::Write as _;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
+use crate::shared::MESSAGE_ID;
+
 /// Maximum number of headers that are read of a message.
 pub(crate) const HEADERS_MAX: usize = 128;
 
 /// Maximum bytes of a header. A longer one is left out.
 const VALUE_MAX: usize = 4 << 10;
-
-/// The header that identifies a message.
-pub(crate) const MESSAGE_ID: &str = "message-id";
 
 /// The header that says where the broker keeps a message.
 const POSITION: &str = "broker-position";
