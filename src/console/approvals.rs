@@ -5,8 +5,7 @@ use axum::{Json, Router};
 use syncline_api::{Approval, ApprovalRequest, ApprovalVerdict, Approvals, Refusal};
 use syncline_base::problem::HttpProblem;
 
-use super::extractors::{JsonBody, NamePath, OperatorCaller, QueryParams};
-use super::inbox::ViewerCaller;
+use super::extractors::{JsonBody, NamePath, OperatorCaller, QueryParams, ViewerCaller};
 use super::operations::{check_reason, to_problem};
 use super::{Backend, ConsoleState};
 

@@ -32,6 +32,17 @@ impl FromRequestParts<ConsoleState> for ViewerAccess {
     }
 }
 
+/// The name of a caller with at least the role viewer.
+pub(super) struct ViewerCaller(pub(super) Principal);
+
+impl FromRequestParts<ConsoleState> for ViewerCaller {
+    type Rejection = HttpProblem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &ConsoleState) -> Result<Self, HttpProblem> {
+        state.guard.check(&parts.headers, Role::Viewer).map(Self)
+    }
+}
+
 /// The name of a caller with at least the role operator.
 pub(super) struct OperatorCaller(pub(super) Principal);
 

@@ -10,7 +10,6 @@ use syncline_base::problem::HttpProblem;
 use syncline_model::id::EntityId;
 
 use super::Backend;
-use super::operations::to_problem;
 
 /// The kind and key of an entity, and the hash of one of its files.
 pub(super) type FilePath = Result<Path<(String, String, String)>, PathRejection>;
@@ -20,7 +19,7 @@ pub(super) async fn download(backend: &Backend, path: FilePath) -> Result<Respon
     let Path((kind, key, hash)) =
         path.map_err(|rejection| HttpProblem::bad_request(rejection.body_text()))?;
     let id = EntityId::new(&kind, &key).map_err(|error| HttpProblem::bad_request(error.to_string()))?;
-    let (file, content) = backend.operate.open_file(&id, &hash).await.map_err(to_problem)?;
+    let (file, content) = backend.operate.open_file(&id, &hash).await?;
     let name: String = file.filename.unwrap_or(hash).chars().take(200).collect();
     let name = utf8_percent_encode(&name, NON_ALPHANUMERIC);
     let described = [

@@ -1,14 +1,11 @@
 //! The API of the inbox: open exceptions by cause, and their triage.
 
-use axum::extract::FromRequestParts;
-use axum::http::request::Parts;
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use syncline_api::{Inbox, MessageOutcome, Principal, TriageRequest};
-use syncline_base::config::Role;
+use syncline_api::{Inbox, MessageOutcome, TriageRequest};
 use syncline_base::problem::HttpProblem;
 
-use super::extractors::{FILTER, JsonBody, OperatorCaller, QueryParams};
+use super::extractors::{FILTER, JsonBody, OperatorCaller, QueryParams, ViewerCaller};
 use super::operations::{check_accepted, to_problem};
 use super::{Backend, ConsoleState};
 
@@ -17,17 +14,6 @@ const OF_EACH: usize = 10;
 
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new().route("/v1/inbox", get(get_inbox)).route("/v1/exceptions/triage", post(triage))
-}
-
-/// The name of a caller with at least the role viewer.
-pub(super) struct ViewerCaller(pub(super) Principal);
-
-impl FromRequestParts<ConsoleState> for ViewerCaller {
-    type Rejection = HttpProblem;
-
-    async fn from_request_parts(parts: &mut Parts, state: &ConsoleState) -> Result<Self, HttpProblem> {
-        state.guard.check(&parts.headers, Role::Viewer).map(Self)
-    }
 }
 
 async fn get_inbox(

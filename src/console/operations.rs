@@ -17,9 +17,9 @@ use syncline_base::problem::HttpProblem;
 
 use super::extractors::{
     AdminCaller, EntityPath, FILTER, JsonBody, NamePath, OperatorCaller, QueryParams, ViewerAccess,
+    ViewerCaller,
 };
 use super::files::{FilePath, download};
-use super::inbox::ViewerCaller;
 use super::{Backend, ConsoleState};
 
 type ApiResult<T> = Result<Json<T>, HttpProblem>;

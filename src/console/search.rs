@@ -6,8 +6,7 @@ use axum::routing::get;
 use syncline_api::SearchAnswer;
 use syncline_base::problem::HttpProblem;
 
-use super::extractors::QueryParams;
-use super::inbox::ViewerCaller;
+use super::extractors::{QueryParams, ViewerCaller};
 use super::operations::{StrongRead, answer_from_store};
 use super::{Backend, ConsoleState};
 
