@@ -10,7 +10,7 @@ async fn search(ids_for: &[&str], token: &str, query: &str) -> Value {
     let (console, bearer) = (Console::with_options(Fake::default(), options), format!("Bearer {token}"));
     let answer =
         console.with("GET", &format!("/v1/search?{query}"), &[("authorization", &*bearer)], "").await;
-    serde_json::from_str(answer.text()).unwrap()
+    serde_json::from_str(answer.text()).expect("the answer is JSON")
 }
 
 #[tokio::test]

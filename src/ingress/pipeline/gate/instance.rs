@@ -93,7 +93,7 @@ impl<'a> Node<'a, BorrowedJson> for &'a Value {
     }
 
     fn as_number(&self) -> Option<Self::Number> {
-        self.is_number().then_some(Number(self))
+        Value::is_number(self).then_some(Number(self))
     }
 
     fn as_boolean(&self) -> Option<bool> {
@@ -123,7 +123,7 @@ impl<'a> Node<'a, BorrowedJson> for &'a Value {
         match (self, expected) {
             (Value::Text(text), serde_json::Value::String(expected)) => **text == **expected,
             (Value::Text(_), _) | (_, serde_json::Value::String(_)) => false,
-            _ => jsonschema::json::cmp::equal(&self.to_value(), expected),
+            _ => jsonschema::json::cmp::equal(&Node::<BorrowedJson>::to_value(self), expected),
         }
     }
 
