@@ -63,7 +63,7 @@ version: 1
 owner: {team: stock, escalate: "#stock"}
 record: true
 initial: ready
-fields: {name: text}
+fields: {name: text, ids: map}
 messages:
   part.changed: {is: event, starts: true}
   part.dropped: {is: command}
