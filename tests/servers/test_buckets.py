@@ -6,7 +6,6 @@ import datetime
 import http.client
 import http.server
 import json
-import re
 import threading
 
 import pytest
@@ -177,7 +176,7 @@ def test_a_sas_token_replaces_the_key_of_an_account(folder):
 
 
 def test_the_documented_process_writes_a_file_by_count_or_by_time(bucket, folder):
-    process = re.search(r"```yaml\n(process: shipment_file\n.*?)```", (ROOT / "docs/files.md").read_text(), re.DOTALL)[1]
+    process = (ROOT / "config/examples/shipments/processes/shipment_file.yaml").read_text()
     process = process.replace(">= 100", ">= 3").replace("15m", "2s").replace("initech.", "server.")
     put = {"put": "/batches/{input.number}.csv", "format": {"kind": "csv", "columns": ["n"]}, "body": "input.rows"}
     send = {"event": "shipment.collected", "to": {"process": "shipment_file", "key": "'initech'"}, "map": {"n": "body.n"}}
