@@ -8,13 +8,14 @@ use std::fmt::{self, Debug};
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{AuditStatus, EvidenceCheck, EvidenceFile, EvidenceScope, Money, Principal, Refusal};
 use crate::csv;
 
 /// A filter for people's actions.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema)]
 pub struct ActivityQuery {
     /// Only of this person, by the name of their token or sign-in.
     pub by: Option<String>,
@@ -53,7 +54,7 @@ impl ActivityQuery {
 }
 
 /// One page of actions, the newest first.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ActivityList {
     /// The actions.
     pub items: Vec<PersonActivity>,
@@ -63,7 +64,7 @@ pub struct ActivityList {
 }
 
 /// An action of a person.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PersonActivity {
     /// The time of the action.
     pub at: String,
@@ -110,7 +111,7 @@ impl PersonActivity {
 }
 
 /// A value before and after an action, masked and as text.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ChangedValue {
     /// The part of the record: `iban`, `lines.0.tax_class`, or `state`.
     pub field: String,

@@ -9,6 +9,7 @@
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -18,7 +19,7 @@ use super::{ChangedValue, ExceptionInfo, Money, Principal, Refusal};
 pub const PROPOSED: &str = "proposed";
 
 /// Changes and decisions that wait for a second person.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Approvals {
     /// Proposed changes that wait, in the order of their ids.
     pub items: Vec<Approval>,
@@ -31,7 +32,7 @@ pub struct Approvals {
 }
 
 /// A change that somebody has proposed.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct Approval {
     /// Its id.
     pub id: String,
@@ -85,7 +86,7 @@ pub struct Approval {
 }
 
 /// A change that a process asks a second person to approve.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct RequestedChange {
     /// The person who asked for it.
     pub asked_by: String,
@@ -99,7 +100,7 @@ pub struct RequestedChange {
 }
 
 /// A value before and after a proposed change.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct ProposedValue {
     /// The part of the record: `payment_terms`, `lines.0.tax_class`, or `state`.
     pub field: String,
@@ -110,7 +111,7 @@ pub struct ProposedValue {
 }
 
 /// A decision about a proposed change: the body of `POST /v1/approvals/approve`, `/reject` and `/withdraw`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ApprovalRequest {
     /// The id of the proposed change.

@@ -1,9 +1,10 @@
 //! Counts of processes, and remaining error budgets.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// All processes and objectives, summed over all nodes.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Board {
     /// The time of the oldest count among the nodes; none if nothing has been counted yet.
     pub as_of: Option<String>,
@@ -16,7 +17,7 @@ pub struct Board {
 }
 
 /// The instances of one process. Ended ones are counted for 30 days.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessInfo {
     /// Its name.
     pub process: String,
@@ -43,7 +44,7 @@ pub struct ProcessInfo {
 }
 
 /// The instances in one state.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct StateCountInfo {
     /// The state.
     pub state: String,
@@ -60,7 +61,7 @@ pub struct StateCountInfo {
 }
 
 /// A service level objective.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct SloInfo {
     /// Its name.
     pub name: String,

@@ -1,9 +1,10 @@
 //! The service class of a source or a connector.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The service class of an integration: its urgency and importance.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ServiceClassInfo {
     /// `realtime`, `minutes` or `batch`.
     pub latency: String,

@@ -1,5 +1,6 @@
 //! The close checklist of a month. Amounts are texts with all their digits.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{DayRange, Money};
@@ -9,7 +10,7 @@ mod sign_off;
 pub use sign_off::{CloseChange, SignOff, SignOffRequest, SignedFigures};
 
 /// The records of a month that are not in step yet, and the sums of all.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct CloseChecklist {
     /// The month.
@@ -41,7 +42,7 @@ pub struct CloseChecklist {
 }
 
 /// A process with money.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseCoverage {
     /// Its name.
     pub process: String,
@@ -50,7 +51,7 @@ pub struct CloseCoverage {
 }
 
 /// The items under one heading.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenItems {
     /// The heading, e.g. `Unbilled shipments`.
     pub heading: String,
@@ -61,7 +62,7 @@ pub struct OpenItems {
 }
 
 /// The money of one process and company in a month, in one currency.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseTotal {
     /// The process.
     pub process: String,
@@ -80,22 +81,24 @@ pub struct CloseTotal {
 }
 
 /// Names one figure of a month's totals.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema)]
 pub struct CloseFigure {
     /// The month; by default the current one.
     pub month: Option<String>,
     /// The process.
     pub process: String,
     /// The company; empty if the process names none.
+    #[schemars(with = "Option<String>")]
     pub company: String,
     /// The currency.
     pub currency: String,
     /// `total`, the name of a part, or `difference`.
+    #[schemars(with = "Option<String>")]
     pub part: String,
 }
 
 /// The records behind a figure.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseBreakdown {
     /// The figure: the sum of the records' amounts.
     pub sum: String,
@@ -104,7 +107,7 @@ pub struct CloseBreakdown {
 }
 
 /// A record's share of a figure.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseShare {
     /// The record, `kind/key`.
     pub entity: String,
@@ -117,7 +120,7 @@ pub struct CloseShare {
 }
 
 /// A record that is not in step.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseItem {
     /// The record, `kind/key`.
     pub entity: String,
@@ -143,7 +146,7 @@ pub struct CloseItem {
 }
 
 /// The money that one interface reported to one process on one day, in one currency.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseSum {
     /// The process.
     pub process: String,
@@ -166,7 +169,7 @@ pub struct CloseSum {
 }
 
 /// A part of a total.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ClosePart {
     /// Its name in the process, e.g. `applied`.
     pub name: String,

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The nodes that share the store, and their shards.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ClusterInfo {
     /// The node that answers.
     pub node: String,
@@ -32,7 +33,7 @@ pub struct ClusterInfo {
 }
 
 /// A node that is up.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MemberInfo {
     /// Its name.
     pub node: String,
@@ -55,7 +56,7 @@ pub struct MemberInfo {
 }
 
 /// A node that holds shards.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HolderInfo {
     /// Its name.
     pub node: String,
@@ -71,7 +72,7 @@ pub struct HolderInfo {
 }
 
 /// A shard that accepts no messages, because acknowledged data was lost.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SuspectShard {
     /// The shard.
     pub shard: u16,
@@ -80,7 +81,7 @@ pub struct SuspectShard {
 }
 
 /// An admin's override for the cluster: the body of `POST /v1/cluster/orders`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "order", rename_all = "snake_case", deny_unknown_fields)]
 pub enum OverrideRequest {
     /// Moves all shards away from a node. It gets none until it is restarted, or until `Undrain`.
@@ -88,6 +89,7 @@ pub enum OverrideRequest {
         /// The node.
         node: String,
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Lets a drained node hold shards again.
@@ -95,6 +97,7 @@ pub enum OverrideRequest {
         /// The node.
         node: String,
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Moves a shard to a node and keeps it there as long as the node may hold it.
@@ -104,6 +107,7 @@ pub enum OverrideRequest {
         /// The node.
         node: String,
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Undoes `Move`: any node may hold the shard again.
@@ -111,16 +115,19 @@ pub enum OverrideRequest {
         /// The shard.
         shard: u16,
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Stops rebalancing. Shards without a node are still taken over, and draining nodes still hand over theirs.
     Pause {
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Resumes rebalancing.
     Resume {
         /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
 }
@@ -140,7 +147,7 @@ impl OverrideRequest {
 }
 
 /// An override in force.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ActiveOverride {
     /// A description, e.g. `shard 7 stays on b`.
     pub order: String,
@@ -153,11 +160,12 @@ pub struct ActiveOverride {
 }
 
 /// Accepts the data loss of a suspect shard: the body of `POST /v1/cluster/accept`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcceptLossRequest {
     /// The shard.
     pub shard: u16,
     /// The reason; written to the log.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
 }

@@ -1,11 +1,12 @@
 //! Connectors: their state, their pauses and people's sign-ins to their systems.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ServiceClassInfo;
 
 /// The current state of a connector.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ConnectorInfo {
     /// Its name.
     pub name: String,
@@ -61,7 +62,7 @@ pub struct ConnectorInfo {
 }
 
 /// The daily budget of a connector, over all nodes.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DailyBudgetInfo {
     /// Calls in a day.
     pub calls: u32,
@@ -77,7 +78,7 @@ pub struct DailyBudgetInfo {
 }
 
 /// The sign-in of a person to a system.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SignInStatus {
     /// `missing`, `connected`, `ends_soon`, `refused`, or `unknown` if it cannot be read now.
     pub state: String,
@@ -107,7 +108,7 @@ impl SignInStatus {
 }
 
 /// The page at which a person signs in to a system.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SignInPage {
     /// The address to open.
     pub url: String,
@@ -116,10 +117,11 @@ pub struct SignInPage {
 }
 
 /// The body of `POST /v1/connectors/{name}/pause`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PauseRequest {
     /// The reason; shown to everybody, and written to the log.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
     /// The time at which the connector resumes by itself: a time (RFC 3339), a date, or a duration such as `2h`. None: when somebody resumes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -127,9 +129,10 @@ pub struct PauseRequest {
 }
 
 /// The body of `POST /v1/connectors/{name}/resume`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResumeRequest {
     /// The reason; written to the log.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
 }

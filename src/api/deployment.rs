@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The integration that the nodes run.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RunningIntegration {
     /// Identifies the files that the answering node runs.
     pub hash: String,
@@ -22,7 +23,7 @@ pub struct RunningIntegration {
 }
 
 /// An integration that an admin has applied to all nodes.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AppliedIntegration {
     /// The sequence number of this deployment.
     pub number: u64,
@@ -39,14 +40,14 @@ pub struct AppliedIntegration {
 }
 
 /// The files of an integration, as JSON by path, compressed with gzip, in base64.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PackedFiles {
     /// The files.
     pub files: String,
 }
 
 /// A request to change the integration that all nodes run: the body of `POST /v1/integration`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, tag = "do", rename_all = "snake_case")]
 pub enum DeployRequest {
     /// Applies files.

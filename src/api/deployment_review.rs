@@ -1,12 +1,13 @@
 //! API types for deployments that the node checks, and that may wait for approvals.
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{ApprovalRequest, ApprovalVerdict, DeployRequest, Principal, Refusal};
 
 /// The stage of a deployment.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DeploymentStatus {
     /// The node is still checking. Nothing was done: send the same request again.
@@ -48,7 +49,7 @@ impl DeploymentStatus {
 }
 
 /// A deployment with the node's findings and the demands of the policy.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeploymentReview {
     /// Its id; empty if it never waited.
     pub id: String,
@@ -81,7 +82,7 @@ pub struct DeploymentReview {
 }
 
 /// A person's part in a deployment.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeploymentAct {
     /// The name.
     pub by: String,
@@ -92,7 +93,7 @@ pub struct DeploymentAct {
 }
 
 /// The results of checking a deployment.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DeploymentFindings {
     /// The time of the check.
     pub at: String,
@@ -115,7 +116,7 @@ pub struct DeploymentFindings {
 }
 
 /// The effect of a deployment on the records of one process.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BusinessEffect {
     /// The process.
     pub process: String,
@@ -159,7 +160,7 @@ impl BusinessEffect {
 }
 
 /// Records that a deployment affects in the same way.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AffectedRecords {
     /// Their number.
     pub count: u64,
@@ -170,7 +171,7 @@ pub struct AffectedRecords {
 }
 
 /// A file that a deployment adds, removes or changes.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ChangedFile {
     /// Its path in the integration.
     pub name: String,

@@ -8,6 +8,7 @@
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use syncline_model::value::Value;
@@ -16,7 +17,7 @@ use super::{Principal, Refusal, to_raw_json};
 use crate::csv;
 
 /// The side of a difference that is right.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Side {
     /// Ours: the other system is corrected.
@@ -26,7 +27,7 @@ pub enum Side {
 }
 
 /// The newest comparison of the records of a process with a system.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct ComparedSystem {
     /// The connector.
     pub system: String,
@@ -55,7 +56,7 @@ pub struct ComparedSystem {
 }
 
 /// A record that differs.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct RecordDifference {
     /// Its key.
     pub key: String,
@@ -71,7 +72,7 @@ pub struct RecordDifference {
 }
 
 /// A field that differs.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct FieldDifference {
     /// Its name.
     pub field: String,
@@ -82,7 +83,7 @@ pub struct FieldDifference {
 }
 
 /// Chooses a side for records that differ: the body of `POST /v1/reconciliations/take`.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeSideRequest {
     /// The connector.
@@ -90,15 +91,17 @@ pub struct TakeSideRequest {
     /// The process.
     pub process: String,
     /// The keys of the records.
+    #[schemars(length(min = 1))]
     pub keys: Vec<String>,
     /// The side that is right.
     pub side: Side,
     /// The reason; kept in the audit trail.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
 }
 
 /// The result of choosing a side.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TakeSideOutcome {
     /// The runs that carry it out.
     pub runs: Vec<String>,

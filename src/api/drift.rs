@@ -1,9 +1,10 @@
 //! Schema drift: the ways in which messages differ from their schemas.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The ways in which messages differ from their schemas.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct DriftReport {
     /// The node that answers. It counts the messages that it received since it started; `waiting` covers the whole store.
     pub node: String,
@@ -12,7 +13,7 @@ pub struct DriftReport {
 }
 
 /// One way in which messages of one type differ from their schema.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DriftInfo {
     /// The source.
     pub source: String,

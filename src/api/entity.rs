@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::ExceptionInfo;
 
 /// An entity in a list.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EntitySummary {
     /// `kind/key`.
     pub id: String,
@@ -23,7 +24,7 @@ pub struct EntitySummary {
 }
 
 /// The current state of an entity.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct EntityInfo {
     /// `kind/key`.
     pub id: String,
@@ -67,7 +68,7 @@ pub struct EntityInfo {
 }
 
 /// A field that a system owns.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct OwnedField {
     /// The system of record.
     pub owner: String,
@@ -85,7 +86,7 @@ pub struct OwnedField {
 }
 
 /// The state of synchronization with one system.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct SyncInfo {
     /// `in_sync`, `pending`, `failed` or `stale`.
     pub stand: String,
@@ -94,7 +95,7 @@ pub struct SyncInfo {
 }
 
 /// An effect that has no final answer yet.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PendingEffectInfo {
     /// `seq.n`: unique within the entity.
     pub effect: String,
@@ -116,7 +117,7 @@ pub struct PendingEffectInfo {
 }
 
 /// A completed step.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct StepInfo {
     /// Its name in the process.
     pub name: String,
@@ -127,7 +128,7 @@ pub struct StepInfo {
 }
 
 /// One record of the journal, in readable form.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct TimelineEntry {
     /// Its number.
     pub seq: u64,

@@ -7,6 +7,7 @@
 //! ```
 
 use bytes::Bytes;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{HeadInfo, PersonActivity, TimelineEntry};
@@ -45,7 +46,7 @@ pub struct EvidenceFile {
 }
 
 /// The origin of a signed file: its `manifest.json`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EvidenceManifest {
     /// The version of the format.
     pub format: u32,
@@ -96,7 +97,7 @@ pub struct EvidenceEntry {
 }
 
 /// The result of checking signed files.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct EvidenceCheck {
     /// The origin of the (newest) file, if its signature is valid.
     pub manifest: Option<EvidenceManifest>,
@@ -126,7 +127,7 @@ impl EvidenceCheck {
 }
 
 /// A node's public key, and the state of its regular heads.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AuditStatus {
     /// The Ed25519 key, in PEM.
     pub public_key: String,

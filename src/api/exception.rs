@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{DecisionForm, Money, TriageInfo};
 
 /// A problem that needs a person's decision.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct ExceptionInfo {
     /// `kind/key#number`.
     pub id: String,
@@ -90,7 +91,7 @@ impl<'s> FailedCall<'s> {
 }
 
 /// The members of [`InterventionRequest::result`] for one failed call.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ResultFormInfo {
     /// True if the process cannot continue without a result, even an empty one.
     pub is_awaited: bool,
@@ -99,7 +100,7 @@ pub struct ResultFormInfo {
 }
 
 /// A member of a call's result.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ResultInput {
     /// Its dotted path in the result.
     pub path: String,
@@ -113,7 +114,7 @@ pub struct ResultInput {
 }
 
 /// The ways in which a person can continue an entity that has an exception.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecoveryInfo {
     /// States in which it can continue.
     pub to: Vec<String>,
@@ -122,7 +123,7 @@ pub struct RecoveryInfo {
 }
 
 /// A filter for exceptions.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExceptionQuery {
     /// Only of this process.
@@ -160,12 +161,14 @@ pub struct ExceptionQuery {
 
 /// A person's decision about an exception: the body of `POST /v1/exceptions/retry` and `/resolve`. A resolution is refused if the process
 /// could not continue after it.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InterventionRequest {
     /// The exception: `kind/key#number`.
+    #[schemars(pattern(crate::patterns::EXCEPTION))]
     pub id: String,
     /// The reason; kept in the journal.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
     /// Fields to set before the retry: retry only.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -8,13 +8,14 @@
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Number;
 
 use super::{CloseBreakdown, CloseChecklist, CloseFigure, Principal, Refusal, SignOff, SignOffRequest};
 
 /// The period and the processes that are wanted.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema)]
 pub struct FigureQuery {
     /// A month, e.g. `2026-12`, or [`NOW`]. Without `month` and `week`, the current month.
     pub month: Option<String>,
@@ -28,7 +29,7 @@ pub struct FigureQuery {
 pub const NOW: &str = "now";
 
 /// The figures of processes in a period, and in as many days of the period before.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct FigureReport {
     /// The period; up to today, if it lasts.
     pub period: DayRange,
@@ -39,7 +40,7 @@ pub struct FigureReport {
 }
 
 /// A range of consecutive days, in UTC.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayRange {
     /// The first day, e.g. `2026-12-01`.
     pub first: String,
@@ -48,7 +49,7 @@ pub struct DayRange {
 }
 
 /// The figures of one process.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessFigures {
     /// Its name.
     pub process: String,
@@ -61,7 +62,7 @@ pub struct ProcessFigures {
 }
 
 /// A figure in a period, and in the one before.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessFigure {
     /// Its name, e.g. `touch_free`. The documentation defines each.
     pub name: String,
@@ -79,7 +80,7 @@ pub struct ProcessFigure {
 }
 
 /// The unit of a figure.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FigureUnit {
     /// A whole number.
@@ -113,7 +114,7 @@ impl FigureUnit {
 }
 
 /// The instances done on a day.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayCount {
     /// The day.
     pub day: String,
@@ -147,7 +148,7 @@ impl FigureReport {
 }
 
 /// A process as a map: its steps, with the current number of instances in each.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessMap {
     /// Its name.
     pub process: String,
@@ -166,7 +167,7 @@ pub struct ProcessMap {
 }
 
 /// A step on a map.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ProcessMapStep {
     /// The state.
     pub state: MapState,
@@ -175,7 +176,7 @@ pub struct ProcessMapStep {
 }
 
 /// A state on a map.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MapState {
     /// Its name.
     pub state: String,

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{Money, ReopenedException, SystemRecord};
 
 /// The form and the choices of a hold.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct DecisionForm {
     /// The entity's newest record when the form was made. Send it back with the decision, which is refused if anything that it concerns has
     /// changed since.
@@ -24,7 +25,7 @@ pub struct DecisionForm {
 }
 
 /// An input of a form.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct InputField {
     /// The field that it sets: `account_id`, or `lines[].tax_class` for each element of a list. For a value that a choice asks for, its name.
     pub path: String,
@@ -59,7 +60,7 @@ fn is_zero(count: &u64) -> bool {
 }
 
 /// A value to choose.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct InputOption {
     /// The value.
     pub value: Box<RawValue>,
@@ -68,7 +69,7 @@ pub struct InputOption {
 }
 
 /// The current value of an input.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct InputItem {
     /// The part of the data, as a decision names it in `set`: `lines[2].tax_class`.
     pub path: String,
@@ -83,7 +84,7 @@ pub struct InputItem {
 }
 
 /// A possible decision.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct DecisionChoice {
     /// Its name, and the label of its button unless it has another.
     pub name: String,
@@ -146,10 +147,11 @@ pub struct DecisionResult {
 }
 
 /// A person's decision about a hold: the body of `POST /v1/exceptions/decide`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DecideRequest {
     /// The exception: `kind/key#number`.
+    #[schemars(pattern(crate::patterns::EXCEPTION))]
     pub id: String,
     /// The name of the choice.
     pub choice: String,

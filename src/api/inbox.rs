@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -22,7 +23,7 @@ pub const ME: &str = "me";
 pub const NOBODY: &str = "none";
 
 /// Open exceptions, counted and grouped by cause.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Inbox {
     /// The time of the node. Ages count from here.
     pub as_of: String,
@@ -47,7 +48,7 @@ pub struct Inbox {
 }
 
 /// Numbers of exceptions in the views of the inbox.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct InboxViews {
     /// All that are not snoozed.
     pub all: u64,
@@ -60,7 +61,7 @@ pub struct InboxViews {
 }
 
 /// Exceptions with the same cause.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct CauseGroup {
     /// Selects the group in a filter: `cause=KEY`.
     pub key: String,
@@ -89,7 +90,7 @@ pub struct CauseGroup {
 }
 
 /// An amount of money.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Money {
     /// The exact number, as text.
     pub value: String,
@@ -99,7 +100,7 @@ pub struct Money {
 }
 
 /// The triage of an exception: assignee, snooze, tags and comments.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TriageInfo {
     /// The person who works on it; empty if nobody does.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -116,7 +117,7 @@ pub struct TriageInfo {
 }
 
 /// A comment about an exception.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CommentInfo {
     /// The author.
     pub by: String,
@@ -127,10 +128,11 @@ pub struct CommentInfo {
 }
 
 /// A change of an exception's triage: the body of `POST /v1/exceptions/triage`. Omitted fields stay unchanged.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TriageRequest {
     /// The exception: `kind/key#number`.
+    #[schemars(pattern(crate::patterns::EXCEPTION))]
     pub id: String,
     /// The person who works on it: a name, `me`, or `none`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,52 +1,6 @@
 //! The JSON types of the operations API, shared by its server and its clients.
 //!
-//! ```text
-//! GET  /v1/entities/{kind}                        ?after= &limit=        → Page<EntitySummary>
-//! GET  /v1/entities/{kind}/{key}                                         → EntityInfo
-//! GET  /v1/entities/{kind}/{key}/overview                                → RecordOverview
-//! GET  /v1/entities/{kind}/{key}/timeline         ?from= &limit=         → Page<TimelineEntry>
-//! GET  /v1/entities/{kind}/{key}/records          ?from= &limit=         → Page<String>   (base64 of stored frames)
-//! GET  /v1/records                                ?process= &state= &owner= … &after= &limit= → RecordList
-//! GET  /v1/search                                 ?correlation= | ?q=    → SearchResults
-//! GET  /v1/search                                 … &items=ids           → Page<String>   (entity ids)
-//! GET  /v1/exceptions                             ?kind= &class= &owner= … &after= &limit= → Page<ExceptionInfo>
-//! GET  /v1/inbox                                  ?kind= &class= &owner= … &after= &limit= → Inbox
-//! POST /v1/exceptions/triage                      TriageRequest          → MessageOutcome
-//! POST /v1/exceptions/decide                      DecideRequest          → MessageOutcome
-//! POST /v1/exceptions/retry | resolve             InterventionRequest    → MessageOutcome
-//! GET  /v1/activity                               ?by= &process= &on= &verb= &since= &until= … → ActivityList
-//! GET  /v1/approvals                              ?after= &limit=        → Approvals
-//! GET  /v1/approvals/{id}                                                → Approval
-//! POST /v1/approvals/approve | reject | withdraw  ApprovalRequest        → Approval
-//! POST /v1/may                                    PermissionRequest      → Permission
-//! POST /v1/migrations                             MigrationRequest       → MessageOutcome
-//! GET  /v1/drift                                                         → DriftReport
-//! GET  /v1/sources                                                       → Page<SourceDetails>
-//! POST /v1/batches/{source}                       rows of a file         → BatchReport
-//! GET  /v1/balance                                                       → Page<SourceBalance>
-//! GET  /v1/reconciliations                        ?limit=                → Page<Reconciliation>
-//! GET  /v1/reconciliations/{run}                                         → Reconciliation
-//! POST /v1/reconciliations                        ReconcileRequest       → Page<String>   (entity ids)
-//! GET  /v1/sync  /v1/sync/{process}                                      → Page<FirstSync>, FirstSync
-//! POST /v1/sync/{process}  …/decide               SyncStep, SyncDecisions → FirstSync
-//! GET  /v1/sync/{process}/review | rows                                  → Page<SyncRow>
-//! POST /v1/sync/{process}/undo                    UndoRequest            → Page<UndoneValue>
-//! GET  /v1/watch?limit=                                                  → WatchReport
-//! GET  /v1/connectors                                                    → Page<ConnectorInfo>
-//! POST /v1/connectors/{name}/pause                PauseRequest           → ConnectorInfo
-//! POST /v1/connectors/{name}/resume               ResumeRequest          → ConnectorInfo
-//! POST /v1/connectors/{name}/connect              null                   → SignInPage
-//! GET  /v1/board                                                         → Board    (processes and objectives)
-//! GET  /v1/close                                  ?month=                → CloseChecklist
-//! GET  /v1/close/records                          ?month= &process= &company= &currency= &part= → CloseBreakdown
-//! POST /v1/close/sign                             SignOffRequest         → SignOff
-//! GET  /v1/figures                                ?month= | ?week= &process= → FigureReport
-//! GET  /v1/map/{process}                                                 → ProcessMap
-//! GET  /v1/cluster                                                       → ClusterInfo
-//! POST /v1/cluster/orders                         OverrideRequest        → ClusterInfo
-//! POST /v1/cluster/accept                         AcceptLossRequest      → ClusterInfo
-//! GET  /healthz  /readyz  /metrics
-//! ```
+//! Their doc comments are published: `syncline-contracts` generates the API's description from them.
 //! Business data is JSON exactly as the journal holds it, digit for digit; times are RFC 3339 in UTC; ids are text.
 
 mod activity;
@@ -56,6 +10,7 @@ mod class;
 mod close;
 mod cluster;
 mod connector;
+mod contracts;
 pub mod csv;
 mod deployment;
 mod deployment_review;
@@ -74,6 +29,7 @@ mod list;
 mod migration;
 mod operate;
 mod overview;
+pub mod patterns;
 mod reconciliation;
 mod rights;
 mod search;
@@ -106,6 +62,7 @@ pub use cluster::{
     AcceptLossRequest, ActiveOverride, ClusterInfo, HolderInfo, MemberInfo, OverrideRequest, SuspectShard,
 };
 pub use connector::{ConnectorInfo, DailyBudgetInfo, PauseRequest, ResumeRequest, SignInPage, SignInStatus};
+pub use contracts::Contracts;
 pub use deployment::{AppliedIntegration, DeployRequest, PackedFiles, RunningIntegration};
 pub use deployment_review::{
     AffectedRecords, BusinessEffect, ChangedFile, DeploymentAct, DeploymentFindings, DeploymentReview,

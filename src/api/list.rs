@@ -3,18 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{EntitySummary, Money};
 
 /// A filter for records.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, JsonSchema)]
 pub struct RecordQuery {
     /// Only of this process; none: of all.
     pub process: Option<String>,
     /// Only in this state.
     pub state: Option<String>,
-    /// Only running records that have not changed for this long.
+    /// Only running records that have not changed for this long, e.g. `2d`.
+    #[schemars(rename = "older_than", with = "Option<String>")]
     pub unchanged_for: Option<Duration>,
     /// Only of the processes that this team owns.
     pub owner: Option<String>,
@@ -39,7 +41,7 @@ impl RecordQuery {
 }
 
 /// One page of records, the last changed first.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RecordList {
     /// The records.
     pub items: Vec<EntitySummary>,

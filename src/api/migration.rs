@@ -1,14 +1,16 @@
 //! Migrations of instances between versions of their process.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 /// Moves an instance to another version of its process: the body of `POST /v1/migrations`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct MigrationRequest {
     /// The entity: `kind/key`.
+    #[schemars(pattern(crate::patterns::ENTITY))]
     pub entity: String,
     /// Its current version.
     pub from: u32,
@@ -33,5 +35,6 @@ pub struct MigrationRequest {
     #[serde(default)]
     pub dry_run: bool,
     /// The reason; kept in the journal.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
 }

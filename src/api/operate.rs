@@ -182,6 +182,10 @@ pub trait Operate:
     fn deployments(&self) -> Option<&dyn crate::OperateDeployments> {
         None
     }
+    /// Returns the descriptions of the interfaces of the integration that this node runs.
+    async fn load_contracts(&self) -> Result<Arc<crate::Contracts>, Refusal> {
+        Ok(Arc::default())
+    }
     /// Returns which integration the nodes run.
     async fn integration(&self) -> Result<RunningIntegration, Refusal>;
     /// Returns the files of the integration that this node runs.

@@ -1,12 +1,13 @@
 //! API types for the overview of a record: its progress and its counterparts in other systems.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::EntityInfo;
 
 /// A record with its path through the process, and its counterparts in other systems.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RecordOverview {
     /// The title of its process.
     pub title: String,
@@ -22,7 +23,7 @@ pub struct RecordOverview {
 }
 
 /// A labelled value at the top of a record's page.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct HeadInfo {
     /// Its label.
     pub label: String,
@@ -34,7 +35,7 @@ pub struct HeadInfo {
 }
 
 /// A step on the path through a process.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RouteStepInfo {
     /// The state of the process.
     pub state: String,
@@ -46,7 +47,7 @@ pub struct RouteStepInfo {
 }
 
 /// The counterpart of a record in another system.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SystemRecord {
     /// The title of the system.
     pub system: String,

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 /// Starts a reconciliation: the body of `POST /v1/reconciliations`.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct ReconcileRequest {
     /// Only this connector.
@@ -20,7 +21,7 @@ pub struct ReconcileRequest {
 }
 
 /// A reconciliation run, finished or not.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Reconciliation {
     /// Its entity.
     pub id: String,

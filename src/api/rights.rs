@@ -1,9 +1,10 @@
 //! API types for permission checks.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Asks whether somebody may do something: the body of `POST /v1/may`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PermissionRequest {
     /// The name of a token, or of a person.
@@ -22,7 +23,7 @@ pub struct PermissionRequest {
 }
 
 /// The answer to a question about rights.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Permission {
     /// True if it is allowed.
     pub allowed: bool,

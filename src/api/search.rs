@@ -1,11 +1,12 @@
 //! The results of a search.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Page;
 
 /// The answer to a search, in one of its two forms. An empty one is read as records.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged)]
 pub enum SearchAnswer {
     /// `items=records`, the default.
@@ -15,7 +16,7 @@ pub enum SearchAnswer {
 }
 
 /// The records that a search found.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct SearchResults {
     /// The records; those with exactly the text first.
     pub items: Vec<FoundRecord>,
@@ -28,7 +29,7 @@ pub struct SearchResults {
 }
 
 /// A record that a search found.
-#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FoundRecord {
     /// `kind/key`.
     pub id: String,

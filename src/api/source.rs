@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::ServiceClassInfo;
 
 /// The current state of a source.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct SourceDetails {
     /// Its name.
     pub name: String,
@@ -35,7 +36,7 @@ pub struct SourceDetails {
 }
 
 /// The format of the CSV files of a source.
-#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FileFormat {
     /// The character between cells, if it is declared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -52,7 +53,7 @@ pub struct FileFormat {
 }
 
 /// The state of a source that is polled, or whose queue is read.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct PollState {
     /// The operation that is called, `connector.operation`, or the queue that is read, `connector: queue`.
     pub call: String,
@@ -74,7 +75,7 @@ pub struct PollState {
 
 /// The message counts of one source over all nodes. When nothing is missing and no sender waits for an answer,
 /// received = applied + ignored + rejected + quarantined + open + duplicate.
-#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SourceBalance {
     /// The source; `api` and `events` for clients of the API.
     pub source: String,

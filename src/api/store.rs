@@ -1,9 +1,10 @@
 //! The state of the store: damage found by checks, and whether old data is deleted.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The state of the store.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StoreInfo {
     /// The reason why expired data is not deleted: clocks disagree. None while they agree.
     pub deletion_paused: Option<String>,
@@ -25,7 +26,7 @@ pub struct StoreInfo {
 }
 
 /// A restore of the store, or an accepted loss.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RestoreInfo {
     /// The start of the lost time, if it is known.
     pub lost_from: Option<String>,
@@ -38,10 +39,11 @@ pub struct RestoreInfo {
 }
 
 /// Confirms that senders have repeated what a restore has lost: the body of `POST /v1/store/restore`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestoreConfirmation {
     /// The reason; written to the log.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
     /// Confirms although calls still wait for a person. The calls that follow them are then not checked.
     #[serde(default)]
@@ -49,7 +51,7 @@ pub struct RestoreConfirmation {
 }
 
 /// Damaged data in the store.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DamageInfo {
     /// The affected entity, if there is one.
     pub entity: Option<String>,
@@ -58,11 +60,12 @@ pub struct DamageInfo {
 }
 
 /// Confirms the date, so that old data is deleted again: the body of `POST /v1/store/clock`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClockConfirmation {
     /// Today's date, taken from another clock, e.g. `2026-12-17`.
     pub today: String,
     /// The reason; written to the log.
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: String,
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
 use async_trait::async_trait;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Principal, Refusal, csv};
@@ -12,7 +13,7 @@ use crate::{Principal, Refusal, csv};
 pub const SYNC_COUNT_MAX: u64 = 10_000;
 
 /// The sync of one process.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct FirstSync {
     /// The process.
     pub process: String,
@@ -43,7 +44,7 @@ pub struct FirstSync {
 }
 
 /// The figures of a plan.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SyncPlan {
     /// All rows.
     pub rows: u64,
@@ -64,7 +65,7 @@ pub struct SyncPlan {
 }
 
 /// The part of one system in a plan. Rows that need review are not counted.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PlannedSystem {
     /// The connector.
     pub system: String,
@@ -96,7 +97,7 @@ impl PlannedSystem {
 }
 
 /// A field in which linked records have different values.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DifferingField {
     /// Its dotted path.
     pub field: String,
@@ -107,7 +108,7 @@ pub struct DifferingField {
 }
 
 /// A comparison of the linked ids with those that a system lists.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct IdComparison {
     /// The connector.
     pub system: String,
@@ -124,7 +125,7 @@ pub struct IdComparison {
 }
 
 /// Records that are the same, or may be.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct SyncRow {
     /// Its id; the same in the next plan, if it has the same records.
     pub id: String,
@@ -139,7 +140,7 @@ pub struct SyncRow {
 }
 
 /// A record of a row.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct SyncRowRecord {
     /// The connector, or `syncline`.
     pub system: String,
@@ -152,7 +153,7 @@ pub struct SyncRowRecord {
 }
 
 /// The body of `POST /v1/sync/{process}/decide`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SyncDecisions {
     /// By the id of a row, a decision for each of its records: `link`, `link 2`, `separate` or `skip`.
@@ -160,7 +161,7 @@ pub struct SyncDecisions {
 }
 
 /// A step of a sync: the body of `POST /v1/sync/{process}`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "do", rename_all = "snake_case", deny_unknown_fields)]
 pub enum SyncStep {
     /// Reads all systems and makes a plan.

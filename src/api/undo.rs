@@ -1,9 +1,10 @@
 //! Taking back what a source or a period has overwritten in master data.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The body of `POST /v1/sync/{process}/undo`.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UndoRequest {
     /// Only what this source or system has written.
@@ -23,7 +24,7 @@ pub struct UndoRequest {
 }
 
 /// A value that was overwritten.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 pub struct UndoneValue {
     /// The record: `customer/C-7`.
     pub entity: String,

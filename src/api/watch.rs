@@ -2,20 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use syncline_model::money::MoneyAmount;
 
 use super::Money;
 
 /// The answer to `GET /v1/watch`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchReport {
     /// The connectors that are in watch mode or have been.
     pub systems: Vec<WatchedSystem>,
 }
 
 /// The findings about one system.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchedSystem {
     /// The connector's name.
     pub name: String,
@@ -34,7 +35,7 @@ pub struct WatchedSystem {
 }
 
 /// Records that Syncline writes from a time on.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WriteShareInfo {
     /// The time.
     pub from: String,
@@ -46,7 +47,7 @@ pub struct WriteShareInfo {
 }
 
 /// The records of one process with the same verdict about one operation.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchGroup {
     /// `missing`, `differs`, `unclear` or `blocked`.
     pub verdict: String,
@@ -67,7 +68,7 @@ pub struct WatchGroup {
 }
 
 /// A write that was not found as Syncline would have made it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct WatchedRecord {
     /// The record.
     pub id: String,

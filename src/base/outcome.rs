@@ -1,9 +1,10 @@
 //! The answers to senders: the outcome of a message, and those of the rows of a file.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The answer to a command, an event or an intervention.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct MessageOutcome {
     /// `kind/key`.
     pub entity: String,
@@ -30,7 +31,7 @@ pub struct MessageOutcome {
 }
 
 /// An exception that was opened right after a retry.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReopenedException {
     /// The exception: `kind/key#number`.
     pub exception: String,
@@ -45,7 +46,7 @@ fn is_zero(count: &u64) -> bool {
 }
 
 /// The outcomes of the rows of a file, or of a part of it.
-#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BatchReport {
     /// Rows processed.
     pub rows: u64,
@@ -75,7 +76,7 @@ pub struct BatchReport {
 }
 
 /// A row that was not accepted.
-#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct UnacceptedRow {
     /// The line in which it begins.
     pub line: u64,

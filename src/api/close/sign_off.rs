@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;
@@ -9,7 +10,7 @@ use syncline_model::value::Value;
 use super::{CloseChecklist, CloseCoverage, CloseTotal};
 
 /// The body of `POST /v1/close/sign`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignOffRequest {
     /// The month, e.g. `2026-11`.
@@ -22,7 +23,7 @@ pub struct SignOffRequest {
 }
 
 /// A sign-off, as it is stored.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SignOff {
     /// 1 for the first sign-off of its month.
     pub number: u64,
@@ -37,7 +38,7 @@ pub struct SignOff {
 }
 
 /// The figures of a month at one time.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SignedFigures {
     /// The processes that were covered or left out.
     pub coverage: Vec<CloseCoverage>,
@@ -48,7 +49,7 @@ pub struct SignedFigures {
 }
 
 /// A figure that is no longer as it was signed.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CloseChange {
     /// The process of a total, or a record.
     pub of: String,
