@@ -198,7 +198,10 @@ impl NodeLauncher<'_> {
                 why
             }
         };
-        if has_run {
+        // Under a policy, only a node that is switching to the files rolls them back. Otherwise anybody could undo an approved deployment,
+        // or the policy itself, by starting a node that lacks a secret.
+        let is_switching = port.is_some();
+        if has_run || (!is_switching && deployment.may_have_policy()) {
             let why = format!("the integration that was applied to all nodes does not run here: {why}");
             let fix = "correct this machine, or start with --own-files to run the files of `node.config_dir`";
             return Err(CliError::input(why).fix(fix).into());

@@ -1,10 +1,10 @@
 //! Deployments under a policy, with a running node and people who each have a token.
 
 use std::fs;
-use std::io::{BufReader, Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::ChildStderr;
+use std::process::{ChildStderr, Stdio};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -75,6 +75,12 @@ impl Site {
 
     fn restart(&mut self, directory: &str, options: &[&str]) {
         self.node = None;
+        self.node = Some(start_until_ready(self.build_start(directory, options)));
+        // Calls stay in the queue.
+        self.run("anna", "connectors pause desk --reason test").assert_exit_code(0);
+    }
+
+    fn build_start(&self, directory: &str, options: &[&str]) -> Line {
         let tokens = TOKENS.map(|(name, role, groups)| {
             format!("{{name='{name}', role='{role}', groups=[{groups}], token='env:OF_{name}'}}")
         });
@@ -89,9 +95,7 @@ impl Site {
         let line = syncline(words).env("WEBSITE_SECRET", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
         let add =
             |line: Line, (name, ..): (&str, &str, &str)| line.env(&format!("OF_{name}"), &make_token(name));
-        self.node = Some(start_until_ready(TOKENS.into_iter().fold(line, add)));
-        // Calls stay in the queue.
-        self.run("anna", "connectors pause desk --reason test").assert_exit_code(0);
+        TOKENS.into_iter().fold(line, add)
     }
 
     fn address(&self) -> &str {
@@ -206,6 +210,35 @@ fn one_admin_cannot_change_rights_people_or_a_guarded_process_by_any_route() {
         "{applied}"
     );
     assert_eq!(site.run("anna", "config show").out.matches("outdated").count(), 3);
+}
+
+#[test]
+fn a_new_node_that_cannot_run_the_files_does_not_roll_back_their_policy() {
+    let mut site = Site::open("");
+    let source = "sources/website.yaml";
+    site.write("secret", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
+    site.edit(source, "env:WEBSITE_SECRET", &format!("file:{}", site.path("secret").display()));
+    site.write(&format!("new/{POLICY}"), "deployments: [{name: care, second_person: true}]");
+    site.run("anna", "config apply NEW --yes --reason r").assert_exit_code(0);
+    let applied = site.read_status()["applied"].clone();
+
+    site.node = None;
+    fs::rename(site.path("secret"), site.path("away")).unwrap();
+    let mut command = site.build_start("config", &["--set=node.name=new"]).command();
+    let mut newcomer = command.stderr(Stdio::piped()).spawn().unwrap();
+    let mut log = BufReader::new(newcomer.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let end = log.find(|line| line.contains("does not run here") || line.contains("runs again"));
+    newcomer.kill().unwrap();
+    newcomer.wait().unwrap();
+    assert!(end.as_ref().is_some_and(|line| line.contains("does not run here")), "{end:?}");
+
+    fs::rename(site.path("away"), site.path("secret")).unwrap();
+    site.restart("config", &[]);
+    assert_eq!(site.read_status()["applied"], applied);
+    // A rollout that fails is still rolled back.
+    site.edit(source, "/secret", "/missing");
+    site.assert_refused("boris", &format!("config approve {}", site.propose()), "could not run it");
+    assert_eq!(site.read_status()["hash"], applied["hash"]);
 }
 
 #[test]

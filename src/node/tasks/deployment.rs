@@ -82,6 +82,11 @@ impl Deployment {
         package::unpack(&self.files)
     }
 
+    /// Returns true if the deployed files may have a policy for deployments.
+    pub fn may_have_policy(&self) -> bool {
+        self.files().is_ok_and(|files| may_have_policy(&files))
+    }
+
     /// Returns the files that ran before.
     ///
     /// # Errors
@@ -89,6 +94,13 @@ impl Deployment {
     pub fn former_files(&self) -> Result<Files, String> {
         package::unpack(&self.former)
     }
+}
+
+/// Returns true if the rights mention deployments. It needs only the text, since a node may be unable to read the files.
+pub(crate) fn may_have_policy(files: &Files) -> bool {
+    let rights = files.iter().filter(|(name, _)| name.starts_with("rights/"));
+    let mut lines = rights.flat_map(|(_, text)| text.split(['\n', '\r']));
+    lines.any(|line| line.contains("deployments") && !line.trim_start().starts_with('#'))
 }
 
 /// Loads the current deployment; `None` if each node runs the files of its own directory. Needs no running host.

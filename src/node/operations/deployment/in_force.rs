@@ -15,7 +15,7 @@ use syncline_integration::{self as integration, Files, Integration, package};
 use super::checks::CheckQueue;
 use super::{Replacement, WHAT, run_blocking, text};
 use crate::operations::{OperationsService, store_refusal, to_refusal};
-use crate::tasks::deployment::{DeploymentFollower, read_notes};
+use crate::tasks::deployment::{DeploymentFollower, may_have_policy, read_notes};
 use crate::tasks::upkeep;
 
 /// The pause before the node tries again to store or report its own files.
@@ -109,9 +109,7 @@ impl OperationsService {
         let Some(packed) = text(state, "files") else { return Ok(own) };
         run_blocking(move || {
             let files = package::unpack(&packed).map_err(Refusal::Broken)?;
-            let may_have_policy =
-                files.iter().any(|(name, text)| name.starts_with("rights/") && text.contains("deployments"));
-            if !may_have_policy || files == *own.files {
+            if !may_have_policy(&files) || files == *own.files {
                 return Ok(own);
             }
             Ok(Arc::new(RulesInForce::of(&reader.read_in_force(&files)?)))
