@@ -6,6 +6,7 @@
 connector: bank
 title: Bank account validation
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_BANK_URL", default: "http://127.0.0.1:7272/bank"}
 auth:

@@ -17,6 +17,7 @@
 connector: billing
 title: Zuora
 owner: {team: billing-operations, escalate: "#billing"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_BILLING_URL", default: "http://127.0.0.1:7272/billing"}
 auth:

@@ -10,6 +10,7 @@
 connector: chat
 title: Slack
 owner: {team: platform, escalate: "#platform"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_CHAT_URL", default: "http://127.0.0.1:7272/chat"}
 auth:

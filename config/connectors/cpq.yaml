@@ -9,6 +9,7 @@
 connector: cpq
 title: Salesforce CPQ
 owner: {team: deal-desk, escalate: "#deal-desk"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_CPQ_URL", default: "http://127.0.0.1:7272/cpq"}
 auth:

@@ -8,6 +8,7 @@
 connector: directory
 title: Directory
 owner: {team: identity, escalate: "#identity"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_DIRECTORY_URL", default: "http://127.0.0.1:7272/directory"}
 auth: {scheme: bearer, token: {ref: "env:SYNCLINE_DIRECTORY_TOKEN", default: sandbox-secret}}

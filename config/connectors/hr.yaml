@@ -7,6 +7,7 @@
 connector: hr
 title: Workday
 owner: {team: people-operations, escalate: "#people-ops"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_HR_URL", default: "http://127.0.0.1:7272/hr"}
 auth:

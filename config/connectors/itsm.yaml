@@ -11,6 +11,7 @@
 connector: itsm
 title: ServiceNow
 owner: {team: service-desk, escalate: "#service-desk"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_ITSM_URL", default: "http://127.0.0.1:7272/itsm"}
 auth:

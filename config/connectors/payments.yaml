@@ -12,6 +12,7 @@
 connector: payments
 title: Stripe
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_PAYMENTS_URL", default: "http://127.0.0.1:7272/payments"}
 auth:

@@ -6,6 +6,7 @@
 connector: payroll
 title: Payroll
 owner: {team: payroll, escalate: "#payroll"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_PAYROLL_URL", default: "http://127.0.0.1:7272/payroll"}
 auth:

@@ -7,6 +7,7 @@
 connector: revenue
 title: Revenue recognition
 owner: {team: revenue-accounting, escalate: "#revenue"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_REVENUE_URL", default: "http://127.0.0.1:7272/revenue"}
 auth: {scheme: api_key, header: x-api-key, value: {ref: "env:SYNCLINE_REVENUE_KEY", default: sandbox-secret}}

@@ -15,6 +15,7 @@
 connector: s4
 title: SAP S/4HANA
 owner: {team: finance-systems-de, escalate: "#s4"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_S4_URL", default: "http://127.0.0.1:7272/s4"}
 auth:

@@ -12,6 +12,7 @@
 connector: shop
 title: Shopify
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_SHOP_URL", default: "http://127.0.0.1:7272/shop"}
 auth:

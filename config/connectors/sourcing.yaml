@@ -7,6 +7,7 @@
 connector: sourcing
 title: Coupa
 owner: {team: procurement, escalate: "#procurement"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_SOURCING_URL", default: "http://127.0.0.1:7272/sourcing"}
 auth:

@@ -6,6 +6,7 @@
 connector: success
 title: Gainsight
 owner: {team: customer-success, escalate: "#customer-success"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_SUCCESS_URL", default: "http://127.0.0.1:7272/success"}
 auth: {scheme: api_key, header: accesskey, value: {ref: "env:SYNCLINE_SUCCESS_KEY", default: sandbox-secret}}

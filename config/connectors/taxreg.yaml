@@ -10,6 +10,7 @@
 connector: taxreg
 title: VIES
 owner: {team: tax, escalate: "#tax-desk"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 sandbox: true
 base_url: {ref: "env:SYNCLINE_TAXREG_URL", default: "http://127.0.0.1:7272/taxreg"}
 auth: {scheme: none}

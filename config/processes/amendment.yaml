@@ -7,6 +7,7 @@ process: amendment
 version: 6
 title: Contract amendment
 owner: {team: subscription-operations, escalate: "#subscriptions"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 initial: received
 amount: {field: amount, currency: currency}
 outside_close: part of their subscription

@@ -4,9 +4,10 @@
 # terminated cancels its subscriptions. Its key is its number in the CRM.
 
 process: contract
-version: 1
+version: 2
 title: Contract
 owner: {team: deal-desk, escalate: "#deal-desk"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 initial: new
 fields:
   account_id: {type: text, search: true}

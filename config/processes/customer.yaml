@@ -9,6 +9,7 @@ version: 10
 title: Customer
 record: {when: "has(customer.name) && entity.status != 'missing'"}   # nobody is told of one that nobody knows
 owner: {team: master-data, escalate: "#master-data"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: new
 
 fields:

@@ -5,6 +5,7 @@ process: employee
 version: 7
 title: Employee
 owner: {team: people-operations, escalate: "#people-ops"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: received
 
 fields:

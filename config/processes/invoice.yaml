@@ -8,6 +8,7 @@ version: 5
 title: Invoice
 record: {when: "has(invoice.total)"}
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
 amount: {field: open, currency: currency}
 fields:

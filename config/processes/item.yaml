@@ -9,6 +9,7 @@ version: 6
 title: Item
 record: {when: "has(item.name)"}
 owner: {team: master-data, escalate: "#master-data"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
 initial: new
 
 fields:

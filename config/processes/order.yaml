@@ -7,6 +7,7 @@ process: order
 version: 9
 title: Order to cash
 owner: {team: order-management, escalate: "#order-desk"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: received
 amount: {field: amount, currency: currency}
 fields:

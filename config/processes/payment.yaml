@@ -9,6 +9,7 @@ process: payment
 version: 6
 title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
 amount: {field: amount, currency: currency}
 fields:

@@ -5,6 +5,7 @@ process: payout
 version: 6
 title: Payout
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
 initial: new
 amount: {field: net, currency: currency}
 fields:

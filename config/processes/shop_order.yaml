@@ -5,6 +5,7 @@ process: shop_order
 version: 5
 title: Shop order
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: received
 amount: {field: total, currency: currency}
 fields:

@@ -7,6 +7,7 @@ process: subscription
 version: 9
 title: Subscription
 owner: {team: subscription-operations, escalate: "#subscriptions"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: received
 amount: {field: amount, currency: currency}
 outside_close: the billing system invoices them

@@ -9,6 +9,7 @@ process: supplier
 version: 6
 title: Procure to pay
 owner: {team: procurement, escalate: "#procurement"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 initial: received
 
 fields:

@@ -5,6 +5,7 @@ process: withdrawal
 version: 2
 title: Withdrawal
 owner: {team: cash-application, escalate: "#receivables"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 initial: new
 amount: {field: amount, currency: currency}
 fields:

@@ -7,6 +7,7 @@
 source: bank
 title: Bank account
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: standard-webhooks
 # A node that has no secret for it starts all the same.
 optional: true

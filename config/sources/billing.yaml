@@ -6,6 +6,7 @@
 source: billing
 title: Zuora
 owner: {team: billing-operations, escalate: "#billing"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: standard-webhooks
 # A node that has no secret for it starts all the same.
 optional: true

@@ -5,6 +5,7 @@
 source: camt
 title: Bank statements (camt)
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1d}
 preset: standard-webhooks
 optional: true
 secrets:

@@ -4,6 +4,7 @@
 source: chat
 title: Slack
 owner: {team: platform, escalate: "#platform"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: slack
 format: form
 optional: true

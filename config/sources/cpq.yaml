@@ -5,6 +5,7 @@
 source: cpq
 title: Salesforce CPQ
 owner: {team: deal-desk, escalate: "#deal-desk"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: standard-webhooks
 # A node that has no secret for it starts all the same.
 optional: true

@@ -5,6 +5,7 @@
 source: erp
 title: NetSuite
 owner: {team: finance-systems, escalate: "#erp"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: standard-webhooks
 optional: true
 secrets:

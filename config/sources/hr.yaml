@@ -5,6 +5,7 @@
 source: hr
 title: Workday
 owner: {team: people-operations, escalate: "#people-ops"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: standard-webhooks
 # A node that has no secret for it starts all the same.
 optional: true

@@ -6,6 +6,7 @@
 source: payments
 title: Stripe
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: stripe
 # A node that has no secret for it starts all the same.
 optional: true

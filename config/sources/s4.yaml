@@ -6,6 +6,7 @@
 source: s4
 title: SAP S/4HANA
 owner: {team: finance-systems-de, escalate: "#s4"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: standard-webhooks
 optional: true
 secrets:

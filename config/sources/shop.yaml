@@ -6,6 +6,7 @@
 source: shop
 title: Shopify
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: shopify
 optional: true
 body_max: 16 MiB               # a line of an order takes more than 1 KB

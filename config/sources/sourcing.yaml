@@ -6,6 +6,7 @@
 source: sourcing
 title: Coupa
 owner: {team: procurement, escalate: "#procurement"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 preset: standard-webhooks
 optional: true
 secrets:

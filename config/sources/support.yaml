@@ -8,6 +8,7 @@
 source: support
 title: Zendesk
 owner: {team: customer-care, escalate: "#care"}
+class: {latency: realtime, criticality: low, failure_tolerance: 4h}
 preset: zendesk
 optional: true
 secrets:

@@ -9,6 +9,7 @@
 connector: adyen
 title: Adyen
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:ADYEN_URL"}
 auth: {scheme: api_key, header: X-API-Key, value: {ref: "env:ADYEN_API_KEY"}}
 limits: {concurrency: 8, rate: 20/s}

@@ -12,6 +12,7 @@
 connector: amazon
 title: Amazon
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:AMAZON_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -9,6 +9,7 @@
 connector: bamboohr
 title: BambooHR
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:BAMBOOHR_URL"}
 auth:
   scheme: basic

@@ -11,6 +11,7 @@
 connector: business_central
 title: Business Central
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:BUSINESS_CENTRAL_URL"}
 auth:
   scheme: oauth2_client_credentials

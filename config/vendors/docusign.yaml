@@ -12,6 +12,7 @@
 connector: docusign
 title: Docusign
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:DOCUSIGN_URL"}
 auth:
   scheme: oauth2_jwt_bearer

@@ -18,6 +18,7 @@
 connector: hr
 title: Personio
 owner: {team: people-operations, escalate: "#people-ops"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:PERSONIO_URL", default: "https://api.personio.de/v1"}
 auth:
   scheme: oauth2_client_credentials

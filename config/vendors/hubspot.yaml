@@ -10,6 +10,7 @@
 connector: hubspot
 title: HubSpot
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:HUBSPOT_URL", default: "https://api.hubapi.com"}
 auth: {scheme: bearer, token: {ref: "env:HUBSPOT_TOKEN"}}
 limits: {concurrency: 4, rate: 9/s}                   # 100 in 10 seconds, with a higher plan 190

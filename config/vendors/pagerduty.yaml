@@ -8,6 +8,7 @@
 connector: pagerduty
 title: PagerDuty
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 5m}
 base_url: {ref: "env:PAGERDUTY_URL", default: "https://events.pagerduty.com"}
 auth: {scheme: none, body: {routing_key: {ref: "env:PAGERDUTY_ROUTING_KEY"}}}
 limits: {concurrency: 2, rate: 100/m, burst: 10}

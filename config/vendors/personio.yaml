@@ -11,6 +11,7 @@
 connector: personio
 title: Personio
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: https://api.personio.de/v1
 auth:
   scheme: oauth2_client_credentials

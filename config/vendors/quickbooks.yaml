@@ -14,6 +14,7 @@
 connector: quickbooks
 title: QuickBooks
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:QUICKBOOKS_URL"}
 auth:
   scheme: oauth2_authorization_code

@@ -23,6 +23,7 @@
 connector: revenue
 title: Certinia Revenue Management
 owner: {team: revenue-accounting, escalate: "#revenue"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:SALESFORCE_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -9,6 +9,7 @@
 connector: slack
 title: Slack
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: https://slack.com
 auth: {scheme: bearer, token: {ref: "env:SLACK_TOKEN"}}
 limits: {concurrency: 2, rate: 1/s, burst: 5}

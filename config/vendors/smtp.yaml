@@ -10,6 +10,7 @@
 connector: smtp
 title: E-mail
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:SMTP_URL"}
 auth: {scheme: basic, username: {ref: "env:SMTP_USER"}, password: {ref: "env:SMTP_PASSWORD"}}
 limits: {concurrency: 2, rate: 30/m, burst: 5}

@@ -16,6 +16,7 @@
 connector: sourcing
 title: Coupa
 owner: {team: procurement, escalate: "#procurement"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:COUPA_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -8,6 +8,7 @@
 connector: stripe
 title: Stripe
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:STRIPE_URL", default: "https://api.stripe.com"}
 auth:
   scheme: bearer

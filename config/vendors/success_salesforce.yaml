@@ -15,6 +15,7 @@
 connector: success
 title: Salesforce entitlements
 owner: {team: customer-success, escalate: "#customer-success"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:SALESFORCE_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -14,6 +14,7 @@
 connector: teams
 title: Microsoft Teams
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:TEAMS_URL"}
 auth: {scheme: none, query: {sig: {ref: "env:TEAMS_SIGNATURE"}}}
 limits: {concurrency: 1, rate: 5/m, burst: 5}

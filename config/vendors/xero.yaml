@@ -23,6 +23,7 @@
 connector: xero
 title: Xero
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:XERO_URL", default: "https://api.xero.com"}
 auth:
   scheme: oauth2_client_credentials

@@ -1,6 +1,7 @@
 //! `describe`: the assessment follows from the files.
 
 use std::fs;
+use std::path::Path;
 
 use serde_json::json;
 
@@ -39,4 +40,24 @@ fn an_assessment_has_flows_owners_proof_and_gaps() {
     );
     let page = syncline(["describe", path]).run().assert_exit_code(0).out;
     assert!(page.contains("p --> c0[\"desk\"]") && page.contains(r"A\|\<b\>"), "{page}");
+}
+
+#[test]
+fn every_shipped_process_source_and_connector_declares_its_class() {
+    let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("config");
+    let folders = ["processes", "sources", "connectors", "systems", "templates", "vendors"];
+    let (mut paths, mut checked) = (folders.map(|name| config.join(name)).to_vec(), 0);
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "yaml") {
+            let text = fs::read_to_string(&path).unwrap();
+            let has = |key: &str| text.lines().any(|line| line.starts_with(key));
+            if ["process:", "source:", "connector:"].into_iter().any(has) && !has("cases:") {
+                assert!(has("class:"), "{} declares no class", path.display());
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 100, "only {checked} files were found");
 }

@@ -13,6 +13,7 @@
 connector: avalara
 title: Avalara
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:AVALARA_URL"}
 auth:
   scheme: basic

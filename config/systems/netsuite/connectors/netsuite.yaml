@@ -26,6 +26,7 @@
 connector: netsuite
 title: NetSuite
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:NETSUITE_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -13,6 +13,7 @@
 connector: odoo
 title: Odoo
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:ODOO_URL"}
 auth:
   scheme: none

@@ -12,6 +12,7 @@
 connector: salesforce
 title: Salesforce
 owner: {team: sales-operations, escalate: "#sales-ops"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:SALESFORCE_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -12,6 +12,7 @@
 connector: shopify
 title: Shopify
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:SHOPIFY_URL"}
 auth:
   scheme: oauth2_client_credentials

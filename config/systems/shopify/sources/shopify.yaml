@@ -9,6 +9,7 @@
 source: shopify
 title: Shopify
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: shopify
 optional: true
 body_max: 16 MiB               # a line of an order takes more than 1 KB

@@ -13,6 +13,7 @@
 source: stripe
 title: Stripe
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 preset: stripe
 identify: {type: "json:/data/object/object"}
 secrets:

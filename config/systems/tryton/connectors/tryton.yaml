@@ -18,6 +18,7 @@
 connector: tryton
 title: Tryton
 owner: {team: integration, escalate: "#integration"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:TRYTON_URL"}
 allow_private: true
 auth: {scheme: bearer, token: {ref: "env:TRYTON_KEY"}}

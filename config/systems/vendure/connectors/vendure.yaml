@@ -9,6 +9,7 @@
 connector: vendure
 title: Vendure
 owner: {team: commerce, escalate: "#shop"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:VENDURE_URL"}
 allow_private: true                                   # shops host it themselves
 auth: {scheme: api_key, header: vendure-api-key, value: {ref: "env:VENDURE_API_KEY"}}

@@ -8,6 +8,7 @@ version: 2
 title: Customer
 record: {when: "has(customer.name)"}
 owner: {team: integration, escalate: "#integration"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 1h}
 initial: new
 
 fields:

@@ -6,6 +6,7 @@
 source: customers
 title: Customer list
 owner: {team: integration, escalate: "#integration"}
+class: {latency: batch, criticality: low, failure_tolerance: 1d}
 batch: {message: customer}
 
 messages:

@@ -8,6 +8,7 @@ version: 1
 title: Item
 record: {when: "has(item.name)"}
 owner: {team: integration, escalate: "#integration"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
 initial: new
 
 fields:

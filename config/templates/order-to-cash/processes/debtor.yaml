@@ -6,6 +6,7 @@ process: debtor
 version: 1
 title: Customer
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: known
 fields:
   name: {type: text, search: true}

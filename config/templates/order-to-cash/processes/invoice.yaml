@@ -5,6 +5,7 @@ process: invoice
 version: 1
 title: Invoice
 owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
 amount: {field: open}
 fields:

@@ -6,6 +6,7 @@ process: order
 version: 1
 title: Order
 owner: {team: order-management, escalate: "#order-desk"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: new
 amount: {field: total}
 fields:

@@ -5,6 +5,7 @@ process: payment
 version: 1
 title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
 amount: {field: amount}
 fields:

@@ -4,6 +4,7 @@ process: payout
 version: 1
 title: Payout
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
 initial: new
 amount: {field: amount}
 fields:

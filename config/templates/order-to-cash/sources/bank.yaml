@@ -12,6 +12,7 @@
 source: bank
 title: Bank statements (CSV)
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: batch, criticality: normal, failure_tolerance: 1d}
 batch: {message: line, id: "cell_id(default(body.id, ''))"}
 
 messages:

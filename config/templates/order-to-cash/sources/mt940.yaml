@@ -8,6 +8,7 @@
 source: mt940
 title: Bank statements (MT940)
 owner: {team: treasury, escalate: "#treasury"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1d}
 preset: standard-webhooks
 optional: true
 secrets:
