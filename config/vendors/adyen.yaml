@@ -7,9 +7,9 @@
 # Checked against Adyen's own library (tests/vendors/calls/adyen.mjs). Not checked: limits, and how long keys are remembered.
 
 connector: adyen
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Adyen
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:ADYEN_URL"}
 auth: {scheme: api_key, header: X-API-Key, value: {ref: "env:ADYEN_API_KEY"}}
 limits: {concurrency: 8, rate: 20/s}

@@ -10,9 +10,9 @@
 # needs, and the attribute for stock, which the library does not describe.
 
 connector: amazon
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: Amazon
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:AMAZON_URL"}
 auth:
   scheme: oauth2_client_credentials

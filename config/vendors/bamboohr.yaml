@@ -7,9 +7,9 @@
 # Not checked: limits, errors, and the fields of your account.
 
 connector: bamboohr
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: BambooHR
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:BAMBOOHR_URL"}
 auth:
   scheme: basic

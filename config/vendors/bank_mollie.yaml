@@ -9,9 +9,9 @@
 # needs, and whether Mollie's terms let you check an account that you pay through another bank.
 
 connector: bank
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Mollie Verification of Payee
 owner: {team: treasury, escalate: "#treasury"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:MOLLIE_URL", default: "https://api.mollie.com"}
 auth: {scheme: bearer, token: {ref: "env:MOLLIE_ACCESS_TOKEN"}}
 limits: {concurrency: 2, rate: 2/s}

@@ -9,9 +9,9 @@
 # no library to compare with: paths, sign-in and errors, which are as the documentation says; limits.
 
 connector: business_central
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Business Central
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:BUSINESS_CENTRAL_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -10,9 +10,9 @@
 # Checked against Docusign's own library (tests/vendors/calls/docusign.mjs). Not checked: limits, and how soon an envelope is found.
 
 connector: docusign
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Docusign
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:DOCUSIGN_URL"}
 auth:
   scheme: oauth2_jwt_bearer

@@ -16,9 +16,9 @@
 # change, although it has no field for the e-mail there; they are not sent.
 
 connector: hr
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Personio
 owner: {team: people-operations, escalate: "#people-ops"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:PERSONIO_URL", default: "https://api.personio.de/v1"}
 auth:
   scheme: oauth2_client_credentials

@@ -8,9 +8,9 @@
 # Checked against HubSpot's own library (tests/vendors/calls/hubspot.mjs). Not checked: limits, and how soon a search finds a new deal.
 
 connector: hubspot
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: HubSpot
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:HUBSPOT_URL", default: "https://api.hubapi.com"}
 auth: {scheme: bearer, token: {ref: "env:HUBSPOT_TOKEN"}}
 limits: {concurrency: 4, rate: 9/s}                   # 100 in 10 seconds, with a higher plan 190

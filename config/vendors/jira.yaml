@@ -7,9 +7,9 @@
 # fields your project requires, and how soon a search finds a new issue.
 
 connector: jira
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: Jira
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:JIRA_URL"}
 auth: {scheme: basic, username: {ref: "env:JIRA_USER"}, password: {ref: "env:JIRA_TOKEN"}}
 limits: {concurrency: 4, rate: 5/s}

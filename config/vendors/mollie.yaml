@@ -5,9 +5,9 @@
 # Checked against Mollie's own library (tests/vendors/calls/mollie.mjs). Not checked: limits, and how long keys are remembered.
 
 connector: mollie
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Mollie
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:MOLLIE_URL", default: "https://api.mollie.com"}
 auth: {scheme: bearer, token: {ref: "env:MOLLIE_KEY"}}
 limits: {concurrency: 4, rate: 10/s}

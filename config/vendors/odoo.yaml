@@ -11,9 +11,9 @@
 # other modules of your database require.
 
 connector: odoo
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Odoo
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:ODOO_URL"}
 auth: {scheme: bearer, token: {ref: "env:ODOO_KEY"}, headers: {X-Odoo-Database: {ref: "env:ODOO_DATABASE"}}}
 limits: {concurrency: 1, rate: 60/m, burst: 5}        # Odoo Online wants one call a second, and none at the same time

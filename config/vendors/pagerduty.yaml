@@ -6,9 +6,9 @@
 # Checked against PagerDuty's library (tests/vendors/calls/pagerduty.mjs). Not checked: limits, and the answers, for which it has no types.
 
 connector: pagerduty
+class: {latency: realtime, criticality: high, failure_tolerance: 5m}
 title: PagerDuty
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 5m}
 base_url: {ref: "env:PAGERDUTY_URL", default: "https://events.pagerduty.com"}
 auth: {scheme: none, body: {routing_key: {ref: "env:PAGERDUTY_ROUTING_KEY"}}}
 limits: {concurrency: 2, rate: 100/m, burst: 10}

@@ -16,9 +16,9 @@
 # limits, and Odoo Payroll itself, whose source is not public. It may want the tax id in a field of your country's module.
 
 connector: payroll
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 title: Odoo Payroll
 owner: {team: payroll, escalate: "#payroll"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 base_url: {ref: "env:ODOO_URL"}
 auth: {scheme: bearer, token: {ref: "env:ODOO_KEY"}, headers: {X-Odoo-Database: {ref: "env:ODOO_DATABASE"}}}
 limits: {concurrency: 1, rate: 60/m, burst: 5}        # Odoo Online wants one call a second, and none at the same time

@@ -9,9 +9,9 @@
 # errors, and that the sign-in ignores `grant_type`, which the description does not have.
 
 connector: personio
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Personio
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: https://api.personio.de/v1
 auth:
   scheme: oauth2_client_credentials

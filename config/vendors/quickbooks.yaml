@@ -12,9 +12,9 @@
 # and what your country's edition requires, such as tax codes.
 
 connector: quickbooks
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: QuickBooks
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:QUICKBOOKS_URL"}
 auth:
   scheme: oauth2_authorization_code

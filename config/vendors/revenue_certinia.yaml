@@ -21,9 +21,9 @@
 # Objects". Not checked: what Certinia computes from them, limits, and the address for reading and deleting by external id.
 
 connector: revenue
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Certinia Revenue Management
 owner: {team: revenue-accounting, escalate: "#revenue"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:SALESFORCE_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -7,9 +7,9 @@
 # Checked against Slack's library (tests/vendors/calls/slack.mjs), which sends the same arguments as a form. Not checked: limits.
 
 connector: slack
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Slack
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: https://slack.com
 auth: {scheme: bearer, token: {ref: "env:SLACK_TOKEN"}}
 limits: {concurrency: 2, rate: 1/s, burst: 5}

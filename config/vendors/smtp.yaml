@@ -8,9 +8,9 @@
 # A test checks the mail that is made of a notice. Not checked: any provider's server, and its limits.
 
 connector: smtp
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: E-mail
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:SMTP_URL"}
 auth: {scheme: basic, username: {ref: "env:SMTP_USER"}, password: {ref: "env:SMTP_PASSWORD"}}
 limits: {concurrency: 2, rate: 30/m, burst: 5}

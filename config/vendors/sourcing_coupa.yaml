@@ -14,9 +14,9 @@
 # errors, and the members of address and contact.
 
 connector: sourcing
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Coupa
 owner: {team: procurement, escalate: "#procurement"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:COUPA_URL"}
 auth:
   scheme: oauth2_client_credentials

@@ -6,9 +6,9 @@
 # Checked against Stripe's own library (tests/vendors/calls/stripe.mjs). Not checked: limits, and how long keys are remembered.
 
 connector: stripe
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Stripe
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:STRIPE_URL", default: "https://api.stripe.com"}
 auth:
   scheme: bearer

@@ -13,9 +13,9 @@
 # and deleting by external id, for which JSforce has no function; it is the one of its upsert.
 
 connector: success
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 title: Salesforce entitlements
 owner: {team: customer-success, escalate: "#customer-success"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 base_url: {ref: "env:SALESFORCE_URL"}
 auth:
   scheme: oauth2_client_credentials

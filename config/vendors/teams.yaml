@@ -12,9 +12,9 @@
 # call workflows: the address, the message around the card, errors and limits.
 
 connector: teams
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Microsoft Teams
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:TEAMS_URL"}
 auth: {scheme: none, query: {sig: {ref: "env:TEAMS_SIGNATURE"}}}
 limits: {concurrency: 1, rate: 5/m, burst: 5}

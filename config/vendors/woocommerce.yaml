@@ -8,9 +8,9 @@
 # Not checked: what plugins of your shop change.
 
 connector: woocommerce
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 title: WooCommerce
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
 base_url: {ref: "env:WOOCOMMERCE_URL"}
 auth: {scheme: basic, username: {ref: "env:WOOCOMMERCE_KEY"}, password: {ref: "env:WOOCOMMERCE_SECRET"}}
 limits: {concurrency: 2, rate: 5/s}                   # there are no limits but your server

@@ -21,9 +21,9 @@
 # Checked against Xero's own library (tests/vendors/calls/xero.mjs). Not checked: limits, and that a contact is found by its number.
 
 connector: xero
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 title: Xero
 owner: {team: integration, escalate: "#integration"}
-class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 base_url: {ref: "env:XERO_URL", default: "https://api.xero.com"}
 auth:
   scheme: oauth2_client_credentials
