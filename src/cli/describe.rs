@@ -7,7 +7,7 @@ use serde::Serialize;
 use syncline_actors::class::ServiceClass;
 use syncline_actors::mask::Mask;
 use syncline_actors::ownership::ConflictPolicy;
-use syncline_actors::process::{EffectDef, FailurePath, Process, SendTarget};
+use syncline_actors::process::{EffectDef, FailurePath, LetterContent, Process, SendTarget, check};
 use syncline_connector::contract::{ConnectorDef, Idempotency, OperationDef};
 use syncline_ingress::source::SourceDef;
 use syncline_integration::{Integration, list_systems};
@@ -67,6 +67,10 @@ struct ProcessAssessment {
     sources: NameGroups,
     /// Operations by connector.
     calls: NameGroups,
+    /// Messages by the process that sends them.
+    receives_from: NameGroups,
+    /// Messages by the process that receives them.
+    sends_to: NameGroups,
     /// Fields by their system of record.
     field_owners: NameGroups,
     /// Exception paths by team.
@@ -80,13 +84,12 @@ struct ProcessAssessment {
 
 pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     let integration = diff::load(&args.directory)?;
-    let Integration { catalog, sources, connectors, .. } = &integration;
-    let newest = catalog.names().into_iter().filter_map(|name| catalog.newest(name));
+    let Integration { sources, connectors, .. } = &integration;
     let assess_source =
         |one: &SourceDef| AssessedPart::new(&one.name, &one.title, &one.owner.team, one.class);
     let assessment = Assessment {
         hash: integration.hash.clone(),
-        processes: newest.map(|process| assess_process(process, &integration)).collect(),
+        processes: list_newest(&integration).map(|process| assess_process(process, &integration)).collect(),
         sources: sources.values().map(assess_source).collect(),
         connectors: connectors.values().map(|one| assess_connector(one, &args.directory)).collect(),
     };
@@ -144,13 +147,19 @@ fn assess_process(process: &Process, integration: &Integration) -> ProcessAssess
     let suggestive = Mask::new(PERSONAL.split(' ')).union(&mask);
     let personal =
         process.fields.iter().filter(|(name, field)| is_personal(name, field.declared.as_ref(), &suggestive));
+    let received = list_newest(integration).flat_map(|sender| {
+        let messages = list_letters(sender, integration).remove(name).unwrap_or_default();
+        messages.into_iter().map(|message| (&sender.name, message))
+    });
     let mut assessed = ProcessAssessment {
         part: AssessedPart::new(name, &process.title, &process.owner.team, process.class),
         version: process.version,
         sources: group(sources),
         calls: list_calls(process, integration),
+        receives_from: group(received),
+        sends_to: list_letters(process, integration),
         field_owners: group(owned),
-        exceptions: list_exceptions(process),
+        exceptions: list_exceptions(process, integration),
         personal_data: personal
             .map(|(field, _)| (field.clone(), list_receivers(process, field, integration)))
             .collect(),
@@ -186,7 +195,31 @@ fn list_calls(process: &Process, integration: &Integration) -> NameGroups {
     group(all.filter(|(connector, _)| integration.connectors.contains_key(*connector)))
 }
 
-fn list_exceptions(process: &Process) -> NameGroups {
+fn list_newest(integration: &Integration) -> impl Iterator<Item = &Process> {
+    let catalog = &integration.catalog;
+    catalog.names().into_iter().filter_map(|name| catalog.newest(name)).map(|process| &**process)
+}
+
+/// Returns the messages to other processes, by receiver. A computed id can lead to any process that declares the message.
+fn list_letters(process: &Process, integration: &Integration) -> NameGroups {
+    let mut letters = Vec::new();
+    for (_, send) in check::list_sends(process) {
+        let LetterContent::Named { name, .. } = &send.message else { continue };
+        let receivers = list_newest(integration).filter(|other| match &send.to {
+            SendTarget::Key { process, .. } => *process == other.name,
+            SendTarget::Id(_) => other.messages.contains_key(name),
+        });
+        letters.extend(receivers.map(|other| (&other.name, name)));
+    }
+    group(letters.into_iter())
+}
+
+/// Returns false for the call of a role that no connector fills.
+fn has_receiver(effect: &EffectDef, integration: &Integration) -> bool {
+    effect.send.is_some() || integration.connectors.contains_key(&effect.connector)
+}
+
+fn list_exceptions(process: &Process, integration: &Integration) -> NameGroups {
     let team = |own: &str| if own.is_empty() { process.owner.team.to_string() } else { own.to_owned() };
     let holds = process.states.iter().filter_map(|(name, state)| {
         let hold = state.hold.as_ref()?;
@@ -194,7 +227,10 @@ fn list_exceptions(process: &Process) -> NameGroups {
             hold.owner_by.as_ref().map_or_else(|| team(&hold.owner), |by| format!("by {}", by.source()));
         Some((owner, format!("held in {name}")))
     });
-    let failing = process.effects.iter().filter(|(_, effect)| effect.failure == FailurePath::Exception);
+    let failing = process
+        .effects
+        .iter()
+        .filter(|(_, effect)| effect.failure == FailurePath::Exception && has_receiver(effect, integration));
     let failures = failing.map(|(name, _)| (team(""), format!("{name} fails")));
     let limited = process.milestones.iter().filter(|(_, milestone)| milestone.within.is_some());
     let late = limited.map(|(name, _)| (team(""), format!("{name} is late")));
@@ -216,12 +252,11 @@ fn list_receivers(process: &Process, field: &str, integration: &Integration) -> 
         effect.input.references().iter().any(is_field)
             || effect.each.as_ref().is_some_and(|each| each.references().iter().any(is_field))
     };
-    let effects = process.effects.values().filter(reads).map(|effect| {
-        match effect.send.as_ref().map(|send| &send.to) {
-            None => effect.connector.to_string(),
-            Some(SendTarget::Key { process, .. }) => format!("process {process}"),
-            Some(SendTarget::Id(_)) => "another process".to_owned(),
-        }
+    let made = process.effects.values().filter(|effect| has_receiver(effect, integration));
+    let effects = made.filter(reads).map(|effect| match effect.send.as_ref().map(|send| &send.to) {
+        None => effect.connector.to_string(),
+        Some(SendTarget::Key { process, .. }) => format!("process {process}"),
+        Some(SendTarget::Id(_)) => "another process".to_owned(),
     });
     let synced = process.subscribers.iter().filter(|one| one.input.references().iter().any(is_field));
     let streams = integration.streams.get(&process.name).into_iter().flatten();

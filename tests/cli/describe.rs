@@ -43,6 +43,24 @@ fn an_assessment_has_flows_owners_proof_and_gaps() {
 }
 
 #[test]
+fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
+    let home = tempfile::tempdir().unwrap();
+    let path = home.path().to_str().unwrap();
+    syncline(["init", path, "--template", "order-to-cash", "--use", "shopify,odoo,stripe"])
+        .run()
+        .assert_exit_code(0);
+    let all = syncline(["describe", path, "--json"]).run().assert_exit_code(0).json();
+    let (debtor, order) = (&all["processes"][0], &all["processes"][2]);
+    assert!(
+        debtor["receives_from"]["order"].is_array() && debtor["sends_to"]["order"].is_array(),
+        "{debtor}"
+    );
+    assert_eq!(order["personal_data"]["sale"], json!(["odoo", "process debtor", "process invoice"]));
+    assert!(!order["exceptions"].to_string().contains("commit_tax"), "{order}");
+    assert!(!all.to_string().contains("only the default class"));
+}
+
+#[test]
 fn every_shipped_process_source_and_connector_declares_its_class() {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("config");
     let folders = ["processes", "sources", "connectors", "systems", "templates", "vendors"];

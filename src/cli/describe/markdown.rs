@@ -51,7 +51,7 @@ fn render_parts(kind: &str, parts: &[&AssessedPart]) -> String {
     render_table(&head, rows)
 }
 
-fn render_process(process: &ProcessAssessment) -> [String; 8] {
+fn render_process(process: &ProcessAssessment) -> [String; 10] {
     let ProcessAssessment { part, version, .. } = process;
     let (objectives, compared, masked) =
         (join(&process.objectives), join(&process.reconciled_with), join(&process.masked));
@@ -63,6 +63,8 @@ fn render_process(process: &ProcessAssessment) -> [String; 8] {
         draw(process),
         render_groups(["source", "sends"], &process.sources),
         render_groups(["connector", "calls"], &process.calls),
+        render_groups(["process", "sends"], &process.receives_from),
+        render_groups(["process", "receives"], &process.sends_to),
         render_groups(["system of record", "fields"], &process.field_owners),
         render_groups(["team", "exception paths"], &process.exceptions),
         render_groups(["personal data", "goes directly to"], &process.personal_data),
@@ -72,8 +74,13 @@ fn render_process(process: &ProcessAssessment) -> [String; 8] {
 fn draw(process: &ProcessAssessment) -> String {
     let sources = process.sources.keys().enumerate().map(|(at, name)| format!("  s{at}[\"{name}\"] --> p"));
     let calls = process.calls.keys().enumerate().map(|(at, name)| format!("  p --> c{at}[\"{name}\"]"));
+    let senders =
+        process.receives_from.keys().enumerate().map(|(at, name)| format!("  f{at}([\"{name}\"]) -.-> p"));
+    let receivers =
+        process.sends_to.keys().enumerate().map(|(at, name)| format!("  p -.-> t{at}([\"{name}\"])"));
+    let arrows = sources.chain(senders).chain(calls).chain(receivers);
     let head = format!("```mermaid\nflowchart LR\n  p([\"{}\"])", process.part.name);
-    [head].into_iter().chain(sources).chain(calls).chain(["```".to_owned()]).collect::<Vec<_>>().join("\n")
+    [head].into_iter().chain(arrows).chain(["```".to_owned()]).collect::<Vec<_>>().join("\n")
 }
 
 fn render_groups(head: [&str; 2], groups: &NameGroups) -> String {
