@@ -46,7 +46,7 @@ mod timers;
 mod typed;
 mod waiting;
 
-pub use agreed::{SALT, capture_basis, find_outdated};
+pub use agreed::{SALT, capture_basis, capture_whole_basis, find_outdated};
 pub use confirmation::{ChoicePreview, EnteredChoice, preview_choice};
 pub use document::ViewedEntity;
 pub use equivalents::{Shortcut, list_equivalents};

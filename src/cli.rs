@@ -39,6 +39,7 @@ mod json;
 mod lint;
 mod man;
 mod may;
+mod mcp;
 mod migrate;
 mod output;
 mod paint;
@@ -178,6 +179,8 @@ enum CliCommand {
     Connect(connect::Args),
     /// Say whether somebody may do something, and which rule forbids it.
     May(may::Args),
+    /// Let an AI agent read records and propose changes (MCP server).
+    Mcp(mcp::Args),
     /// Show what is running, late and completed in each process; with --month or --week, its figures against the period before.
     Processes(figures::ProcessesArgs),
     /// Show or sign off the close of a month; exit code 1 if items are open.
@@ -308,6 +311,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Processes(command) => command.run(out).await,
         CliCommand::Close(args) => close::run(args, out).await,
         CliCommand::May(args) => may::run(args, out).await,
+        CliCommand::Mcp(args) => mcp::run(args).await,
         CliCommand::Slo(command) => command.print_slos(out).await,
         CliCommand::Top(args) => Box::pin(top::run(args, out)).await,
         CliCommand::Cluster(command) => command.run(out).await,

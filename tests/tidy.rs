@@ -32,6 +32,7 @@ const HOMES: &[(&str, &str)] = &[
     ("object_store", "protocols"),
     ("mail-parser", "ingress"),
     ("ractor", "host"),
+    ("rmcp", "mcp"),
     ("opentelemetry", "node"),
     ("redb", "journal"),
     ("redis", "journal"),

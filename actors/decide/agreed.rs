@@ -20,6 +20,9 @@ use crate::process::{Process, Trigger};
 /// The name of the salt in what [`capture_basis`] returns. Values under this name are masked wherever they are shown.
 pub const SALT: &str = "approval_salt";
 
+/// Marks a basis that covers the whole record.
+const WHOLE: &str = "whole";
+
 /// Number of characters of a hash that are kept.
 const HASH: usize = 16;
 
@@ -32,7 +35,18 @@ pub fn capture_basis(
     (change, salt): (&ProposedChange, &str),
     at: Timestamp,
 ) -> Value {
-    Draft::new(process, state, &build_stranded_check(subject, state, at)).capture(change, salt)
+    Draft::new(process, state, &build_stranded_check(subject, state, at)).capture(change, salt, false)
+}
+
+/// Like [`capture_basis`], with every field and step of the record, whether the change concerns it or not.
+pub fn capture_whole_basis(
+    process: &Process,
+    subject: &EntityId,
+    state: &State,
+    (change, salt): (&ProposedChange, &str),
+    at: Timestamp,
+) -> Value {
+    Draft::new(process, state, &build_stranded_check(subject, state, at)).capture(change, salt, true)
 }
 
 /// Returns why a proposed change can no longer be made as it was proposed, in a sentence; `None` if nothing that it rests on has changed.
@@ -77,7 +91,7 @@ impl Draft<'_> {
             );
         }
         let salt = basis.get(SALT).and_then(Value::as_text).unwrap_or_default();
-        let now = self.capture(change, salt);
+        let now = self.capture(change, salt, basis.get(WHOLE).is_some());
         if now == *basis {
             return None;
         }
@@ -97,24 +111,27 @@ impl Draft<'_> {
         })
     }
 
-    fn capture(&self, change: &ProposedChange, salt: &str) -> Value {
+    fn capture(&self, change: &ProposedChange, salt: &str, is_whole: bool) -> Value {
         let hash = |value: &Value| {
             let mut hash = Hash::of(format!("{salt}{}", value.to_json()).as_bytes()).to_string();
             hash.truncate(HASH);
             Value::from(hash)
         };
         let (fields, steps) = self.list_concerned(change);
-        let is_concerned = |name: &str| fields.as_ref().is_none_or(|fields| fields.contains(name));
+        let is_concerned =
+            |name: &str| is_whole || fields.as_ref().is_none_or(|fields| fields.contains(name));
         let held = self.state.fields.as_map().into_iter().flatten();
         let held = held.filter(|(name, value)| is_concerned(name) && !value.is_null());
-        let done = self.state.steps.iter().filter(|step| !step.undone && steps.contains(&*step.name));
-        Value::map([
+        let done =
+            self.state.steps.iter().filter(|step| !step.undone && (is_whole || steps.contains(&*step.name)));
+        let parts = [
             (SALT, Value::from(salt)),
             ("state", Value::from(&*self.state.status)),
             ("version", Value::Int(self.state.version.into())),
             ("fields", Value::map(held.map(|(name, value)| (name.clone(), hash(value))))),
             ("steps", Value::map(done.map(|step| (&*step.name, hash(&step.result))))),
-        ])
+        ];
+        Value::map(parts.into_iter().chain(is_whole.then_some((WHOLE, Value::Bool(true)))))
     }
 
     /// Returns the fields that a change concerns, `None` for all, and the steps whose results it uses.

@@ -30,6 +30,7 @@ mod migration;
 mod operate;
 mod overview;
 pub mod patterns;
+mod proposal;
 mod reconciliation;
 mod rights;
 mod search;
@@ -38,6 +39,7 @@ mod source;
 mod store;
 mod sync;
 mod undo;
+mod waiting;
 mod watch;
 
 pub use syncline_base::guard::{Principal, Privileges};
@@ -105,6 +107,10 @@ pub use list::{ColumnValue, RecordColumns, RecordList, RecordQuery};
 pub use migration::MigrationRequest;
 pub use operate::{Backup, Operate};
 pub use overview::{HeadInfo, RecordOverview, RouteStepInfo, SystemRecord};
+pub use proposal::{
+    AGENT_RULE, AgentProposal, CommandProposal, CorrectionProposal, DecisionProposal, OperateAgents,
+    ResolutionProposal,
+};
 pub use reconciliation::{ReconcileRequest, Reconciliation};
 pub use rights::{Permission, PermissionRequest};
 pub use search::{FoundRecord, SearchAnswer, SearchResults};
@@ -116,4 +122,5 @@ pub use sync::{
     SyncPlan, SyncRow, SyncRowRecord, SyncStep, render_sync_csv,
 };
 pub use undo::{UndoRequest, UndoneValue};
+pub use waiting::WaitExplanation;
 pub use watch::{WatchGroup, WatchReport, WatchedRecord, WatchedSystem, WriteShareInfo};

@@ -186,6 +186,10 @@ pub trait Operate:
     async fn load_contracts(&self) -> Result<Arc<crate::Contracts>, Refusal> {
         Ok(Arc::default())
     }
+    /// Returns the operations for agents, if there are any.
+    fn agents(&self) -> Option<&dyn crate::OperateAgents> {
+        None
+    }
     /// Returns which integration the nodes run.
     async fn integration(&self) -> Result<RunningIntegration, Refusal>;
     /// Returns the files of the integration that this node runs.

@@ -200,6 +200,8 @@ pub struct TokenSettings {
 pub enum Role {
     /// Reads everything.
     Viewer,
+    /// Proposes changes, which wait for a person.
+    Agent,
     /// Sends commands, retries and resolves exceptions, pauses connectors.
     Operator,
     /// May do everything.

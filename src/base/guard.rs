@@ -326,6 +326,7 @@ fn forbidden(detail: impl Into<String>) -> HttpProblem {
 pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::Viewer => "viewer",
+        Role::Agent => "agent",
         Role::Operator => "operator",
         Role::Admin => "admin",
     }

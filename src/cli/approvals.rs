@@ -122,6 +122,12 @@ async fn decide(
 ) -> Result<(), CliError> {
     let approval: Approval = client.post(&["v1", "approvals", verdict.word()], ask).await?;
     out.print_value(&approval, |approval| {
+        if approval.status == "waiting" {
+            let Approval { summary, id, .. } = approval;
+            return format!(
+                "{summary}: needs two people\nIt is your proposal now, and waits for somebody else as {id}"
+            );
+        }
         let trouble =
             if approval.trouble.is_empty() { String::new() } else { format!(": {}", approval.trouble) };
         format!("{}: {}{trouble}", approval.summary, render_status(approval, out))

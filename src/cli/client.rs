@@ -42,6 +42,13 @@ pub(super) struct NodeOptions {
     token: Option<SecretRef>,
 }
 
+impl NodeOptions {
+    /// Returns true if the user has named a token.
+    pub(super) fn has_token(&self) -> bool {
+        self.token.is_some() || token_from_environment().is_some()
+    }
+}
+
 /// A connection to a node's API.
 #[derive(Debug, Clone)]
 pub(super) struct Client {

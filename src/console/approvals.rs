@@ -7,6 +7,7 @@ use syncline_base::problem::HttpProblem;
 
 use super::extractors::{JsonBody, NamePath, OperatorCaller, QueryParams, ViewerCaller};
 use super::operations::{check_reason, to_problem};
+use super::proposals::AgentCaller;
 use super::{Backend, ConsoleState};
 
 pub(super) fn routes() -> Router<ConsoleState> {
@@ -60,7 +61,7 @@ async fn reject(
 }
 
 async fn withdraw(
-    OperatorCaller(who): OperatorCaller,
+    AgentCaller(who): AgentCaller,
     backend: Backend,
     JsonBody(ask): JsonBody<ApprovalRequest>,
 ) -> Result<Json<Approval>, HttpProblem> {

@@ -11,6 +11,7 @@ mod files;
 mod inbox;
 mod operations;
 mod pages;
+mod proposals;
 mod search;
 mod sync;
 
@@ -62,6 +63,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(inbox::routes())
         .merge(activity::routes())
         .merge(approvals::routes())
+        .merge(proposals::routes())
         .merge(evidence::routes())
         .merge(deployments::routes())
         .merge(figures::routes())

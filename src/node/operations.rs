@@ -54,6 +54,7 @@ use crate::tasks::reconcile::{Reconciler, to_api_reconciliation};
 
 mod actions;
 mod activity;
+mod agents;
 mod allocation;
 mod approvals;
 mod causes;
@@ -91,6 +92,7 @@ mod systems;
 mod trail;
 mod undo;
 mod view;
+mod waiting;
 mod watch;
 
 pub(crate) use deployment::DeploymentContext;
@@ -636,6 +638,10 @@ impl api::Operate for OperationsService {
     }
 
     fn deployments(&self) -> Option<&dyn api::OperateDeployments> {
+        Some(self)
+    }
+
+    fn agents(&self) -> Option<&dyn api::OperateAgents> {
         Some(self)
     }
 

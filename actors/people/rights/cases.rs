@@ -79,7 +79,7 @@ impl RightsCase {
         let text = |found: Option<syncline_model::document::Spanned<String>>| found.map(|text| text.value);
         let name = text(fields.text("name"));
         let who = fields.map("who").map(|mut who| {
-            let roles = [("viewer", "viewer"), ("operator", "operator"), ("admin", "admin")];
+            let roles = ["viewer", "agent", "operator", "admin"].map(|role| (role, role));
             let role = who.optional_choice("role", &roles).map_or("operator", |role| role.value);
             let (name, groups) = (text(who.text("name")), who.texts("groups"));
             who.finish();

@@ -86,7 +86,7 @@ impl SecondPerson {
     }
 
     /// Returns the demand of `second_person: true`.
-    pub(super) fn anybody(rule: Arc<str>) -> Self {
+    pub fn anybody(rule: Arc<str>) -> Self {
         Self { rule, within: WITHIN, owner: Arc::default(), who: None }
     }
 

@@ -188,7 +188,7 @@ tokens = [
 "#;
     let found = mistakes(file, &[], &[]);
     let expected = [
-        "node.toml:4:19: `auth.tokens[0].role`: unknown variant `root`, expected one of `viewer`, `operator`, `admin`",
+        "node.toml:4:19: `auth.tokens[0].role`: unknown variant `root`, expected one of `viewer`, `agent`, `operator`, `admin`",
         "node.toml:4:34: `auth.tokens[0].token`: it must be a reference, not the secret itself: write `env:NAME` for an environment variable, or `file:/path` for a file",
         "node.toml:4:59: `auth.tokens[0].expires`: unknown field `expires`, expected one of `name`, `role`, `groups`, `token`",
     ];

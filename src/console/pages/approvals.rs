@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use serde::Deserialize;
 use syncline_api::csv;
 use syncline_api::{
-    Approval, ApprovalRequest, ApprovalVerdict, Approvals, ExceptionInfo, Money, ProposedValue,
+    AGENT_RULE, Approval, ApprovalRequest, ApprovalVerdict, Approvals, ExceptionInfo, Money, ProposedValue,
     RequestedChange,
 };
 use syncline_base::problem::HttpProblem;
@@ -147,8 +147,9 @@ async fn decide_one(
     backend: Backend,
     Form(decision): Form<ApprovalForm>,
 ) -> Result<Response, ErrorPage> {
-    let Err(problem) = submit_decision(&backend, &visitor, &decision).await else {
-        return Ok(Redirect::to(&format!("/approvals?done={}", encode(&decision.id))).into_response());
+    let problem = match submit_decision(&backend, &visitor, &decision).await {
+        Ok(done) => return Ok(Redirect::to(&format!("/approvals?done={}", encode(&done.id))).into_response()),
+        Err(problem) => problem,
     };
     let found = backend.operate.approvals(&visitor.who, None, LISTED).await.map_err(to_problem)?;
     let content = render_page(&found, &visitor, None, Some((&decision, problem.detail())));
@@ -208,6 +209,7 @@ fn is_connector(approval: &Approval) -> bool {
 /// Renders the result of a change that was just decided.
 fn render_confirmation(done: &Approval) -> Markup {
     let text = match &*done.status {
+        "waiting" if done.own => "needs two people. It is your proposal now, and waits for somebody else.",
         "done" => "was approved and is done.",
         "approved" => "was approved and is being carried out.",
         "failed" => "was approved, but could not be carried out",
@@ -231,13 +233,16 @@ fn render_card(approval: &Approval, visitor: &Visitor, reason: &str) -> Markup {
                 @if !is_connector(approval) { span { (entity_link(&approval.entity)) } }
                 @if let Some(moves) = &approval.moves { span { "moves " strong { (money(moves)) } } }
                 @if let Some(amount) = &approval.amount { span { "amount of the record " (money(amount)) } }
-                span { "proposed by " strong { (approval.by) } ", " (render_minute(&approval.at)) }
+                span { "proposed by " @if approval.rule == AGENT_RULE { "the agent " } strong { (approval.by) } ", " (render_minute(&approval.at)) }
                 span { "until " (render_minute(&approval.until)) }
                 span { "owner " strong { (approval.owner) } }
             }
             @if !approval.reason.is_empty() { blockquote { p { (approval.reason) } } }
             (render_comparison(&approval.changes))
-            p.quiet { "Rule: " (approval.rule) }
+            p.quiet {
+                @if approval.rule == AGENT_RULE { "An agent wrote the reason, and may be wrong. Check the values before you approve." }
+                @else { "Rule: " (approval.rule) }
+            }
             @if let Some(why) = &approval.outdated { p.said { "It can no longer be approved: " (why) "." } }
             @if visitor.may_decide { (render_form(approval, reason)) }
         }

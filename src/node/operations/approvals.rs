@@ -66,7 +66,7 @@ impl OperateApprovals for OperationsService {
     ) -> Result<Approval, Refusal> {
         let id = parse_approval_id(&ask.id)?;
         let state = self.load_state(&id).await?;
-        let mut after = self.approvals.decide(who, verdict, (&id, &state), &ask).await?;
+        let (id, mut after) = self.approvals.decide(who, verdict, (&id, &state), &ask).await?;
         let Proposal { to, by, change, .. } = Proposal::read(&after)?;
         if *after.status == *SWITCHING {
             let reason = after.field("reason").and_then(Value::as_text).unwrap_or_default();
@@ -90,7 +90,7 @@ impl OperateApprovals for OperationsService {
 }
 
 impl OperationsService {
-    async fn show_approval(
+    pub(super) async fn show_approval(
         &self,
         who: &Principal,
         id: &EntityId,

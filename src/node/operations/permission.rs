@@ -8,6 +8,7 @@ use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::rights::ActionKind;
 use syncline_api::{self as api, Principal, Refusal};
+use syncline_base::config::Role;
 use syncline_base::guard::require_role;
 
 use super::rights::{CANCEL, Intent, find_lowest_role, name_choice};
@@ -24,7 +25,12 @@ impl OperationsService {
             let why = format!("there is no action `{}`; there are: {}", ask.action, known.join(", "));
             return Err(Refusal::Malformed(why));
         };
-        if let Err(problem) = require_role(who.clone(), find_lowest_role(kind)) {
+        let proposes = who.1.role == Role::Agent
+            && matches!(
+                kind,
+                ActionKind::Correct | ActionKind::Decide | ActionKind::Retry | ActionKind::Resolve
+            );
+        if !proposes && let Err(problem) = require_role(who.clone(), find_lowest_role(kind)) {
             return Ok(api::Permission { allowed: false, why: problem.detail().to_owned() });
         }
         let mut second = None;
@@ -61,6 +67,9 @@ impl OperationsService {
             return Ok(api::Permission { allowed: true, why });
         }
         match checked {
+            Ok(()) if proposes => {
+                Ok(api::Permission { allowed: true, why: "when a person approves its proposal".to_owned() })
+            }
             Ok(()) if self.rights.is_empty() => Ok(api::Permission {
                 allowed: true,
                 why: "there are no rules, and the role is enough".to_owned(),

@@ -29,6 +29,8 @@ use super::rights::{CANCEL, Intent, RightsChecker, name_choice};
 use super::{OperationsService, PauseChange, to_refusal};
 use crate::cluster::Router;
 
+mod agent;
+
 /// The state in which a proposed change waits for a second person.
 pub(crate) const WAITING: &str = "waiting";
 
@@ -88,7 +90,7 @@ impl Proposal {
         let text = |name: &str| state.field(name).and_then(Value::as_text).unwrap_or_default();
         let broken = |why: String| Refusal::Broken(format!("the proposed change cannot be read: {why}"));
         let change = ProposedChange::from_value(&state.field("change").cloned().unwrap_or_default());
-        let roles = [Role::Viewer, Role::Operator, Role::Admin];
+        let roles = [Role::Viewer, Role::Agent, Role::Operator, Role::Admin];
         let role = roles.into_iter().find(|role| role_name(*role) == text("role")).unwrap_or(Role::Viewer);
         let groups = state.field("groups").and_then(Value::as_list).unwrap_or_default();
         let groups = groups.iter().map(Value::to_plain_text).collect();
@@ -99,6 +101,14 @@ impl Proposal {
             by: Principal(text("by").to_owned(), Privileges { role, groups }),
             person: text("person").to_owned(),
         })
+    }
+
+    /// Builds the data of the event by which `who` approves, rejects or withdraws it.
+    fn describe_decision(&self, who: &Principal, person: &str, reason: &str) -> Value {
+        let (to, summary) = (self.to.to_string(), self.change.describe(&self.to));
+        let data =
+            [("by", &*who.0), ("person", person), ("reason", reason), ("to", &*to), ("summary", &*summary)];
+        Value::map(data.map(|(name, text)| (name, Value::from(text))))
     }
 
     /// Returns a hash of the change and of the data it is based on. The salt in its basis keeps masked values from being guessed.
@@ -275,7 +285,7 @@ impl ApprovalService {
             ("summary", Value::from(change.describe(to))),
             ("change", change.to_value()),
             ("by", Value::from(name.as_str())),
-            ("person", Value::from(&**person)),
+            ("person", Value::from(&*person)),
             ("role", Value::from(role_name(standing.role))),
             ("groups", Value::list(standing.groups.iter().map(|group| Value::from(group.as_str())))),
             ("reason", Value::from(request.reason)),
@@ -286,8 +296,11 @@ impl ApprovalService {
     }
 
     /// Looks up the caller in the list of people.
-    fn find_person(&self, who: &Principal) -> Result<&Arc<str>, Refusal> {
-        self.router.host().catalog().people().find(&who.0).ok_or_else(|| {
+    fn find_person(&self, who: &Principal) -> Result<Arc<str>, Refusal> {
+        if who.1.role == Role::Agent {
+            return self.name_agent(who);
+        }
+        self.router.host().catalog().people().find(&who.0).cloned().ok_or_else(|| {
             let name = &who.0;
             Refusal::Forbidden(format!(
                 "this needs two people, and `{name}` is not on the list of people: add the name under `people/`"
@@ -351,7 +364,7 @@ impl ApprovalService {
         self.router.deliver(envelope, Priority::OUTSIDE).await.map_err(|error| to_refusal(&error))
     }
 
-    /// Decides about a proposed change, and returns its entity's state afterwards.
+    /// Decides about a proposed change, and returns its entity afterwards: a new one if `who` has taken over an agent's proposal.
     ///
     /// # Errors
     /// Somebody has decided before, `who` may not decide, or the underlying data has changed. Nothing was done.
@@ -361,7 +374,7 @@ impl ApprovalService {
         verdict: ApprovalVerdict,
         (id, state): (&EntityId, &State),
         ask: &ApprovalRequest,
-    ) -> Result<State, Refusal> {
+    ) -> Result<(EntityId, State), Refusal> {
         let proposal = Proposal::read(state)?;
         check_waiting(state)?;
         if verdict == ApprovalVerdict::Approve && ask.hash != proposal.hash() {
@@ -375,24 +388,20 @@ impl ApprovalService {
         if verdict == ApprovalVerdict::Approve
             && let Some(why) = self.find_outdated(&proposal).await?
         {
-            return Err(Refusal::Conflict(format!(
-                "{why}. Nothing was done. Reject it, or have it proposed again."
-            )));
+            return Err(refuse_outdated(&why));
+        }
+        if verdict == ApprovalVerdict::Approve
+            && proposal.is_by_agent()
+            && let Some(next) = self.take_over((who, &ask.reason), (id, state), &proposal).await?
+        {
+            return self.load(&next).await.map(|state| (next, state));
         }
         let event = match verdict {
             ApprovalVerdict::Approve => "approved",
             ApprovalVerdict::Reject => "rejected",
             ApprovalVerdict::Withdraw => "withdrawn",
         };
-        let (to, summary) = (proposal.to.to_string(), proposal.change.describe(&proposal.to));
-        let data = [
-            ("by", &*who.0),
-            ("person", &*person),
-            ("reason", &*ask.reason),
-            ("to", &*to),
-            ("summary", &*summary),
-        ];
-        let data = Value::map(data.map(|(name, text)| (name, Value::from(text))));
+        let data = proposal.describe_decision(who, &person, &ask.reason);
         let reply = self.send_event(id, event, data).await?;
         let after = self.wait_until_applied(id).await?;
         if reply.answer.verdict != Verdict::Applied {
@@ -400,7 +409,7 @@ impl ApprovalService {
             return Err(Refusal::Conflict("nothing was done: look at it again".to_owned()));
         }
         tracing::info!(approval = %id, entity = %proposal.to, by = who.0, verdict = event, "proposed change decided");
-        Ok(after)
+        Ok((id.clone(), after))
     }
 
     /// Waits until an approved change is carried out, for some seconds.
@@ -418,8 +427,7 @@ impl ApprovalService {
 
     /// Checks that `who` has proposed a change, and returns the person.
     pub(crate) fn check_proposer(&self, who: &Principal, proposal: &Proposal) -> Result<Arc<str>, Refusal> {
-        let person = self.router.host().catalog().people().find(&who.0);
-        person.filter(|person| ***person == *proposal.person).cloned().ok_or_else(|| {
+        self.find_person(who).ok().filter(|person| **person == *proposal.person).ok_or_else(|| {
             let by = &proposal.by.0;
             Refusal::Forbidden(format!("only {by}, who proposed it, can withdraw it; you can reject it"))
         })
@@ -431,7 +439,7 @@ impl ApprovalService {
         who: &Principal,
         proposal: &Proposal,
     ) -> Result<Arc<str>, Refusal> {
-        let person = self.find_person(who)?.clone();
+        let person = self.find_approver(who, proposal)?;
         if *person == *proposal.person {
             let why = "you proposed this change: somebody else must decide about it";
             return Err(Refusal::Forbidden(why.to_owned()));
@@ -445,7 +453,14 @@ impl ApprovalService {
             return Err(Refusal::NotFound(format!("there is no process `{}` any more", proposal.to.kind())));
         };
         let intent = to_intent(Some(&**process), &state, &proposal.change);
-        self.rights.check_second_person((&proposal.by, who), &proposal.to, &state, &intent)?;
+        if proposal.is_by_agent()
+            && !self.rights.find_second_person(who, &proposal.to, &state, &intent).is_empty()
+        {
+            // This approver is only the first of two people.
+            self.rights.check_rules(who, &proposal.to, &state, &intent)?;
+        } else {
+            self.rights.check_second_person((&proposal.by, who), &proposal.to, &state, &intent)?;
+        }
         // A proposer who has since lost the right must not exercise it through the approver.
         self.rights.check_rules(&proposal.by, &proposal.to, &state, &intent)?;
         Ok(person)
@@ -523,6 +538,10 @@ impl SenderRights for ApprovalService {
     }
 }
 
+fn refuse_outdated(why: &str) -> Refusal {
+    Refusal::Conflict(format!("{why}. Nothing was done. Reject it, or have it proposed again."))
+}
+
 /// Refuses a decision about a change that no longer waits.
 fn check_waiting(state: &State) -> Result<(), Refusal> {
     let by = state.field("decided_by").and_then(Value::as_text).unwrap_or_default();
@@ -553,7 +572,9 @@ fn dry_run_change(
     let envelope = Envelope::from_schedule(entity.clone(), "a try", Body::Intervention(by), at);
     let decision =
         decide(process, state, &envelope).unwrap_or_else(|rejection| decide_rejection(state, rejection));
-    if let Verdict::Rejected(_) | Verdict::Ignored = decision.answer.verdict {
+    // A deferred command would be applied to other data than the agent saw.
+    let is_early = decision.answer.verdict == Verdict::Deferred && request.who.1.role == Role::Agent;
+    if is_early || matches!(decision.answer.verdict, Verdict::Rejected(_) | Verdict::Ignored) {
         return Err(Box::new(Reply { answer: decision.answer, duplicate: false }.to_outcome(entity)));
     }
     Ok(compare_values(state, &decision.changes))

@@ -29,6 +29,8 @@ pub(crate) fn rules(kind: &str) -> &'static [Rule] {
 }
 
 const PROCESSES: &[Rule] = &[
+    (OPTIONAL, "class", "has a default"),
+    (OPTIONAL, "class/*", "has a default"),
     (FREE, "title", "for people"),
     (&[Words, Misspelled], "owner/*", "for people"),
     (FREE, "states/*/hold/owner", "a team's name; the process's owner has it when there is none"),
