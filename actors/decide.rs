@@ -27,6 +27,7 @@ mod compensation;
 mod confirmation;
 mod document;
 mod equivalents;
+mod erased;
 mod evidence;
 mod fan_out;
 mod form;
@@ -97,6 +98,9 @@ pub fn decide(process: &Process, state: &State, envelope: &Envelope) -> Result<D
 
 fn try_decide(process: &Process, state: &State, envelope: &Envelope) -> Result<Decision, Rejection> {
     let mut draft = Draft::new(process, state, envelope);
+    if draft.concerns_erasure() {
+        return draft.handle_erased().map(|verdict| draft.into_decision(verdict));
+    }
     let verdict = Budget::TOGETHER.enforce(|| {
         let verdict = match &envelope.body {
             Body::Command(_) | Body::Event(_) => draft.handle_message(&envelope.body)?,

@@ -40,6 +40,7 @@ pub mod matching;
 pub mod migration;
 pub mod page;
 pub mod parse;
+pub mod personal;
 pub mod protected;
 pub mod record;
 mod rest;
@@ -101,6 +102,8 @@ pub struct Process {
     pub has_owners: bool,
     /// The masked fields.
     pub mask: Mask,
+    /// Its personal data, if it declares any.
+    pub personal: Option<personal::PersonalRules>,
     /// The fields with the amount at stake.
     pub amount: Option<AmountFields>,
     /// The values at the top of an entity's page.

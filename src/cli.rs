@@ -43,6 +43,7 @@ mod mcp;
 mod migrate;
 mod output;
 mod paint;
+mod privacy;
 mod progress;
 mod reconcile;
 mod run;
@@ -152,6 +153,11 @@ enum CliCommand {
     /// Export signed evidence, and verify it.
     #[command(subcommand)]
     Audit(audit::AuditCommand),
+    /// Erase one person, also in backups (a preview unless --apply).
+    Erase(privacy::Args),
+    /// Export the data of one person, and get receipts of erasures.
+    #[command(subcommand)]
+    Person(privacy::PersonCommand),
     /// Compare two versions of an integration, and mark breaking changes.
     Diff(diff::Args),
     /// Assess an integration by process: systems, owners, personal data and gaps.
@@ -295,6 +301,8 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Exceptions(command) => command.run(out).await,
         CliCommand::Config(command) => Box::pin(command.run(out)).await,
         CliCommand::Approvals(command) => command.run(out).await,
+        CliCommand::Erase(args) => Box::pin(args.run(out)).await,
+        CliCommand::Person(command) => Box::pin(command.run(out)).await,
         CliCommand::Audit(command) => Box::pin(command.run(out)).await,
         CliCommand::Activity(args) => activity::run(args, out).await,
         CliCommand::Describe(args) => describe::run(&args, out),

@@ -92,7 +92,7 @@ pub fn list_recovery_options(
 }
 
 fn is_live(state: &State) -> bool {
-    state.has_begun() && state.ending.is_none()
+    state.has_begun() && state.ending.is_none() && !crate::process::personal::is_erased(state)
 }
 
 fn is_stalled(exception: &Exception) -> bool {

@@ -22,7 +22,7 @@ pub const OPERATED: &str = "operation.done";
 const CONNECTED: &str = "connection.opened";
 
 /// The verbs of all actions, for filters.
-pub const VERBS: [&str; 21] = [
+pub const VERBS: [&str; 22] = [
     "retry",
     "resolve",
     "continue",
@@ -44,6 +44,7 @@ pub const VERBS: [&str; 21] = [
     DEPLOY,
     SIGN_IN,
     "export",
+    "erase",
 ];
 
 /// The verb of deployments.

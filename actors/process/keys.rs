@@ -25,6 +25,14 @@ pub static PROCESS: KeyTable = KeyTable {
             Key::mandatory("when", "it is sent only once this is true"),
         ]),
         Key::optional("match", "[the rules](#match-rules) by which records of other systems are recognized, the strongest first").or_list().or_type("string").table(&MATCH_RULE),
+        Key::optional("personal", "its [personal data](privacy.md)").members(&[
+            Key::mandatory("fields", "paths that identify the person"),
+            Key::optional("also", "further paths to erase"),
+            Key::optional("of", "expression: the entities that it belongs to"),
+            Key::optional("keep_years", "its legal retention"),
+            Key::optional("erase_in", "states that allow an erasure"),
+            Key::optional("reusable", "`true` if it takes messages afterwards"),
+        ]),
         Key::optional("compare_ids", "the time between two [comparisons of ids](first-sync.md#deletions), or `never`; default `1d`"),
         Key::optional("brake", "[limits](records.md#the-brake) the changes of one system to master data, in an hour").members(&[
             Key::mandatory("changes", "the share of records with overwritten values: `5%`"),

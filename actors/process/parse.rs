@@ -22,6 +22,7 @@ use super::{
 };
 use crate::process::close::CloseRules;
 use crate::process::matching;
+use crate::process::personal::PersonalRules;
 use crate::process::record::{BrakeRule, EditPolicy};
 
 mod form;
@@ -76,6 +77,9 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         people: Arc::default(),
         mask: Mask::new(list_masked(&fields, true)).without(list_masked(&fields, false)),
         amount: top.optional_map("amount").and_then(parse_amount),
+        personal: top
+            .optional_map("personal")
+            .map(|keys| PersonalRules::parse(keys, &name.value, &fields, node)),
         head: parser.parse_head(&mut top),
         actions: parser.parse_actions(&mut top),
         page: top.optional_map("page").map(|page| parser.parse_page(page)),

@@ -35,6 +35,10 @@ fields:
   to_tell: list                                             # the invoices that were last told so
   account_owner: text                                       # the address of the person who looks after it
 
+personal:
+  fields: [name, email, phone, billing, shipping]
+  also: [cases.subject]
+
 messages:
   customer.changed: {is: event, starts: true, revision: "data.revision"}
   customer.wanted: {is: event, starts: true}                # somebody waits until it is everywhere it must be, and is told

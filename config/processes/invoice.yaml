@@ -49,6 +49,13 @@ fields:
   reason: text
   ids: map
 
+personal:
+  of: "'customer/' + invoice.account"
+  fields: [customer, email]
+  also: [mandate, reason]
+  erase_in: [settled]
+  keep_years: 10               # check the law of your country
+
 messages:
   invoice.issued: {is: event, starts: true, out_of_turn: ignore}
   invoice.pay: {is: command}                   # a payment offers what is left of it; it is answered at once

@@ -46,6 +46,11 @@ fields:
   invoice_status: text         # how the invoice was settled: paid, credited or written off
   cancel_reason: text
 
+personal:
+  of: "'customer/' + order.account_id"
+  fields: [account_name, contact_email, billing, shipping]
+  also: [mandate, tracking_number, cancel_reason]
+
 messages:
   order.confirmed: {is: event, starts: true, business_key: "data.opportunity_id", out_of_turn: ignore}
   order.amended: {is: event, out_of_turn: defer}

@@ -52,6 +52,13 @@ fields:
   dispute: text                # the provider's id of a chargeback
   postponed: map               # a refund for a credit note that waits for what the provider reports: {amount, reason}
 
+personal:
+  of: "payment.applied.map(one, 'invoice/' + one.invoice)"
+  fields: [payer]
+  also: [reference, reason]
+  erase_in: [applied]
+  keep_years: 10
+
 messages:
   payment.received: {is: event, starts: true, out_of_turn: ignore}
   invoice.taken: {is: event}

@@ -18,6 +18,10 @@ fields:
   sales_order_id: {type: text, search: true}
   cancel_reason: text
 
+personal:
+  fields: [customer]
+  also: [cancel_reason]
+
 messages:
   shop_order.paid: {is: event, starts: true, business_key: "data.shop_id", out_of_turn: ignore}
   shop_order.cancel: {is: command}

@@ -30,6 +30,7 @@ mod migration;
 mod operate;
 mod overview;
 pub mod patterns;
+mod privacy;
 mod proposal;
 mod reconciliation;
 mod rights;
@@ -107,6 +108,10 @@ pub use list::{ColumnValue, RecordColumns, RecordList, RecordQuery};
 pub use migration::MigrationRequest;
 pub use operate::{Backup, Operate};
 pub use overview::{HeadInfo, RecordOverview, RouteStepInfo, SystemRecord};
+pub use privacy::{
+    ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, OperatePrivacy, PersonItem, PersonItemFate,
+    PersonSelection,
+};
 pub use proposal::{
     AGENT_RULE, AgentProposal, CommandProposal, CorrectionProposal, DecisionProposal, OperateAgents,
     ResolutionProposal,

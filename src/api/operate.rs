@@ -190,6 +190,10 @@ pub trait Operate:
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None
     }
+    /// Returns the operations that erase and export a person, if the store is encrypted.
+    fn privacy(&self) -> Option<&dyn crate::OperatePrivacy> {
+        None
+    }
     /// Returns which integration the nodes run.
     async fn integration(&self) -> Result<RunningIntegration, Refusal>;
     /// Returns the files of the integration that this node runs.

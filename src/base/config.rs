@@ -6,6 +6,7 @@
 
 mod check;
 mod layer;
+mod privacy;
 pub(crate) mod reference;
 mod traces;
 mod units;
@@ -20,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 pub use check::is_loopback;
 pub use layer::SettingOrigin;
+pub use privacy::PrivacySettings;
 use reference::SecretRef;
 pub use traces::TraceSettings;
 pub use units::ByteSize;
@@ -50,6 +52,8 @@ pub struct Settings {
     pub retention: RetentionSettings,
     /// Signed evidence.
     pub audit: AuditSettings,
+    /// Encryption at rest, and erasure.
+    pub privacy: PrivacySettings,
     /// Logs.
     pub log: LogSettings,
     /// Traces.

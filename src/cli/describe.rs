@@ -145,8 +145,10 @@ fn assess_process(process: &Process, integration: &Integration) -> ProcessAssess
         .values()
         .filter(|one| one.reconcile.iter().any(|rule| rule.kind.value == name));
     let suggestive = Mask::new(PERSONAL.split(' ')).union(&mask);
-    let personal =
-        process.fields.iter().filter(|(name, field)| is_personal(name, field.declared.as_ref(), &suggestive));
+    let personal = process.fields.iter().filter(|(name, field)| {
+        process.personal.as_ref().is_some_and(|rules| rules.concerns(name))
+            || is_personal(name, field.declared.as_ref(), &suggestive)
+    });
     let received = list_newest(integration).flat_map(|sender| {
         let messages = list_letters(sender, integration).remove(name).unwrap_or_default();
         messages.into_iter().map(|message| (&sender.name, message))

@@ -80,6 +80,10 @@ impl JournalOrigin {
                 Ok((page.items.into_iter().map(listed).collect(), page.next))
             }
             Self::Store(journal) => {
+                let notes = journal.notes().await.map_err(|error| to_failure(&error))?;
+                if notes.contains_key(syncline_privacy::SEALED_MARK) {
+                    return Err(CliError::input("the store is encrypted").fix("ask a running node instead"));
+                }
                 let heads = journal.heads(kind, after, HEADS).await.map_err(|error| to_failure(&error))?;
                 let next =
                     (heads.len() == HEADS).then(|| heads.last().map(|last| last.entity.key().to_owned()));

@@ -72,6 +72,8 @@ pub(super) enum StoreCommand {
         #[command(flatten)]
         settings: SettingsOptions,
     },
+    /// Encrypt a store that has data already, while no node runs.
+    Seal(SettingsOptions),
     /// Check every record, list and checksum of a store that no node is using. Changes nothing.
     Verify {
         /// The node's data directory, or the store's file.
@@ -177,6 +179,7 @@ impl StoreCommand {
                     Client::new(&to)?.post(&["v1", "store", "clock"], &confirmation).await?;
                 out.print_value(&store, |store| render_status(store, out))
             }
+            Self::Seal(settings) => super::privacy::seal_store(&settings.load()?, out).await,
             Self::Functions => out.print_text(redis::Library::default().text()),
         }
     }

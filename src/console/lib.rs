@@ -11,6 +11,7 @@ mod files;
 mod inbox;
 mod operations;
 mod pages;
+mod privacy;
 mod proposals;
 mod search;
 mod sync;
@@ -65,6 +66,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(approvals::routes())
         .merge(proposals::routes())
         .merge(evidence::routes())
+        .merge(privacy::routes())
         .merge(deployments::routes())
         .merge(figures::routes())
         .merge(sync::routes())

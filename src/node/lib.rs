@@ -37,7 +37,7 @@ pub use error::Error;
 use operations::OperationsService;
 pub use start::{
     DataDirectory, Machine, NodeDeps, ReferenceResolver, SavedSignIns, StoreTransfer, move_store,
-    restore_store,
+    restore_store, seal_store,
 };
 pub use syncline_integration as integration;
 use tasks::TaskSet;

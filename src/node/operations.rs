@@ -78,6 +78,7 @@ mod overview;
 mod paging;
 mod pause;
 mod permission;
+mod privacy;
 mod proposals;
 mod query_checks;
 mod retry;
@@ -99,6 +100,7 @@ pub(crate) use deployment::DeploymentContext;
 pub(crate) use evidence::Notary;
 pub(crate) use linked::ChatClickHandler;
 use pause::PauseChange;
+pub(crate) use privacy::PrivacyContext;
 pub(crate) use proposals::ApprovalService;
 use proposals::ChangeRequest;
 pub(crate) use rights::RightsChecker;
@@ -146,6 +148,8 @@ pub(crate) struct OperationsService {
     pub(crate) board_counts: Arc<BoardCounts>,
     pub(crate) indexer: Arc<Indexer>,
     pub(crate) notary: Arc<Notary>,
+    /// Set if the store is encrypted.
+    pub(crate) privacy: Option<syncline_base::opaque::Opaque<PrivacyContext>>,
     pub(crate) systems: Arc<SystemCatalog>,
     pub(crate) exceptions: Arc<ExceptionCache>,
     pub(crate) close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
@@ -635,6 +639,10 @@ impl api::Operate for OperationsService {
 
     async fn backup(&self, who: &Principal) -> Result<api::Backup, Refusal> {
         self.stream_backup(who).await
+    }
+
+    fn privacy(&self) -> Option<&dyn api::OperatePrivacy> {
+        self.privacy.is_some().then_some(self)
     }
 
     fn deployments(&self) -> Option<&dyn api::OperateDeployments> {

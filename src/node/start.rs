@@ -54,6 +54,7 @@ mod labels;
 mod launch;
 mod machine;
 mod observers;
+mod sealing;
 mod sign_ins;
 mod store;
 mod transfer;
@@ -62,6 +63,7 @@ use background::{BackgroundTasks, Schedules};
 use hints::HintForwarder;
 pub use machine::{Machine, NodeDeps, ReferenceResolver};
 use observers::EventMetrics;
+pub use sealing::seal_store;
 pub use sign_ins::SavedSignIns;
 pub use store::DataDirectory;
 pub use transfer::{StoreTransfer, move_store, restore_store};
@@ -387,6 +389,7 @@ impl Startup<'_> {
             board_counts: entities.board_counts.clone(),
             indexer: Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone())),
             notary: Arc::new(operations::Notary::new(settings)),
+            privacy: self.build_privacy(router),
             systems: edges.systems,
             exceptions: entities.hints.exceptions.clone(),
             close_cache: Arc::default(),

@@ -4,7 +4,7 @@ use syncline_integration::PROOF_LEVELS;
 
 use super::{AssessedPart, Assessment, NameGroups, ProcessAssessment};
 
-const PERSONAL_DATA: &str = "Personal data are the masked fields, and those whose name or type suggests it. Only direct uses are traced: check free text, \
+const PERSONAL_DATA: &str = "Personal data are the declared and the masked fields, and those whose name or type suggests it. Only direct uses are traced: check free text, \
     copies in other fields, and data that a message passes straight to a call.";
 
 pub(super) fn render(all: &Assessment) -> String {

@@ -22,7 +22,7 @@ const ROWS: usize = 100;
 const EXPORTED: usize = 1_000;
 
 /// The kinds of actions that can be chosen, with their labels.
-const VERBS: [(&str, &str); 16] = [
+const VERBS: [(&str, &str); 17] = [
     ("decide", "decided"),
     ("retry", "tried again"),
     ("resolve", "marked as done"),
@@ -39,6 +39,7 @@ const VERBS: [(&str, &str); 16] = [
     ("deploy", "deployed"),
     ("sign_in", "signed in or out"),
     ("export", "exported evidence"),
+    ("erase", "erased a person"),
 ];
 
 pub(super) fn routes() -> Router<ConsoleState> {

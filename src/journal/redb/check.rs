@@ -233,6 +233,10 @@ fn check_records(
 /// Returns true if a snapshot holds the state that the records give. It may lack `is_touched`: snapshots before version 5 have no such
 /// flag, and a state that continues from one of them is written without it.
 fn is_same_state(snapshot: &State, records: &State) -> bool {
+    // In an encrypted store, the fields of a snapshot are one sealed text.
+    if snapshot.fields.as_text().is_some() {
+        return *snapshot == State { fields: snapshot.fields.clone(), ..records.clone() };
+    }
     snapshot == records || *snapshot == State { is_touched: false, ..records.clone() }
 }
 

@@ -108,6 +108,19 @@ impl OperationsService {
         Ok(file)
     }
 
+    /// Signs a file of another kind than evidence.
+    pub(super) async fn sign_file(
+        &self,
+        file: syncline_audit::EvidenceWriter,
+        (name, title): (&str, String),
+        who: &Principal,
+    ) -> Result<EvidenceFile, Refusal> {
+        let manifest = self.build_manifest(title, &who.0, self.clock.now());
+        let sign =
+            move |notary: &Notary| file.sign(&manifest, &notary.load_key()?).map_err(|why| why.to_string());
+        Ok(EvidenceFile { name: name.to_owned(), content: self.notary.run(sign).await?.into() })
+    }
+
     fn build_manifest(&self, title: String, by: &str, at: Timestamp) -> EvidenceManifest {
         let (node, limited) = (self.host().node().to_string(), self.viewer.is_some());
         EvidenceManifest {

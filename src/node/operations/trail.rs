@@ -149,6 +149,7 @@ impl OperationsService {
         let frames = part.map_err(|error| store_refusal(&error))?.frames;
         let mut records = frames.iter().map(|frame| decode(entity, frame)).collect::<Result<Vec<_>, _>>()?;
         records.retain(|(record, _)| (from..=to).contains(&record.seq));
+        self.restore_hashes(entity, &mut records).await?;
         Ok(records)
     }
 
@@ -159,7 +160,15 @@ impl OperationsService {
         from: u64,
     ) -> Result<Option<(Record, Hash)>, Refusal> {
         let frames = self.journal.records(entity, from, 1).await.map_err(|error| store_refusal(&error))?;
-        frames.first().map(|frame| decode(entity, frame)).transpose()
+        let mut first = frames.first().map(|frame| decode(entity, frame)).transpose()?;
+        self.restore_hashes(entity, first.as_mut_slice()).await?;
+        Ok(first)
+    }
+
+    /// Gives the remains of erased records the hashes of the originals, which their chain and signed heads name.
+    async fn restore_hashes(&self, entity: &EntityId, records: &mut [(Record, Hash)]) -> Result<(), Refusal> {
+        let Some(privacy) = &self.privacy else { return Ok(()) };
+        privacy.eraser.store.restore_hashes(entity, records).await.map_err(|error| store_refusal(&error))
     }
 }
 

@@ -140,6 +140,9 @@ impl Startup<'_> {
             tasks.spawn_cancellable("heads", operator.clone().keep_signing_heads());
             tasks.spawn_cancellable("audit", operator.clone().audit_integration());
         }
+        if operator.privacy.is_some() {
+            tasks.spawn_cancellable("erasures", operator.clone().keep_erasing());
+        }
         if let Some(plan) = notice_plan {
             let notifier = Notifier {
                 host: host.clone(),

@@ -63,6 +63,14 @@ impl Machine {
         let mut directory = DataDirectory::open(&settings.node.data_dir, &SystemClock)?;
         let seed = clock::seed();
         let journal = store::open(settings, &mut directory, seed).await?;
+        directory.sealed = match super::sealing::open(settings, &journal).await {
+            Ok(sealed) => sealed,
+            Err(error) => {
+                let _ = journal.close().await;
+                return Err(error);
+            }
+        };
+        let journal = directory.sealed.clone().map_or(journal, |sealed| sealed as SharedJournal);
         Ok(Self { journal, directory, wire: Arc::new(SystemWire::new()?), seed })
     }
 

@@ -27,6 +27,8 @@ pub struct DataDirectory {
     has_run: bool,
     /// Renewals of the store's password and certificates.
     renewals: Vec<Renewal>,
+    /// The store with its keys, if it is encrypted.
+    pub(super) sealed: Option<Arc<syncline_privacy::SealedJournal>>,
     /// Releases the lock when dropped.
     _lock: File,
 }
@@ -48,7 +50,7 @@ impl DataDirectory {
         let counter = path.join("boot");
         let has_run = counter.exists();
         let boot = gossip::next_boot(&counter, clock.now())?;
-        Ok(Self { boot, has_run, renewals: Vec::new(), _lock: lock })
+        Ok(Self { boot, has_run, renewals: Vec::new(), sealed: None, _lock: lock })
     }
 
     pub(crate) fn take_renewals(&mut self) -> Vec<Renewal> {

@@ -175,12 +175,12 @@ async fn fill_redis(redis: &Redis, file: StoreFile, mark: Option<&str>) -> Resul
     Ok(redis.set_note(CLOSED_MARK, None).await?)
 }
 
-async fn open_file(path: &Path) -> Result<StoreFile, Error> {
+pub(super) async fn open_file(path: &Path) -> Result<StoreFile, Error> {
     let path = path.to_owned();
     run_blocking(move || StoreFile::open(&path)).await
 }
 
-async fn run_blocking<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, journal::Error> + Send + 'static,
 ) -> Result<T, Error> {
     let done = tokio::task::spawn_blocking(work).await;
@@ -188,13 +188,13 @@ async fn run_blocking<T: Send + 'static>(
 }
 
 /// Returns the path of the new store until it takes the place of the one at `path`, without what an interrupted run has left there.
-fn clear_scratch(path: &Path) -> PathBuf {
+pub(super) fn clear_scratch(path: &Path) -> PathBuf {
     let fresh = path.with_added_extension("incoming");
     let _ = std::fs::remove_file(&fresh);
     fresh
 }
 
-fn put_in_place(fresh: &Path, path: &Path) -> Result<(), Error> {
+pub(super) fn put_in_place(fresh: &Path, path: &Path) -> Result<(), Error> {
     let flush = |()| {
         std::fs::File::open(path.parent().filter(|folder| folder.is_dir()).unwrap_or_else(|| Path::new(".")))?
             .sync_all()
@@ -204,6 +204,6 @@ fn put_in_place(fresh: &Path, path: &Path) -> Result<(), Error> {
         .map_err(|error| Error::Directory { path: path.to_owned(), error })
 }
 
-fn name_folder() -> String {
+pub(super) fn name_folder() -> String {
     format!("replaced-{}", SystemClock.now().to_string().replace(':', ""))
 }

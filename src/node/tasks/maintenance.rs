@@ -137,7 +137,7 @@ impl Maintenance {
 
     /// Returns the time by which old data may be deleted; `None` while clocks disagree. Raises an alarm when the
     /// disagreement starts, and again `at_start`.
-    async fn check_clocks(&self, at_start: bool) -> Result<Option<Timestamp>, Error> {
+    pub(crate) async fn check_clocks(&self, at_start: bool) -> Result<Option<Timestamp>, Error> {
         let doubt = match self.clocks.compare().await? {
             ClockComparison::Agree(now) => return Ok(Some(now)),
             ClockComparison::Disagree => self.clocks.disagreement().filter(|_| at_start),

@@ -32,6 +32,10 @@ match:
 # More than this in an hour waits for a person, so that one system's accident does not reach the others.
 brake: {changes: 5%, deletions: 1%}
 
+personal:
+  of: "'customer/' + customer.merged_into"
+  fields: [name, email, phone, tax_id, billing]
+
 messages:
   customer.changed: {is: event, starts: true}           # from sources/customers.yaml
   customer.close: {is: command}

@@ -15,6 +15,12 @@ fields:
   id: text
   refusal: text
 
+personal:
+  fields: [name, waiting.customer.name, waiting.customer.email]
+  also: [waiting.customer, refusal]
+  erase_in: [known]
+  reusable: true               # the person may order again
+
 messages:
   debtor.wanted: {is: event, starts: true, data: {customer: party, currency: text}}
 

@@ -44,6 +44,13 @@ fields:
   refusal: text                # of the provider, to pay back
   trouble: text
 
+personal:
+  of: invoice.order
+  fields: [customer, email, erp.customer]
+  also: [link.url, offer.text, wanted.reason, trouble]
+  erase_in: [settled]
+  keep_years: 10               # check the law of your country
+
 messages:
   invoice.issued: {is: event, starts: true, data: {id: text, email?: text, collect: bool, tax_document?: text}, out_of_turn: hold}
   invoice.changed: {is: event, starts: true, data: {id: text}}

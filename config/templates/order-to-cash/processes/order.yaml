@@ -41,6 +41,12 @@ fields:
   cancelled: bool              # the cancellation is carried out
   trouble: text
 
+personal:
+  of: "'debtor/' + debtor_key(entity.key.split('-')[0], order.sale.customer)"
+  fields: [customer, sale.customer.name, sale.customer.email, sale.customer.tax_id, sale.customer.address, sale.ship_to]
+  also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble]
+  erase_in: [paid, reversed, withdrawn]
+
 messages:
   order.reported: {is: event, starts: true, data: order_report, revision: data.changed_at, out_of_turn: hold}
   order.cancel: {is: command, data: {reason: text}}

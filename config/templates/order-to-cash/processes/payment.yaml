@@ -44,6 +44,13 @@ fields:
   dispute: text                # the reason of a chargeback that is not answered
   other: text                  # the amount and day of a second payment with the same id
 
+personal:
+  of: "payment.applied.map(number, 'invoice/' + number)"
+  fields: [payer]
+  also: [text, dispute, trouble]
+  erase_in: [applied]
+  keep_years: 10
+
 messages:
   payment.received:
     is: event

@@ -176,6 +176,7 @@ impl<'s> EntityView<'s> {
 pub(super) fn read_input(how: &ReconcileRule, entity: &EntityId, state: &State) -> Option<Value> {
     let view = EntityView::new(how, entity, state);
     let wanted = how.when.as_ref().is_none_or(|when| when.eval_bool(&view.scope()).unwrap_or(false));
+    let wanted = wanted && !syncline_actors::process::personal::is_erased(state);
     if wanted { how.with.eval(&view.scope()).ok() } else { None }
 }
 
@@ -194,7 +195,8 @@ pub(super) fn compare(
     let scope = || view.scope().with("result", result);
     let nothing =
         |class| RecordComparison { class, fields: Vec::new(), repair: None, take: None, correction };
-    if state.pending.values().any(|effect| *effect.connector == *system) {
+    let is_erased = syncline_actors::process::personal::is_erased(state);
+    if is_erased || state.pending.values().any(|effect| *effect.connector == *system) {
         return Ok(nothing(RecordDrift::Stale));
     }
     let absent = match &how.absent {

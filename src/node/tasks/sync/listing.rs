@@ -193,6 +193,7 @@ impl Syncer {
         while let Some(entities) = self.load_page(synced.kind(), &mut after).await? {
             for (entity, state) in entities {
                 let is_gone = state.ending.is_some() || state.field("deleted") == Some(&Value::Bool(true));
+                let is_gone = is_gone || syncline_actors::process::personal::is_erased(&state);
                 let own = list_ids(&state.fields).find(|(name, _)| *name == system.name());
                 // A newer record may have been created behind the listing.
                 let Some((_, own)) = own.filter(|_| !is_gone && state.began_at <= began) else { continue };

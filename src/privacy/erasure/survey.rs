@@ -1,0 +1,295 @@
+//! Finds everything that a store holds about a person. Reads all records, and changes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncline_actors::approval::APPROVAL;
+use syncline_actors::blob::{BLOB, BlobRef};
+use syncline_actors::entity::State;
+use syncline_actors::id::EntityId;
+use syncline_actors::outbox::QUARANTINE;
+use syncline_actors::process::personal::{PersonalRules, is_erased};
+use syncline_actors::process::{BUILTIN, Process};
+use syncline_actors::record::Record;
+use syncline_api::{PersonItem, PersonItemFate};
+use syncline_journal::{Error, OperationsStore as _, OutboxStore as _};
+
+use super::Eraser;
+use super::person::PersonValues;
+use super::scrub::{Scrubber, visit_leaves};
+use super::walk::{DataPart, PartWalker};
+
+/// Number of heads read at once.
+const PAGE: usize = 1_000;
+
+/// The built-in processes whose data are not copies: books, the integration's files, and sign-ins.
+const ORIGINALS: [&str; 6] =
+    ["statement_day", "statement_chain", "close_sign_off", "deployment", "deployment_review", "connection"];
+
+/// The entities that belong to a person or name them.
+#[derive(Debug, Default)]
+pub struct PersonSurvey {
+    /// The person's own entities, each before the one that it belongs to.
+    pub own: Vec<EntityId>,
+    /// Each entity, with what an erasure would do to it now.
+    pub items: BTreeMap<EntityId, PersonItem>,
+    pub(super) values: PersonValues,
+    /// The hashes of the files that have data of the person.
+    files: BTreeSet<String>,
+    /// The hashes of the files that other entities still need.
+    needed_files: BTreeSet<String>,
+}
+
+impl PersonSurvey {
+    fn add(&mut self, entity: &EntityId, fate: PersonItemFate, note: &str) -> &mut PersonItem {
+        let item = PersonItem { record: entity.to_string(), fate, note: note.to_owned(), until: None };
+        self.items.entry(entity.clone()).or_insert(item)
+    }
+
+    pub(super) fn is_blocked(&self) -> bool {
+        self.items.values().any(|item| item.fate == PersonItemFate::Open)
+    }
+}
+
+/// Returns the files to which a record refers.
+pub fn list_files(record: &mut Record) -> Vec<BlobRef> {
+    let mut files = Vec::new();
+    PartWalker::new(|part| match part {
+        DataPart::Field(_, value) | DataPart::Data(value) => files.extend(BlobRef::find_all(value)),
+        DataPart::Evidence(evidence) => files.extend(evidence.as_ref().and_then(BlobRef::from_evidence)),
+        DataPart::Text(_) | DataPart::Id(_) => {}
+    })
+    .walk_record(record);
+    files
+}
+
+fn to_hashes(files: Vec<BlobRef>) -> impl Iterator<Item = String> {
+    files.into_iter().map(|file| file.hash)
+}
+
+pub(super) fn holds_copies(entity: &EntityId) -> bool {
+    BUILTIN.contains(&entity.kind()) && !ORIGINALS.contains(&entity.kind())
+}
+
+impl Eraser {
+    /// Returns the newest version of a process, whose rules hold for all its entities.
+    pub fn find_rules(&self, kind: &str) -> Option<(&Process, &PersonalRules)> {
+        let process = self.catalog.newest(kind)?;
+        Some((process, process.personal.as_ref()?))
+    }
+
+    /// Surveys the person whose entities are `named` and, if it `follows_links`, those that belong to them.
+    pub async fn survey(&self, named: Vec<EntityId>, follows_links: bool) -> Result<PersonSurvey, Error> {
+        self.store.refresh_keys().await?;
+        let mut survey = PersonSurvey::default();
+        let own = if follows_links { self.follow_links(named).await? } else { named };
+        for entity in own.iter().rev() {
+            self.survey_own(entity, &mut survey).await?;
+        }
+        if survey.items.is_empty() {
+            return Ok(survey);
+        }
+        for kind in self.catalog.names().into_iter().filter(|kind| *kind != BLOB).collect::<Vec<_>>() {
+            for entity in self.list_entities(kind).await? {
+                if !survey.items.contains_key(&entity) {
+                    self.survey_other(&entity, &mut survey).await?;
+                }
+            }
+        }
+        self.survey_files(&mut survey).await?;
+        for (entity, item) in &mut survey.items {
+            if survey.values.is_named_in(entity.key()) {
+                item.note.push_str("; its key names the person, and stays");
+            }
+        }
+        Ok(survey)
+    }
+
+    /// Returns true if an entity exists, or one that belongs to it.
+    pub async fn has_records(&self, entity: &EntityId) -> Result<bool, Error> {
+        Ok(self.store.load_history(entity).await?.state.seq > 0
+            || self.follow_links(vec![entity.clone()]).await?.len() > 1)
+    }
+
+    async fn list_entities(&self, kind: &str) -> Result<Vec<EntityId>, Error> {
+        let mut entities = Vec::new();
+        loop {
+            let heads = self.store.heads(kind, entities.last().map(EntityId::key), PAGE).await?;
+            if heads.is_empty() {
+                return Ok(entities);
+            }
+            entities.extend(heads.into_iter().map(|head| head.entity));
+        }
+    }
+
+    async fn follow_links(&self, mut own: Vec<EntityId>) -> Result<Vec<EntityId>, Error> {
+        let mut members = BTreeMap::<EntityId, Vec<EntityId>>::new();
+        for kind in self.catalog.names() {
+            let Some((_, rules)) = self.find_rules(kind).filter(|(_, rules)| rules.of.is_some()) else {
+                continue;
+            };
+            for entity in self.list_entities(kind).await? {
+                for owner in rules.list_owners(&entity, &self.store.load_history(&entity).await?.state) {
+                    members.entry(owner).or_default().push(entity.clone());
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        let (mut known, mut next): (BTreeSet<_>, _) = (own.iter().cloned().collect(), 0);
+        while let Some(owner) = own.get(next) {
+            let found = members.remove(owner).unwrap_or_default();
+            own.extend(found.into_iter().filter(|member| known.insert(member.clone())));
+            next += 1;
+        }
+        Ok(own)
+    }
+
+    /// Returns the reason why an entity of the person cannot be erased yet, if there is one.
+    pub(super) async fn find_obstacle(
+        &self,
+        entity: &EntityId,
+        state: &State,
+    ) -> Result<Option<String>, Error> {
+        let Some((process, rules)) = self.find_rules(entity.kind()) else {
+            return Ok(Some("its process declares no `personal` data".to_owned()));
+        };
+        Ok(if !state.pending.is_empty() || !self.store.outbox_of(entity).await?.is_empty() {
+            Some("a call is under way".to_owned())
+        } else if is_erased(state) {
+            None
+        } else if !state.exceptions.is_empty() {
+            Some("it has an open exception".to_owned())
+        } else if !state.deferred.is_empty() || !rules.is_at_rest(process, state) {
+            Some(format!("it is still running, in the state {}", state.status))
+        } else {
+            None
+        })
+    }
+
+    async fn survey_own(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+        let mut state = self.store.load_history(entity).await?.state;
+        if state.seq == 0 || survey.items.contains_key(entity) {
+            return Ok(());
+        }
+        let rules = self.find_rules(entity.kind()).map(|(_, rules)| rules);
+        let mut files = BlobRef::find_all(&state.fields);
+        let mut walker = PartWalker::new(|part| {
+            let (DataPart::Field(path, value), Some(rules)) = (part, rules) else { return };
+            visit_leaves(path, value, &mut |path, leaf| {
+                if rules.is_identifying(path) {
+                    survey.values.add(path, leaf);
+                }
+            });
+        });
+        walker.walk_state(&mut state);
+        let visited = self.store.visit_records(entity, 1, |record| {
+            let mut record = record.decode()?;
+            walker.walk_record(&mut record);
+            files.extend(list_files(&mut record));
+            Ok(())
+        });
+        visited.await?;
+        survey.own.push(entity.clone());
+        let until = rules
+            .and_then(|rules| rules.find_end_of_retention(&state))
+            .filter(|until| *until > self.clock.now());
+        if let Some(obstacle) = self.find_obstacle(entity, &state).await? {
+            survey.add(entity, PersonItemFate::Open, &obstacle);
+        } else if let Some(until) = until {
+            let day = format!("{:.10}", until.to_string());
+            survey
+                .add(entity, PersonItemFate::Retained, &format!("readable until {day}, then erased"))
+                .until = Some(day.clone());
+            survey.needed_files.extend(to_hashes(files.clone()));
+        } else {
+            survey.add(entity, PersonItemFate::Erased, "personal fields, texts and raw requests");
+        }
+        survey.files.extend(to_hashes(files));
+        Ok(())
+    }
+
+    async fn survey_other(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+        tokio::task::yield_now().await;
+        let state = self.store.load_history(entity).await?.state;
+        let mut walker = PartWalker::new(|part| Scrubber::Mentions(&survey.values).scrub(part));
+        let (mut clean, mut files) = (state.clone(), Vec::new());
+        walker.walk_state(&mut clean);
+        let mut is_in_data = clean != state;
+        let mut is_named = is_in_data || self.store.get_keys(entity).mark.is_unfinished;
+        let visited = self.store.visit_records(entity, 1, |record| {
+            let mut record = record.decode()?;
+            let mut clean = record.clone();
+            walker.walk_record(&mut clean);
+            is_named |= clean != record;
+            clean.envelope.evidence.clone_from(&record.envelope.evidence);
+            is_in_data |= clean != record;
+            if entity.kind() == QUARANTINE {
+                files.extend(list_files(&mut record));
+            }
+            Ok(())
+        });
+        visited.await?;
+        if !holds_copies(entity) {
+            survey.needed_files.extend(to_hashes(BlobRef::find_all(&state.fields)));
+        } else if state.ending.is_none() {
+            survey.needed_files.extend(to_hashes(files));
+        } else if is_named {
+            survey.files.extend(to_hashes(files));
+        }
+        let (fate, note) = match (is_named, holds_copies(entity)) {
+            (true, true) if is_in_use(entity, &state, &clean) => {
+                (PersonItemFate::Open, "it names the person, and is not finished")
+            }
+            (true, true) => (PersonItemFate::Cleaned, "copies of the person's data"),
+            (true, false) if is_in_data => {
+                (PersonItemFate::Stays, "it has values of the person, but is not linked to them")
+            }
+            (true, false) => (PersonItemFate::Cleaned, "raw requests that also name the person"),
+            (false, _) if survey.values.is_named_in(entity.key()) => {
+                (PersonItemFate::Stays, "it has no data of the person")
+            }
+            (false, _) => return Ok(()),
+        };
+        survey.add(entity, fate, note);
+        Ok(())
+    }
+
+    async fn survey_files(&self, survey: &mut PersonSurvey) -> Result<(), Error> {
+        let mut chunks = Vec::new();
+        for chunk in self.list_entities(BLOB).await? {
+            let hash = chunk.key().rsplit([':', '.']).nth(1).unwrap_or_default().to_owned();
+            let visited = self.store.visit_records(&chunk, 1, |record| {
+                if record
+                    .decode()?
+                    .envelope
+                    .evidence
+                    .is_some_and(|content| survey.values.is_named_in_bytes(&content.body.0))
+                {
+                    survey.files.insert(hash.clone());
+                }
+                Ok(())
+            });
+            visited.await?;
+            chunks.push((chunk, hash));
+        }
+        chunks.retain(|(_, hash)| survey.files.contains(hash));
+        for (chunk, hash) in chunks {
+            if survey.needed_files.contains(&hash) {
+                survey.add(&chunk, PersonItemFate::Stays, "a file that a retained or other record needs");
+            } else {
+                survey.add(&chunk, PersonItemFate::Cleaned, "a file");
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns true if a built-in entity that names the person may still act on that data. `clean` is its state without it.
+pub(super) fn is_in_use(entity: &EntityId, state: &State, clean: &State) -> bool {
+    let is_undecided =
+        [QUARANTINE, APPROVAL].contains(&entity.kind()) && state.has_begun() && state.ending.is_none();
+    is_undecided
+        || (entity.kind() == "reconcile" && state.ending.is_none() && state.exceptions.is_empty())
+        || (&state.pending, &state.parked, &state.deferred)
+            != (&clean.pending, &clean.parked, &clean.deferred)
+        || state.field("cursor") != clean.field("cursor")
+}
