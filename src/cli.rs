@@ -24,6 +24,7 @@ mod cluster;
 mod completions;
 mod config;
 mod connect;
+mod contracts;
 mod demo;
 mod describe;
 mod dev;
@@ -162,6 +163,8 @@ enum CliCommand {
     Diff(diff::Args),
     /// Assess an integration by process: systems, owners, personal data and gaps.
     Describe(describe::Args),
+    /// Print the description of the API or of the messages, for other teams.
+    Contracts(contracts::Args),
     /// Replay past instances under a changed integration; sends nothing.
     Whatif(whatif::Args),
     /// Move running instances to another process version (dry run unless --apply).
@@ -306,6 +309,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Audit(command) => Box::pin(command.run(out)).await,
         CliCommand::Activity(args) => activity::run(args, out).await,
         CliCommand::Describe(args) => describe::run(&args, out),
+        CliCommand::Contracts(args) => contracts::run(&args, out),
         CliCommand::Diff(args) => Box::pin(diff::run(args, out)).await,
         CliCommand::Whatif(args) => Box::pin(whatif::run(args, out)).await,
         CliCommand::Migrate(args) => Box::pin(migrate::run(args, out)).await,

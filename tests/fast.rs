@@ -6,6 +6,7 @@ mod support;
 
 mod cli;
 mod deploy;
+mod described;
 mod docs;
 mod governance;
 mod new_system;

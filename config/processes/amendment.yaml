@@ -40,7 +40,7 @@ messages:
   amendment.signed: {is: event, starts: true, business_key: "data.quote_id", out_of_turn: ignore}
   amendment.granted: {is: event, out_of_turn: defer}
   amendment.refused: {is: event, out_of_turn: defer}
-  amendment.withdraw: {is: command, out_of_turn: reject}
+  amendment.withdraw: {is: command, data: {reason?: text}, out_of_turn: reject}
 
 effects:
   ask_turn:

@@ -22,7 +22,7 @@ fields:
 
 messages:
   contract.changed: {is: event, starts: true, revision: "data.revision"}
-  contract.cover: {is: command}                # an order or a subscription asks; it is answered at once
+  contract.cover: {is: command, data: {account_id: text, date: text}}   # an order or a subscription asks; it is answered at once
 
 effects:
   answer:

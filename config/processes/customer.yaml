@@ -45,7 +45,7 @@ messages:
   customer.owes: {is: event, starts: true}                  # an invoice says what is open of it, and whether it is overdue
   case.escalated: {is: event, starts: true}
   case.resolved: {is: event, starts: true}
-  customer.close: {is: command}
+  customer.close: {is: command, data: {reason?: text}}
 
 effects:
   read_account:

@@ -58,12 +58,12 @@ personal:
 
 messages:
   invoice.issued: {is: event, starts: true, out_of_turn: ignore}
-  invoice.pay: {is: command}                   # a payment offers what is left of it; it is answered at once
-  invoice.credit: {is: command}                # all of it, or an amount; what was paid for it is paid back
-  invoice.release: {is: command}               # a person unapplies a payment, which takes its money back
-  invoice.dispute: {is: command}
-  invoice.write_off: {is: command}
-  invoice.list_payments: {is: command}         # money that left the bank account names it; it is answered at once
+  invoice.pay: {is: command, data: {amount: number, currency: text}}   # a payment offers what is left of it; it is answered at once
+  invoice.credit: {is: command, data: {amount?: number, reason?: text}}   # all of it, or an amount; what was paid for it is paid back
+  invoice.release: {is: command, data: {amount: number}}   # a person unapplies a payment, which takes its money back
+  invoice.dispute: {is: command, data: {reason: text}}
+  invoice.write_off: {is: command, data: {reason?: text}}
+  invoice.list_payments: {is: command, data: {}}   # money that left the bank account names it; it is answered at once
   order.returned: {is: event}                  # the goods are back, so all that is left is credited
   payment.contested: {is: event, out_of_turn: ignore}    # the customer's bank asks for the money …
   payment.upheld: {is: event, out_of_turn: ignore}       # … and does not get it

@@ -26,7 +26,7 @@ messages:
   item.changed: {is: event, starts: true, revision: "data.revision"}
   item.touched: {is: event, starts: true}                      # only a key: read it
   item.wanted: {is: event, starts: true}
-  item.close: {is: command}
+  item.close: {is: command, data: {reason?: text}}
 
 effects:
   read_item:

@@ -54,7 +54,7 @@ personal:
 messages:
   order.confirmed: {is: event, starts: true, business_key: "data.opportunity_id", out_of_turn: ignore}
   order.amended: {is: event, out_of_turn: defer}
-  order.cancel: {is: command, out_of_turn: reject}
+  order.cancel: {is: command, data: {reason?: text}, out_of_turn: reject}
   customer.ready: {is: event, out_of_turn: ignore}       # the customer is everywhere it must be; asked twice, it says so twice
   customer.credit_changed: {is: event, out_of_turn: ignore}
   shipment.confirmed: {is: event, business_key: "data.shipment_id", out_of_turn: defer}

@@ -63,11 +63,11 @@ messages:
   payment.received: {is: event, starts: true, out_of_turn: ignore}
   invoice.taken: {is: event}
   invoice.declined: {is: event}
-  payment.refund: {is: command, out_of_turn: defer}      # an invoice was credited
-  payment.reverse: {is: command}                         # our bank has taken a transfer back
+  payment.refund: {is: command, data: {invoice?: text, amount: number, keeps?: number, reason?: text}, out_of_turn: defer}   # an invoice was credited
+  payment.reverse: {is: command, data: {line: text, amount: number, currency: text, chosen: bool}}   # our bank has taken a transfer back
   payment.apply: {is: command, data: {shares: [{number: text, amount: number}]}}
-  payment.unapply: {is: command}                         # from one invoice, or from `all`
-  payment.reopen: {is: command}                          # takes back the decision to leave money on the account
+  payment.unapply: {is: command, data: {invoice: text, reason?: text}}   # from one invoice, or from `all`
+  payment.reopen: {is: command, data: {reason?: text}}   # takes back the decision to leave money on the account
   payment.refunded: {is: event, business_key: "data.refund", out_of_turn: hold}      # the provider has paid something back
   payment.refund_failed: {is: event, business_key: "data.refund", out_of_turn: hold}  # or it was cancelled
   payment.disputed: {is: event, business_key: "data.dispute", out_of_turn: hold}

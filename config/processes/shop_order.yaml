@@ -24,7 +24,7 @@ personal:
 
 messages:
   shop_order.paid: {is: event, starts: true, business_key: "data.shop_id", out_of_turn: ignore}
-  shop_order.cancel: {is: command}
+  shop_order.cancel: {is: command, data: {reason: text}}
   customer.ready: {is: event, out_of_turn: ignore}
 
 effects:

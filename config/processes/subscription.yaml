@@ -48,9 +48,9 @@ fields:
 
 messages:
   subscription.quoted: {is: event, starts: true, business_key: "data.quote_id", out_of_turn: ignore}
-  subscription.suspend: {is: command, out_of_turn: defer}
-  subscription.resume: {is: command, out_of_turn: defer}
-  subscription.cancel: {is: command, out_of_turn: defer}
+  subscription.suspend: {is: command, data: {reason?: text}, out_of_turn: defer}
+  subscription.resume: {is: command, data: {reason?: text}, out_of_turn: defer}
+  subscription.cancel: {is: command, data: {date?: date, reason?: text}, out_of_turn: defer}
   subscription.renewed: {is: event, business_key: "data.quote_id", out_of_turn: defer}
   amendment.requested: {is: event, out_of_turn: defer}
   amendment.finished: {is: event, out_of_turn: ignore}

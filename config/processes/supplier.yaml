@@ -37,10 +37,10 @@ fields:
 messages:
   supplier.approved: {is: event, starts: true, business_key: "data.number", out_of_turn: ignore}
   supplier.changed: {is: event, out_of_turn: defer}
-  supplier.approve_bank_change: {is: command}
-  supplier.reject_bank_change: {is: command}
-  supplier.offboard: {is: command}
-  supplier.withdraw: {is: command}
+  supplier.approve_bank_change: {is: command, data: {reason?: text}}
+  supplier.reject_bank_change: {is: command, data: {reason?: text}}
+  supplier.offboard: {is: command, data: {reason?: text}}
+  supplier.withdraw: {is: command, data: {reason?: text}}
 
 effects:
   # ---- what the sourcing tool says now ----

@@ -230,6 +230,12 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
         if bytes.is_empty() {
             return Err(HttpProblem::bad_request("the body is empty; send a JSON object"));
         }
+        // serde would fill the fields from a list, in the order of their declaration.
+        if bytes.trim_ascii_start().starts_with(b"[") {
+            return Err(HttpProblem::bad_request(
+                "the body cannot be read: it is a list; send a JSON object",
+            ));
+        }
         let read = serde_json::from_slice(&bytes);
         read.map(Self).map_err(|error| HttpProblem::bad_request(format!("the body cannot be read: {error}")))
     }

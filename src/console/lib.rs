@@ -1,8 +1,9 @@
-//! The web console and the operations API, served by the node itself. [`syncline_api`] describes the routes and the JSON.
+//! The web console and the operations API, served by the node itself. [`syncline_api`] has the types of the JSON.
 
 mod activity;
 mod approvals;
 mod backend;
+mod contracts;
 mod deployments;
 mod evidence;
 mod extractors;
@@ -68,6 +69,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(evidence::routes())
         .merge(privacy::routes())
         .merge(deployments::routes())
+        .merge(contracts::routes())
         .merge(figures::routes())
         .merge(sync::routes())
         .merge(pages::routes(&state))

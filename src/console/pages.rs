@@ -9,6 +9,7 @@ mod board;
 mod changes;
 mod close;
 mod columns;
+mod contracts;
 mod decide;
 mod deployments;
 mod document;
@@ -81,6 +82,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(approvals::routes())
         .merge(evidence::routes())
         .merge(deployments::routes())
+        .merge(contracts::routes())
         .merge(linked::routes())
         .merge(reconciliations::routes())
         .merge(sync::routes())

@@ -63,6 +63,7 @@ mod choice;
 mod close;
 mod columns;
 mod confirmation;
+mod contracts;
 mod counterparts;
 mod deployment;
 mod differences;
@@ -651,6 +652,10 @@ impl api::Operate for OperationsService {
 
     fn agents(&self) -> Option<&dyn api::OperateAgents> {
         Some(self)
+    }
+
+    async fn load_contracts(&self) -> Result<Arc<api::Contracts>, Refusal> {
+        self.deployments.contracts.clone().load().await
     }
 
     async fn integration(&self) -> Result<api::RunningIntegration, Refusal> {

@@ -54,6 +54,7 @@ const PAGES: &[(&str, &[(&str, &str)])] = &[
             ("/messages", "Messages"),
             ("/drift", "Drift"),
             ("/deployments", "Deployments"),
+            ("/api", "API"),
         ],
     ),
 ];

@@ -38,7 +38,7 @@ personal:
 
 messages:
   customer.changed: {is: event, starts: true}           # from sources/customers.yaml
-  customer.close: {is: command}
+  customer.close: {is: command, data: {reason?: text}}
 
 effects: {}                             # the systems that subscribe are called without one
 

@@ -30,7 +30,7 @@ brake: {changes: 5%, deletions: 1%}
 
 messages:
   item.changed: {is: event, starts: true}               # for a source of your own
-  item.close: {is: command}
+  item.close: {is: command, data: {reason?: text}}
 
 effects: {}                             # the systems that subscribe are called without one
 

@@ -14,6 +14,7 @@ use syncline_integration::{self as integration, Files, Integration, package};
 
 use super::checks::CheckQueue;
 use super::{Replacement, WHAT, run_blocking, text};
+use crate::operations::contracts::ContractCache;
 use crate::operations::{OperationsService, store_refusal, to_refusal};
 use crate::tasks::deployment::{DeploymentFollower, may_have_policy, read_notes};
 use crate::tasks::upkeep;
@@ -50,6 +51,8 @@ pub(crate) struct DeploymentContext {
     own: Arc<RulesInForce>,
     pub(super) environment: Option<String>,
     pub(super) checks: CheckQueue,
+    /// The descriptions of the node's own integration.
+    pub(crate) contracts: Arc<ContractCache>,
     /// True if the node was told to ignore files with a policy.
     pub(super) is_overriding: AtomicBool,
 }
@@ -60,6 +63,7 @@ impl DeploymentContext {
         Arc::new(Self {
             own: Arc::new(RulesInForce::of(own)),
             environment: own.environment.clone(),
+            contracts: ContractCache::new(own),
             checks,
             is_overriding,
         })

@@ -1,0 +1,473 @@
+//! The routes of a node. `tests/described.rs` compares them with the routers, and `scripts/contracts` with a running node.
+//!
+//! Generated clients name their functions after the ids and tags, so neither may change.
+
+use schemars::JsonSchema;
+use serde_json::json;
+use syncline_api::{self as types, MessageOutcome, Page};
+use syncline_base::config::Role::{Admin, Agent, Operator, Viewer};
+
+use super::builder::{ApiBuilder, JSON, describe_bytes};
+use crate::schema::refer_to;
+
+const BYTES: &str = "application/octet-stream";
+
+/// The outcome of a single event, or those of a batch of any other size.
+#[derive(JsonSchema)]
+#[schemars(untagged)]
+#[expect(dead_code, reason = "only its schema is used")]
+enum EventAnswer {
+    One(Box<MessageOutcome>),
+    Many(Page<MessageOutcome>),
+}
+
+pub(super) fn add_all(api: &mut ApiBuilder) {
+    add_messages(api);
+    add_records(api);
+    add_exceptions(api);
+    add_approvals(api);
+    add_proposals(api);
+    add_privacy(api);
+    add_reports(api);
+    add_audit(api);
+    add_systems(api);
+    add_reconciliation(api);
+    add_sync(api);
+    add_deployments(api);
+    add_nodes(api);
+}
+
+fn add_messages(api: &mut ApiBuilder) {
+    api.tag = "Messages";
+    let key = json!({
+        "type": "string",
+        "pattern": r#"^[ \t]*([!#-\[\]-~][\t !#-\[\]-~]{0,254}|"[\t !#-\[\]-~]{1,255}")$"#,
+        "description": "New for each command. A repetition within seven days gets the first answer.",
+    });
+    api.post("/v1/commands", "send_command", "Send a command to a record. If its data does not fit its type, the problem `rejected` names the place.")
+        .parameter("header", "Idempotency-Key", key, true)
+        .body_as(JSON, refer_to("schemas", "Command"))
+        .problems(&[408, 422])
+        .answer::<MessageOutcome>();
+    api.post("/v1/events", "send_events", "Send CloudEvents. The binary mode, with `ce-*` headers, works too. An event whose data does not fit its type is kept, and opens an exception.")
+        .body_as("application/cloudevents+json", refer_to("schemas", "Event"))
+        .body_as("application/cloudevents-batch+json", json!({"type": "array", "items": refer_to("schemas", "Event")}))
+        .problems(&[408, 422])
+        .answer::<EventAnswer>();
+    let file = json!({"type": "string", "maxLength": 128, "description": "The file's name or hash, on which the ids of its rows depend."});
+    api.post(
+        "/v1/batches/{source}",
+        "import_rows",
+        "Import the rows of a text file of any size. They count as sent by the caller.",
+    )
+    .parameter("query", "format", json!({"type": "string", "enum": ["csv", "ndjson"]}), true)
+    .parameter("query", "file", file, true)
+    .option("message", "The type of the rows, if the source has several.")
+    .option("delimiter", "The character between columns.")
+    .position("line", "The line of the first row in this request. The column names must still come first.")
+    .body_as(BYTES, describe_bytes())
+    .problems(&[408, 422])
+    .answer::<types::BatchReport>();
+    api.add(
+        "post",
+        "/hooks/{source}",
+        "send_webhook",
+        "Send a webhook. It is signed as its source's file says. The AsyncAPI description has the messages.",
+    )
+    .set("responses", json!({"2XX": {"description": "It is stored. The answer is what the sender expects."}}))
+    .body_as(BYTES, describe_bytes())
+    .problems(&[400, 401, 408, 415, 422, 429, 500, 503]);
+}
+
+fn add_records(api: &mut ApiBuilder) {
+    const FROM: &str = "The number of the first entry: the `next` of the previous page.";
+    api.tag = "Records";
+    api.get(
+        "/v1/search",
+        "search",
+        "Find records by any number, name or id. Send either `q` or `correlation`.",
+    )
+    .option("q", "The text to find.")
+    .option("correlation", "The id of a business transaction.")
+    .choice("items", &["records", "ids"], "With `ids`, the answer has only the ids of exact matches.")
+    .limit()
+    .reads("store")
+    .answer::<types::SearchAnswer>();
+    api.get("/v1/records", "list_records", "List and count records, the last changed first. Counts end at half a million records, with a filter by amount at the 20,000 that changed last, or after five seconds.")
+        .query::<types::RecordQuery>().reads("store").answer::<types::RecordList>();
+    api.get("/v1/entities/{kind}", "list_entities", "List the records of a process by key.")
+        .pages()
+        .reads("store")
+        .answer::<Page<types::EntitySummary>>();
+    api.get(
+        "/v1/entities/{kind}/{key}",
+        "get_entity",
+        "Read a record with its calls, timers and exceptions.",
+    )
+    .reads("strong")
+    .answer::<types::EntityInfo>();
+    api.get(
+        "/v1/entities/{kind}/{key}/overview",
+        "get_overview",
+        "Read a record with the steps of its process and its counterparts in other systems.",
+    )
+    .reads("strong")
+    .answer::<types::RecordOverview>();
+    api.get("/v1/entities/{kind}/{key}/timeline", "get_timeline", "Read a record's history.")
+        .position("from", FROM)
+        .limit()
+        .reads("store")
+        .answer::<Page<types::TimelineEntry>>();
+    api.get(
+        "/v1/entities/{kind}/{key}/records",
+        "get_journal",
+        "Read a record's raw journal entries. They are in Base64, and nothing is masked.",
+    )
+    .role(Admin)
+    .position("from", FROM)
+    .limit()
+    .reads("store")
+    .answer::<Page<String>>();
+    api.get(
+        "/v1/entities/{kind}/{key}/files/{hash}",
+        "download_file",
+        "Download a file that a field refers to.",
+    )
+    .answer_as(BYTES, describe_bytes());
+    api.get("/v1/entities/{kind}/{key}/waiting", "explain_wait", "Explain why a record waits.")
+        .answer::<types::WaitExplanation>();
+    api.post("/v1/migrations", "migrate_entity", "Move a record to another version of its process.")
+        .role(Admin)
+        .body::<types::MigrationRequest>()
+        .answer::<MessageOutcome>();
+}
+
+fn add_exceptions(api: &mut ApiBuilder) {
+    api.tag = "Exceptions";
+    api.get(
+        "/v1/exceptions",
+        "list_exceptions",
+        "List open exceptions. If a name in the filter does not exist, the problem lists those that do.",
+    )
+    .query::<types::ExceptionQuery>()
+    .reads("store")
+    .answer::<Page<types::ExceptionInfo>>();
+    api.get(
+        "/v1/inbox",
+        "get_inbox",
+        "Count open exceptions by cause. `limit` is for each cause, and at most 10 unless `cause` is given.",
+    )
+    .query::<types::ExceptionQuery>()
+    .answer::<types::Inbox>();
+    api.post(
+        "/v1/exceptions/decide",
+        "decide_exception",
+        "Take a choice of a hold. The record has the choices and `seen` under `exceptions[].form`.",
+    )
+    .body::<types::DecideRequest>()
+    .answer::<MessageOutcome>();
+    api.post("/v1/exceptions/retry", "retry_exception", "Retry, optionally with corrected fields.")
+        .body::<types::InterventionRequest>()
+        .answer::<MessageOutcome>();
+    api.post(
+        "/v1/exceptions/resolve",
+        "resolve_exception",
+        "Mark an exception as done. Send at most one of `result`, `to` and `cancel`.",
+    )
+    .body::<types::InterventionRequest>()
+    .answer::<MessageOutcome>();
+    api.post(
+        "/v1/exceptions/triage",
+        "triage_exception",
+        "Assign, snooze, tag or comment. Omitted members stay unchanged.",
+    )
+    .body::<types::TriageRequest>()
+    .answer::<MessageOutcome>();
+}
+
+fn add_approvals(api: &mut ApiBuilder) {
+    api.tag = "Approvals";
+    api.get("/v1/approvals", "list_approvals", "List the changes that wait for a second person.")
+        .pages()
+        .answer::<types::Approvals>();
+    api.get("/v1/approvals/{id}", "get_approval", "Read a proposed change, with old and new values.")
+        .answer::<types::Approval>();
+    for (verb, text) in [
+        (
+            "approve",
+            "Approve a change. Send its `hash`. The answer's `status` says whether it was carried out.",
+        ),
+        ("reject", "Reject a change. Send a `reason`."),
+        ("withdraw", "Withdraw your own change."),
+    ] {
+        api.post(&format!("/v1/approvals/{verb}"), &format!("{verb}_change"), text)
+            .role(if verb == "withdraw" { Agent } else { Operator })
+            .body::<types::ApprovalRequest>()
+            .answer::<types::Approval>();
+    }
+    api.post(
+        "/v1/may",
+        "check_permission",
+        "Check whether a person may do something, and which rule forbids it.",
+    )
+    .role(Viewer)
+    .body::<types::PermissionRequest>()
+    .answer::<types::Permission>();
+}
+
+fn add_proposals(api: &mut ApiBuilder) {
+    fn add<T: JsonSchema>(api: &mut ApiBuilder, kind: &str, what: &str) {
+        let text = format!(
+            "Propose {what}. It waits for a person. Only agents propose; higher roles act themselves."
+        );
+        api.post(&format!("/v1/proposals/{kind}"), &format!("propose_{kind}"), &text)
+            .role(Agent)
+            .body::<T>()
+            .answer::<types::Approval>();
+    }
+    api.tag = "Proposals";
+    add::<types::CorrectionProposal>(api, "correction", "to correct data and retry an exception");
+    add::<types::DecisionProposal>(api, "decision", "a choice of a hold");
+    add::<types::ResolutionProposal>(api, "resolution", "to close an exception without a retry");
+    add::<types::CommandProposal>(api, "command", "a command");
+}
+
+fn add_privacy(api: &mut ApiBuilder) {
+    api.tag = "Privacy";
+    api.get("/v1/privacy/erasures", "list_erasures", "List erasures.")
+        .role(Admin)
+        .problems(&[409])
+        .answer::<Page<types::ErasureReport>>();
+    api.post(
+        "/v1/privacy/erasures",
+        "erase_person",
+        "Preview, apply, approve or withdraw an erasure. The store must be encrypted.",
+    )
+    .role(Admin)
+    .body::<types::ErasureRequest>()
+    .answer::<types::ErasureReport>();
+    for (path, id, text) in [
+        ("/v1/privacy/receipt", "download_erasure_receipt", "Download the signed receipt of an erasure."),
+        ("/v1/privacy/export", "export_person", "Export the data about one person."),
+    ] {
+        api.post(path, id, text)
+            .role(Admin)
+            .body::<types::PersonSelection>()
+            .answer_as("application/zip", describe_bytes());
+    }
+}
+
+fn add_reports(api: &mut ApiBuilder) {
+    api.tag = "Reports";
+    api.get("/v1/board", "get_board", "Read the counts of all processes, and their error budgets.")
+        .answer::<types::Board>();
+    api.get("/v1/map/{process}", "get_map", "Read the steps of a process, with the records in each.")
+        .answer::<types::ProcessMap>();
+    api.get("/v1/figures", "get_figures", "Compare a month or a week with the one before.")
+        .query::<types::FigureQuery>()
+        .answer::<types::FigureReport>();
+    api.get("/v1/close", "get_close", "Read the close checklist of a month.")
+        .option("month", "The month, e.g. `2026-11`.")
+        .answer::<types::CloseChecklist>();
+    api.get("/v1/close/records", "list_close_records", "List the records behind a total of the close.")
+        .query::<types::CloseFigure>()
+        .answer::<types::CloseBreakdown>();
+    api.post("/v1/close/sign", "sign_off_close", "Sign off a month.")
+        .body::<types::SignOffRequest>()
+        .answer::<types::SignOff>();
+}
+
+fn add_audit(api: &mut ApiBuilder) {
+    api.tag = "Audit";
+    api.get(
+        "/v1/activity",
+        "list_activity",
+        "List what people did, the newest first. A page can be short and still have a `next`.",
+    )
+    .query::<types::ActivityQuery>()
+    .answer::<types::ActivityList>();
+    api.post(
+        "/v1/audit/export",
+        "export_evidence",
+        "Export signed evidence. Choose one of `record`, a period with `since`, and `heads`.",
+    )
+    .role(Viewer)
+    .option("record", "One record: `kind/key`.")
+    .option("since", "The start of a period.")
+    .option("until", "Its end.")
+    .option("process", "Only this process in that period.")
+    .choice("heads", &["yes"], "The newest hash of every record.")
+    .answer_as("application/zip", describe_bytes());
+    api.get("/v1/audit/key", "get_audit_key", "Read the public key that verifies evidence.")
+        .answer::<types::AuditStatus>();
+    api.post("/v1/audit/check", "check_evidence", "Compare a signed file with the store.")
+        .role(Viewer)
+        .option("heads", "With `yes`, the node's own signed heads are checked instead of the body.")
+        .body_as(BYTES, describe_bytes())
+        .answer::<types::EvidenceCheck>();
+}
+
+fn add_systems(api: &mut ApiBuilder) {
+    api.tag = "Systems";
+    api.get("/v1/sources", "list_sources", "List the sources, with the state of polled ones.")
+        .answer::<Page<types::SourceDetails>>();
+    api.get("/v1/balance", "get_balance", "Count the messages of each source by outcome.")
+        .answer::<Page<types::SourceBalance>>();
+    api.get("/v1/drift", "get_drift", "List the ways in which messages differ from their schemas.")
+        .answer::<types::DriftReport>();
+    api.get("/v1/connectors", "list_connectors", "List the connectors, with queues and budgets.")
+        .answer::<Page<types::ConnectorInfo>>();
+    api.post("/v1/connectors/{name}/pause", "pause_connector", "Pause a connector. Its calls queue.")
+        .body::<types::PauseRequest>()
+        .answer::<types::ConnectorInfo>();
+    api.post("/v1/connectors/{name}/resume", "resume_connector", "Resume a connector.")
+        .body::<types::ResumeRequest>()
+        .answer::<types::ConnectorInfo>();
+    api.post(
+        "/v1/connectors/{name}/connect",
+        "begin_sign_in",
+        "Get the address at which a person signs in to a system.",
+    )
+    .answer::<types::SignInPage>();
+    api.get("/v1/watch", "get_watch_report", "Read the report of watch mode.")
+        .limit()
+        .answer::<types::WatchReport>();
+}
+
+fn add_reconciliation(api: &mut ApiBuilder) {
+    api.tag = "Reconciliation";
+    api.get("/v1/reconciliations", "list_reconciliations", "List runs, the newest first.")
+        .limit()
+        .answer::<Page<types::Reconciliation>>();
+    api.post("/v1/reconciliations", "start_reconciliation", "Start runs. The answer has their ids.")
+        .body::<types::ReconcileRequest>()
+        .answer::<Page<String>>();
+    api.get(
+        "/v1/reconciliations/{run}",
+        "get_reconciliation",
+        "Read one run. `run` is its id without `reconcile/`.",
+    )
+    .answer::<types::Reconciliation>();
+    api.get(
+        "/v1/reconciliations/differences",
+        "list_differences",
+        "List the unresolved differences of each newest comparison.",
+    )
+    .answer::<Page<types::ComparedSystem>>();
+    api.post("/v1/reconciliations/take", "take_side", "Resolve differences in favour of one side.")
+        .body::<types::TakeSideRequest>()
+        .answer::<types::TakeSideOutcome>();
+}
+
+fn add_sync(api: &mut ApiBuilder) {
+    api.tag = "Sync";
+    api.get("/v1/sync", "list_syncs", "List the first syncs.").answer::<Page<types::FirstSync>>();
+    api.get("/v1/sync/{process}", "get_sync", "Read the plan and progress of a first sync.")
+        .answer::<types::FirstSync>();
+    api.post("/v1/sync/{process}", "begin_sync_step", "Plan or start a first sync, or compare ids.")
+        .body::<types::SyncStep>()
+        .answer::<types::FirstSync>();
+    api.get("/v1/sync/{process}/review", "list_sync_review", "List the rows of a plan that need review.")
+        .problems(&[409])
+        .answer::<Page<types::SyncRow>>();
+    api.get("/v1/sync/{process}/rows", "list_sync_rows", "List all rows of a plan.")
+        .problems(&[409])
+        .answer::<Page<types::SyncRow>>();
+    api.post("/v1/sync/{process}/decide", "decide_sync_rows", "Decide rows of a plan.")
+        .body::<types::SyncDecisions>()
+        .answer::<types::FirstSync>();
+    api.post(
+        "/v1/sync/{process}/undo",
+        "undo_changes",
+        "List or restore overwritten values. Each request covers 200 records.",
+    )
+    .body::<types::UndoRequest>()
+    .answer::<Page<types::UndoneValue>>();
+}
+
+fn add_deployments(api: &mut ApiBuilder) {
+    api.tag = "Deployments";
+    api.get("/v1/integration", "get_integration", "Read which integration the nodes run.")
+        .answer::<types::RunningIntegration>();
+    api.get("/v1/integration/files", "get_integration_files", "Read the files of the integration.")
+        .role(Admin)
+        .answer::<types::PackedFiles>();
+    api.post(
+        "/v1/integration",
+        "apply_integration",
+        "Apply an integration to all nodes. The answer is 409 if the policy makes it wait.",
+    )
+    .role(Admin)
+    .body::<types::DeployRequest>()
+    .answer::<types::RunningIntegration>();
+    api.post(
+        "/v1/deployments",
+        "submit_deployment",
+        "Apply or propose an integration under the policy. Repeat the request while `status` is `checking`.",
+    )
+    .role(Admin)
+    .body::<types::DeployRequest>()
+    .answer::<types::DeploymentReview>();
+    api.post(
+        "/v1/deployments/check",
+        "check_deployment",
+        "Check an integration, and change nothing. Repeat the request while `status` is `checking`.",
+    )
+    .role(Admin)
+    .body::<types::DeployRequest>()
+    .answer::<types::DeploymentReview>();
+    api.get("/v1/deployments", "list_deployments", "List proposed deployments.")
+        .problems(&[409])
+        .answer::<Page<types::DeploymentReview>>();
+    api.get("/v1/deployments/{id}", "get_deployment", "Read a deployment with its business effect.")
+        .problems(&[409])
+        .answer::<types::DeploymentReview>();
+    for (verb, text) in [
+        ("approve", "Approve a deployment. It needs no `hash`."),
+        ("reject", "Reject a deployment. Send a `reason`."),
+        ("withdraw", "Withdraw a deployment."),
+    ] {
+        api.post(&format!("/v1/deployments/{verb}"), &format!("{verb}_deployment"), text)
+            .body::<types::ApprovalRequest>()
+            .answer::<types::DeploymentReview>();
+    }
+}
+
+fn add_nodes(api: &mut ApiBuilder) {
+    api.tag = "Nodes";
+    let (text, object) = (json!({"type": "string"}), json!({"type": "object"}));
+    api.add("get", "/healthz", "check_health", "Check that the node is alive.")
+        .answer_as("text/plain", text.clone());
+    api.add("get", "/readyz", "check_ready", "Check that the node can acknowledge messages.")
+        .problems(&[503])
+        .answer_as("text/plain", text.clone());
+    api.get("/metrics", "get_metrics", "Read the metrics for Prometheus.")
+        .answer_as("text/plain", text.clone())
+        .answer_as("application/openmetrics-text", text);
+    api.get("/v1/openapi.json", "get_openapi", "Read this description.").answer_as(JSON, object.clone());
+    api.get("/v1/asyncapi.json", "get_asyncapi", "Read the description of sources and streams.")
+        .answer_as(JSON, object);
+    api.get("/v1/cluster", "get_cluster", "List the nodes, their shards and the overrides.")
+        .answer::<types::ClusterInfo>();
+    api.post("/v1/cluster/orders", "set_override", "Drain a node, move a shard, or pause rebalancing.")
+        .role(Admin)
+        .body::<types::OverrideRequest>()
+        .answer::<types::ClusterInfo>();
+    api.post("/v1/cluster/accept", "accept_data_loss", "Accept that a suspect shard has lost data.")
+        .role(Admin)
+        .body::<types::AcceptLossRequest>()
+        .answer::<types::ClusterInfo>();
+    api.get("/v1/store", "get_store", "Read the store's damage, and whether old data is deleted.")
+        .answer::<types::StoreInfo>();
+    api.post("/v1/store/restore", "confirm_restore", "End the checks that follow a restore.")
+        .role(Admin)
+        .body::<types::RestoreConfirmation>()
+        .answer::<types::StoreInfo>();
+    api.post("/v1/store/clock", "confirm_clock", "Confirm the date, so that old data is deleted again.")
+        .role(Admin)
+        .body::<types::ClockConfirmation>()
+        .answer::<types::StoreInfo>();
+    api.post("/v1/store/backup", "download_backup", "Download a consistent copy of the store.")
+        .role(Admin)
+        .answer_as(BYTES, describe_bytes());
+}
