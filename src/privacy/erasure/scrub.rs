@@ -12,6 +12,9 @@ use super::walk::DataPart;
 /// The names under which built-in processes keep who has acted. The audit trail stays, even if that is the person.
 const ACTORS: [&str; 3] = ["by", "decided_by", "person"];
 
+/// The names under which built-in processes keep the content of one message.
+const CONTENTS: [&str; 3] = ["content", "data", "record"];
+
 /// Whole numbers from here on may be telephone or account numbers.
 const LONG_NUMBER: u64 = 1_000_000;
 
@@ -44,9 +47,7 @@ impl Scrubber<'_> {
                 }
             }
             (Self::Mentions(person), DataPart::Field(path, value)) => {
-                if !ACTORS.contains(&path) {
-                    *value = remove_mentions(person, value, false);
-                }
+                *value = clean_member(person, path, value, false);
             }
             (Self::Mentions(person), DataPart::Data(value)) => *value = remove_mentions(person, value, false),
             (Self::Own { person, rules, .. }, DataPart::Field(path, value)) => {
@@ -127,10 +128,12 @@ fn remove_mentions(person: &PersonValues, value: &Value, is_near: bool) -> Value
             let mut texts =
                 entries.iter().filter(|(name, _)| !is_actor(name)).filter_map(|(_, inner)| inner.as_text());
             let is_near = is_near || texts.any(|text| person.is_named_in(text));
-            Value::map(entries.iter().filter(|(name, _)| !person.is_named_in(name)).map(|(name, inner)| {
-                let stays = is_actor(name) && inner.as_text().is_some();
-                (name.clone(), if stays { inner.clone() } else { remove_mentions(person, inner, is_near) })
-            }))
+            Value::map(
+                entries
+                    .iter()
+                    .filter(|(name, _)| !person.is_named_in(name))
+                    .map(|(name, inner)| (name.clone(), clean_member(person, name, inner, is_near))),
+            )
         }
         Value::List(items) => Value::list(items.iter().map(|item| remove_mentions(person, item, is_near))),
         Value::Text(text) if person.is_named_in(text) => {
@@ -141,5 +144,18 @@ fn remove_mentions(person: &PersonValues, value: &Value, is_near: bool) -> Value
         }
         Value::Text(text) if is_near && person.has_part(text) => Value::from(ERASED),
         other => other.clone(),
+    }
+}
+
+/// Cleans a member of a map. A message about the person goes whole: it may have values that no field ever got.
+fn clean_member(person: &PersonValues, name: &str, value: &Value, is_near: bool) -> Value {
+    if ACTORS.contains(&name) && value.as_text().is_some() {
+        return value.clone();
+    }
+    let clean = remove_mentions(person, value, is_near);
+    if clean != *value && CONTENTS.contains(&name) {
+        erase_leaves(person, "", value, &|_, _| true)
+    } else {
+        clean
     }
 }

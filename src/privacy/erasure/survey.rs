@@ -10,6 +10,7 @@ use syncline_actors::outbox::QUARANTINE;
 use syncline_actors::process::personal::{PersonalRules, is_erased};
 use syncline_actors::process::{BUILTIN, Process};
 use syncline_actors::record::Record;
+use syncline_actors::time::Timestamp;
 use syncline_api::{PersonItem, PersonItemFate};
 use syncline_journal::{Error, OperationsStore as _, OutboxStore as _};
 
@@ -60,6 +61,22 @@ pub fn list_files(record: &mut Record) -> Vec<BlobRef> {
     })
     .walk_record(record);
     files
+}
+
+/// Adds the identifying values in a part. An entity that `is_closed` has them only in the messages that came after its erasure.
+fn collect_values(rules: &PersonalRules, is_closed: bool, part: DataPart<'_>, values: &mut PersonValues) {
+    let (path, value) = match part {
+        DataPart::Field(path, value) => (path, value),
+        DataPart::Data(value) if is_closed => ("", value),
+        _ => return,
+    };
+    visit_leaves(path, value, &mut |path, leaf| {
+        if rules.is_identifying(path)
+            || (is_closed && rules.is_identifying(path.trim_start_matches("record.")))
+        {
+            values.add(path, leaf);
+        }
+    });
 }
 
 fn to_hashes(files: Vec<BlobRef>) -> impl Iterator<Item = String> {
@@ -165,6 +182,14 @@ impl Eraser {
         })
     }
 
+    /// Returns the end of an entity's legal retention, if that is still to come.
+    fn find_retention(&self, entity: &EntityId, state: &State) -> Option<Timestamp> {
+        self.find_rules(entity.kind())?
+            .1
+            .find_end_of_retention(state)
+            .filter(|until| *until > self.clock.now())
+    }
+
     async fn survey_own(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
         let mut state = self.store.load_history(entity).await?.state;
         if state.seq == 0 || survey.items.contains_key(entity) {
@@ -172,13 +197,11 @@ impl Eraser {
         }
         let rules = self.find_rules(entity.kind()).map(|(_, rules)| rules);
         let mut files = BlobRef::find_all(&state.fields);
+        let is_closed = is_erased(&state);
         let mut walker = PartWalker::new(|part| {
-            let (DataPart::Field(path, value), Some(rules)) = (part, rules) else { return };
-            visit_leaves(path, value, &mut |path, leaf| {
-                if rules.is_identifying(path) {
-                    survey.values.add(path, leaf);
-                }
-            });
+            if let Some(rules) = rules {
+                collect_values(rules, is_closed, part, &mut survey.values);
+            }
         });
         walker.walk_state(&mut state);
         let visited = self.store.visit_records(entity, 1, |record| {
@@ -189,12 +212,9 @@ impl Eraser {
         });
         visited.await?;
         survey.own.push(entity.clone());
-        let until = rules
-            .and_then(|rules| rules.find_end_of_retention(&state))
-            .filter(|until| *until > self.clock.now());
         if let Some(obstacle) = self.find_obstacle(entity, &state).await? {
             survey.add(entity, PersonItemFate::Open, &obstacle);
-        } else if let Some(until) = until {
+        } else if let Some(until) = self.find_retention(entity, &state) {
             let day = format!("{:.10}", until.to_string());
             survey
                 .add(entity, PersonItemFate::Retained, &format!("readable until {day}, then erased"))
@@ -213,6 +233,7 @@ impl Eraser {
         let mut walker = PartWalker::new(|part| Scrubber::Mentions(&survey.values).scrub(part));
         let (mut clean, mut files) = (state.clone(), Vec::new());
         walker.walk_state(&mut clean);
+        let is_retained = self.find_retention(entity, &state).is_some();
         let mut is_in_data = clean != state;
         let mut is_named = is_in_data || self.store.get_keys(entity).mark.is_unfinished;
         let visited = self.store.visit_records(entity, 1, |record| {
@@ -222,14 +243,14 @@ impl Eraser {
             is_named |= clean != record;
             clean.envelope.evidence.clone_from(&record.envelope.evidence);
             is_in_data |= clean != record;
-            if entity.kind() == QUARANTINE {
+            if is_retained || entity.kind() == QUARANTINE {
                 files.extend(list_files(&mut record));
             }
             Ok(())
         });
         visited.await?;
         if !holds_copies(entity) {
-            survey.needed_files.extend(to_hashes(BlobRef::find_all(&state.fields)));
+            survey.needed_files.extend(to_hashes(BlobRef::find_all(&state.fields)).chain(to_hashes(files)));
         } else if state.ending.is_none() {
             survey.needed_files.extend(to_hashes(files));
         } else if is_named {
@@ -242,6 +263,9 @@ impl Eraser {
             (true, true) => (PersonItemFate::Cleaned, "copies of the person's data"),
             (true, false) if is_in_data => {
                 (PersonItemFate::Stays, "it has values of the person, but is not linked to them")
+            }
+            (true, false) if is_retained => {
+                (PersonItemFate::Stays, "a raw request names the person, and must be kept")
             }
             (true, false) => (PersonItemFate::Cleaned, "raw requests that also name the person"),
             (false, _) if survey.values.is_named_in(entity.key()) => {
