@@ -20,5 +20,6 @@ mod load_node;
 mod node;
 mod package;
 mod partition;
+mod privacy;
 mod sign_in;
 mod sign_on;

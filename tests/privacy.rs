@@ -1,0 +1,30 @@
+//! Runs the tests of `tests/privacy`, which erase people from real nodes and then search all their files.
+
+use std::process::Command;
+
+fn run(test: &str) {
+    let mut python = Command::new("python3");
+    python.args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/privacy/test_erasure.py"), test]);
+    let output = python.env("SYNCLINE", env!("CARGO_BIN_EXE_syncline")).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
+fn no_key_opens_an_erased_person_in_store_archive_or_backups() {
+    run("Erasure.test_no_file_has_the_person");
+}
+
+#[test]
+fn an_erasure_heeds_a_second_person_and_the_retention_and_needs_the_right_keys() {
+    run("Erasure.test_people_retention_and_keys");
+}
+
+#[test]
+fn an_erasure_that_is_killed_continues() {
+    run("Erasure.test_kills");
+}
+
+#[test]
+fn a_store_is_sealed_moved_to_a_cluster_and_erased_there() {
+    run("Erasure.test_sealing_and_cluster");
+}

@@ -1,0 +1,153 @@
+"""A company on loopback: nodes, Redis, and a CRM that is played."""
+
+import base64
+import http.server
+import json
+import os
+import secrets
+import socket
+import subprocess
+import tempfile
+import threading
+import time
+import unittest
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+PROGRAM = Path(os.environ.get("SYNCLINE", HERE / "../../target/debug/syncline")).resolve()
+ROLES = {"ada": "admin", "ada-laptop": "admin", "ben": "admin", "otto": "operator"}
+OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+Json = dict[str, Any]
+
+
+def find_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+def wait_until(condition: Callable[[], object], pause: float = 0.05) -> None:
+    end = time.monotonic() + 60
+    while True:
+        try:
+            if condition():
+                return
+        except OSError:
+            pass
+        assert time.monotonic() < end, "waited for a minute"
+        time.sleep(pause)
+
+
+class Crm(http.server.ThreadingHTTPServer):
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.records: dict[str, Json] = {}
+        self.changes: list[Json] = []
+        self.booked: list[Json] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request: object, client_address: object) -> None:
+        """A killed node leaves broken connections."""
+
+    def answer(self, path: str, body: Json) -> Json:
+        if path == "/changes":
+            page = self.changes[body["cursor"] :]
+            return {"records": page, "next": body["cursor"] + len(page)}
+        if path == "/book":
+            self.booked.append(body)
+            return body
+        if path == "/write":
+            body["id"] = "crm-" + body["key"]
+            self.records[body["id"]] = body
+        if path == "/delete":
+            self.records.pop(body["id"], None)
+        return {"record": self.records.get(body["id"])}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    server: Crm
+
+    def do_POST(self) -> None:
+        answer = self.server.answer(self.path, json.loads(self.rfile.read(int(self.headers["content-length"]))))
+        self.send_response(200)
+        self.send_header("content-type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps(answer).encode())
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Logs nothing."""
+
+
+class Company(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder, self.crm = Path(self.enterContext(tempfile.TemporaryDirectory())), Crm()
+        self.addCleanup(self.crm.server_close)
+        self.addCleanup(self.crm.shutdown)
+        names = ["KEY", "NEW_KEY", "SHOP_SECRET", "GOSSIP"]
+        self.env = {name: base64.b64encode(os.urandom(32)).decode() for name in names}
+        self.env |= {"CRM_URL": f"http://127.0.0.1:{self.crm.server_port}", "PATH": os.environ["PATH"]}
+        self.tokens = {name: secrets.token_hex(16) for name in ROLES}
+        self.env |= {name.replace("-", "_"): token for name, token in self.tokens.items()}
+        self.ports = {name: (find_port(), find_port()) for name in "ab"}
+        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.settings: Json = {"privacy.key": "env:KEY", "privacy.keys_dir": str(self.folder / "keys")}
+
+    def spawn(self, log: str, *command: str | Path) -> subprocess.Popen[bytes]:
+        with (self.folder / f"{log}.log").open("a") as output:
+            process = subprocess.Popen(command, cwd=self.folder, env=self.env, stdout=output, stderr=output)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def start_redis(self) -> None:
+        port = find_port()
+        durable = "--appendonly yes --appendfsync always --rdbcompression no"
+        self.spawn("redis", *f"redis-server --bind 127.0.0.1 --port {port} {durable}".split())
+        wait_until(lambda: "Ready to accept" in (self.folder / "redis.log").read_text())
+        self.settings["journal.redis.urls"] = [f"redis://127.0.0.1:{port}"]
+
+    def write_settings(self, name: str = "a") -> str:
+        own: Json = {"node.name": name, "node.data_dir": name, "node.config_dir": str(HERE / "config")}
+        own["http.listen"] = f"127.0.0.1:{self.ports[name][0]}"
+        if self.settings.get("journal.store") == "redis":
+            own["cluster.listen"] = f"127.0.0.1:{self.ports[name][1]}"
+            own["cluster.seeds"] = [f"127.0.0.1:{port}" for _, port in self.ports.values()]
+            own |= {"cluster.keys": "env:GOSSIP", "cluster.linger": "100ms", "cluster.placement.moves_max": 128}
+            own |= {"cluster.placement.settle": "300ms", "cluster.placement.warm_up_step": "200ms"}
+        lines = [f"{key} = {json.dumps(value)}" for key, value in (own | self.settings).items() if value is not None]
+        for who, role in ROLES.items():
+            lines.append(f'[[auth.tokens]]\nname = "{who}"\nrole = "{role}"\ntoken = "env:{who.replace("-", "_")}"')
+        (self.folder / f"{name}.toml").write_text("\n".join(lines))
+        return f"--config={name}.toml"
+
+    def start(self, name: str = "a") -> None:
+        node = self.nodes[name] = self.spawn(name, PROGRAM, "run", self.write_settings(name))
+        wait_until(lambda: node.poll() is not None or self.request("/readyz", node=name) is not None)
+        assert node.poll() is None, (self.folder / f"{name}.log").read_text()
+
+    def stop(self) -> None:
+        while self.nodes:
+            name, node = self.nodes.popitem()
+            node.terminate()
+            node.wait()
+            assert "panicked" not in (log := (self.folder / f"{name}.log").read_text()), log
+
+    def request(self, path: str, body: Json | None = None, node: str = "a") -> bytes:
+        token = self.env["SHOP_SECRET"] if path.startswith("/hooks") else self.tokens["ada"]
+        headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
+        headers["idempotency-key"] = secrets.token_hex(8)
+        data = None if body is None else json.dumps(body).encode()
+        with OPENER.open(urllib.request.Request(f"http://127.0.0.1:{self.ports[node][0]}{path}", data, headers)) as answer:
+            return bytes(answer.read())
+
+    def ask(self, path: str, body: Json | None = None, node: str = "a") -> Any:
+        return json.loads(self.request(f"/v1/{path}", body, node))
+
+    def cli(self, words: str, *more: str, who: str = "ada", code: int = 0) -> str:
+        env = self.env | {"SYNCLINE_NODE": f"http://127.0.0.1:{self.ports['a'][0]}", "SYNCLINE_TOKEN": self.tokens[who]}
+        command = [str(PROGRAM), *words.split(), *more]
+        done = subprocess.run(command, cwd=self.folder, env=env, capture_output=True, text=True, timeout=90)
+        assert done.returncode == code, f"{words}: {done.returncode}\n{done.stdout}{done.stderr}"
+        return done.stdout + (done.stderr if code else "")

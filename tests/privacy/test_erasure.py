@@ -1,0 +1,248 @@
+"""Erases people from real nodes. `SYNCLINE` names the program."""
+
+import base64
+import json
+import shutil
+import unittest
+import zipfile
+
+from company import PROGRAM, Company, Json, wait_until
+from forensics import Keys, read_all
+
+ERIKA: Json = {
+    "name": "Erika Zwölfgrün",
+    "email": "ezw@quokka.example",
+    "address": {"street": "Lerchenstieg 7", "city": "Bad Ems"},
+}
+MAX: Json = {"name": "Max Neighbour", "email": "max@wombat.example", "address": {"street": "Amselgasse 9", "city": "Bad Ems"}}
+TRACES = [b"erika zw", b"quokka", b"lerchenstieg", b"scan of 1", b"her dog bites"]
+
+
+class Erasure(Company):
+    def send(self, kind: str, people: dict[str, Json], again: str = "") -> None:
+        events = [{"id": f"{kind} {one['email']}{again}", "type": kind, "key": key, **one} for key, one in people.items()]
+        self.request("/hooks/shop", {"events": events})
+
+    def show(self, entity: str, node: str = "a") -> Json:
+        return dict(self.ask(f"entities/{entity}", node=node))
+
+    def find(self, text: str, node: str = "a") -> list[str]:
+        return sorted(one["id"] for one in self.ask(f"search?q={text}", node=node)["items"])
+
+    def list_exceptions(self, kind: str) -> list[Json]:
+        return list(self.ask(f"exceptions?kind={kind}")["items"])
+
+    def begin_business(self) -> None:
+        """Two customers share their requests and a polled page. Each has a file, and an order that is held."""
+        both = {"1": ERIKA, "2": MAX}
+        self.send(
+            "customer",
+            {key: one | {"passport": base64.b64encode(f"scan of {key}".encode()).decode()} for key, one in both.items()},
+        )
+        self.send("order", both)
+        self.send("unknown", {"1": ERIKA | {"note": "Her dog bites"}})
+        self.ask("exceptions/triage", {"id": self.list_exceptions("order")[0]["id"], "comment": "Her dog bites"})
+        wait_until(lambda: len(self.crm.records) == 2)
+        self.crm.changes += self.crm.records.values()
+        wait_until(lambda: all(b"record.seen" in self.request(f"/v1/entities/customer/{key}/timeline") for key in both))
+
+    def ship(self) -> None:
+        for held in self.list_exceptions("order"):
+            self.ask("commands", {"entity": held["entity"], "command": "order.ship"})
+        self.ask("commands", {"entity": self.list_exceptions("quarantine")[0]["entity"], "command": "discard"})
+
+    def wait_for_rest(self) -> None:
+        records = ["order/1", "order/2", "customer/1", "xref/crm:customer:crm-1"]
+        wait_until(lambda: not any(self.show(one)["pending"] for one in records))
+
+    def erase(self, words: str = "--apply", who: str = "ada", code: int = 0) -> Json:
+        return dict(json.loads(self.cli(f"erase customer/1 --json {words} --reason", "Erika Zwölfgrün asks", who=who, code=code)))
+
+    def search_files(self, path: str = ".", key: str = "KEY") -> list[bytes]:
+        """Returns the traces of Erika. Max must be found, or the search would prove nothing."""
+        found = read_all(self.folder / path, Keys(self.folder / "keys", self.env[key]))
+        for other in (b"amselgasse", b"index:max neighbour"):
+            assert other in found, f"{path} lacks {other!r}"
+        return [trace for trace in TRACES if trace in found]
+
+    def check_erased(self, node: str = "a") -> None:
+        self.assertEqual(self.show("customer/1", node)["fields"]["name"], "[erased]")
+        erased = {"street": "[erased]", "city": "[erased]"}
+        self.assertEqual(
+            self.show("order/1", node)["fields"], {"customer": "1", "label": "[erased]", "ship_to": erased, "total": 19.9}
+        )
+        self.assertEqual(self.show("order/2", node)["fields"]["ship_to"], MAX["address"])
+        self.assertEqual((self.find("erik", node), self.find("neighb", node)), ([], ["customer/2", "order/2"]))
+        self.assertNotIn(b"Erika", self.request("/v1/entities/order/1/timeline", node=node))
+
+    def test_no_file_has_the_person(self) -> None:
+        (self.folder / "archive").mkdir()
+        self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "0s", "archive.every": "1s"}
+        self.start()
+        self.begin_business()
+        waiting = self.erase("--apply --pass-on", code=1)
+        self.assertEqual([one["record"].split("/")[0] for one in waiting["items"]], ["order", "quarantine"])
+        self.assertEqual((len(self.list_exceptions("upkeep")), self.find("erik")), (1, ["customer/1", "order/1"]))
+        self.cli("store backup held.redb")
+        self.cli("connectors pause crm --reason test")
+        self.ship()
+        self.cli("store backup calling.redb")
+        self.cli("connectors resume crm --reason test")
+        self.wait_for_rest()
+        wait_until(lambda: b'{process="order",outcome="archived"} 2' in self.request("/metrics"))
+        self.cli("audit export --heads --to heads.zip")
+        self.assertEqual(self.search_files("held.redb"), TRACES)
+        self.assertEqual(self.search_files("archive"), TRACES)
+
+        report = self.erase()
+        self.assertEqual((report["status"], report["systems"], list(self.crm.records)), ("done", {"crm": False}, ["crm-2"]))
+        self.check_erased()
+        self.assertEqual(self.list_exceptions("upkeep"), [])
+        self.cli("audit check heads.zip")
+        self.cli("audit export order/1 --to order.zip")
+        self.send("order", {"1": ERIKA})
+        self.assertEqual(self.list_exceptions("order"), [], "a duplicate stays one")
+        self.send("customer", {"1": ERIKA, "2": MAX}, again="later")
+        self.assertIn("after this record was erased", self.list_exceptions("customer")[0]["summary"])
+        self.erase()
+        self.check_erased()
+        self.stop()
+        self.cli("store verify a")
+        self.assertEqual(self.search_files(), [])
+        assert b"amselgasse" not in read_all(self.folder, None), "nothing is readable without keys"
+
+        self.crm.booked.clear()
+        self.cli("store restore calling.redb", self.write_settings())
+        self.start()
+        self.cli("connectors resume crm --reason test")
+        self.wait_for_rest()
+        self.check_erased()
+        self.assertEqual([one["label"] for one in self.crm.booked], ["For Max Neighbour"])
+        self.stop()
+        self.cli("store salvage held.redb --to salvaged.redb --reason test")
+        self.cli("store restore salvaged.redb", self.write_settings())
+        self.start()
+        self.check_erased()
+        summaries = [one["summary"] for one in self.list_exceptions("order")]
+        self.assertEqual(summaries, ["[erased]", "Pack the parcel. For Max Neighbour"])
+
+    def test_people_retention_and_keys(self) -> None:
+        self.settings["privacy.second_person"] = True
+        self.start()
+        self.begin_business()
+        self.ship()
+        for key in "12":
+            data = {"order": f"order/{key}", "name": ERIKA["name"]}
+            self.ask("commands", {"entity": f"invoice/{key}", "command": "invoice.issue", "data": data})
+        self.wait_for_rest()
+        self.cli("person export customer/1 --to person.zip")
+        with zipfile.ZipFile(self.folder / "person.zip") as export:
+            records = export.read("records.json")
+            self.assertEqual([one["record"] for one in json.loads(records)], ["customer/1", "order/1", "invoice/1"])
+            content = b"".join(map(export.read, export.namelist())).lower()
+        assert all(trace in content for trace in TRACES) and b"Neighbour" not in records
+        shutil.copytree(self.folder / "keys", self.folder / "stale")
+
+        self.cli("erase customer/1", who="otto", code=3)
+        self.cli("erase customer/9 --apply --reason typo", code=1)
+        for step, status in (
+            ("--apply", "proposed"),
+            ("--withdraw", "withdrawn"),
+            ("--apply", "proposed"),
+            ("--apply", "proposed"),
+        ):
+            self.assertEqual(self.erase(step)["status"], status)
+        self.assertIn("another admin", self.cli("erase customer/1 --approve --reason ok", who="ada-laptop", code=3))
+        self.assertEqual(self.show("customer/1")["fields"]["name"], ERIKA["name"])
+        report = self.erase("--approve", who="ben")
+        fates = {one["record"]: one["fate"] for one in report["items"]}
+        self.assertEqual((report["status"], fates["invoice/1"], fates["invoice/2"]), ("retained", "retained", "stays"))
+        self.assertEqual(self.show("invoice/1")["fields"]["name"], ERIKA["name"])
+        self.assertEqual(self.crm.records["crm-1"]["name"], ERIKA["name"])
+        self.cli("person receipt customer/1 --to receipt.zip")
+        (self.folder / "audit.pem").write_text(self.cli("audit key"))
+        self.cli("audit verify receipt.zip --key audit.pem")
+        self.stop()
+
+        right = self.settings
+        for key, value, words in (
+            ("privacy.key", None, "the store is encrypted"),
+            ("privacy.key", "env:NEW_KEY", "is its key"),
+            ("privacy.keys_dir", "lost", "restore that folder"),
+            ("privacy.keys_dir", "stale", "older than the store"),
+        ):
+            self.settings = right | {key: value}
+            self.assertIn(words, self.cli("run", self.write_settings(), code=2))
+        for others in (["env:KEY"], []):
+            self.settings = right | {"privacy.key": "env:NEW_KEY", "privacy.other_keys": others}
+            self.start()
+            self.check_erased()
+            self.stop()
+        self.assertEqual(self.search_files(key="NEW_KEY"), [b"erika zw"], "the invoices have only the name")
+
+    def test_kills(self) -> None:
+        """Kills the node as soon as it has written the remains of one more record, until the erasure is done."""
+        self.start()
+        self.begin_business()
+        self.ship()
+        self.wait_for_rest()
+        total = len(json.loads(self.cli("erase customer/1 --json"))["items"])
+        self.env |= {"SYNCLINE_NODE": f"http://127.0.0.1:{self.ports['a'][0]}", "SYNCLINE_TOKEN": self.tokens["ada"]}
+        self.spawn("erase", PROGRAM, "erase", "customer/1", "--apply", "--reason=asked")
+        kills = reached = 0
+
+        def count_remains() -> int:
+            return len({file.name[:20] for file in self.folder.glob("keys/remains/*") if kills % 2 or not file.suffix})
+
+        def has_advanced() -> bool:
+            return count_remains() > reached
+
+        while reached < total:
+            wait_until(has_advanced, pause=0.001)
+            self.nodes["a"].kill()
+            self.nodes["a"].wait()
+            kills, reached = kills + 1, count_remains()
+            self.nodes["a"] = self.spawn("a", PROGRAM, "run", self.write_settings())
+        wait_until(lambda: self.ask("privacy/erasures")["items"][0]["status"] == "done")
+        self.assertEqual(len(self.ask("privacy/erasures")["items"][0]["items"]), total)
+        self.check_erased()
+        self.stop()
+        self.cli("store verify a")
+        self.assertEqual(self.search_files(), [], f"after {kills} kills")
+
+    def test_sealing_and_cluster(self) -> None:
+        self.settings["privacy.key"] = None
+        self.start()
+        self.begin_business()
+        self.cli("connectors pause crm --reason test")
+        self.ask("commands", {"entity": "order/2", "command": "order.ship"})
+        self.cli("audit export --heads --to heads.zip")
+        self.assertIn("not encrypted", self.cli("erase customer/1", code=1))
+        self.stop()
+        self.settings["privacy.key"] = "env:KEY"
+        self.assertIn("syncline store seal", self.cli("run", self.write_settings(), code=2))
+        shutil.rmtree(self.folder / json.loads(self.cli("store seal --json", self.write_settings()))["set_aside"])
+        self.start_redis()
+        self.cli("store move --to redis", self.write_settings())
+        self.settings["journal.store"] = "redis"
+        for name in "ab":
+            self.start(name)
+        wait_until(lambda: [one["shards"] > 100 for one in self.ask("cluster")["nodes"]] == [True, True])
+        self.cli("connectors resume crm --reason test")
+        self.ship()
+        self.wait_for_rest()
+        before = self.show("order/1")["seq"]
+        self.send("order", {"1": ERIKA})
+        self.assertEqual((self.show("order/1")["seq"], self.find("erik", "b")), (before, ["customer/1", "order/1"]))
+        self.assertEqual(self.search_files("appendonlydir"), TRACES)
+        self.erase()
+        for name in "ab":
+            self.check_erased(name)
+        self.cli("audit check heads.zip")
+        self.cli("store backup after.redb")
+        self.stop()
+        self.assertEqual(self.search_files(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
