@@ -29,6 +29,7 @@ pub(super) fn to_deliver_error(entity: &EntityId, error: &journal::Error) -> Del
         journal::Error::Corrupt(problem) => to_broken_error(entity, problem),
         journal::Error::Conflict { .. }
         | journal::Error::Suspect { .. }
+        | journal::Error::Archived { .. }
         | journal::Error::Unavailable(_)
         | journal::Error::Open(_) => DeliverError::Unavailable(error.to_string()),
     }

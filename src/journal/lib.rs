@@ -20,6 +20,7 @@ use syncline_model::record::Hash;
 use syncline_model::time::Timestamp;
 use tokio::sync::mpsc;
 
+pub mod archive;
 mod history;
 mod index;
 mod keys;
@@ -71,6 +72,16 @@ pub enum Error {
         shard: ShardId,
         /// Description of the loss.
         why: String,
+    },
+    /// The entity is in the archive. Nothing was written. A journal that is opened with its archive reads it there.
+    #[error(
+        "{entity} is in the archive, which is not open here: ask a node that has the settings of `[archive]`"
+    )]
+    Archived {
+        /// The entity.
+        entity: EntityId,
+        /// The place of its data.
+        place: Box<archive::BlockPlace>,
     },
     /// The store did not answer, or could not write. Whether anything was written is unknown: stop the actor and replay.
     #[error("journal unavailable: {0}")]

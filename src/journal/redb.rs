@@ -32,6 +32,7 @@ use crate::index::encode_list;
 use crate::rules::{check_note, too_many_notes_error};
 
 mod apply;
+mod archive;
 mod backup;
 mod check;
 mod control;
@@ -154,6 +155,7 @@ impl From<Error> for TransactionFailure {
             refusal @ (Error::Fenced { .. }
             | Error::Conflict { .. }
             | Error::Suspect { .. }
+            | Error::Archived { .. }
             | Error::Open(_)) => Self::Refused(refusal),
         }
     }
@@ -273,6 +275,22 @@ impl Redb {
         let shared = self.shared.clone();
         let read = self.readers.run(move || shared.read(work)).await;
         self.finish_read(read.map_err(|_dropped| store_closed_error())?)
+    }
+
+    async fn compact_from(
+        &self,
+        mut cursor: apply::CompactionCursor,
+        now: Timestamp,
+        ended_before: Timestamp,
+    ) -> Result<CompactionCounts, Error> {
+        loop {
+            cursor =
+                self.write(1 << 20, move |tables| apply::compact(tables, now, ended_before, cursor)).await?;
+            if cursor.is_done() {
+                return Ok(cursor.compacted);
+            }
+            tokio::time::sleep(COMPACTION_PAUSE).await;
+        }
     }
 
     /// Converts the outcome of a read, and has the store reopened if its file failed.
@@ -539,15 +557,7 @@ impl OperationsStore for Redb {
     }
 
     async fn compact(&self, now: Timestamp, ended_before: Timestamp) -> Result<CompactionCounts, Error> {
-        let mut cursor = apply::CompactionCursor::start();
-        loop {
-            cursor =
-                self.write(1 << 20, move |tables| apply::compact(tables, now, ended_before, cursor)).await?;
-            if cursor.is_done() {
-                return Ok(cursor.compacted);
-            }
-            tokio::time::sleep(COMPACTION_PAUSE).await;
-        }
+        self.compact_from(apply::CompactionCursor::start(), now, ended_before).await
     }
 
     async fn close(&self) -> Result<(), Error> {

@@ -36,6 +36,7 @@ use super::{
 use crate::index::encode_list;
 use crate::rules::{check_note, definition_changed_error, too_many_notes_error};
 
+mod archive;
 mod export;
 mod functions;
 mod import;
@@ -241,7 +242,7 @@ impl Redis {
     /// Reads the store's properties, or initialises a new store.
     async fn read_identity(&self) -> Result<(), Error> {
         let shards = self.init_property("shards", &SHARDS.to_string()).await?;
-        if shards != SHARDS.to_string() {
+        if shards.trim_end_matches(archive::WITH_ARCHIVE) != SHARDS.to_string() {
             return Err(Error::Open(format!(
                 "the store of cluster `{}` has {shards} shards, and this program {SHARDS}: use the release that made it, or another \
                  `cluster.name`",
@@ -534,6 +535,7 @@ impl EntityStore for Redis {
                 lock(&self.tail).keep(shard, call.weight(), call);
                 Ok(AppendResult::Written)
             }
+            ScriptReply::Archived(stub) => Err(reply::to_archived_error(&append.entity, &stub)),
             ScriptReply::Known(answer) => Ok(AppendResult::Duplicate(super::rows::read_answer(&answer)?)),
             ScriptReply::Elsewhere(found) => {
                 let expected = append.seq.saturating_sub(1);
@@ -555,7 +557,10 @@ impl EntityStore for Redis {
             FunctionCall::reading("records", self.shared.names.lease(shard)).arg(names::entity(entity));
         // Lua counts to 2^53.
         call.push_number(from.clamp(1, 1 << 52)).push_number(limit.min(1 << 52));
-        let frames = reply::read_list("records", self.read_trusted(shard, &self.read_command(&call)).await?)?;
+        let frames = match self.read_trusted(shard, &self.read_command(&call)).await? {
+            Value::BulkString(stub) => return Err(reply::to_archived_error(entity, &stub)),
+            frames => reply::read_list("records", frames)?,
+        };
         frames.into_iter().map(|frame| reply::read_frame("records", frame)).collect()
     }
 
@@ -722,22 +727,14 @@ impl OperationsStore for Redis {
             .arg(names::entity(entity))
             .arg(seq.to_be_bytes())
             .arg(encode_list(entity, entries));
-        let said = self.check_answer("index", shard, Epoch(0), self.write_shard(shard, call).await?)?;
-        Ok(matches!(said, ScriptReply::Done(_)))
+        match self.check_answer("index", shard, Epoch(0), self.write_shard(shard, call).await?)? {
+            ScriptReply::Archived(stub) => Err(reply::to_archived_error(entity, &stub)),
+            said => Ok(matches!(said, ScriptReply::Done(_))),
+        }
     }
 
     async fn heads(&self, kind: &str, after: Option<&str>, limit: usize) -> Result<Vec<JournalHead>, Error> {
-        let (from, to) = lists::heads_range(kind, after);
-        let call = |lease| {
-            let mut call = FunctionCall::reading("heads", lease).arg(&from).arg(&to);
-            call.push_number(limit.min(1 << 52));
-            call
-        };
-        let shards = self.ask_each(ShardId::all(), call, |_, value| request::read_heads(value)).await?;
-        let mut heads: Vec<JournalHead> = shards.into_iter().flatten().collect();
-        heads.sort_by(|a, b| a.entity.cmp(&b.entity));
-        heads.truncate(limit);
-        Ok(heads)
+        self.list_heads(kind, after, limit).await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
@@ -818,10 +815,6 @@ impl OperationsStore for Redis {
     }
 
     async fn compact(&self, now: Timestamp, ended_before: Timestamp) -> Result<CompactionCounts, Error> {
-        let mut compacted = CompactionCounts::default();
-        for shard in self.list_held() {
-            self.compact_shard(shard, now, ended_before, &mut compacted).await?;
-        }
-        Ok(compacted)
+        self.compact_held(now, ended_before, None).await
     }
 }

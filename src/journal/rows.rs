@@ -8,6 +8,7 @@ use syncline_model::outbox::{AttemptProgress, OutboxRow, TimerRow};
 use syncline_model::record::Hash;
 use syncline_model::time::Timestamp;
 
+use crate::archive::BlockPlace;
 use crate::{Append, EntitySnapshot, Error, JournalHead, keys};
 
 /// A stored effect that waits.
@@ -109,14 +110,19 @@ pub(crate) fn read_answer(frame: &[u8]) -> Result<Answer, Error> {
     codec::decode(FrameSchema::Answer, frame).map_err(decode_error)
 }
 
+/// Stands in a stub in place of the flag for the end, before its place. The second byte is no UTF-8, so older releases refuse the head.
+const STUB_MARK: &[u8] = &[2, 0xff];
+
 /// The stored head of an entity.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct StoredHead {
     pub(crate) seq: u64,
     pub(crate) hash: Hash,
     pub(crate) updated_at: Timestamp,
     pub(crate) ended: bool,
     pub(crate) status: String,
+    /// Set if the entity is archived.
+    pub(crate) place: Option<BlockPlace>,
 }
 
 pub(crate) fn encode_head(append: &Append) -> Vec<u8> {
@@ -138,20 +144,27 @@ impl StoredHead {
             let (seq, rest) = keys::read_number(value)?;
             let (hash, rest) = rest.split_first_chunk()?;
             let (updated_at, rest) = keys::read_time(rest)?;
-            let (ended, status) = rest.split_first()?;
+            let (ended, place, status) = match rest.strip_prefix(STUB_MARK) {
+                Some(stub) => BlockPlace::read(stub).map(|(place, status)| (true, Some(place), status))?,
+                None => rest.split_first().map(|(ended, status)| (*ended == 1, None, status))?,
+            };
             let status = std::str::from_utf8(status).ok()?.to_owned();
-            Some(Self { seq, hash: Hash(*hash), updated_at, ended: *ended == 1, status })
+            Some(Self { seq, hash: Hash(*hash), updated_at, ended, status, place })
         };
         parts().ok_or_else(|| corruption_error("where an entity stands"))
     }
 
     /// Encodes the head in the format of [`StoredHead::read`].
     pub(crate) fn encode(&self) -> Vec<u8> {
+        let end = match self.place {
+            Some(place) => [STUB_MARK, &place.encode()].concat(),
+            None => vec![u8::from(self.ended)],
+        };
         let parts = [
             &self.seq.to_be_bytes()[..],
             &self.hash.0,
             &keys::time_bytes(self.updated_at),
-            &[u8::from(self.ended)],
+            &end,
             self.status.as_bytes(),
         ];
         let value = parts.concat();
@@ -160,6 +173,12 @@ impl StoredHead {
             "a head must read back as it was written"
         );
         value
+    }
+
+    /// Returns [`Error::Archived`] for a stub.
+    pub(crate) fn check_present(&self, entity: &EntityId) -> Result<(), Error> {
+        self.place
+            .map_or(Ok(()), |place| Err(Error::Archived { entity: entity.clone(), place: Box::new(place) }))
     }
 
     pub(crate) fn into_head(self, entity: EntityId) -> JournalHead {

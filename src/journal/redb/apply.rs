@@ -47,7 +47,11 @@ fn read_epoch(tables: &mut TableBatch, shard: ShardId) -> Result<(Epoch, bool), 
         .map_or(Ok((Epoch(0), false)), |epoch| epoch.ok_or_else(|| rows::corruption_error("an epoch").into()))
 }
 
-fn check_held(tables: &mut TableBatch, shard: ShardId, held: Epoch) -> Result<(), TransactionFailure> {
+pub(super) fn check_held(
+    tables: &mut TableBatch,
+    shard: ShardId,
+    held: Epoch,
+) -> Result<(), TransactionFailure> {
     super::check_epoch(shard, held, read_epoch(tables, shard)?).map_err(TransactionFailure::from)
 }
 
@@ -71,6 +75,7 @@ pub(super) fn append(
         }
     }
     let head = read_head(tables, &prepared.head_key)?;
+    head.iter().try_for_each(|head| head.check_present(&append.entity))?;
     let (seq, hash) = head.as_ref().map_or((0, Hash([0; 32])), |head| (head.seq, head.hash));
     if append.seq != seq + 1 || append.prev != hash {
         let expected = append.seq.saturating_sub(1);
@@ -125,7 +130,10 @@ fn find_dedup(tables: &mut TableBatch, key: &[u8], at: Timestamp) -> Result<Dedu
     })
 }
 
-fn read_head(tables: &mut TableBatch, key: &[u8]) -> Result<Option<StoredHead>, TransactionFailure> {
+pub(super) fn read_head(
+    tables: &mut TableBatch,
+    key: &[u8],
+) -> Result<Option<StoredHead>, TransactionFailure> {
     Ok(tables.get(TableName::Heads, key, StoredHead::read)?.transpose()?)
 }
 
@@ -167,7 +175,11 @@ pub(super) fn write(
 }
 
 /// Replaces the rows of an entity in the search index by those in `list`.
-fn replace_index(tables: &mut TableBatch, entity: &EntityId, list: &[u8]) -> Result<(), TransactionFailure> {
+pub(super) fn replace_index(
+    tables: &mut TableBatch,
+    entity: &EntityId,
+    list: &[u8],
+) -> Result<(), TransactionFailure> {
     let broken = || rows::corruption_error("the search index");
     let key = keys::index_list(entity);
     let former = tables.get(TableName::Terms, &key, <[u8]>::to_vec)?.unwrap_or_default();
@@ -195,6 +207,7 @@ pub(super) fn index(
     list: &[u8],
 ) -> Result<bool, TransactionFailure> {
     let head = read_head(tables, &keys::entity(entity))?;
+    head.iter().try_for_each(|head| head.check_present(entity))?;
     if head.is_none_or(|head| head.seq != seq) {
         return Ok(false);
     }
@@ -349,6 +362,9 @@ pub(super) fn save_snapshot(
 ) -> Result<(), TransactionFailure> {
     check_held(tables, entity.shard(), epoch)?;
     let head = read_head(tables, &keys::entity(entity))?;
+    if head.as_ref().is_some_and(|head| head.place.is_some()) {
+        return Ok(());
+    }
     let (seq, hash) = head.map_or((0, Hash([0; 32])), |head| (head.seq, head.hash));
     if snapshot.seq == 0 || snapshot.seq > seq || (snapshot.seq == seq && snapshot.hash != hash) {
         return Err(Error::Conflict { entity: entity.clone(), expected: snapshot.seq, found: seq }.into());
@@ -426,6 +442,8 @@ pub(super) struct CompactionCursor {
     pub(super) dedup: Option<Vec<u8>>,
     /// The next key in the index of ended entities; `None` at its end.
     pub(super) ended: Option<Vec<u8>>,
+    /// The processes whose records may be deleted; `None` for all.
+    pub(super) kinds: Option<Vec<String>>,
     /// The entries deleted so far.
     pub(super) compacted: CompactionCounts,
 }
@@ -462,7 +480,7 @@ pub(super) fn compact(
     let ended = tables.keys(TableName::Ended, &from, &keys::time_bytes(ended_before), COMPACTED_MAX / 16)?;
     let more = ended.len() == COMPACTED_MAX / 16;
     for key in &ended {
-        cursor.compacted.records += compact_entity(tables, key)?;
+        cursor.compacted.records += compact_entity(tables, key, cursor.kinds.as_deref())?;
     }
     cursor.ended = ended.into_iter().next_back().filter(|_| more).map(|mut last| {
         last.push(0);
@@ -471,8 +489,15 @@ pub(super) fn compact(
     Ok(cursor)
 }
 
-fn compact_entity(tables: &mut TableBatch, ended: &[u8]) -> Result<u64, TransactionFailure> {
+fn compact_entity(
+    tables: &mut TableBatch,
+    ended: &[u8],
+    kinds: Option<&[String]>,
+) -> Result<u64, TransactionFailure> {
     let entity = keys::read_entity(&ended[8..]).ok_or_else(|| rows::corruption_error("an ended entity"))?;
+    if kinds.is_some_and(|kinds| kinds.iter().all(|kind| kind != entity.kind())) {
+        return Ok(0);
+    }
     let owned = keys::owner_prefix(&entity, 0);
     let head = read_head(tables, &ended[8..])?.ok_or_else(|| rows::corruption_error("an ended entity"))?;
     debug_assert!(head.ended, "{entity} is at work, and its records are to be deleted");

@@ -13,7 +13,7 @@ use syncline_model::time::Timestamp;
 use super::TransactionFailure;
 use super::layers::{StoreView, TableView};
 use super::open::SharedStore;
-use super::read::find_first_record;
+use super::read::{find_first_record, read_head};
 use super::tables::{TableName, read_count};
 use crate::index::read_list;
 use crate::rows::{self, StoredEffect, StoredHead};
@@ -133,8 +133,8 @@ pub(super) fn check_entity(
 }
 
 fn read_stored(view: &StoreView<'_>, id: &EntityId) -> Result<Option<EntityRows>, TransactionFailure> {
-    let Some(head) = view.table(TableName::Heads)?.get(&keys::entity(id), StoredHead::read)?.transpose()?
-    else {
+    // The data of a stub are checked with the archive.
+    let Some(head) = read_head(view, id)?.filter(|head| head.place.is_none()) else {
         return Ok(None);
     };
     let owned = keys::owner_prefix(id, 0);

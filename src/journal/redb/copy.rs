@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use syncline_model::id::EntityId;
+
 use super::backup::{TargetStore, visit_rows};
 use super::layers::Layer;
 use super::offline::{self, OfflineStore, VerifyReport};
@@ -11,6 +13,8 @@ use super::open::{self, SharedStore};
 use super::refusal::refuse;
 use super::tables::TableName;
 use super::{TransactionFailure, read};
+use crate::archive::BlockPlace;
+use crate::rows::StoredHead;
 use crate::{Error, keys};
 
 /// A store's file in which a check has found no damage. No node can open it meanwhile.
@@ -58,6 +62,22 @@ impl StoreFile {
     /// If the file cannot be read.
     pub fn read_notes(&self) -> Result<BTreeMap<String, String>, Error> {
         self.store.read(read::notes).map_err(TransactionFailure::into_error)
+    }
+
+    /// Calls `see` for each archived entity. Blocks.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    pub fn visit_stubs(&self, mut see: impl FnMut(EntityId, BlockPlace)) -> Result<(), Error> {
+        let visited = self.store.read(|view| {
+            view.table(TableName::Heads)?.scan(&[], None, usize::MAX, |key, value| {
+                if let Some((entity, place)) = keys::read_entity(key).zip(StoredHead::read(value)?.place) {
+                    see(entity, place);
+                }
+                Ok(None::<()>)
+            })
+        });
+        visited.map(drop).map_err(TransactionFailure::into_error)
     }
 
     /// Calls `see` for each row, table by table and in the order of the keys. Blocks.

@@ -53,6 +53,13 @@ pub(super) fn holdings(view: &StoreView<'_>) -> Result<Vec<ShardOwnership>, Tran
     ShardId::all().map(held).collect()
 }
 
+pub(super) fn read_head(
+    view: &StoreView<'_>,
+    entity: &EntityId,
+) -> Result<Option<StoredHead>, TransactionFailure> {
+    Ok(view.table(TableName::Heads)?.get(&keys::entity(entity), StoredHead::read)?.transpose()?)
+}
+
 /// Returns the snapshot and later records of an entity. `is_damaged` is true if damage is known anywhere in the store.
 pub(super) fn load(
     view: &StoreView<'_>,
@@ -60,9 +67,7 @@ pub(super) fn load(
     is_damaged: bool,
 ) -> Result<StoredHistory, TransactionFailure> {
     let owned = keys::owner_prefix(entity, 0);
-    let Some(head) =
-        view.table(TableName::Heads)?.get(&keys::entity(entity), StoredHead::read)?.transpose()?
-    else {
+    let Some(head) = read_head(view, entity)? else {
         return match find_trace(view, &owned, is_damaged)? {
             None => Ok(StoredHistory::default()),
             Some(name) => Err(Error::Corrupt(format!(
@@ -72,6 +77,7 @@ pub(super) fn load(
             .into()),
         };
     };
+    head.check_present(entity)?;
     let snapshot = view.table(TableName::Snapshots)?.get(&owned, rows::read_snapshot)?.transpose()?;
     let folded = snapshot.as_ref().map_or(0, |snapshot| snapshot.seq);
     let mut seq = folded;
@@ -127,7 +133,8 @@ pub(super) fn records(
 ) -> Result<Vec<Bytes>, TransactionFailure> {
     let owned = keys::owner_prefix(entity, 0);
     let (records, end) = (view.table(TableName::Records)?, keys::prefix_end(&owned));
-    let head = view.table(TableName::Heads)?.get(&keys::entity(entity), StoredHead::read)?.transpose()?;
+    let head = read_head(view, entity)?;
+    head.iter().try_for_each(|head| head.check_present(entity))?;
     let numbers = from.max(1)..head.map_or(0, |head| head.seq + 1);
     let first = find_first_record(&owned, numbers, |key| records.get(key, |_| ()))?;
     records.scan(&keys::record(&owned, first), end.as_deref(), limit, |_, value| {

@@ -119,7 +119,8 @@ fn repair_row(name: TableName, key: &[u8], value: &[u8]) -> Option<ValidRow> {
         TableName::Heads => {
             keys::read_entity(key)?;
             let head = StoredHead::read(value).ok()?;
-            Some((key.to_vec(), value.to_vec(), head.seq))
+            // A stub is newer than the head that it has replaced.
+            Some((key.to_vec(), value.to_vec(), head.seq.saturating_mul(2) | u64::from(head.place.is_some())))
         }
         TableName::Snapshots => {
             let (owner, _) = owner.filter(|(_, rest)| rest.is_empty())?;
@@ -557,7 +558,17 @@ impl SalvagedEntity {
         order: &SalvageRequest,
         rebuilt: &mut BTreeSet<[u8; 32]>,
     ) -> Result<Vec<String>, TransactionFailure> {
-        let Some(history) = self.rebuild_history() else { return self.leave_closed(tables, order, rebuilt) };
+        let history = self.rebuild_history();
+        // Rows of an archived entity are left over in unused pages, unless they show that it has come back.
+        let reached = history.as_ref().map_or(0, |history| history.state.seq);
+        if let Some(stub) = self.head.clone().filter(|head| head.place.is_some() && head.seq >= reached) {
+            tables.count(TableName::Census, keys::status(self.id.kind(), &stub.status), 1);
+            tables.put(TableName::Heads, &keys::entity(&self.id), &stub.encode());
+            let mut lost = Vec::new();
+            self.drop_later(stub.seq, &mut lost)?;
+            return Ok(lost);
+        }
+        let Some(history) = history else { return self.leave_closed(tables, order, rebuilt) };
         rebuilt.insert(history.hash.0);
         let mut lost = Vec::new();
         let seq = history.state.seq;
@@ -644,6 +655,7 @@ impl SalvagedEntity {
             updated_at: order.at,
             ended: false,
             status: "lost".to_owned(),
+            place: None,
         });
         tables.count(TableName::Census, keys::status(self.id.kind(), &head.status), 1);
         tables.put(TableName::Heads, &keys::entity(&self.id), &head.encode());

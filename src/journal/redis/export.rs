@@ -41,13 +41,13 @@ const WHAT: &str = "a backup";
 type BytePairs = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// An entity as of one moment.
-struct ExportedEntity {
-    id: EntityId,
-    head: StoredHead,
-    fields: BytePairs,
-    exceptions: BytePairs,
+pub(super) struct ExportedEntity {
+    pub(super) id: EntityId,
+    pub(super) head: StoredHead,
+    pub(super) fields: BytePairs,
+    pub(super) exceptions: BytePairs,
     /// Its last records.
-    records: Vec<Bytes>,
+    pub(super) records: Vec<Bytes>,
 }
 
 /// A backup that is being written.
@@ -70,7 +70,7 @@ impl Redis {
         }
     }
 
-    async fn call_reading(
+    pub(super) async fn call_reading(
         &self,
         shard: ShardId,
         name: &'static str,
@@ -94,7 +94,7 @@ impl Redis {
         members.into_iter().map(|member| reply::read_bytes(WHAT, member)).collect()
     }
 
-    async fn export_entity(&self, id: EntityId) -> Result<ExportedEntity, Error> {
+    pub(super) async fn export_entity(&self, id: EntityId) -> Result<ExportedEntity, Error> {
         for _ in 0..READS_MAX {
             let mut parts =
                 self.call_reading(id.shard(), "entity_rows", &[&names::entity(&id)]).await?.into_iter();
@@ -120,7 +120,10 @@ impl Redis {
         let (mut records, mut next) = (Vec::new(), (last + 1).saturating_sub(count));
         while next <= last {
             let limit = usize::try_from(last + 1 - next).unwrap_or(PAGE).min(PAGE);
-            let page = self.records(id, next, limit).await?;
+            let page = match self.records(id, next, limit).await {
+                Err(Error::Archived { .. }) => return Ok(None),
+                page => page?,
+            };
             let first = page
                 .first()
                 .map(|frame| codec::decode_record(frame))
@@ -190,7 +193,11 @@ impl RedisExport<'_> {
         for shard in ShardId::all() {
             let mut from = from.clone();
             loop {
-                let members = self.redis.read_members(shard, "k", (&from, &to), page).await?;
+                let mut members = self.redis.read_members(shard, "k", (&from, &to), page).await?;
+                // A stub follows the name of its entity.
+                for member in &mut members {
+                    member.truncate(member.iter().position(|byte| *byte == 0).map_or(0, |zero| zero + 1));
+                }
                 let ids = members.iter().map(|member| {
                     keys::read_entity(member).ok_or_else(|| rows::corruption_error("an entity"))
                 });
@@ -201,7 +208,7 @@ impl RedisExport<'_> {
                     self.send_part().await?;
                 }
                 let Some(last) = members.last().filter(|_| members.len() == page) else { break };
-                from = [b"(", last.as_slice()].concat();
+                from = [b"(", &last[..last.len() - 1], &[1]].concat();
             }
         }
         Ok(())

@@ -6,6 +6,7 @@
 --   :e:<entity>   one hash an entity: h head, s snapshot, d<key> known messages, o<effect> effects, t<name> timers, w its rows in :w
 --   :j:<entity>   its records, one frame an element; the last one is the head's
 --   :k :T :q      entities, terms and exceptions in the order of their bytes (score 0); :Q the exceptions themselves
+--                 An archived entity has no keys: its stub follows its name in :k
 --   :w            the search index: text, entity, field, in the order of their bytes
 --   :o:<connector> :t   effects and timers by when they are due (ms); :c connectors that ever had one
 --   :x :z         entities by when something of them may be forgotten: their first known message, their end
@@ -18,6 +19,10 @@
 local HASH = '@HASH@'
 local ZERO8 = '\0\0\0\0\0\0\0\0'
 local ZERO32 = ZERO8 .. ZERO8 .. ZERO8 .. ZERO8
+-- Older releases see no stubs. To one that still runs, this text makes a shard suspect, so that it begins no archived entity anew.
+local HAS_STUBS = 'nothing is lost, but this release cannot read archived records: upgrade this node, and do not accept the loss'
+-- How many members one part of a scan reads.
+local SCANNED = 256
 
 -- The libraries are there when a function runs, not when it is loaded.
 local function sub(text, from, to) return string.sub(text, from, to or -1) end
@@ -46,8 +51,19 @@ end
 local function fenced(key, epoch)
   local lease = redis.call('HMGET', key, 'e', 'n', 's')
   if lease[1] ~= epoch or not lease[2] then return {'FENCED', lease[1] or '0'} end
-  if lease[3] then return {'SUSPECT', lease[3]} end
+  if lease[3] and lease[3] ~= HAS_STUBS then return {'SUSPECT', lease[3]} end
   return nil
+end
+
+local function find_stub(t, entity)
+  local member = redis.call('ZRANGEBYLEX', t .. ':k', '(' .. entity .. '\0', '(' .. entity .. '\1')[1]
+  return member and sub(member, #entity + 2)
+end
+
+-- A member of :k as its entity, and its stub if it has one.
+local function split_member(member)
+  local zero = string.find(member, '\0', 1, true)
+  return sub(member, 1, zero - 1), zero < #member and sub(member, zero + 1)
 end
 
 local function now_ms()
@@ -207,6 +223,7 @@ end
 
 local function holder(keys, args)
   local lease = redis.call('HMGET', keys[1], 'e', 'n', 'b', 'u', 's')
+  if lease[5] == HAS_STUBS then lease[5] = false end
   if not lease[1] then return {'0', '', '0', '0', lease[5] or ''} end
   local left = tonumber(lease[4] or '0') - now_ms()
   return {lease[1], lease[2] or '', lease[3] or '0', string.format('%.0f', math.max(left, 0)), lease[5] or ''}
@@ -214,10 +231,11 @@ end
 
 -- Nothing is taken in from now on. ARGV: why; empty: from now on it is again.
 local function suspect(keys, args)
+  local why = redis.call('HGET', keys[1], 's')
   if args[1] == '' then
-    redis.call('HDEL', keys[1], 's')
-  else
-    redis.call('HSETNX', keys[1], 's', args[1])
+    if why ~= HAS_STUBS then redis.call('HDEL', keys[1], 's') end
+  elseif not why or why == HAS_STUBS then
+    redis.call('HSET', keys[1], 's', args[1])
   end
   return {'OK'}
 end
@@ -271,6 +289,8 @@ local function index(keys, args)
   local t = tag(keys)
   local hash = t .. ':e:' .. args[1]
   local head = redis.call('HGET', hash, 'h')
+  local stub = not head and find_stub(t, args[1])
+  if stub then return {'ARCHIVED', stub} end
   if not head or sub(head, 1, 8) ~= args[2] then return {'GONE'} end
   replace_index(t, hash, args[3])
   return {'OK'}
@@ -315,6 +335,8 @@ local function append(keys, args)
   for k = emitted, emitted_last, 4 do fields[#fields + 1] = 'o' .. args[k] end
   local stored = redis.call('HMGET', hash, unpack(fields))
   local head = stored[1]
+  local stub = not head and find_stub(t, entity)
+  if stub then return {'ARCHIVED', stub} end
   local waiting = {}
   for k = keys_last + 1, #fields do waiting[fields[k]] = stored[k] or nil end
 
@@ -454,6 +476,7 @@ local function save_snapshot(keys, args)
   if refusal then return refusal end
   local hash = tag(keys) .. ':e:' .. args[2]
   local stored = redis.call('HMGET', hash, 'h', 's')
+  if not stored[1] and find_stub(tag(keys), args[2]) then return {'OK'} end
   local seq, chain = ZERO8, ZERO32
   if stored[1] then seq, chain = sub(stored[1], 1, 8), sub(stored[1], 9, 40) end
   if args[3] == ZERO8 or args[3] > seq or (args[3] == seq and args[4] ~= chain) then
@@ -482,7 +505,7 @@ end
 local function load(keys, args)
   local t = tag(keys)
   local stored = redis.call('HMGET', t .. ':e:' .. args[1], 's', 'h')
-  if not stored[2] then return {'', '', {}} end
+  if not stored[2] then return {'', find_stub(t, args[1]) or '', {}} end
   local records = t .. ':j:' .. args[1]
   local kept = redis.call('LLEN', records)
   local trimmed = number8(stored[2]) - kept
@@ -491,11 +514,11 @@ local function load(keys, args)
   return {stored[1] or '', stored[2], redis.call('LRANGE', records, folded - trimmed, -1)}
 end
 
--- ARGV: entity, from, limit.
+-- ARGV: entity, from, limit. Of an archived entity, its stub.
 local function records(keys, args)
   local t = tag(keys)
   local head = redis.call('HGET', t .. ':e:' .. args[1], 'h')
-  if not head then return {} end
+  if not head then return find_stub(t, args[1]) or {} end
   local list = t .. ':j:' .. args[1]
   local trimmed = number8(head) - redis.call('LLEN', list)
   local first = math.max(tonumber(args[2]) - 1, trimmed) - trimmed
@@ -517,8 +540,8 @@ end
 local function heads(keys, args)
   local t, found = tag(keys), {}
   for _, member in ipairs(redis.call('ZRANGEBYLEX', t .. ':k', args[1], args[2], 'LIMIT', 0, args[3])) do
-    local entity = sub(member, 1, -2)
-    found[#found + 1], found[#found + 2] = entity, redis.call('HGET', t .. ':e:' .. entity, 'h')
+    local entity, stub = split_member(member)
+    found[#found + 1], found[#found + 2] = entity, stub or redis.call('HGET', t .. ':e:' .. entity, 'h')
   end
   return found
 end
@@ -536,7 +559,7 @@ local function depths(keys, args)
   return found
 end
 
--- ARGV: now (8 bytes, ms), ended before (ms), limit, ended ones to pass over. A part of a compaction.
+-- ARGV: now (8 bytes, ms), ended before (ms), limit, ended ones to pass over, perhaps the only kinds that lose records (/a/b/). A part of a compaction.
 local function compact(keys, args)
   local t, now, limit, passed = tag(keys), args[1], tonumber(args[4]), tonumber(args[5])
   local forgotten, trimmed = 0, 0
@@ -566,7 +589,8 @@ local function compact(keys, args)
   local ended = redis.call('ZRANGE', t .. ':z', '-inf', '(' .. args[3], 'BYSCORE', 'LIMIT', passed, limit)
   for _, entity in ipairs(ended) do
     local stored = redis.call('HMGET', t .. ':e:' .. entity, 'h', 's')
-    if stored[2] and sub(stored[2], 1, 8) == sub(stored[1], 1, 8) then
+    local is_meant = not args[6] or string.find(args[6], '/' .. string.match(entity, '^[^/]*/'), 1, true)
+    if is_meant and stored[2] and sub(stored[2], 1, 8) == sub(stored[1], 1, 8) then
       trimmed = trimmed + redis.call('LLEN', t .. ':j:' .. entity)
       redis.call('DEL', t .. ':j:' .. entity)
       redis.call('ZREM', t .. ':z', entity)
@@ -580,6 +604,8 @@ end
 -- ARGV: entity. Its hash, its exceptions and how many records it has, as of one moment.
 local function entity_rows(keys, args)
   local t, exceptions = tag(keys), {}
+  local stub = find_stub(t, args[1])
+  if stub then return {{'h', stub}, {}, 0} end
   for _, id in ipairs(redis.call('ZRANGEBYLEX', t .. ':q', '[' .. args[1] .. '#', '(' .. args[1] .. '$')) do
     -- The name of another entity may begin with this one's and `#`.
     if string.match(sub(id, #args[1] + 2), '^%d+$') then
@@ -587,6 +613,79 @@ local function entity_rows(keys, args)
     end
   end
   return {redis.call('HGETALL', t .. ':e:' .. args[1]), exceptions, redis.call('LLEN', t .. ':j:' .. args[1])}
+end
+
+-- ARGV: entity. A list with its head or its stub, if it exists.
+local function read_head(keys, args)
+  return {redis.call('HGET', tag(keys) .. ':e:' .. args[1], 'h') or find_stub(tag(keys), args[1])}
+end
+
+-- ARGV: from, by bytes. Ended entities with their heads, and the last member if more may follow.
+local function scan_ended(keys, args)
+  local t, found = tag(keys), {}
+  local members = redis.call('ZRANGEBYLEX', t .. ':k', args[1], '+', 'LIMIT', 0, SCANNED)
+  for _, member in ipairs(members) do
+    local entity, stub = split_member(member)
+    local head = not stub and redis.call('HGET', t .. ':e:' .. entity, 'h')
+    if head and byte(head, 49) == 1 then found[#found + 1], found[#found + 2] = entity, head end
+  end
+  return {found, members[SCANNED]}
+end
+
+-- ARGV: from, by bytes. Terms of archived entities, and the last member if more may follow.
+local function scan_terms(keys, args)
+  local t, found = tag(keys), {}
+  local members = redis.call('ZRANGEBYLEX', t .. ':T', args[1], '+', 'LIMIT', 0, SCANNED)
+  for _, term in ipairs(members) do
+    if find_stub(t, sub(term, 5 + struct.unpack('>I4', term), -2)) then found[#found + 1] = term end
+  end
+  return {found, members[SCANNED]}
+end
+
+-- ARGV: terms.
+local function remove_terms(keys, args)
+  each('ZREM', tag(keys) .. ':T', args)
+  return {'OK'}
+end
+
+-- ARGV: epoch, entity, head, stub, the list of its rows in the search index, number of known messages, each with field and value.
+local function evict(keys, args)
+  local refusal = fenced(keys[1], args[1])
+  if refusal then return refusal end
+  local t, entity = tag(keys), args[2]
+  local hash, archived = t .. ':e:' .. entity, {h = args[3], w = args[5]}
+  for k = 7, #args, 2 do archived[args[k]] = args[k + 1] end
+  local stored = redis.call('HGETALL', hash)
+  if #stored == 0 or (redis.call('HGET', hash, 'w') or '') ~= args[5] then return {'GONE'} end
+  for k = 1, #stored, 2 do
+    if stored[k] ~= 's' and archived[stored[k]] ~= stored[k + 1] then return {'GONE'} end
+  end
+
+  redis.call('HSETNX', keys[1], 's', HAS_STUBS)
+  replace_index(t, hash, '')
+  redis.call('UNLINK', hash, t .. ':j:' .. entity)
+  redis.call('ZREM', t .. ':x', entity)
+  redis.call('ZREM', t .. ':z', entity)
+  redis.call('ZADD', t .. ':k', 0, entity .. '\0' .. args[4])
+  redis.call('ZREM', t .. ':k', entity .. '\0')
+  return {'OK'}
+end
+
+-- ARGV: as for evict, with any epoch; then when the first known message expires (ms or ''), the snapshot or '', and the records.
+local function reinstate(keys, args)
+  local t, entity = tag(keys), args[2]
+  if redis.call('ZREM', t .. ':k', entity .. '\0' .. args[4]) == 0 then return {'OK', 'before'} end
+  local hash, put, frames, last = t .. ':e:' .. entity, {'h', args[3]}, {}, 6 + 2 * tonumber(args[6])
+  for k = 7, last do put[#put + 1] = args[k] end
+  if args[last + 2] ~= '' then put[#put + 1], put[#put + 2] = 's', args[last + 2] end
+  for k = last + 3, #args do frames[#frames + 1] = args[k] end
+  redis.call('ZADD', t .. ':k', 0, entity .. '\0')
+  each('HSET', hash, put)
+  each('RPUSH', t .. ':j:' .. entity, frames)
+  replace_index(t, hash, args[5])
+  if args[last + 1] ~= '' then redis.call('ZADD', t .. ':x', args[last + 1], entity) end
+  if #frames > 0 then redis.call('ZADD', t .. ':z', time_ms(sub(args[3], 41, 48)), entity) end
+  return {'OK'}
 end
 
 -- The keys of the daily counters that a shard may have. A function cannot search for keys.
@@ -628,7 +727,7 @@ local function wipe(keys, args)
   local t = tag(keys)
   local members = redis.call('ZRANGE', t .. ':k', 0, 255)
   for _, member in ipairs(members) do
-    local entity = sub(member, 1, -2)
+    local entity = split_member(member)
     redis.call('UNLINK', t .. ':e:' .. entity, t .. ':j:' .. entity)
     redis.call('ZREM', t .. ':k', member)
   end
@@ -667,6 +766,7 @@ register('progress', whole(progress))
 register('save_snapshot', save_snapshot)
 register('index', whole(index))
 register('import', whole(import))
+register('reinstate', whole(reinstate))
 
 -- A full server still keeps leases and takes orders, and what frees memory still runs.
 register('acquire', acquire, 'allow-oom')
@@ -679,6 +779,8 @@ register('share', share, 'allow-oom')
 register('remove_event', whole(remove_event), 'allow-oom')
 register('trim', trim, 'allow-oom')
 register('compact', whole(compact), 'allow-oom')
+register('evict', whole(evict), 'allow-oom')
+register('remove_terms', remove_terms, 'allow-oom')
 register('wipe', whole(wipe), 'allow-oom')
 register('clear', clear, 'allow-oom')
 
@@ -691,5 +793,8 @@ read_only('outbox', outbox)
 read_only('heads', heads)
 read_only('depths', depths)
 read_only('entity_rows', entity_rows)
+read_only('read_head', read_head)
+read_only('scan_ended', scan_ended)
+read_only('scan_terms', scan_terms)
 read_only('daily_counters', daily_counters)
 read_only('hash', function() return HASH end)

@@ -128,6 +128,11 @@ impl FunctionCall {
         self.push(number.to_string())
     }
 
+    /// Returns the name of its function.
+    pub(super) fn name(&self) -> &str {
+        self.name
+    }
+
     /// Returns the argument that was pushed at `place`, from 0.
     pub(super) fn read_argument(&self, place: usize) -> &[u8] {
         &self.bytes[place.checked_sub(1).map_or(0, |before| self.ends[before])..self.ends[place]]

@@ -29,6 +29,7 @@ struct RowConverter {
     /// The number of the part that is being filled, from 1.
     part: u64,
     bytes: usize,
+    has_stubs: bool,
 }
 
 /// The calls of one part, each with its slot.
@@ -55,8 +56,14 @@ impl Redis {
         let (out, mut parts) = mpsc::channel(2);
         let names = self.shared.names.clone();
         let reading = tokio::task::spawn_blocking(move || {
-            let mut converter =
-                RowConverter { names, calls: BTreeMap::new(), global: Vec::new(), part: 1, bytes: 0 };
+            let mut converter = RowConverter {
+                names,
+                calls: BTreeMap::new(),
+                global: Vec::new(),
+                part: 1,
+                bytes: 0,
+                has_stubs: false,
+            };
             let send = |part| {
                 out.blocking_send(part)
                     .map_err(|_dropped| Error::Unavailable("the import has ended".to_owned()))
@@ -67,13 +74,16 @@ impl Redis {
                     .ok_or_else(|| rows::corruption_error("a row of the backup"))?;
                 if converter.bytes >= PART { send(converter.take_part()) } else { Ok(()) }
             })?;
-            send(converter.take_part())
+            send(converter.take_part()).map(|()| converter.has_stubs)
         });
         while let Some(part) = parts.recv().await {
             let write = |(slot, call)| self.write(slot, usize::from(slot), None, Arc::new(call), false);
             try_join_all(part.into_iter().map(write)).await?;
         }
-        reading.await.map_err(|error| Error::Unavailable(format!("the backup was not read: {error}")))?
+        let has_stubs = reading
+            .await
+            .map_err(|error| Error::Unavailable(format!("the backup was not read: {error}")))??;
+        self.declare_stubs(has_stubs).await
     }
 
     async fn wipe(&self) -> Result<(), Error> {
@@ -141,8 +151,13 @@ impl RowConverter {
             }
             TableName::Heads => {
                 let (entity, head) = (keys::read_entity(key)?, StoredHead::read(value).ok()?);
-                self.set_field(&entity, b'h', b"", value);
-                self.add(entity.shard(), "ZADD", b"k", &[b"0", key]);
+                if head.place.is_some() {
+                    self.has_stubs = true;
+                    self.add(entity.shard(), "ZADD", b"k", &[b"0", &[key, value].concat()]);
+                } else {
+                    self.set_field(&entity, b'h', b"", value);
+                    self.add(entity.shard(), "ZADD", b"k", &[b"0", key]);
+                }
                 let status = format!("{}\0{}", entity.kind(), head.status);
                 self.add(entity.shard(), "HINCRBY", b"n", &[status.as_bytes(), b"1"]);
             }

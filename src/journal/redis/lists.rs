@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use futures::future::try_join_all;
 use redis::Value;
 use syncline_base::codec::{self, FrameSchema};
-use syncline_model::id::{EntityId, ShardId};
+use syncline_model::id::{EntityId, SHARDS, ShardId};
 use syncline_model::outbox::ExceptionRow;
 use syncline_model::time::Timestamp;
 
 use super::functions::FunctionCall;
 use super::{Redis, reply, request};
 use crate::listed::ExceptionListBuilder;
-use crate::{CompactionCounts, Error, ExceptionFilter, IndexRow, keys, rows};
+use crate::{CompactionCounts, Error, ExceptionFilter, IndexRow, JournalHead, keys, rows};
 
 /// Number of entities handled by one call of a compaction.
 const COMPACTED_MAX: usize = 64;
@@ -37,7 +37,8 @@ fn member_range(prefix: &[u8], after: Option<&[u8]>) -> (Vec<u8>, Vec<u8>) {
 /// Returns the range of the entities of `kind` with keys after `after`.
 pub(super) fn heads_range(kind: &str, after: Option<&str>) -> (Vec<u8>, Vec<u8>) {
     let prefix = format!("{kind}/").into_bytes();
-    let after = after.map(|after| [prefix.as_slice(), after.as_bytes(), &[0]].concat());
+    // The member of `after` has a zero there, and then perhaps a stub.
+    let after = after.map(|after| [prefix.as_slice(), after.as_bytes(), &[1]].concat());
     member_range(&prefix, after.as_deref())
 }
 
@@ -112,6 +113,45 @@ impl Redis {
             found.into_iter().nth(1).map(request::read_score).transpose()
         });
         Ok(try_join_all(asked).await?.into_iter().flatten().min())
+    }
+
+    /// Returns heads from all shards, in order. Each is asked for a few times its share, and only those that may have more for the rest.
+    pub(super) async fn list_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        let share = limit.min(limit / usize::from(SHARDS) * 2 + 6);
+        let shards =
+            try_join_all(ShardId::all().map(|shard| self.list_shard_heads(shard, kind, after, share)))
+                .await?;
+        let cut = shards.iter().filter(|heads| heads.len() == share).filter_map(|heads| heads.last());
+        let mut cut: Vec<EntityId> = cut.map(|last| last.entity.clone()).collect();
+        let mut heads: Vec<JournalHead> = shards.into_iter().flatten().collect();
+        heads.sort_by(|a, b| a.entity.cmp(&b.entity));
+        cut.retain(|last| heads.get(limit - 1).is_none_or(|end| *last < end.entity));
+        let rest: Vec<_> = cut
+            .iter()
+            .map(|last| self.list_shard_heads(last.shard(), kind, Some(last.key()), limit))
+            .collect();
+        heads.extend(try_join_all(rest).await?.into_iter().flatten());
+        heads.sort_by(|a, b| a.entity.cmp(&b.entity));
+        heads.truncate(limit);
+        Ok(heads)
+    }
+
+    async fn list_shard_heads(
+        &self,
+        shard: ShardId,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        let (from, to) = heads_range(kind, after);
+        let mut call = FunctionCall::reading("heads", self.shared.names.lease(shard)).arg(from).arg(to);
+        call.push_number(limit.min(1 << 52));
+        request::read_heads(self.read_shard(shard, &self.read_command(&call)).await?)
     }
 
     pub(super) async fn find_entities(&self, term: &str, limit: usize) -> Result<Vec<EntityId>, Error> {
@@ -264,11 +304,26 @@ impl Redis {
         Ok(sums)
     }
 
-    pub(super) async fn compact_shard(
+    /// Compacts the held shards. Deletes records only of `kinds`, if they are given.
+    pub(super) async fn compact_held(
+        &self,
+        now: Timestamp,
+        ended_before: Timestamp,
+        kinds: Option<&[String]>,
+    ) -> Result<CompactionCounts, Error> {
+        let mut compacted = CompactionCounts::default();
+        for shard in self.list_held() {
+            self.compact_shard(shard, now, ended_before, kinds, &mut compacted).await?;
+        }
+        Ok(compacted)
+    }
+
+    async fn compact_shard(
         &self,
         shard: ShardId,
         now: Timestamp,
         ended_before: Timestamp,
+        kinds: Option<&[String]>,
         compacted: &mut CompactionCounts,
     ) -> Result<(), Error> {
         const WHAT: &str = "compact";
@@ -277,6 +332,9 @@ impl Redis {
             let mut call = FunctionCall::writing("compact", self.shared.names.lease(shard));
             request::push_time(&mut call, now);
             call.push_number(ended_before.0).push_number(COMPACTED_MAX).push_number(passed);
+            if let Some(kinds) = kinds {
+                call.push(format!("/{}/", kinds.join("/")));
+            }
             let mut parts = reply::read_list(WHAT, self.write_shard(shard, call).await?)?.into_iter();
             let mut next = || reply::read_number::<u64>(WHAT, parts.next().unwrap_or(Value::Nil));
             compacted.dedup += next()?;

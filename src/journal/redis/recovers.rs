@@ -12,6 +12,7 @@ use super::reply::{self, ScriptReply};
 use super::shared::lock;
 use super::{Redis, request};
 use crate::recovery::{RecoverableStore, ResendResult, Tail};
+use crate::rows::StoredHead;
 use crate::{EntityStore as _, Error, Grant, ShardOwnership};
 
 #[async_trait]
@@ -72,18 +73,20 @@ impl RecoverableStore for Redis {
         match reply::read_reply("append", shard, epoch, self.write_in_doubt(shard, call).await?)? {
             ScriptReply::Done(None) => Ok(ResendResult::Written),
             ScriptReply::Done(Some(_)) | ScriptReply::Known(_) => Ok(ResendResult::There),
+            ScriptReply::Archived(stub) => {
+                let (stub, (_, written)) = (StoredHead::read(&stub)?, request::read_position(append)?);
+                if stub.seq > written.seq || stub.hash == written.hash {
+                    return Ok(ResendResult::There);
+                }
+                Ok(ResendResult::Misfit(format!("its entity was archived at record {}", stub.seq)))
+            }
             other => Ok(ResendResult::Misfit(format!("{other:?}"))),
         }
     }
 
     async fn has_reached(&self, shard: ShardId, append: &Arc<FunctionCall>) -> Result<bool, Error> {
-        let (entity, seq) = request::read_position(append);
-        let mut command = redis::cmd("HGET");
-        command.arg([self.shared.names.shard_key(shard, "e:").as_bytes(), entity].concat()).arg("h");
-        match self.read_shard(shard, &command).await? {
-            redis::Value::Nil => Ok(false),
-            head => Ok(reply::read_bytes("a head", head)?.get(..seq.len()) >= Some(seq)),
-        }
+        let (entity, written) = request::read_position(append)?;
+        Ok(self.read_head(shard, entity).await?.is_some_and(|head| head.seq >= written.seq))
     }
 
     async fn give_back(&self, Grant { shard, epoch }: Grant) -> Result<(), Error> {

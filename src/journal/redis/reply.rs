@@ -5,6 +5,7 @@ use redis::Value;
 use syncline_model::id::{EntityId, Epoch, ShardId};
 
 use crate::Error;
+use crate::rows::{StoredHead, corruption_error};
 
 /// Returns the error for an unexpected answer. It names only the kind of value, whose content may be private.
 pub(super) fn reply_error(what: &str, value: &Value) -> Error {
@@ -57,6 +58,11 @@ pub(super) fn read_entity(what: &str, bytes: &[u8]) -> Result<EntityId, Error> {
     id.ok_or_else(|| reply_error(what, &Value::BulkString(bytes.to_vec())))
 }
 
+pub(super) fn to_archived_error(entity: &EntityId, stub: &[u8]) -> Error {
+    let error = StoredHead::read(stub).and_then(|stub| stub.check_present(entity)).err();
+    error.unwrap_or_else(|| corruption_error("an archived entity"))
+}
+
 /// Groups values into pairs.
 pub(super) fn into_pairs(values: Vec<Value>) -> impl Iterator<Item = (Value, Value)> {
     let mut values = values.into_iter();
@@ -72,6 +78,8 @@ pub(super) enum ScriptReply {
     Known(Vec<u8>),
     /// The entity's last record has another number.
     Elsewhere(u64),
+    /// The entity is archived. Holds its stub.
+    Archived(Vec<u8>),
     /// There is nothing to change.
     Gone,
     /// Another node holds the shard.
@@ -98,6 +106,7 @@ pub(super) fn read_reply(
                 .map_err(|_short| reply_error(what, &Value::BulkString(found.clone())))?;
             ScriptReply::Elsewhere(u64::from_be_bytes(found))
         }
+        "ARCHIVED" => ScriptReply::Archived(read_bytes(what, next())?),
         "GONE" => ScriptReply::Gone,
         "HELD" => ScriptReply::HeldBy {
             epoch: Epoch(read_number(what, next())?),

@@ -59,9 +59,10 @@ pub(super) fn build_append(lease: String, append: &Append) -> Result<FunctionCal
     Ok(call)
 }
 
-/// Returns the entity of a call that [`build_append`] has built, and its record's number as bytes that sort.
-pub(super) fn read_position(append: &FunctionCall) -> (&[u8], &[u8]) {
-    (append.read_argument(6), append.read_argument(1))
+/// Returns the entity of a call that is kept for a failover, and the head that it writes.
+pub(super) fn read_position(call: &FunctionCall) -> Result<(&[u8], StoredHead), Error> {
+    let (entity, head) = if call.name() == super::archive::REINSTATE { (0, 1) } else { (6, 5) };
+    Ok((call.read_argument(entity), StoredHead::read(call.read_argument(head))?))
 }
 
 fn push_rows(call: &mut FunctionCall, append: &Append) -> Result<(), Error> {
@@ -173,6 +174,7 @@ pub(super) fn read_loaded(entity: &EntityId, value: Value) -> Result<StoredHisto
         return Ok(StoredHistory::default());
     }
     let head = StoredHead::read(&head)?;
+    head.check_present(entity)?;
     let snapshot = if snapshot.is_empty() { None } else { Some(rows::read_snapshot(&snapshot)?) };
     let folded = snapshot.as_ref().map_or(0, |snapshot| snapshot.seq);
     if folded + tail.len() as u64 != head.seq {

@@ -1,0 +1,109 @@
+//! The part of archiving that a store does. The archive itself is the crate `syncline-archive`.
+//!
+//! Of an archived entity, a store keeps only a *stub*: its head, with the place of its [`EntityBundle`]. Lists and counts include stubs.
+//! A call that needs more fails with [`Error::Archived`], so that no caller can take the entity for a new one.
+
+use async_trait::async_trait;
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::time::Timestamp;
+
+use crate::{CompactionCounts, Error, IndexRow, Journal, JournalHead, keys};
+
+mod bundle;
+
+pub use bundle::{EntityBundle, push_item, split_items};
+
+/// Maximum size of an entity that is archived, in bytes. It must come back in one write.
+pub const BUNDLE_BYTES_MAX: usize = 32 << 20;
+
+/// The place of a block in the archive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct BlockPlace {
+    /// The id of the segment.
+    pub segment: u64,
+    /// The block's start in the segment, in bytes.
+    pub offset: u32,
+    /// Its length in bytes.
+    pub length: u32,
+    /// The first half of its SHA-256.
+    pub digest: [u8; 16],
+}
+
+impl BlockPlace {
+    /// Encodes it in 32 bytes.
+    pub fn encode(&self) -> Vec<u8> {
+        let Self { segment, offset, length, digest } = self;
+        [&segment.to_be_bytes()[..], &offset.to_be_bytes(), &length.to_be_bytes(), digest].concat()
+    }
+
+    /// Reads a place from the start of `bytes`, and returns the rest too.
+    pub fn read(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        let (segment, rest) = keys::read_number(bytes)?;
+        let (offset, rest) = rest.split_first_chunk()?;
+        let (length, rest) = rest.split_first_chunk()?;
+        let (digest, rest) = rest.split_first_chunk()?;
+        let (offset, length) = (u32::from_be_bytes(*offset), u32::from_be_bytes(*length));
+        Some((Self { segment, offset, length, digest: *digest }, rest))
+    }
+}
+
+/// One part of a scan. A scan begins at the empty cursor.
+#[derive(Debug)]
+pub struct ScanPart<T> {
+    /// The items found; there may be none although the scan continues.
+    pub items: Vec<T>,
+    /// The cursor of the next part; `None` at the end.
+    pub next: Option<Vec<u8>>,
+}
+
+/// A store from which entities can move to an archive. Scans cover the shards acquired through this handle.
+#[async_trait]
+pub trait ArchivingStore: Journal {
+    /// Scans the entities that have ended and are not archived.
+    async fn scan_ended(&self, cursor: Vec<u8>) -> Result<ScanPart<JournalHead>, Error>;
+    /// Returns all data of an ended entity; `None` if it is archived, has an effect, a timer or an open exception, or is larger than
+    /// [`BUNDLE_BYTES_MAX`].
+    async fn read_bundle(&self, entity: &EntityId) -> Result<Option<EntityBundle>, Error>;
+    /// Replaces an entity by its stub. Returns false and writes nothing if the store has anything of it that `bundle` lacks. Refused under
+    /// an old epoch.
+    async fn evict(&self, epoch: Epoch, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error>;
+    /// Replaces a stub by its entity, if it still names `place`. Needs no epoch, because the entity reads the same before and after.
+    async fn reinstate(&self, bundle: EntityBundle, place: BlockPlace) -> Result<(), Error>;
+    /// Returns the place of an entity, if it is archived.
+    async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error>;
+    /// Scans the keys of the search terms whose entities are archived. No entity lists its terms, so they follow it later.
+    async fn scan_archived_terms(&self, cursor: Vec<u8>) -> Result<ScanPart<Vec<u8>>, Error>;
+    /// Removes search terms by their keys.
+    async fn remove_terms(&self, terms: Vec<Vec<u8>>) -> Result<(), Error>;
+    /// Like [`crate::OperationsStore::compact`], but deletes records only of the processes `kinds`.
+    async fn compact_only(
+        &self,
+        now: Timestamp,
+        ended_before: Timestamp,
+        kinds: &[String],
+    ) -> Result<CompactionCounts, Error>;
+    /// Keeps releases from starting that would not see stubs.
+    async fn exclude_older_releases(&self) -> Result<(), Error> {
+        Ok(())
+    }
+}
+
+/// Returns the prefix of the keys of a search term.
+pub fn build_term_prefix(term: &str) -> Vec<u8> {
+    keys::term(term)
+}
+
+/// Returns the entity in the key of a search term.
+pub fn read_term_owner(key: &[u8]) -> Option<EntityId> {
+    keys::read_entity(keys::read_text(key)?.1)
+}
+
+/// Returns the key of a row of the search index. Keys sort like rows.
+pub fn encode_index_row(row: &IndexRow) -> Vec<u8> {
+    row.key()
+}
+
+/// Reads a key written by [`encode_index_row`].
+pub fn decode_index_row(key: &[u8]) -> Result<IndexRow, Error> {
+    IndexRow::read(key)
+}

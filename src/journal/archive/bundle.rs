@@ -1,0 +1,167 @@
+//! The data of one entity as it moves between a store and the archive: stored bytes, unchanged. No I/O.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use syncline_base::codec;
+use syncline_model::decision::Answer;
+use syncline_model::entity::search::IndexEntry;
+use syncline_model::id::EntityId;
+
+use super::BlockPlace;
+use crate::index::{encode_list, read_list};
+use crate::rows::{self, StoredHead};
+use crate::{Append, Error, History, StoredHistory, keys};
+
+/// Everything that a store has of an ended entity, except its search terms.
+#[derive(Debug, Clone)]
+pub struct EntityBundle {
+    pub(crate) entity: EntityId,
+    pub(crate) head: StoredHead,
+    /// Empty if it has none.
+    pub(crate) snapshot: Bytes,
+    /// The list of its rows in the search index.
+    pub(crate) index: Bytes,
+    /// Its deduplication entries, by their keys without the owner.
+    pub(crate) dedup: BTreeMap<Bytes, Bytes>,
+    /// Its last records.
+    pub(crate) records: Vec<Bytes>,
+}
+
+/// Appends `item` to a list of byte strings, each of which has its length before it.
+pub fn push_item(list: &mut Vec<u8>, item: &[u8]) {
+    list.extend_from_slice(&u32::try_from(item.len()).expect("an item is far below 4 GiB").to_be_bytes());
+    list.extend_from_slice(item);
+}
+
+/// Splits a list that [`push_item`] has written, without copying; `None` if it is cut.
+pub fn split_items(list: &Bytes) -> Option<Vec<Bytes>> {
+    let (mut items, mut rest) = (Vec::new(), &list[..]);
+    while !rest.is_empty() {
+        let (length, after) = rest.split_first_chunk()?;
+        let (item, after) = after.split_at_checked(u32::from_be_bytes(*length) as usize)?;
+        items.push(list.slice_ref(item));
+        rest = after;
+    }
+    Some(items)
+}
+
+impl EntityBundle {
+    /// Returns its entity.
+    pub fn entity(&self) -> &EntityId {
+        &self.entity
+    }
+
+    /// Returns its approximate size in bytes.
+    pub fn weight(&self) -> usize {
+        let dedup = self.dedup.iter().flat_map(|(key, value)| [key, value]);
+        self.records.iter().chain(dedup).chain([&self.snapshot, &self.index]).map(Bytes::len).sum()
+    }
+
+    /// Encodes it as a list: entity, head, snapshot, index, deduplication entries, then each record.
+    pub fn encode(&self) -> Vec<u8> {
+        let (mut list, mut dedup) = (Vec::with_capacity(self.weight() + 512), Vec::new());
+        for (key, value) in &self.dedup {
+            push_item(&mut dedup, key);
+            push_item(&mut dedup, value);
+        }
+        for item in
+            [&keys::entity(&self.entity)[..], &self.head.encode(), &self.snapshot, &self.index, &dedup]
+        {
+            push_item(&mut list, item);
+        }
+        for record in &self.records {
+            push_item(&mut list, record);
+        }
+        list
+    }
+
+    /// Decodes a bundle; `None` if it is malformed.
+    pub fn decode(encoded: &Bytes) -> Option<Self> {
+        let items = split_items(encoded)?;
+        let ([entity, head, snapshot, index, dedup], records) = items.split_first_chunk()?;
+        let dedup = split_items(dedup)?;
+        Some(Self {
+            entity: keys::read_entity(entity)?,
+            head: StoredHead::read(head).ok().filter(|head| head.seq >= records.len() as u64)?,
+            snapshot: snapshot.clone(),
+            index: index.clone(),
+            dedup: dedup.as_chunks().0.iter().map(|[key, value]| (key.clone(), value.clone())).collect(),
+            records: records.to_vec(),
+        })
+    }
+
+    /// Decodes the bundle of `entity` among encoded ones.
+    pub fn find(encoded: &[Bytes], entity: &EntityId) -> Option<Self> {
+        let mut start = Vec::new();
+        push_item(&mut start, &keys::entity(entity));
+        Self::decode(encoded.iter().find(|bundle| bundle.starts_with(&start))?)
+    }
+
+    /// Returns the number of its first record.
+    pub(crate) fn first_seq(&self) -> u64 {
+        (self.head.seq + 1).saturating_sub(self.records.len() as u64)
+    }
+
+    /// Returns the head that stays in the store.
+    pub(crate) fn encode_stub(&self, place: BlockPlace) -> Vec<u8> {
+        StoredHead { place: Some(place), ..self.head.clone() }.encode()
+    }
+
+    /// Returns what [`crate::EntityStore::records`] would.
+    pub fn list_records(&self, from: u64, limit: usize) -> Vec<Bytes> {
+        let skipped = usize::try_from(from.saturating_sub(self.first_seq())).unwrap_or(usize::MAX);
+        self.records.iter().skip(skipped).take(limit).cloned().collect()
+    }
+
+    /// Returns what [`crate::EntityStore::load`] would.
+    pub fn to_history(&self) -> Result<StoredHistory, Error> {
+        let snapshot =
+            (!self.snapshot.is_empty()).then(|| rows::read_snapshot(&self.snapshot)).transpose()?;
+        let folded = snapshot.as_ref().map_or(0, |snapshot| snapshot.seq);
+        Ok(StoredHistory { snapshot, tail: self.list_records(folded + 1, usize::MAX) })
+    }
+
+    /// Returns the first answer, if the id of the message in `append` is known.
+    pub fn find_answer(&self, append: &Append) -> Result<Option<Answer>, Error> {
+        let known =
+            append.dedup.first().and_then(|key| self.dedup.get(&*keys::dedup(&[], &key.scope, &key.id)));
+        let known = known.and_then(|value| rows::read_dedup(value));
+        let known = known.filter(|(expires, _)| expires.is_none_or(|expires| expires >= append.at));
+        known.map(|(_, answer)| rows::read_answer(answer)).transpose()
+    }
+
+    /// Returns the keys of its rows in the search index.
+    pub fn list_index_rows(&self) -> impl Iterator<Item = &[u8]> {
+        read_list(&self.index).into_iter().flatten()
+    }
+
+    /// Returns true if its last record is number `seq`, and it has exactly these entries in the search index.
+    pub fn is_indexed_as(&self, seq: u64, entries: &[IndexEntry]) -> bool {
+        self.head.seq == seq && self.index == encode_list(&self.entity, entries)
+    }
+
+    /// Checks that its records form a chain, and that they and its snapshot lead to its head. The error describes the damage.
+    pub fn check(&self) -> Result<(), String> {
+        let is_at_head =
+            |history: &History| (history.state.seq, history.hash) == (self.head.seq, self.head.hash);
+        let mut chain = History::default();
+        if let Some(first) = self.records.first().filter(|_| self.first_seq() > 1) {
+            chain.hash = codec::decode_record(first).map_err(|error| error.to_string())?.prev;
+            chain.state.seq = self.first_seq() - 1;
+        }
+        for frame in &self.records {
+            chain.pass(&self.entity, frame)?;
+        }
+        let state = History::rebuild(&self.entity, &self.to_history().map_err(|error| error.to_string())?)?;
+        if !is_at_head(&state) || !(self.records.is_empty() || is_at_head(&chain)) {
+            return Err(format!("its records do not end with record {}", self.head.seq));
+        }
+        let has_ids = self.dedup.values().all(|value| rows::read_dedup(value).is_some());
+        if has_ids && read_list(&self.index).is_some() {
+            Ok(())
+        } else {
+            Err("its lists are damaged".to_owned())
+        }
+    }
+}

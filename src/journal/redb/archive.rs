@@ -1,0 +1,249 @@
+//! Moves entities out of the embedded store and back.
+
+use std::collections::BTreeMap;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use syncline_model::id::{EntityId, Epoch};
+use syncline_model::time::Timestamp;
+
+use super::apply::{self, CompactionCursor};
+use super::layers::StoreView;
+use super::prepared::DedupRow;
+use super::read::{find_first_record, read_head};
+use super::tables::{TableBatch, TableName};
+use super::{Redb, TransactionFailure};
+use crate::archive::{ArchivingStore, BUNDLE_BYTES_MAX, BlockPlace, EntityBundle, ScanPart, read_term_owner};
+use crate::rows::{self, StoredHead};
+use crate::{CompactionCounts, Error, JournalHead, keys};
+
+/// Number of rows, also removed ones, that one part of a scan looks at. The writer waits meanwhile.
+const SCANNED_MAX: usize = 256;
+
+#[async_trait]
+impl ArchivingStore for Redb {
+    async fn scan_ended(&self, cursor: Vec<u8>) -> Result<ScanPart<JournalHead>, Error> {
+        self.read(move |view| {
+            scan(view, TableName::Heads, &cursor, |key, value| {
+                // The daily check reports a damaged head.
+                let head = StoredHead::read(value).ok().filter(|head| head.ended && head.place.is_none());
+                Ok(head.and_then(|head| Some(head.into_head(keys::read_entity(key)?))))
+            })
+        })
+        .await
+    }
+
+    async fn read_bundle(&self, entity: &EntityId) -> Result<Option<EntityBundle>, Error> {
+        let entity = entity.clone();
+        self.read(move |view| read_bundle(view, entity)).await
+    }
+
+    async fn evict(&self, epoch: Epoch, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error> {
+        let weight = 512 + 128 * (bundle.records.len() + bundle.dedup.len()) + bundle.index.len();
+        self.write(weight, move |tables| evict(tables, epoch, &bundle, place)).await
+    }
+
+    async fn reinstate(&self, bundle: EntityBundle, place: BlockPlace) -> Result<(), Error> {
+        self.write(bundle.weight(), move |tables| reinstate(tables, &bundle, place)).await
+    }
+
+    async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error> {
+        let entity = entity.clone();
+        self.read(move |view| Ok(read_head(view, &entity)?.and_then(|head| head.place))).await
+    }
+
+    async fn scan_archived_terms(&self, cursor: Vec<u8>) -> Result<ScanPart<Vec<u8>>, Error> {
+        self.read(move |view| {
+            let heads = view.table(TableName::Heads)?;
+            let is_stub = |value: &[u8]| StoredHead::read(value).is_ok_and(|head| head.place.is_some());
+            scan(view, TableName::Terms, &cursor, |key, _| {
+                let Some(entity) = read_term_owner(key) else { return Ok(None) };
+                Ok((heads.get(&keys::entity(&entity), is_stub)? == Some(true)).then(|| key.to_vec()))
+            })
+        })
+        .await
+    }
+
+    async fn remove_terms(&self, terms: Vec<Vec<u8>>) -> Result<(), Error> {
+        self.write(128 * terms.len(), move |tables| {
+            for term in &terms {
+                tables.remove(TableName::Terms, term);
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn compact_only(
+        &self,
+        now: Timestamp,
+        ended_before: Timestamp,
+        kinds: &[String],
+    ) -> Result<CompactionCounts, Error> {
+        let cursor = CompactionCursor { kinds: Some(kinds.to_vec()), ..CompactionCursor::start() };
+        self.compact_from(cursor, now, ended_before).await
+    }
+}
+
+impl Redb {
+    /// Writes the stub of an entity that a salvaged or older store has lost. Returns true if it did, false if the store has the entity,
+    /// and [`Error::Conflict`] if it has an earlier state of it that is no stub.
+    pub async fn relink(&self, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error> {
+        self.write(256, move |tables| {
+            let (key, kind) = (keys::entity(&bundle.entity), bundle.entity.kind());
+            match apply::read_head(tables, &key)? {
+                Some(head) if head.seq >= bundle.head.seq => return Ok(false),
+                Some(StoredHead { place: None, seq: found, .. }) => {
+                    let (entity, expected) = (bundle.entity.clone(), bundle.head.seq);
+                    return Err(Error::Conflict { entity, expected, found }.into());
+                }
+                Some(head) => tables.count(TableName::Census, keys::status(kind, &head.status), -1),
+                None => {}
+            }
+            tables.count(TableName::Census, keys::status(kind, &bundle.head.status), 1);
+            tables.put(TableName::Heads, &key, &bundle.encode_stub(place));
+            Ok(true)
+        })
+        .await
+    }
+}
+
+/// Scans a part of the heads or of the terms. Both sort before the keys of the search index.
+fn scan<T>(
+    view: &StoreView<'_>,
+    name: TableName,
+    cursor: &[u8],
+    mut select: impl FnMut(&[u8], &[u8]) -> Result<Option<T>, TransactionFailure>,
+) -> Result<ScanPart<T>, TransactionFailure> {
+    let (table, end) = (view.table(name)?, &[keys::INDEX_LIST][..]);
+    let (mut rows, mut items, mut seen) = (table.seek(cursor, Some(end))?, Vec::new(), 0);
+    while let Some((key, value)) = rows.row().filter(|(key, _)| *key < end) {
+        if seen == SCANNED_MAX {
+            return Ok(ScanPart { items, next: Some(key.to_vec()) });
+        }
+        items.extend(value.map(|value| select(key, value)).transpose()?.flatten());
+        seen += 1;
+        rows.advance()?;
+    }
+    Ok(ScanPart { items, next: None })
+}
+
+/// Returns true if an entity has an effect, a timer or an open exception. It gets none of them without a new record.
+fn is_waiting(view: &StoreView<'_>, entity: &EntityId, owned: &[u8]) -> Result<bool, TransactionFailure> {
+    for name in [TableName::Outbox, TableName::Timers] {
+        if !view.table(name)?.scan_prefix(owned, 1, |_, _| Ok(()))?.is_empty() {
+            return Ok(true);
+        }
+    }
+    // The key of another entity may begin with this one's and `#`.
+    let (exceptions, prefix) = (view.table(TableName::Exceptions)?, format!("{entity}#"));
+    let own = exceptions
+        .scan_prefix(prefix.as_bytes(), usize::MAX, |rest, _| Ok(rest.iter().all(u8::is_ascii_digit)))?;
+    Ok(own.contains(&true))
+}
+
+fn read_bundle(view: &StoreView<'_>, entity: EntityId) -> Result<Option<EntityBundle>, TransactionFailure> {
+    let owned = keys::owner_prefix(&entity, 0);
+    let Some(head) = read_head(view, &entity)?.filter(|head| head.ended && head.place.is_none()) else {
+        return Ok(None);
+    };
+    if is_waiting(view, &entity, &owned)? {
+        return Ok(None);
+    }
+    let (table, copy) = (view.table(TableName::Records)?, Bytes::copy_from_slice);
+    let first = find_first_record(&owned, 1..head.seq + 1, |key| table.get(key, |_| ()))?;
+    let mut bytes = 0;
+    let records = table.scan(
+        &keys::record(&owned, first),
+        keys::prefix_end(&owned).as_deref(),
+        usize::MAX,
+        |_, frame| {
+            bytes += frame.len();
+            Ok((bytes <= BUNDLE_BYTES_MAX).then(|| copy(frame)))
+        },
+    )?;
+    let dedup = view
+        .table(TableName::Dedup)?
+        .scan_prefix(&owned, usize::MAX, |key, value| Ok((copy(key), copy(value))))?;
+    let bundle = EntityBundle {
+        snapshot: view.table(TableName::Snapshots)?.get(&owned, copy)?.unwrap_or_default(),
+        index: view.table(TableName::Terms)?.get(&keys::index_list(&entity), copy)?.unwrap_or_default(),
+        dedup: BTreeMap::from_iter(dedup),
+        entity,
+        head,
+        records,
+    };
+    Ok((bytes.max(bundle.weight()) <= BUNDLE_BYTES_MAX).then_some(bundle))
+}
+
+fn evict(
+    tables: &mut TableBatch,
+    epoch: Epoch,
+    bundle: &EntityBundle,
+    place: BlockPlace,
+) -> Result<bool, TransactionFailure> {
+    let EntityBundle { entity, head, .. } = bundle;
+    apply::check_held(tables, entity.shard(), epoch)?;
+    let (name, owned) = (keys::entity(entity), keys::owner_prefix(entity, 0));
+    let index = tables.get(TableName::Terms, &keys::index_list(entity), <[u8]>::to_vec)?.unwrap_or_default();
+    if apply::read_head(tables, &name)?.as_ref() != Some(head) || bundle.index != index {
+        return Ok(false);
+    }
+    // A duplicate by its business key adds its own id without a record.
+    let end = keys::prefix_end(&owned).expect("an owner's key ends in zero");
+    let mut ids = Vec::new();
+    for key in tables.keys(TableName::Dedup, &owned, &end, usize::MAX)? {
+        let Some(archived) = bundle.dedup.get(&key[owned.len()..]) else { return Ok(false) };
+        if tables.get(TableName::Dedup, &key, |value| *archived == value)? != Some(true) {
+            return Ok(false);
+        }
+        ids.push((key, read_expiry(archived)));
+    }
+
+    for (key, expires) in ids {
+        tables.remove(TableName::Dedup, &key);
+        if let Some(expires) = expires {
+            tables.remove(TableName::DedupExpiry, &keys::time_key(expires, &key));
+        }
+    }
+    for seq in bundle.first_seq()..=head.seq {
+        tables.remove(TableName::Records, &keys::record(&owned, seq));
+    }
+    tables.remove(TableName::Snapshots, &owned);
+    tables.remove(TableName::Ended, &keys::time_key(head.updated_at, &name));
+    apply::replace_index(tables, entity, &[])?;
+    tables.put(TableName::Heads, &name, &bundle.encode_stub(place));
+    Ok(true)
+}
+
+fn reinstate(
+    tables: &mut TableBatch,
+    bundle: &EntityBundle,
+    place: BlockPlace,
+) -> Result<(), TransactionFailure> {
+    let EntityBundle { entity, head, .. } = bundle;
+    let (name, owned) = (keys::entity(entity), keys::owner_prefix(entity, 0));
+    if apply::read_head(tables, &name)?.and_then(|stub| stub.place) != Some(place) {
+        return Ok(());
+    }
+    tables.put(TableName::Heads, &name, &head.encode());
+    for (seq, frame) in (bundle.first_seq()..).zip(&bundle.records) {
+        tables.put(TableName::Records, &keys::record(&owned, seq), frame);
+    }
+    if !bundle.records.is_empty() {
+        tables.put(TableName::Ended, &keys::time_key(head.updated_at, &name), &[]);
+    }
+    if !bundle.snapshot.is_empty() {
+        tables.put(TableName::Snapshots, &owned, &bundle.snapshot);
+    }
+    for (key, value) in &bundle.dedup {
+        let row =
+            DedupRow { key: [&owned[..], key].concat(), value: value.to_vec(), expires: read_expiry(value) };
+        apply::store_dedup(tables, &row, None)?;
+    }
+    apply::replace_index(tables, entity, &bundle.index)
+}
+
+fn read_expiry(dedup: &[u8]) -> Option<Timestamp> {
+    rows::read_dedup(dedup)?.0
+}

@@ -1,0 +1,163 @@
+//! Moves entities out of Redis and back. A stub is a member of its shard's list of entities: a key of its own would take half as much memory
+//! again.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use futures::future::try_join_all;
+use redis::Value;
+use syncline_model::id::{EntityId, Epoch, SHARDS, ShardId};
+use syncline_model::time::Timestamp;
+
+use super::export::ExportedEntity;
+use super::functions::FunctionCall;
+use super::reply::{self, ScriptReply};
+use super::shared::lock;
+use super::{Redis, names, request};
+use crate::archive::{ArchivingStore, BUNDLE_BYTES_MAX, BlockPlace, EntityBundle, ScanPart, read_term_owner};
+use crate::rows::{self, StoredHead};
+use crate::{CompactionCounts, Error, JournalHead, NOTES_MAX};
+
+/// Follows the number of shards in the properties of a store with stubs. Older releases refuse the store then, and print it.
+pub(super) const WITH_ARCHIVE: &str = " (partly archived)";
+
+/// The function that brings an entity back.
+pub(super) const REINSTATE: &str = "reinstate";
+
+#[async_trait]
+impl ArchivingStore for Redis {
+    async fn scan_ended(&self, cursor: Vec<u8>) -> Result<ScanPart<JournalHead>, Error> {
+        let (found, next) = self.scan_held("scan_ended", &cursor).await?;
+        Ok(ScanPart { items: request::read_heads(found)?, next })
+    }
+
+    async fn read_bundle(&self, entity: &EntityId) -> Result<Option<EntityBundle>, Error> {
+        let ExportedEntity { id, head, fields, exceptions, records } =
+            self.export_entity(entity.clone()).await?;
+        if !head.ended || head.place.is_some() || !exceptions.is_empty() {
+            return Ok(None);
+        }
+        let (snapshot, index, dedup) = Default::default();
+        let mut bundle = EntityBundle { entity: id, head, snapshot, index, dedup, records };
+        for (name, value) in fields {
+            match name.as_slice() {
+                b"h" => {}
+                b"s" => bundle.snapshot = value.into(),
+                b"w" => bundle.index = value.into(),
+                [b'd', key @ ..] => drop(bundle.dedup.insert(Bytes::copy_from_slice(key), value.into())),
+                _effect_or_timer => return Ok(None),
+            }
+        }
+        Ok((bundle.weight() <= BUNDLE_BYTES_MAX).then_some(bundle))
+    }
+
+    async fn evict(&self, epoch: Epoch, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error> {
+        let shard = bundle.entity.shard();
+        self.check_known_epoch(shard, epoch)?;
+        let call = self.build_move("evict", epoch, &bundle, place);
+        let said = self.check_answer("evict", shard, epoch, self.write_shard(shard, call).await?)?;
+        Ok(matches!(said, ScriptReply::Done(_)))
+    }
+
+    async fn reinstate(&self, bundle: EntityBundle, place: BlockPlace) -> Result<(), Error> {
+        let shard = bundle.entity.shard();
+        let mut call = self.build_move(REINSTATE, Epoch(0), &bundle, place);
+        let earliest = bundle.dedup.values().filter_map(|value| rows::read_dedup(value)?.0).min();
+        call.push(earliest.map_or_else(String::new, |at| at.0.to_string())).push(&bundle.snapshot);
+        let call = Arc::new(bundle.records.iter().fold(call, FunctionCall::arg));
+        self.check_answer(REINSTATE, shard, Epoch(0), self.write_trusted(shard, call.clone()).await?)?;
+        // After a failover, the appends that follow fit only if this is sent again before them.
+        lock(&self.tail).keep(shard, call.weight(), call);
+        Ok(())
+    }
+
+    async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error> {
+        Ok(self.read_head(entity.shard(), &names::entity(entity)).await?.and_then(|head| head.place))
+    }
+
+    async fn scan_archived_terms(&self, cursor: Vec<u8>) -> Result<ScanPart<Vec<u8>>, Error> {
+        let (found, next) = self.scan_held("scan_terms", &cursor).await?;
+        let terms =
+            reply::read_list("terms", found)?.into_iter().map(|term| reply::read_bytes("terms", term));
+        Ok(ScanPart { items: terms.collect::<Result<_, _>>()?, next })
+    }
+
+    async fn remove_terms(&self, terms: Vec<Vec<u8>>) -> Result<(), Error> {
+        let mut calls = BTreeMap::new();
+        for term in terms {
+            let shard = read_term_owner(&term).ok_or_else(|| rows::corruption_error("a term"))?.shard();
+            let begin = || FunctionCall::writing("remove_terms", self.shared.names.lease(shard));
+            calls.entry(shard).or_insert_with(begin).push(term);
+        }
+        try_join_all(calls.into_iter().map(|(shard, call)| self.write_shard(shard, call))).await.map(drop)
+    }
+
+    async fn compact_only(
+        &self,
+        now: Timestamp,
+        ended_before: Timestamp,
+        kinds: &[String],
+    ) -> Result<CompactionCounts, Error> {
+        self.compact_held(now, ended_before, Some(kinds)).await
+    }
+
+    async fn exclude_older_releases(&self) -> Result<(), Error> {
+        self.declare_stubs(true).await
+    }
+}
+
+impl Redis {
+    /// Notes in the store's properties whether it has stubs.
+    pub(super) async fn declare_stubs(&self, has_stubs: bool) -> Result<(), Error> {
+        let mut call = FunctionCall::writing("order", self.shared.names.global_key("store")).arg("shards");
+        call.push_number(NOTES_MAX).push(format!("{SHARDS}{}", if has_stubs { WITH_ARCHIVE } else { "" }));
+        self.write(self.shared.names.global_slot(), 0, None, Arc::new(call), false).await.map(drop)
+    }
+
+    /// Returns the head or the stub of an entity, also in a shard that is in doubt.
+    pub(super) async fn read_head(&self, shard: ShardId, entity: &[u8]) -> Result<Option<StoredHead>, Error> {
+        let head = self.call_reading(shard, "read_head", &[entity]).await?.pop();
+        head.map(|head| StoredHead::read(&reply::read_bytes("a head", head)?)).transpose()
+    }
+
+    /// Builds the arguments that `evict` and `reinstate` share.
+    fn build_move(
+        &self,
+        name: &'static str,
+        epoch: Epoch,
+        bundle: &EntityBundle,
+        place: BlockPlace,
+    ) -> FunctionCall {
+        let mut call =
+            FunctionCall::writing_fenced(name, self.shared.names.lease(bundle.entity.shard()), epoch.0);
+        call.push(names::entity(&bundle.entity)).push(bundle.head.encode()).push(bundle.encode_stub(place));
+        call.push(&bundle.index).push_number(bundle.dedup.len());
+        for (key, value) in &bundle.dedup {
+            call.push([b"d", &key[..]].concat()).push(value);
+        }
+        call
+    }
+
+    /// Runs a part of a scan over the held shards. A cursor is a shard, and the last member read there.
+    async fn scan_held(
+        &self,
+        function: &'static str,
+        cursor: &[u8],
+    ) -> Result<(Value, Option<Vec<u8>>), Error> {
+        let (first, after) = cursor.split_first_chunk().unwrap_or((&[0; 2], &[]));
+        let first = ShardId(u16::from_be_bytes(*first));
+        let Some(shard) = self.list_held().into_iter().find(|shard| *shard >= first) else {
+            return Ok((Value::Nil, None));
+        };
+        let from = [&b"("[..], if shard == first { after } else { &[] }].concat();
+        let mut parts = self.call_reading(shard, function, &[&from]).await?.into_iter();
+        let found = parts.next().unwrap_or(Value::Nil);
+        let next = match parts.next() {
+            Some(last) => [&shard.0.to_be_bytes()[..], &reply::read_bytes(function, last)?].concat(),
+            None => (shard.0 + 1).to_be_bytes().to_vec(),
+        };
+        Ok((found, Some(next)))
+    }
+}
