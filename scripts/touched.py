@@ -37,6 +37,7 @@ GROUPS = {
         "src/protocols/*",
         "src/encodings/*",
         "src/connector/protocol*",
+        "src/archive/*",
         "src/node/queues.rs",
         "src/ingress/inputs/queue*",
         "src/ingress/inputs/watch*",

@@ -237,6 +237,20 @@ tests:
               summary: Nodes are running but do not all see each other
               runbook: docs/runbooks.md#synclinenodescutoff
 
+  - name: an archive that keeps failing opens a ticket
+    interval: 1m
+    input_series:
+      - {series: 'syncline_archive_failures_total{operation="write"}', values: '0 1x29 2+1x30'}
+    alert_rule_test:
+      - {eval_time: 17m, alertname: SynclineArchiveFails, exp_alerts: []}
+      - eval_time: 50m
+        alertname: SynclineArchiveFails
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: The archive cannot be written or read
+              runbook: docs/runbooks.md#synclinearchivefails
+
   - name: damage pages at once
     interval: 1m
     input_series:

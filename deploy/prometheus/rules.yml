@@ -135,6 +135,13 @@ groups:
         annotations:
           summary: A check found damage in the store
           runbook: docs/runbooks.md#synclinestoredamaged
+      - alert: SynclineArchiveFails
+        expr: sum(increase(syncline_archive_failures_total[5m])) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: The archive cannot be written or read
+          runbook: docs/runbooks.md#synclinearchivefails
       - record: syncline:store_days_left:min
         expr: >-
           min(clamp_min(syncline_store_memory_bytes{kind="limit"} - ignoring (kind) syncline_store_memory_bytes{kind="used"}, 0)

@@ -40,7 +40,8 @@ impl AuditKey {
         AuditPublicKey([PUBLIC_PREFIX, self.0.public_key().as_ref()].concat())
     }
 
-    pub(crate) fn sign(&self, message: &[u8]) -> Vec<u8> {
+    /// Returns the signature of a message.
+    pub fn sign(&self, message: &[u8]) -> Vec<u8> {
         self.0.sign(message).as_ref().to_vec()
     }
 }
@@ -69,7 +70,8 @@ impl AuditPublicKey {
         hash_bytes(&self.0)
     }
 
-    pub(crate) fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
+    /// Returns true if `signature` is this key's signature of `message`.
+    pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, &self.0[PUBLIC_PREFIX.len()..]).verify(message, signature).is_ok()
     }
 }

@@ -4,6 +4,7 @@
 //! All mistakes are reported together before anything starts, each with its place and the fix. Components get the sections that they
 //! need; there are no global settings.
 
+mod archive;
 mod check;
 mod layer;
 mod privacy;
@@ -19,6 +20,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+pub use archive::{ArchiveSettings, ArchivedProcess};
 pub use check::is_loopback;
 pub use layer::SettingOrigin;
 pub use privacy::PrivacySettings;
@@ -50,6 +52,8 @@ pub struct Settings {
     pub passivation: PassivationSettings,
     /// The retention periods of data.
     pub retention: RetentionSettings,
+    /// The archive of ended entities.
+    pub archive: ArchiveSettings,
     /// Signed evidence.
     pub audit: AuditSettings,
     /// Encryption at rest, and erasure.

@@ -4,6 +4,7 @@
 //! only names from the integration (sources, processes, connectors, …), never ids of entities or messages: those are in the logs and in
 //! the journal.
 
+mod archive;
 mod catalog;
 mod count;
 pub mod exemplars;
@@ -19,6 +20,7 @@ mod tests;
 pub mod trace;
 pub mod zero;
 
+pub use archive::{count_archive_failures, count_archived};
 pub use catalog::find_labels;
 pub use count::{
     count_actor_panic, count_batch, count_drift, count_fenced, count_forwarded, count_ingress_event,

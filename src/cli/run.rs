@@ -115,7 +115,7 @@ pub(super) fn to_failure(error: &node::Error) -> CliError {
     if error.is_input() { CliError::input(error.to_string()) } else { CliError::internal(error.to_string()) }
 }
 
-fn load_integration(settings: &Settings) -> Result<Integration, CliError> {
+pub(super) fn load_integration(settings: &Settings) -> Result<Integration, CliError> {
     let directory = &settings.node.config_dir;
     let read = integration::load(directory).map_err(|error| CliError::input(error.to_string()))?;
     let rendered = read.problems.render(&read.texts);

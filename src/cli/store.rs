@@ -1,5 +1,7 @@
 //! `syncline store`: checks, backs up, restores, moves and salvages a node's store.
 
+mod archive;
+
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
@@ -78,6 +80,21 @@ pub(super) enum StoreCommand {
     Verify {
         /// The node's data directory, or the store's file.
         store: PathBuf,
+    },
+    /// Check every signature, hash and history in the archive. Changes nothing, and works while nodes run.
+    VerifyArchive {
+        /// Also check that the archive has everything that this backup or stopped store expects there.
+        #[arg(long, value_name = "FILE")]
+        store: Option<PathBuf>,
+        #[command(flatten)]
+        archive: archive::ArchiveOptions,
+    },
+    /// Add the archived entities that a salvaged store or an older backup lacks, before it is restored.
+    Relink {
+        /// The store's file.
+        store: PathBuf,
+        #[command(flatten)]
+        archive: archive::ArchiveOptions,
     },
     /// Copy the readable data of a damaged store to a new one, and list what is lost. Does not change the damaged one.
     Salvage {
@@ -160,6 +177,8 @@ impl StoreCommand {
                 drop(progress);
                 print_verified(&verified, &format!("{} holds", path.display()), out)
             }
+            Self::VerifyArchive { store, archive } => Box::pin(archive.verify(store.as_deref(), out)).await,
+            Self::Relink { store, archive } => Box::pin(archive.relink(&store, out)).await,
             Self::Salvage { store, to, reason, begin_anew } => {
                 let ids = begin_anew.iter().map(|id| EntityId::parse(id)).collect::<Result<BTreeSet<_>, _>>();
                 let begin_anew = ids.map_err(|error| CliError::input(format!("--begin-anew: {error}")))?;
@@ -377,7 +396,8 @@ fn print_salvaged(salvaged: &SalvageReport, from: &Path, to: &Path, out: Printer
         format!("{} holds {} entities; {lost}", to.display(), verified.entities)
     })?;
     output::note(format!(
-        "To use it: move {0}, {0}.log and {0}.control to another directory, then rename {1} to {0}.",
+        "If the node has an archive, run `syncline store relink {1}` first.\n\
+         To use it: move {0}, {0}.log and {0}.control to another directory, then rename {1} to {0}.",
         from.display(),
         to.display()
     ));

@@ -1,5 +1,7 @@
 //! A connector whose settings are resolved: builds its calls, signs them and sends them.
 
+mod objects;
+
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -7,9 +7,11 @@ mod spec;
 mod statements;
 
 use std::fmt;
+use std::ops::Range;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 
 pub use crate::auth::login::{AwsKeys, Login, SshCredentials};
 use crate::error::WireError;
@@ -89,6 +91,16 @@ pub trait ProtocolClient: fmt::Debug + Send + Sync {
     /// Makes one call, never twice, and returns the answer as JSON.
     async fn call(&self, call: ProtocolCall, context: CallContext<'_>) -> Result<String, CallError>;
 
+    /// Reads or creates the object at `url`. Only buckets can.
+    async fn call_object(
+        &self,
+        _url: &str,
+        _call: ObjectCall,
+        _context: CallContext<'_>,
+    ) -> Result<Option<Bytes>, CallError> {
+        Err(CallError::Unsent(ObjectCall::NO_BUCKET.to_owned()))
+    }
+
     /// Begins to read a queue.
     async fn subscribe(
         &self,
@@ -96,6 +108,25 @@ pub trait ProtocolClient: fmt::Debug + Send + Sync {
         _login: &Login,
     ) -> Result<Box<dyn QueueReader>, WireError> {
         Err(WireError::Unsent("the address is not that of a message broker".to_owned()))
+    }
+}
+
+/// A call for one object of a bucket.
+pub enum ObjectCall {
+    /// Writes the object, unless it exists. Returns nothing.
+    Create(Bytes),
+    /// Returns these bytes, as far as the object reaches; nothing if it does not exist.
+    Read(Range<u64>),
+}
+
+impl ObjectCall {
+    pub(crate) const NO_BUCKET: &str = "its `base_url` is no bucket; write `s3://`, `gs://` or `azure://`";
+}
+
+/// Omits the data, which must not be logged.
+impl fmt::Debug for ObjectCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ObjectCall").finish_non_exhaustive()
     }
 }
 

@@ -287,7 +287,11 @@ fn open_client(
     Ok(create_client(contract, found, &deps.clock))
 }
 
-fn create_client(contract: &ConnectorDef, found: ResolvedSettings, clock: &SharedClock) -> ConnectorClient {
+pub(crate) fn create_client(
+    contract: &ConnectorDef,
+    found: ResolvedSettings,
+    clock: &SharedClock,
+) -> ConnectorClient {
     let connections =
         ConnectionStore { entities: Arc::new(NoEntities), states: Arc::new(NoStates), clock: clock.clone() };
     ConnectorClient::new(contract.clone(), found, connections)

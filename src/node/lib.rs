@@ -35,6 +35,7 @@ mod traces;
 use cluster::shards::ShardAcquisition;
 pub use error::Error;
 use operations::OperationsService;
+pub use start::archive::{list_trusted_keys, open_archive};
 pub use start::{
     DataDirectory, Machine, NodeDeps, ReferenceResolver, SavedSignIns, StoreTransfer, move_store,
     restore_store, seal_store,

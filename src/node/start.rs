@@ -46,6 +46,7 @@ use crate::tasks::{TaskSet, rollbacks};
 use crate::{Error, Node};
 
 mod access;
+pub(crate) mod archive;
 mod background;
 mod config;
 mod hints;
@@ -120,6 +121,7 @@ pub(crate) async fn assemble(
     let processes = ProcessDefinitions { catalog, streams, slos };
     let reached_by = (entrance.listener.address(), &entrance.guard);
     let entities = startup.start_entities(processes, &sources, reached_by, begun).await?;
+    startup.check_archive(entities.host.catalog(), |name| connectors.contains_key(name))?;
     let background = BackgroundTasks::open(
         schedules,
         &entities.router,

@@ -1,5 +1,6 @@
 //! The work that a node does in the background. A [`TaskSet`] owns every task.
 
+pub(crate) mod archiver;
 pub(crate) mod balance;
 pub(crate) mod clocks;
 pub(crate) mod deployment;

@@ -27,6 +27,9 @@ pub(super) fn check(settings: &Settings, origins: &SettingOrigins, wrong: &[Mist
     rules.check_placement();
     rules.check_seeds();
     rules.check_regions();
+    for (key, text) in settings.archive.check(settings.journal.store == StoreKind::Redis) {
+        rules.report(key, text.to_owned());
+    }
     for (key, text) in settings.traces.check() {
         rules.report(key, text.to_owned());
     }

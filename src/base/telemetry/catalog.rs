@@ -287,6 +287,16 @@ pub(super) const SPANS: Metric = Metric::counter(
     &["outcome"],
     "Spans of sampled traces: exported, failed (the collector did not take them), dropped (the queue was full)",
 );
+pub(super) const ARCHIVED: Metric = Metric::counter(
+    "syncline_archive_entities_total",
+    &["process", "outcome"],
+    "Entities that were archived, returned to the store, or were skipped in a round although due",
+);
+pub(super) const ARCHIVE_FAILURES: Metric = Metric::counter(
+    "syncline_archive_failures_total",
+    &["operation"],
+    "Failures of the archive: read (a look-up), write (a round of archiving)",
+);
 pub(super) const DELETION_PAUSED: Metric = Metric::gauge(
     "syncline_deletion_paused",
     &[],
@@ -374,6 +384,8 @@ pub(super) const METRICS: &[Metric] = &[
     RENEWALS,
     WRONG_TOKENS,
     SPANS,
+    ARCHIVED,
+    ARCHIVE_FAILURES,
     DELETION_PAUSED,
     STORE_MEMORY,
     DAMAGE,

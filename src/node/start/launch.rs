@@ -31,6 +31,7 @@ impl Startup<'_> {
         last_beat: u64,
     ) -> Node {
         let Entrance { listener, port, guard, renewals, .. } = entrance;
+        self.start_archive(&operator);
         let renew = self.start_renewals(&listener, renewals, &operator);
         let (follower, outdated) = self.follow_deployments(&operator);
         self.start_schedules(&entities, &operator, background);

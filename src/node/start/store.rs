@@ -7,11 +7,13 @@ use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use syncline_actors::time::Timestamp;
+use syncline_archive::{ArchivePolicy, ArchivedJournal};
 use syncline_base::clock::Clock;
 use syncline_base::config::{self, Settings, TierSetting};
 use syncline_base::secret::renew::Renewal;
 use syncline_base::secret::{SecretRef, private};
 use syncline_cluster::gossip;
+use syncline_journal::archive::ArchivingStore;
 use syncline_journal::redb::{self, Redb};
 use syncline_journal::redis::{self, Redis};
 use syncline_journal::rollback::FILLED_MARK;
@@ -29,6 +31,8 @@ pub struct DataDirectory {
     renewals: Vec<Renewal>,
     /// The store with its keys, if it is encrypted.
     pub(super) sealed: Option<Arc<syncline_privacy::SealedJournal>>,
+    /// The store with its archive, if it has one.
+    pub(super) archive: Option<Arc<ArchivedJournal>>,
     /// Releases the lock when dropped.
     _lock: File,
 }
@@ -50,7 +54,7 @@ impl DataDirectory {
         let counter = path.join("boot");
         let has_run = counter.exists();
         let boot = gossip::next_boot(&counter, clock.now())?;
-        Ok(Self { boot, has_run, renewals: Vec::new(), sealed: None, _lock: lock })
+        Ok(Self { boot, has_run, renewals: Vec::new(), sealed: None, archive: None, _lock: lock })
     }
 
     pub(crate) fn take_renewals(&mut self) -> Vec<Renewal> {
@@ -74,6 +78,24 @@ pub(crate) async fn open(
     directory: &mut DataDirectory,
     seed: u64,
 ) -> Result<SharedJournal, Error> {
+    let store = open_store(settings, directory, seed).await?;
+    if settings.archive.is_on() {
+        let journal = ArchivedJournal::new(store, ArchivePolicy::new(&settings.archive), &settings.node.name);
+        return Ok(directory.archive.insert(Arc::new(journal)).clone());
+    }
+    if syncline_archive::is_in_use(&store.notes().await?) {
+        let why =
+            "a part of this store is in an archive; set this key or `archive.connector` as before".to_owned();
+        return Err(Error::Setting { key: "archive.folder", why });
+    }
+    Ok(store)
+}
+
+async fn open_store(
+    settings: &Settings,
+    directory: &mut DataDirectory,
+    seed: u64,
+) -> Result<Arc<dyn ArchivingStore>, Error> {
     match settings.journal.store {
         config::StoreKind::Embedded => {
             let options = redb::RedbOptions {

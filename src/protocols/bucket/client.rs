@@ -6,10 +6,12 @@ mod address;
 mod transport;
 
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use http::{HeaderValue, Method};
 use object_store::aws::{AmazonS3Builder, AwsAuthorizer, AwsCredential};
 use object_store::azure::{
@@ -21,10 +23,12 @@ use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::path::Path;
 use object_store::{
     Attribute, Attributes, CredentialProvider, GetOptions, ObjectMeta, ObjectStore, ObjectStoreExt as _,
-    PutOptions, RetryConfig,
+    PutMode, PutOptions, RetryConfig,
 };
 use serde_json::json;
-use syncline_connector::protocol::{AwsKeys, CallContext, CallError, Login, ProtocolCall, ProtocolClient};
+use syncline_connector::protocol::{
+    AwsKeys, CallContext, CallError, Login, ObjectCall, ProtocolCall, ProtocolClient,
+};
 
 use super::BucketService;
 use crate::shared::files::location::PlaceAddress;
@@ -193,6 +197,31 @@ impl ObjectBucket {
         let written = self.api.put_opts(&to_key(path)?, content.to_vec().into(), options).await;
         written.map_err(|_error| self.transport.take_failure())?;
         Ok(json!({"path": path, "bytes": content.len()}).to_string())
+    }
+
+    /// Writes the object of the call, unless it exists.
+    async fn create(&self, content: Bytes) -> Result<(), FileError> {
+        let written = self.api.put_opts(&to_key(self.path())?, content.into(), PutMode::Create.into()).await;
+        let Err(failure) = written.map_err(|_error| self.transport.take_failure()) else { return Ok(()) };
+        // Each service has its own answer for a name that is taken.
+        if matches!(self.read_meta(self.path()).await, Ok(Some(_))) { Ok(()) } else { Err(failure) }
+    }
+
+    /// Reads a part of the object of the call; `None` if it does not exist.
+    async fn read_range(&self, range: Range<u64>) -> Result<Option<Bytes>, FileError> {
+        let (key, options) =
+            (to_key(self.path())?, GetOptions { range: Some(range.into()), ..GetOptions::default() });
+        let read = async { self.api.get_opts(&key, options).await?.bytes().await };
+        match read.await.map_err(|_error| self.transport.take_failure()) {
+            Err(FileError::Missing(why))
+                if !why.contains("NoSuchBucket") && !why.contains("ContainerNotFound") =>
+            {
+                Ok(None)
+            }
+            // The range begins after the end.
+            Err(failure) if failure == describe_change() => Ok(Some(Bytes::new())),
+            read => read.map(Some),
+        }
     }
 
     async fn read_meta(&self, path: &str) -> Result<Option<ObjectMeta>, FileError> {
@@ -388,5 +417,18 @@ impl ProtocolClient for BucketClient {
             }
         };
         finish_within(context.timeout, Box::pin(served)).await
+    }
+
+    async fn call_object(
+        &self,
+        url: &str,
+        call: ObjectCall,
+        context: CallContext<'_>,
+    ) -> Result<Option<Bytes>, CallError> {
+        let bucket = ObjectBucket::open(url, context, self.service)?;
+        Ok(match call {
+            ObjectCall::Create(content) => bucket.create(content).await.map(|()| None)?,
+            ObjectCall::Read(range) => bucket.read_range(range).await?,
+        })
     }
 }

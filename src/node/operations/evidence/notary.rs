@@ -57,12 +57,12 @@ impl Notary {
     }
 
     /// Reads the private key anew, so that it can be replaced while the node runs.
-    pub(super) fn load_key(&self) -> Result<AuditKey, String> {
+    pub(crate) fn load_key(&self) -> Result<AuditKey, String> {
         if let Some(reference) = &self.settings.key {
             let pem = reference.resolve().map_err(|error| format!("`audit.key`: {error}"))?;
             return AuditKey::from_pem(pem.expose_secret()).map_err(|error| format!("`audit.key`: {error}"));
         }
-        let (path, _alone) = (self.data_dir.join("audit-key.pem"), self.own_key.lock());
+        let (path, _alone) = (self.data_dir.join(OWN_KEY), self.own_key.lock());
         if !path.try_exists().map_err(name_path(&path))? {
             let pem = AuditKey::generate_pem().map_err(name_path(&path))?;
             write_whole(&path, pem.as_bytes(), private::create).map_err(name_path(&path))?;
@@ -72,6 +72,13 @@ impl Notary {
 
     /// Returns all keys whose signatures count.
     pub(super) fn load_public_keys(&self) -> Result<Vec<AuditPublicKey>, String> {
+        self.load_key()?;
+        self.load_existing_keys()
+    }
+
+    /// Like [`Self::load_public_keys`], but creates no key.
+    pub(crate) fn load_existing_keys(&self) -> Result<Vec<AuditPublicKey>, String> {
+        let has_own = self.settings.key.is_some() || self.data_dir.join(OWN_KEY).exists();
         let read = |path: &PathBuf| {
             AuditPublicKey::from_pem(&fs::read(path).map_err(name_path(path))?).map_err(name_path(path))
         };
@@ -79,7 +86,7 @@ impl Notary {
             .trusted_keys
             .iter()
             .map(read)
-            .chain([self.load_key().map(|key| key.to_public())])
+            .chain(has_own.then(|| self.load_key().map(|key| key.to_public())))
             .collect()
     }
 
@@ -125,6 +132,9 @@ impl Notary {
         write_whole(&path, hash.as_bytes(), private::create).map_err(name_path(&path))
     }
 }
+
+/// The file with the key that the node makes if the settings name none.
+const OWN_KEY: &str = "audit-key.pem";
 
 /// The file with the hash of the integration that the node last ran.
 const LAST_INTEGRATION: &str = "last-integration";
