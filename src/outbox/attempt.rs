@@ -420,6 +420,20 @@ impl ConnectorContext {
         template: &RequestTemplate,
     ) -> (Result<WireResponse, WireError>, Timestamp) {
         let started_at = self.deps.clock.now();
+        let answer = self.exchange(request).await;
+        if let Ok(answer) = &answer
+            && template.answer.has_blobs()
+            && !answer.cut
+            && let Err(error) =
+                Box::pin(store_answer(&self.deps.blobs, row.entity.region(), &template.answer, answer)).await
+        {
+            return (Err(WireError::Lost(format!("its file was not stored: {error}"))), started_at);
+        }
+        (answer, started_at)
+    }
+
+    /// Sends a request, and notes how many calls its answer says are left today.
+    pub(super) async fn exchange(&self, request: SignedCall) -> Result<WireResponse, WireError> {
         tracing::debug!(connector = %self.contract.name, operation = %request.operation(), "calling");
         let slack = std::time::Duration::from_millis(500);
         let timeout = request.timeout() + slack;
@@ -432,15 +446,7 @@ impl ConnectorContext {
         {
             self.calls_left.lock().offer(number, left);
         }
-        if let Ok(Ok(answer)) = &answer
-            && template.answer.has_blobs()
-            && !answer.cut
-            && let Err(error) =
-                Box::pin(store_answer(&self.deps.blobs, row.entity.region(), &template.answer, answer)).await
-        {
-            return (Err(WireError::Lost(format!("its file was not stored: {error}"))), started_at);
-        }
-        (answer.unwrap_or_else(|_| Err(WireError::Lost("timed out".to_owned()))), started_at)
+        answer.unwrap_or_else(|_| Err(WireError::Lost("timed out".to_owned())))
     }
 
     pub(super) fn observe(&self, operation: &str, word: &'static str, started_at: Timestamp) {

@@ -13,6 +13,7 @@ use syncline_model::time::Timestamp;
 use tokio::sync::Notify;
 
 use self::retries::OldestRetries;
+use super::direct_read::WaitingRead;
 use super::ready::QUEUE_MAX;
 use super::refill::{ALL_LATENCIES, ByLatency};
 use super::status::{BreakerState, DailyStatus};
@@ -38,6 +39,8 @@ pub(super) struct WorkerInbox {
     pub(super) called_off: VecDeque<EffectKey>,
     /// True if the store has new effects that are not in the inbox.
     pub(super) overflow: ByLatency<bool>,
+    /// Reads whose callers wait.
+    pub(super) reads: Vec<WaitingRead>,
 }
 
 /// The state of a worker, for operators.
@@ -62,6 +65,16 @@ impl WorkerControl {
             inbox.works[lane].push_back(PendingEffect::new(row.clone(), epoch));
         } else {
             inbox.overflow[lane] = true;
+        }
+        drop(inbox);
+        self.bell.notify_one();
+    }
+
+    /// Queues a read. One that cannot get a turn is dropped, which tells its caller.
+    pub(super) fn add_read(&self, read: WaitingRead) {
+        let mut inbox = lock(&self.inbox);
+        if inbox.reads.len() < QUEUE_MAX && !self.is_paused() && !self.is_draining() {
+            inbox.reads.push(read);
         }
         drop(inbox);
         self.bell.notify_one();

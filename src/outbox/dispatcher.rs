@@ -17,6 +17,7 @@ use syncline_journal::OutboxStore;
 use syncline_model::class::Latency;
 use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_model::outbox::OutboxRow;
+use syncline_model::value::Value;
 use tokio::task::JoinSet;
 
 use super::attempt::{post, renewal};
@@ -24,6 +25,7 @@ use super::context::{ConnectorContext, Signers};
 use super::control::WorkerControl;
 use super::daily::ledger::CallLedger;
 use super::deps::DispatcherDeps;
+use super::direct_read::{self, DirectReadError};
 use super::shards::HeldShards;
 use super::status::ConnectorStatus;
 use super::worker::ConnectorWorker;
@@ -148,6 +150,21 @@ impl Dispatcher {
         for (_, control) in self.lanes.values() {
             control.call_off((entity.clone(), effect));
         }
+    }
+
+    /// Runs a read operation for a caller who waits, under the limits that the connector's effects have. Refuses any other operation.
+    pub async fn read(
+        &self,
+        connector: &str,
+        operation: &str,
+        input: &Value,
+    ) -> Result<Value, DirectReadError> {
+        let unknown =
+            || DirectReadError::Unavailable(format!("`{connector}.{operation}` is not a read operation"));
+        let (site, control) = self.lanes.get(connector).ok_or_else(unknown)?;
+        let operation =
+            site.contract.operations.get(operation).filter(|found| found.is_read).ok_or_else(unknown)?;
+        direct_read::read(site, control, operation, input).await
     }
 
     /// Pauses a connector: no further calls start. Returns false if there is no such connector.

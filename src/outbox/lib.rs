@@ -15,6 +15,7 @@ mod context;
 mod control;
 mod daily;
 mod deps;
+mod direct_read;
 mod dispatcher;
 mod lost_time;
 mod ready;
@@ -29,6 +30,7 @@ mod worker;
 
 pub use daily::ledger::CallLedger;
 pub use deps::{DispatcherDeps, EpochLookup, NoopOutboxObserver, OutboxObserver};
+pub use direct_read::DirectReadError;
 pub use dispatcher::Dispatcher;
 pub use lost_time::LOST_TIME;
 pub use status::{BreakerState, ConnectorStatus, DailyStatus};

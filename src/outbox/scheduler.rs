@@ -21,6 +21,7 @@
 mod batches;
 mod budget;
 mod events;
+mod reads;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -72,6 +73,8 @@ pub(super) enum WorkerAction {
     Call(PendingEffect, CallKind),
     /// Call the system once for all these effects. [`Scheduler::on_batch_ended`] takes the reports.
     CallBatch(Vec<PendingEffect>, CallKind),
+    /// Start the direct read that has waited longest. [`Scheduler::on_read_ended`] takes the report.
+    StartRead,
     /// Write this node's count of calls, if there is news, and read those of all nodes. [`Scheduler::on_counts`] takes them.
     ExchangeCounts(Option<DayUsage>),
     /// Deliver the outcome to the entity, which ends the effect. [`Scheduler::on_settled`] takes the end.
@@ -142,6 +145,10 @@ pub(super) struct Scheduler {
     running: usize,
     /// Number of calls under way that are not urgent.
     patient: usize,
+    /// Number of direct reads that wait for a turn.
+    reads_waiting: usize,
+    /// True if a direct read has started since the last effect that is not urgent.
+    was_read_last: bool,
     /// Number of outcomes being delivered.
     settling: usize,
     /// Effects whose last attempt could not be recorded, with the epoch of that attempt: they may have been applied, whatever the store says.
@@ -176,6 +183,8 @@ impl Scheduler {
             parked: BTreeMap::new(),
             running: 0,
             patient: 0,
+            reads_waiting: 0,
+            was_read_last: false,
             settling: 0,
             doubtful: BTreeMap::new(),
             refill: RefillSchedule::new(now),
@@ -210,6 +219,7 @@ impl Scheduler {
                 .next_member(now)
                 .or_else(|| self.next_called_off(now))
                 .or_else(|| self.next_page(now))
+                .or_else(|| self.next_read(now))
                 .or_else(|| self.next_call(now))
                 .or_else(|| self.next_share_request(now))
                 .or_else(|| self.next_exchange(now));
@@ -305,7 +315,7 @@ impl Scheduler {
 
     /// Returns true if an urgent effect is ready, false if only others are, and `None` if none is.
     fn find_demand(&self, now: &SchedulerContext<'_>) -> Option<bool> {
-        (!now.is_paused && self.ready.len() > 0).then(|| self.ready.has_turn(false))
+        (!now.is_paused && self.ready.len() + self.reads_waiting > 0).then(|| self.ready.has_turn(false))
     }
 
     fn next_share_request(&mut self, now: &SchedulerContext<'_>) -> Option<WorkerAction> {
@@ -341,7 +351,7 @@ impl Scheduler {
             _ if now.is_paused => 0,
             Some(daily) if daily.is_spent(now.at, true) => 0,
             Some(daily) if daily.is_spent(now.at, false) => self.ready.len_of(Latency::Realtime),
-            _ => self.ready.len(),
+            _ => self.ready.len() + self.reads_waiting,
         }
     }
 
@@ -376,7 +386,7 @@ impl Scheduler {
             at = at.min(until);
         }
         let ask_at = self.budget.next_request_at(now.at, self.running, self.count_startable(now));
-        [ask_at, self.ready.next_release_at(), self.next_exchange_at(now)]
+        [ask_at, self.ready.next_release_at(), self.next_exchange_at(now), self.next_read_at(now)]
             .into_iter()
             .flatten()
             .fold(at, Timestamp::min)

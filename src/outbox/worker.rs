@@ -1,7 +1,7 @@
 //! The worker of one connector: performs the actions that its [`Scheduler`] chooses. It reads the store, starts calls and delivers outcomes, and
 //! reports back how each of them ended.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,6 +19,7 @@ use super::attempt::spans::begin_attempt;
 use super::context::ConnectorContext;
 use super::control::WorkerControl;
 use super::daily::{DayNotes, DayUsage};
+use super::direct_read::{ReadReport, WaitingRead};
 use super::ready::QUEUE_MAX;
 use super::refill::{STORE_PAUSE, SWEEP};
 use super::scheduler::{NoAnswer, Scheduler, SchedulerContext, StoreRead, WorkerAction};
@@ -41,6 +42,8 @@ pub(super) struct ConnectorWorker {
     /// The exchange of the counts of calls that is under way.
     exchanges: JoinSet<Option<DayNotes>>,
     settling: JoinSet<()>,
+    waiting_reads: VecDeque<WaitingRead>,
+    reads: JoinSet<ReadReport>,
     /// The effect of each task and the epoch under which it was read, so that an effect whose task panicked is not kept in memory for ever.
     tasks: BTreeMap<Id, (EffectKey, Epoch)>,
     /// Effects whose call or outcome is under way; their shards cannot be handed over yet.
@@ -65,6 +68,8 @@ impl ConnectorWorker {
             batch_tasks: BTreeMap::new(),
             exchanges: JoinSet::new(),
             settling: JoinSet::new(),
+            waiting_reads: VecDeque::new(),
+            reads: JoinSet::new(),
             tasks: BTreeMap::new(),
             busy: BTreeMap::new(),
             share_requests: JoinSet::new(),
@@ -94,6 +99,7 @@ impl ConnectorWorker {
                 () = control.wait() => {}
                 Some(ended) = self.calls.join_next_with_id(), if !self.calls.is_empty() => self.finish_call(ended),
                 Some(ended) = self.batches.join_next_with_id(), if !self.batches.is_empty() => self.finish_batch(ended),
+                Some(report) = self.reads.join_next(), if !self.reads.is_empty() => self.scheduler.on_read_ended(report.unwrap_or_default(), self.site.deps.clock.now()),
                 Some(notes) = self.exchanges.join_next(), if !self.exchanges.is_empty() => self.scheduler.on_counts(notes.ok().flatten(), self.site.deps.clock.now()),
                 Some(ended) = self.settling.join_next_with_id(), if !self.settling.is_empty() => self.finish_settling(ended),
                 Some(answered) = self.share_requests.join_next(), if !self.share_requests.is_empty() => self.take_share(answered),
@@ -114,6 +120,10 @@ impl ConnectorWorker {
         for key in inbox.called_off {
             self.scheduler.on_called_off(key, &now);
         }
+        self.waiting_reads.extend(inbox.reads);
+        self.waiting_reads.retain(WaitingRead::is_wanted);
+        self.waiting_reads.truncate(QUEUE_MAX);
+        self.scheduler.on_reads_waiting(self.waiting_reads.len());
     }
 
     /// Ends the backoff of effects that only lacked a token, once the connection has a new one. The person may have signed in at any node.
@@ -153,6 +163,10 @@ impl ConnectorWorker {
             match action {
                 WorkerAction::Call(work, kind) => self.call(work, kind),
                 WorkerAction::CallBatch(works, kind) => self.call_batch(works, kind),
+                WorkerAction::StartRead => {
+                    let read = self.waiting_reads.pop_front().expect("the scheduler knows their number");
+                    self.reads.spawn(read.perform(self.site.clone()));
+                }
                 WorkerAction::ExchangeCounts(note) => {
                     self.exchanges.spawn(exchange_counts(self.site.clone(), note));
                 }

@@ -88,6 +88,7 @@ impl Scheduler {
             self.budget.record_start(now.at);
             self.running += 1;
             self.patient += usize::from(!is_urgent);
+            self.was_read_last &= is_urgent;
         }
         if let Some(daily) = &mut self.daily {
             work.has_waited |= daily.was_spent_since(work.row.progress.due, is_urgent);

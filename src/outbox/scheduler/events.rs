@@ -147,6 +147,10 @@ impl Scheduler {
     /// Records the end of a request in the budgets.
     pub(super) fn record_end(&mut self, sound: Option<bool>, throttled: Option<Throttle>, now: Timestamp) {
         self.budget.record_end(sound, throttled.as_ref(), now);
+        self.record_daily_end(sound, throttled);
+    }
+
+    pub(super) fn record_daily_end(&mut self, sound: Option<bool>, throttled: Option<Throttle>) {
         let Some(daily) = &mut self.daily else { return };
         if sound.is_none() {
             daily.record_unsent();

@@ -3,6 +3,7 @@
 mod answers;
 mod batches;
 mod daily;
+mod direct_reads;
 mod formats;
 mod lanes;
 mod lost_time;

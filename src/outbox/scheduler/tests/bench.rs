@@ -289,7 +289,9 @@ impl Bench {
                     assert!(!self.calls.contains_key(&key), "{key:?} ends while it is called");
                     assert!(self.outcomes.insert(key, (work, outcome)).is_none(), "two outcomes at a time");
                 }
-                action @ (WorkerAction::CallBatch(..) | WorkerAction::ExchangeCounts(_)) => {
+                action @ (WorkerAction::CallBatch(..)
+                | WorkerAction::ExchangeCounts(_)
+                | WorkerAction::StartRead) => {
                     panic!("{action:?}, though the connector has neither batches nor a daily budget");
                 }
                 WorkerAction::Read(read) => self.read(read),
