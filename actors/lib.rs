@@ -15,6 +15,7 @@ pub mod reports;
 pub mod stream;
 #[cfg(test)]
 mod testing;
+pub mod view;
 
 pub use people::{activity, inbox, notice, rights};
 pub use process::{field_path, matching, migration};

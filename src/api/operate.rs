@@ -122,6 +122,15 @@ pub trait Operate:
     }
     /// Returns the ways in which messages differ from their schemas.
     async fn drift(&self) -> Result<DriftReport, Refusal>;
+    /// Returns the answer of a view, given by name and version, to the parameters of a request.
+    async fn read_view(
+        &self,
+        _who: &Principal,
+        view: (&str, u32),
+        _parameters: BTreeMap<String, String>,
+    ) -> Result<syncline_model::value::Value, Refusal> {
+        Err(Refusal::NotFound(format!("there is no view `{}`", view.0)))
+    }
     /// Lists all sources.
     async fn sources(&self) -> Result<Page<SourceDetails>, Refusal>;
     /// Returns the message counts of each source.

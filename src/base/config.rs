@@ -5,6 +5,7 @@
 //! need; there are no global settings.
 
 mod archive;
+mod callers;
 mod check;
 mod layer;
 mod privacy;
@@ -21,6 +22,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 pub use archive::{ArchiveSettings, ArchivedProcess};
+pub use callers::{CallerSettings, ProgramClient, ProgramSettings, RequestRate};
 pub use check::is_loopback;
 pub use layer::SettingOrigin;
 pub use privacy::PrivacySettings;
@@ -131,6 +133,8 @@ pub struct AuthSettings {
     pub tokens: Vec<TokenSettings>,
     /// Signing people in with an identity provider.
     pub oidc: OidcSettings,
+    /// Programs that send access tokens of an identity provider.
+    pub programs: ProgramSettings,
 }
 
 /// `[auth.oidc]`: signing people in with an identity provider, by OpenID Connect. On if `issuer` is set; the check ensures that the keys
@@ -200,6 +204,15 @@ pub struct TokenSettings {
     pub groups: Vec<String>,
     /// A reference to the token itself.
     pub token: SecretRef,
+    /// See [`CallerSettings::views`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub views: Option<Vec<String>>,
+    /// See [`CallerSettings::commands`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commands: Option<Vec<String>>,
+    /// See [`CallerSettings::rate`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rate: Option<RequestRate>,
 }
 
 /// A user's role. Each role includes the rights of those before it.

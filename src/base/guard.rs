@@ -5,9 +5,11 @@
 //! machine, and a proxy on this machine that forwards outside requests. Both are refused if they can be recognised. A proxy that adds no
 //! header cannot be, which is why nothing is open by default.
 
+mod limits;
 pub mod own;
 mod pass;
 mod principal;
+pub mod programs;
 pub mod sign_on;
 
 use std::collections::BTreeMap;
@@ -27,10 +29,13 @@ use syncline_model::time::Timestamp;
 use crate::clock::{self, Clock, SharedClock};
 use crate::config::Role;
 pub use crate::config::is_loopback;
+use crate::jose::Jwt;
 use crate::problem::HttpProblem;
 use crate::secret::renew::{Renewable, Renewal};
+pub use limits::{CallerLimits, CallerScope, ScopedCaller};
 use pass::PassPurpose;
 pub use principal::{Principal, Privileges};
+use programs::ProgramVerifier;
 use sign_on::SignOn;
 
 /// The caller's name on an open node, which needs no token.
@@ -57,6 +62,10 @@ struct KnownTokens {
     used_links: Mutex<BTreeMap<String, Timestamp>>,
     /// Signing people in with an identity provider, if there is one.
     sign_on: OnceLock<SignOn>,
+    /// Verifies the access tokens of programs, if any are listed.
+    programs: OnceLock<Arc<ProgramVerifier>>,
+    /// The limits of tokens and programs, by name.
+    limits: OnceLock<BTreeMap<String, CallerLimits>>,
 }
 
 /// An access token: its name, its privileges, and the secret itself.
@@ -129,12 +138,19 @@ impl Guard {
             since,
             used_links: Mutex::default(),
             sign_on: OnceLock::new(),
+            programs: OnceLock::new(),
+            limits: OnceLock::new(),
         }))
     }
 
     /// Lets people sign in with an identity provider too. Has an effect once, at the start.
     pub fn set_sign_on(&self, sign_on: SignOn) {
         let _ = self.0.sign_on.set(sign_on);
+    }
+
+    /// Accepts the access tokens of programs too, behind [`Self::protect`]. Has an effect once, at the start.
+    pub fn set_programs(&self, verifier: Arc<ProgramVerifier>) {
+        let _ = self.0.programs.set(verifier);
     }
 
     /// Returns how people sign in with an identity provider, if there is one.
@@ -151,10 +167,15 @@ impl Guard {
         if self.is_open() { Some(LOCAL.into()) } else { self.find_owner(|owner| owner == name) }
     }
 
-    /// Returns the owner of the first token whose name `is_meant` accepts.
+    /// Returns the owner of the first token or program whose name `is_meant` accepts, unless it is limited to views and commands.
     pub fn find_owner(&self, is_meant: impl Fn(&str) -> bool) -> Option<Principal> {
         let tokens = self.0.tokens.as_ref()?.get();
-        tokens.iter().find(|token| is_meant(&token.who.0)).map(|token| token.who.clone())
+        let owner =
+            tokens.iter().find(|token| is_meant(&token.who.0) && self.find_scope(&token.who).is_none());
+        owner.map(|token| token.who.clone()).or_else(|| {
+            let program = self.0.programs.get()?.find_client(|client| is_meant(&client.name));
+            program.filter(|who| self.find_scope(who).is_none())
+        })
     }
 
     /// Returns true if no token is needed.
@@ -194,7 +215,7 @@ impl Guard {
     /// Returns the owner of a token, if it has at least `role`. Takes the same time for every token.
     ///
     /// # Errors
-    /// 401 for an unknown token, 403 if its role is too low.
+    /// 401 for an unknown token, 403 if its role is too low or it is limited to views and commands.
     pub fn check_token(&self, token: &str, role: Role) -> Result<Principal, HttpProblem> {
         if SignOn::is_person(token) {
             let who = self.sign_on().and_then(|sign_on| sign_on.check_token(token));
@@ -202,15 +223,26 @@ impl Guard {
                 || authentication_problem("the token has ended; sign in to the pages and get another one");
             return require_role(who.ok_or_else(|| ended().mark_wrong_token())?, role);
         }
+        let who = self.identify(token)?;
+        match self.find_scope(&who) {
+            Some(caller) => Err(caller.refuse()),
+            None => require_role(who, role),
+        }
+    }
+
+    /// Returns the owner of a configured token, or the program of a provider's.
+    fn identify(&self, token: &str) -> Result<Principal, HttpProblem> {
         let hash = hash(token);
-        self.find(|known| known.hash.ct_eq(&hash).into(), |token| token.admit(role))
+        self.find(|known| known.hash.ct_eq(&hash).into(), |token| Ok(token.who.clone()))
+            .or_else(|| Some(self.0.programs.get()?.check(&Jwt::parse(token)?)))
             .unwrap_or_else(|| Err(authentication_problem("unknown token").mark_wrong_token()))
     }
 
-    /// Signs a browser in with a token. Returns its session, or none if the token is unknown.
+    /// Signs a browser in with a token. Returns its session, or none if the token is unknown or has limits.
     pub fn sign_in(&self, token: &str) -> Option<String> {
         let hash = hash(token);
         self.find(|known| known.hash.ct_eq(&hash).into(), |token| self.issue_session(token))
+            .filter(|_| !self.is_limited(token))
     }
 
     /// Signs a browser in with the code of a link from [`sign_in_link`]. Each link works once, until an hour has passed or the node is
@@ -252,7 +284,10 @@ impl Guard {
     ) -> Option<T> {
         let now = self.0.clock.now();
         let tokens = self.0.tokens.as_ref()?.get();
-        tokens.iter().find_map(|token| Some(found(token, pass::check(purpose, &token.hash, now, pass)?)))
+        tokens
+            .iter()
+            .filter(|token| self.find_limits(&token.who).is_none())
+            .find_map(|token| Some(found(token, pass::check(purpose, &token.hash, now, pass)?)))
     }
 
     /// Finds a token. Always compares all tokens, so that the time reveals nothing.

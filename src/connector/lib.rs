@@ -27,4 +27,5 @@ pub use connectors::sign_in::{SignInAddress, SignInError};
 pub use connectors::{ConnectorClients, ConnectorDeps};
 pub use error::Error;
 pub use openid::OpenIdProvider;
+pub use openid::key_set::OpenIdKeySet;
 pub use resolve::read_reference;

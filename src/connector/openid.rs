@@ -4,6 +4,7 @@
 //! withdrawn is never trusted.
 
 pub(crate) mod id_token;
+pub(crate) mod key_set;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use syncline_api::Operate;
+use syncline_api::{Operate, Principal};
 use syncline_base::config::Role;
 use syncline_base::guard::Guard;
 
@@ -23,6 +23,11 @@ pub(crate) struct ConsoleState {
 impl ConsoleState {
     pub(crate) fn new(unlimited: Arc<dyn Operate>, guard: Guard, options: ConsoleOptions) -> Self {
         Self { unlimited, guard, options: Arc::new(options) }
+    }
+
+    /// Returns the node as `who` may see it.
+    pub(crate) fn limit_to(&self, who: &Principal) -> Arc<dyn Operate> {
+        self.unlimited.as_seen_by(Some(who)).unwrap_or_else(|| self.unlimited.clone())
     }
 
     /// Returns an error with the reason if the node could not acknowledge a message now.

@@ -142,6 +142,11 @@ impl QueryParams {
         self.values.remove(name).filter(|value| !value.is_empty())
     }
 
+    /// Takes all parameters, for a route whose parameters the integration declares.
+    pub(super) fn into_values(self) -> BTreeMap<String, String> {
+        self.values
+    }
+
     /// Returns the value of a parameter without taking it.
     pub(super) fn peek(&self, name: &str) -> Option<&str> {
         self.values.get(name).map(String::as_str).filter(|value| !value.is_empty())

@@ -16,6 +16,7 @@ mod privacy;
 mod proposals;
 mod search;
 mod sync;
+mod views;
 
 use std::sync::Arc;
 
@@ -72,6 +73,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(contracts::routes())
         .merge(figures::routes())
         .merge(sync::routes())
+        .merge(views::routes())
         .merge(pages::routes(&state))
         .method_not_allowed_fallback(reject_wrong_method)
         .fallback(reject_unknown_route)

@@ -15,11 +15,12 @@ use crate::files::COMPANY;
 use crate::loader::version_pointers;
 
 mod contracts;
+mod views;
 
 /// One change between two integrations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct IntegrationChange {
-    /// `process`, `command`, `stream`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices` or `file`.
+    /// `process`, `command`, `stream`, `view`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices` or `file`.
     pub what: &'static str,
     /// Its name, e.g. `order 2` or `crm opportunity.confirmed 1`.
     pub name: String,
@@ -52,6 +53,7 @@ pub fn compare_integrations(old: (&Integration, &Files), new: (&Integration, &Fi
     let mut found = IntegrationDiff::default();
     found.compare_processes(old.0, new.0);
     found.compare_contracts(old.0, new.0);
+    found.compare_views(old.0, new.0);
     found.compare_sources(old, new);
     found.compare_connectors(old, new);
     found.compare_objectives(old.0, new.0);
@@ -132,12 +134,13 @@ impl IntegrationDiff {
         }
     }
 
-    /// Compares the files of rights, people, streams and migrations by their text.
+    /// Compares the files of rights, people, streams, views and migrations by their text.
     fn compare_other_files(&mut self, old: &Files, new: &Files) {
         for name in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let effect = match name.split('/').next() {
                 Some("rights" | "people") => ": check who may see and do what",
                 Some("streams") if !name.ends_with(".test.yaml") => ": check what its subscribers get",
+                Some("views") if !name.ends_with(".test.yaml") => ": check what its callers get",
                 Some("environments") => ": check its addresses, limits and tables",
                 Some("migrations") => "",
                 _ if crate::files::is_binary_schema(name) => {

@@ -16,8 +16,13 @@ const FIXED: [&str; 7] = ["connector", "source", "owner", "operations", "outcome
 
 /// Returns true if a file is meant as an overlay. Any other may belong to another program, since integrations can be older than the folder.
 pub(crate) fn is_overlay(text: &str) -> bool {
+    has_key(text, "environment")
+}
+
+/// Returns true if a line begins with this key, even in a file that cannot be parsed.
+pub(crate) fn has_key(text: &str, key: &str) -> bool {
     text.lines().any(|line| {
-        let rest = line.trim_start_matches(['\u{feff}', '{', ' ', '"', '\'']).strip_prefix("environment");
+        let rest = line.trim_start_matches(['\u{feff}', '{', ' ', '"', '\'']).strip_prefix(key);
         rest.is_some_and(|rest| rest.trim_start_matches([' ', '"', '\'']).starts_with(':'))
     })
 }

@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 use syncline_encodings::SchemaLanguage;
 use syncline_formats::content::decode_text;
 
-use crate::environment::{ENVIRONMENTS, is_overlay};
+use crate::environment::{ENVIRONMENTS, has_key, is_overlay};
 
 /// The reasons why a directory cannot be read at all.
 #[derive(Debug, thiserror::Error)]
@@ -34,7 +34,7 @@ pub enum Error {
 }
 
 /// The subdirectories of an integration.
-pub(crate) const PARTS: [&str; 16] = [
+pub(crate) const PARTS: [&str; 17] = [
     "processes",
     "sources",
     "connectors",
@@ -45,6 +45,7 @@ pub(crate) const PARTS: [&str; 16] = [
     "rights",
     "notices",
     "streams",
+    VIEWS,
     "edi",
     "types",
     "expressions",
@@ -58,6 +59,9 @@ pub(crate) const COMPANY: &str = "company.yaml";
 
 /// The folder of the files that describe databases.
 pub(crate) const DATABASES: &str = "databases";
+
+/// The folder of the views.
+pub(crate) const VIEWS: &str = "views";
 
 /// The subdirectory of the lookup tables, which are CSV files.
 const TABLES: &str = "tables";
@@ -77,6 +81,8 @@ pub fn read_files(directory: &Path) -> Result<Files, Error> {
             collect(&below, part, &mut files)?;
         }
     }
+    // An integration from before there were views may keep other files in a folder of that name.
+    files.retain(|name, text| !name.starts_with(VIEWS) || has_key(text, "view"));
     if files.is_empty() {
         return Err(Error::Empty(directory.to_owned()));
     }

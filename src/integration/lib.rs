@@ -11,6 +11,7 @@
 //! DIR/rights/*.yaml      who may do what             DIR/rights/*.test.yaml      their tests
 //! DIR/notices/*.yaml      who is told about open exceptions, and when
 //! DIR/streams/*.yaml      which business events are published  DIR/streams/*.test.yaml  their tests
+//! DIR/views/*.yaml        what other teams can read            DIR/views/*.test.yaml    their tests
 //! DIR/roles/*.yaml        contracts that connectors fill   DIR/company.yaml   which connector fills each
 //! DIR/types/*.yaml        named types            DIR/expressions/*.yaml      named expressions
 //! DIR/tables/**.csv       lookup tables for expressions
@@ -29,6 +30,7 @@ use syncline_actors::notice::Notices;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::Slo;
+use syncline_actors::view::Views;
 use syncline_connector::contract::{ConnectorDef, RoleKit};
 use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
@@ -52,6 +54,7 @@ pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
 pub use environment::keys as environment_keys;
 pub use files::{Error, Files, hash_files, read_files};
 pub use loader::streams::keys as stream_keys;
+pub use loader::views::keys as view_keys;
 pub use loader::{compile_schema_file, find_incompatibilities};
 pub use shipped::{
     EnvSetting, MergedCopy, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES, ShippedSystem, TemplateError,
@@ -82,6 +85,8 @@ pub struct Integration {
     pub notices: Option<Notices>,
     /// The streams of business events, by process.
     pub streams: Streams,
+    /// The views for other teams.
+    pub views: Views,
     /// The lookup tables, by their path below `tables/` without its ending.
     pub tables: Tables,
     /// Identifies this set of files: the first 6 bytes of a SHA-256 over all of them, in hex.

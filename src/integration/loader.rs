@@ -31,6 +31,7 @@ mod sources;
 mod statements;
 pub(crate) mod streams;
 mod two_way;
+pub(crate) mod views;
 mod watches;
 
 pub use encodings::compile_schema_file;
@@ -127,6 +128,7 @@ impl<'l> Loader<'l> {
         let rights = self.load_rights(&catalog);
         let notices = self.load_notices(&connectors, &sources);
         let streams = self.load_streams(&catalog, &connectors);
+        let views = self.load_views(&catalog, &connectors);
         let (tables, hash) = (self.reader.tables().clone(), hash_files(self.files));
         let integration = Integration {
             catalog,
@@ -139,6 +141,7 @@ impl<'l> Loader<'l> {
             rights,
             notices,
             streams,
+            views,
             tables,
             hash,
             files: Arc::new(self.files.clone()),

@@ -11,7 +11,7 @@ use syncline_model::document::{Place, Problem, Problems, suggest};
 
 use crate::Integration;
 use crate::environment::ENVIRONMENTS;
-use crate::files::{COMPANY, Files, PARTS, hash_files, is_read, is_table, list_endings};
+use crate::files::{COMPANY, Files, PARTS, VIEWS, hash_files, is_read, is_table, list_endings};
 use crate::loader::load_files;
 
 /// Loads the files as if their endings were in lower case. If the integration only loads without those that are not, they are left out.
@@ -114,6 +114,11 @@ pub(crate) fn find_unread_files(directory: &Path, texts: &Files) -> Vec<Problem>
             let name = format!("{folder}/{name}");
             if directory.join(&name).is_dir() {
                 folders.push(name);
+            } else if name.starts_with(VIEWS)
+                && is_read(&name)
+                && !texts.keys().any(|read| read.ends_with(&name))
+            {
+                add(&name, format!("begin it with `view: NAME`, or move it out of {VIEWS}/"));
             } else if !is_read(&name) && seems_meant(&name) {
                 add(
                     &name,

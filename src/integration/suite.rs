@@ -13,6 +13,7 @@ mod files;
 pub mod keys;
 mod messages;
 mod streams;
+mod views;
 
 /// The results of one test file.
 #[derive(Debug)]
@@ -85,6 +86,10 @@ pub fn check_files(texts: &BTreeMap<String, String>, integration: Option<&Integr
             rights::check_cases(&node, &reader);
             continue;
         }
+        if is_about_view(file, &node) {
+            views::run_cases(&node, &reader, integration);
+            continue;
+        }
         if is_in(file, "streams") {
             streams::check_cases(&node, &reader, integration);
             continue;
@@ -109,11 +114,19 @@ fn is_in(file: &str, folder: &str) -> bool {
     file.rsplit('/').nth(1) == Some(folder)
 }
 
+fn is_about_view(file: &str, node: &YamlNode) -> bool {
+    file.split('/').any(|folder| folder == "views") && node.get("view").is_some()
+}
+
 fn run_file(file: &str, text: &str, integration: &Integration) -> Option<TestFileResult> {
     let reader = Reader::default();
     let node = reader.read(file, text)?;
     if is_in(file, "rights") {
         let results = rights::run_cases(&node, &integration.rights, &integration.catalog);
+        return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
+    }
+    if is_about_view(file, &node) {
+        let results = views::run_cases(&node, &reader, integration);
         return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
     }
     if is_in(file, "streams") {

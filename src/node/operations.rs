@@ -80,6 +80,7 @@ mod paging;
 mod pause;
 mod permission;
 mod privacy;
+mod projections;
 mod proposals;
 mod query_checks;
 mod retry;
@@ -152,6 +153,7 @@ pub(crate) struct OperationsService {
     /// Set if the store is encrypted.
     pub(crate) privacy: Option<syncline_base::opaque::Opaque<PrivacyContext>>,
     pub(crate) systems: Arc<SystemCatalog>,
+    pub(crate) views: Arc<syncline_actors::view::Views>,
     pub(crate) exceptions: Arc<ExceptionCache>,
     pub(crate) close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
     /// Limits concurrent list requests.
@@ -257,6 +259,15 @@ impl api::Operate for OperationsService {
 
     async fn search(&self, text: &str, limit: usize) -> Result<api::SearchResults, Refusal> {
         self.find_records(text, limit).await
+    }
+
+    async fn read_view(
+        &self,
+        who: &Principal,
+        view: (&str, u32),
+        parameters: BTreeMap<String, String>,
+    ) -> Result<Value, Refusal> {
+        self.answer_view(who, view, parameters).await
     }
 
     async fn search_ids(&self, text: &str, limit: usize) -> Result<Page<String>, Refusal> {

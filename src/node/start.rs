@@ -7,6 +7,7 @@ use std::sync::atomic::AtomicBool;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::Rights;
 use syncline_actors::slo::Slo;
+use syncline_actors::view::Views;
 use syncline_base::clock::SharedClock;
 use syncline_base::config::{Role, Settings};
 use syncline_base::guard::Guard;
@@ -112,6 +113,7 @@ pub(crate) async fn assemble(
         connectors,
         schemas,
         rights,
+        views,
         hash,
         files,
         protocols,
@@ -136,6 +138,7 @@ pub(crate) async fn assemble(
     let systems = SystemDefinitions {
         sources,
         connectors: connectors.into_values().collect(),
+        views,
         schemas,
         rights,
         files,
@@ -193,6 +196,7 @@ struct EntityRuntime {
 struct SystemDefinitions {
     sources: Vec<SourceDef>,
     connectors: Vec<ConnectorDef>,
+    views: Views,
     schemas: Schemas,
     rights: Rights,
     files: Arc<Files>,
@@ -206,6 +210,7 @@ struct NodeEdges {
     rights: RightsChecker,
     approvals: ApprovalService,
     systems: Arc<SystemCatalog>,
+    views: Views,
     files: Arc<Files>,
     protocols: ProtocolList,
 }
@@ -217,6 +222,7 @@ impl Startup<'_> {
         let (links, link_key) = DecisionLinks::open(integration.notices.as_ref(), &self.lookup.0)?;
         let guard = access::build_guard(settings, &self.clock)?;
         let sign_on = access::set_up_sign_on(settings, &guard, &self.wire, &self.clock)?;
+        access::set_up_callers(settings, integration, &guard, &self.wire, &self.clock);
         let tls = settings.http.tls.files();
         let listener = match port {
             Some(port) => HttpListener::adopt(port, tls)?,
@@ -299,7 +305,7 @@ impl Startup<'_> {
         background: &BackgroundTasks,
         guard: &Guard,
     ) -> Result<NodeEdges, Error> {
-        let SystemDefinitions { sources, connectors, schemas, rights, files, protocols } = definitions;
+        let SystemDefinitions { sources, connectors, views, schemas, rights, files, protocols } = definitions;
         let (router, clock, lookup) = (&entities.router, &self.clock, &*self.lookup.0);
         let systems = Arc::new(SystemCatalog::new(connectors.iter()));
         let ledger = syncline_outbox::CallLedger {
@@ -325,7 +331,7 @@ impl Startup<'_> {
         let (dispatcher, ingress) = require_both(dispatcher, Ingress::open(ingress_deps, lookup))?;
         let _ = entities.hints.dispatcher.set(dispatcher.clone());
         SourceDecoders::install(&ingress, dispatcher.connectors(), &files, self.wire.clone());
-        Ok(NodeEdges { dispatcher, ingress, rights, approvals, systems, files, protocols })
+        Ok(NodeEdges { dispatcher, ingress, rights, approvals, systems, views, files, protocols })
     }
 
     fn build_dispatcher_deps(
@@ -393,6 +399,7 @@ impl Startup<'_> {
             notary: Arc::new(operations::Notary::new(settings)),
             privacy: self.build_privacy(router),
             systems: edges.systems,
+            views: Arc::new(edges.views),
             exceptions: entities.hints.exceptions.clone(),
             close_cache: Arc::default(),
             readers: Arc::new(Semaphore::new(operations::READERS)),

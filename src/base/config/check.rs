@@ -19,6 +19,9 @@ pub(super) fn check(settings: &Settings, origins: &SettingOrigins, wrong: &[Mist
     rules.check_tokens();
     rules.check_sessions();
     rules.check_sign_on();
+    for (key, text) in settings.auth.check_callers() {
+        rules.report(key, text);
+    }
     rules.check_sizes();
     rules.check_durations();
     rules.check_redis();
@@ -432,7 +435,7 @@ impl SettingRules<'_> {
 }
 
 /// Returns true if an address has TLS, or is on this machine. A query or a user has no place in it.
-fn is_safe_address(address: &str) -> bool {
+pub(super) fn is_safe_address(address: &str) -> bool {
     let Ok(uri) = address.parse::<http::Uri>() else { return false };
     let host = uri.authority().map(http::uri::Authority::as_str).filter(|host| !host.contains('@'));
     let is_plain = uri.query().is_none() && !address.contains('#');

@@ -38,6 +38,7 @@ beside each parser.
 | `notices/` | integration: [who is notified](#notices) |
 | `databases/` | [database](databases.md#checking-statements): its tables, in SQL |
 | `streams/` | [topic for business events](#streams) |
+| `views/` | [version of a view](#views) |
 | `edi/` | [kind of X12 or EDIFACT document](#guides) |
 
 **Bold** keys are required. Durations are written `30s`, `4h` or `2d`. Nodes have [settings](#settings).
@@ -97,6 +98,7 @@ static CHAPTERS: &[&[&KeyTable]] = &[
     &[&rights::keys::RIGHTS, &rights::keys::TEST_FILE],
     &[&notice::keys::NOTICES],
     &[&stream::STREAM, &test::STREAM_TESTS],
+    &[&syncline_integration::view_keys::VIEW, &test::VIEW_TESTS],
     &[&guide::GUIDE],
     &[&syncline_integration::environment_keys::ENVIRONMENT],
 ];

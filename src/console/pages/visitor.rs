@@ -106,6 +106,9 @@ pub(super) async fn login(
     if backend.guard.is_open() {
         return Ok(Redirect::to(to).into_response());
     }
+    if backend.guard.is_limited(token.trim()) {
+        return Ok(render_sign_in_page(&backend.guard, to, Some("This token works only for the API.")));
+    }
     if let Some(session) = backend.guard.sign_in(token.trim()) {
         audit_session(&backend, &session, "signed in with a token").await;
         return Ok(start_session(&headers, &session, to));

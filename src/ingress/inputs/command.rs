@@ -22,8 +22,9 @@ use axum::response::{IntoResponse as _, Response};
 use lru::LruCache;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
+use syncline_base::config::Role;
 use syncline_base::deliver::Priority;
-use syncline_base::guard::Principal;
+use syncline_base::guard::{Principal, ScopedCaller};
 use syncline_base::outcome::MessageOutcome;
 use syncline_base::problem::HttpProblem;
 use syncline_model::builtin::letter::check_external_id;
@@ -73,13 +74,17 @@ pub(crate) fn rejection_problem(outcome: &MessageOutcome, problem: &str) -> Http
 /// Authenticates and parses a command, delivers it, and returns the entity's answer.
 async fn serve(ingress: &Ingress, request: Request<Body>) -> Result<MessageOutcome, HttpProblem> {
     let (parts, body) = request.into_parts();
-    let who = (ingress.admit)(&parts.headers)?;
+    let sender = ScopedCaller::find(&parts, Role::Operator, || (ingress.admit)(&parts.headers))?;
     let key = parse_key(&parts.headers)?;
     let body = ingress.read(&parts, body, ingress.limits.body_max, Criticality::default()).await?;
-    let caller: Arc<str> = sender_name(&who).into();
+    let caller: Arc<str> = sender_name(&sender.who).into();
     let _admitted = ingress.admission.admit(&caller, Criticality::default())?;
     let json = ingress.read_json(SOURCE, &parts.headers, &body.bytes).map_err(HttpProblem::bad_request)?;
     let mut command = ParsedCommand::parse(&json)?;
+    if !sender.may_send(command.entity.kind(), &command.name) {
+        return Err(sender.refuse());
+    }
+    let who = sender.who;
     if command.entity.kind() == "poll" && &*command.name == "poll.rewind" {
         command.data =
             ingress.resolve_rewind(command.entity.key(), &command.data).map_err(HttpProblem::bad_request)?;

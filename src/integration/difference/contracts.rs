@@ -36,7 +36,7 @@ impl IntegrationDiff {
         }
     }
 
-    fn add_breaks(&mut self, what: &'static str, name: String, breaks: &[String]) {
+    pub(super) fn add_breaks(&mut self, what: &'static str, name: String, breaks: &[String]) {
         if !breaks.is_empty() {
             self.add(what, name, breaks.join("; "), true, BTreeSet::new());
         }
@@ -107,14 +107,19 @@ fn compare_fields((was, before): PublishedProcess<'_>, (is, after): PublishedPro
 
 /// The party that still relies on the old type.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum TypeUser {
+pub(super) enum TypeUser {
     /// Sends values, so the new type must accept all that the old one did.
     Caller,
     /// Reads values, and ignores members that it does not know.
     Subscriber,
 }
 
-fn compare_types(user: TypeUser, path: &str, (old, new): (&DataType, &DataType), breaks: &mut Vec<String>) {
+pub(super) fn compare_types(
+    user: TypeUser,
+    path: &str,
+    (old, new): (&DataType, &DataType),
+    breaks: &mut Vec<String>,
+) {
     use DataType::{Any, Date, List, Map, Money, Number, Price, Shape, Text};
     let is_caller = user == TypeUser::Caller;
     match (old, new) {

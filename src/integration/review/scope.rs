@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use syncline_actors::process::{LetterContent, Process, SendTarget, check};
 use syncline_actors::rights::ChangeScope;
+use syncline_actors::view::ViewSource;
 use syncline_model::document::{Reader, YamlNode};
 
 use super::list_changed_files;
@@ -113,6 +114,7 @@ impl<'i> ScopeFinder<'i> {
                     self.add_process(name);
                 }
             }
+            ("views", _) => self.add_view(&read("view").unwrap_or_default()),
             ("environments", _) => {
                 for name in &list_keys(node.as_ref(), "connectors") {
                     self.add_connector(name);
@@ -149,6 +151,20 @@ impl<'i> ScopeFinder<'i> {
                 (_, LetterContent::Forward(_)) => true,
             });
             self.scope.processes.extend(receivers.map(|other| other.name.to_string()));
+        }
+    }
+
+    /// Adds the parts whose data any version of a view shows.
+    fn add_view(&mut self, name: &str) {
+        for view in self.both.into_iter().flat_map(|one| one.views.values()).filter(|view| view.name == name)
+        {
+            match &view.source {
+                ViewSource::Records(source) => {
+                    self.add_process(&source.process);
+                    source.related.keys().for_each(|process| self.add_process(process));
+                }
+                ViewSource::Call(source) => self.add_connector(&source.connector),
+            }
         }
     }
 

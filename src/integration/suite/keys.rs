@@ -1,4 +1,4 @@
-//! The keys of the test files of sources and streams, with their help.
+//! The keys of the test files of sources, streams and views, with their help.
 
 use syncline_model::document::{Key, KeyTable};
 
@@ -44,6 +44,28 @@ pub static STREAM_TESTS: KeyTable = KeyTable {
                 Key::optional("from", ""),
                 Key::optional("then", ""),
             ]),
+        ]),
+    ],
+};
+
+/// The keys of `views/<name>.test.yaml`.
+#[rustfmt::skip]
+pub static VIEW_TESTS: KeyTable = KeyTable {
+    title: "Tests of views",
+    intro: "`views/<name>.test.yaml`.",
+    keys: &[
+        Key::mandatory("view", ""),
+        Key::mandatory("version", ""),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
+            Key::optional("key", "of an entity"),
+            Key::optional("state", "of an entity"),
+            Key::optional("fields", "of an entity"),
+            Key::optional("process_version", "of an entity"),
+            Key::optional("related", "fields by id"),
+            Key::optional("input", "of a call"),
+            Key::optional("result", "of a call"),
+            Key::mandatory("then", "fields of the answer"),
         ]),
     ],
 };

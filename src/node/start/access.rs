@@ -7,13 +7,15 @@ use std::sync::Arc;
 use secrecy::{ExposeSecret, SecretString};
 use syncline_api::Privileges;
 use syncline_base::clock::SharedClock;
-use syncline_base::config::{Role, Settings, TokenSettings};
+use syncline_base::config::{CallerSettings, Role, Settings, TokenSettings};
+use syncline_base::guard::programs::ProgramVerifier;
 use syncline_base::guard::sign_on::SignOn;
-use syncline_base::guard::{Guard, LOCAL, NamedToken, own};
+use syncline_base::guard::{CallerLimits, CallerScope, Guard, LOCAL, NamedToken, own};
 use syncline_base::secret;
 use syncline_base::secret::renew::{Renewable, Renewal};
-use syncline_connector::OpenIdProvider;
 use syncline_connector::http::wire::Wire;
+use syncline_connector::{OpenIdKeySet, OpenIdProvider};
+use syncline_integration::Integration;
 
 use crate::Error;
 
@@ -60,6 +62,53 @@ pub(crate) fn set_up_sign_on(
         secret.replace(reference.resolve().map_err(|error| error.to_string())?);
         Ok(())
     })))
+}
+
+/// Sets the limits of tokens and programs, and lets programs sign in with their provider.
+pub(crate) fn set_up_callers(
+    settings: &Settings,
+    integration: &Integration,
+    guard: &Guard,
+    wire: &Arc<dyn Wire>,
+    clock: &SharedClock,
+) {
+    let limits = settings.auth.list_callers().filter_map(|caller| {
+        Some((caller.name.to_owned(), CallerLimits::new(resolve_scope(&caller, integration), caller.rate)?))
+    });
+    guard.set_limits(limits.collect());
+    let programs = &settings.auth.programs;
+    if let Some(issuer) = programs.issuer.clone() {
+        let keys = Arc::new(OpenIdKeySet { issuer, wire: wire.clone() });
+        guard.set_programs(ProgramVerifier::new(programs.clone(), keys, clock.clone()));
+    }
+}
+
+/// Finds the views and commands that a caller is limited to. An unknown one is no error: a deployment may add or remove it.
+fn resolve_scope(caller: &CallerSettings<'_>, integration: &Integration) -> Option<CallerScope> {
+    caller.views.or(caller.commands)?;
+    let mut scope = CallerScope::default();
+    for wanted in caller.views.unwrap_or_default() {
+        let views = integration
+            .views
+            .keys()
+            .filter(|(name, version)| name == wanted || format!("{name}/{version}") == *wanted);
+        let views: Vec<_> = views.cloned().collect();
+        if views.is_empty() {
+            tracing::warn!(caller = caller.name, view = wanted, "limited to an unknown view");
+        }
+        scope.views.extend(views);
+    }
+    for wanted in caller.commands.unwrap_or_default() {
+        let processes = integration.catalog.iter().filter(|process| {
+            process.messages.get(wanted.as_str()).is_some_and(|message| message.is_command)
+        });
+        let commands: Vec<_> = processes.map(|process| (process.name.to_string(), wanted.clone())).collect();
+        if commands.is_empty() {
+            tracing::warn!(caller = caller.name, command = wanted, "limited to an unknown command");
+        }
+        scope.commands.extend(commands);
+    }
+    Some(scope)
 }
 
 /// Tells the command line and the log where the node's own token is, if it has one.

@@ -42,6 +42,7 @@ impl Startup<'_> {
         let (settings, address) = (self.settings, listener.address());
         let options = console::ConsoleOptions { search_ids_for: settings.http.search_ids_for.clone() };
         let routes = console::router_with(operator.clone(), guard, options).merge(operator.ingress.router());
+        let routes = operator.guard.protect(routes);
         let drain_for = settings.shutdown.drain_for;
         let (ending, ended) = watch::channel(ShutdownPhase::Running);
         let server = tokio::spawn(listener.serve(routes, config::server_limits(settings), ended, drain_for));
