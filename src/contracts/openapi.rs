@@ -4,6 +4,7 @@ mod builder;
 mod messages;
 mod problems;
 mod routes;
+mod views;
 
 use serde_json::{Value, json};
 use syncline_integration::Integration;
@@ -19,7 +20,9 @@ has no `next`. Answers may gain members. `x-syncline-role` is the lowest role th
 pub fn describe_api(integration: &Integration) -> Value {
     let mut api = ApiBuilder::new();
     routes::add_all(&mut api);
+    let views = views::add_all(&mut api, &integration.views);
     let (paths, mut schemas) = api.finish();
+    schemas.extend(views);
     schemas.insert("Problem".to_owned(), problems::describe_problem());
     messages::add_schemas(&mut schemas, &integration.catalog);
     json!({

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use axum::Json;
 use axum::body::Body;
+use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderValue, Request, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -54,10 +55,14 @@ pub(crate) struct BatchParameters {
 
 pub(crate) async fn receive(
     State(ingress): IngressState,
-    Path(source): Path<String>,
+    source: Result<Path<String>, PathRejection>,
     Query(parameters): Query<BTreeMap<String, String>>,
     request: Request<Body>,
 ) -> Response {
+    let source = match source {
+        Ok(Path(source)) => source,
+        Err(rejection) => return HttpProblem::bad_request(rejection.body_text()).into_response(),
+    };
     match Box::pin(serve(&ingress, &source, parameters, request)).await {
         Ok(report) => Json(report).into_response(),
         Err(problem) => problem.into_response(),

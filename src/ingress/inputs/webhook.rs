@@ -4,6 +4,7 @@ mod ask_sender;
 mod clicks;
 
 use axum::body::Body;
+use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, Request as HttpRequest, StatusCode, header};
@@ -59,9 +60,10 @@ impl IntoResponse for WebhookProblem {
 /// Handles one webhook request.
 pub(crate) async fn receive(
     State(ingress): IngressState,
-    Path(source): Path<String>,
+    source: Result<Path<String>, PathRejection>,
     request: HttpRequest<Body>,
 ) -> Result<Response, WebhookProblem> {
+    let Path(source) = source.map_err(|rejection| HttpProblem::bad_request(rejection.body_text()))?;
     let (mut parts, body) = request.into_parts();
     let receiver = ingress.receivers.get(&*source);
     match parts.method {

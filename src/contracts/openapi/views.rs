@@ -1,0 +1,56 @@
+//! A route for each version of each view.
+
+use serde_json::{Value, json};
+use syncline_actors::view::{RecordSource, ViewSource, Views};
+use syncline_api::patterns::NOT_BLANK;
+use syncline_model::value::mask::Mask;
+
+use super::builder::{ApiBuilder, JSON, RouteBuilder};
+use crate::schema::{JsonMembers, add_schema, describe_object, describe_output, describe_text, list_members};
+
+/// Adds the routes, and returns the schemas of their answers.
+pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> JsonMembers {
+    api.tag = "Views";
+    let (mut schemas, unmasked) = (JsonMembers::new(), Mask::default());
+    for view in views.values() {
+        let (name, version) = (&view.name, view.version);
+        let words = format!("{name} view {version}");
+        let item = add_schema(&mut schemas, &words, describe_output(&view.to_type(), &unmasked));
+        let id = format!("read_{name}_v{version}");
+        let route = api
+            .get(&format!("/v1/views/{name}/{version}"), &id, "")
+            .set("summary", json!(view.title))
+            .set("x-syncline-view", json!({"name": name, "version": version}));
+        match &view.source {
+            ViewSource::Records(records) => {
+                let page = add_schema(&mut schemas, &format!("{words} page"), describe_page(&item));
+                add_search(route, records).answer_as(JSON, page);
+            }
+            ViewSource::Call(call) => {
+                // A query has only text, so each parameter is described by the type that it is read as.
+                let input = describe_output(&call.input, &unmasked);
+                list_members(&input)
+                    .fold(route, |route, (name, schema, is_required)| {
+                        route.parameter("query", name, schema, is_required)
+                    })
+                    .problems(&[409])
+                    .answer_as(JSON, item);
+            }
+        }
+    }
+    schemas
+}
+
+fn add_search<'a>(route: RouteBuilder<'a>, records: &RecordSource) -> RouteBuilder<'a> {
+    let text = json!({"type": "string", "pattern": NOT_BLANK, "description": "The key or value to find."});
+    let keys: Vec<&str> = records.find_by.iter().map(String::as_str).collect();
+    let route = route.parameter("query", "q", text, true).pages();
+    if keys.is_empty() { route } else { route.choice("by", &keys, "Compare `q` only with this.") }
+}
+
+fn describe_page(item: &Value) -> Value {
+    describe_object([
+        ("items", json!({"type": "array", "items": item}), true),
+        ("next", describe_text("The value of `after` for the next page; absent on the last one."), false),
+    ])
+}
