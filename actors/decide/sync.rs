@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use syncline_model::builtin::letter::{ENTITY, Letter};
 use syncline_model::decision::{Change, Effect, Rejection};
+use syncline_model::entity::State;
 use syncline_model::envelope::{Body, Event};
 use syncline_model::hash::Hash;
 use syncline_model::id::EntityId;
@@ -18,6 +19,7 @@ use syncline_model::value::Value;
 
 use super::Draft;
 use super::by_hand::reject;
+use crate::process::Process;
 
 mod brake;
 mod conflict;
@@ -45,6 +47,21 @@ pub fn is_sync_memory(source: &str) -> bool {
     source.ends_with(MEMORY)
 }
 
+/// Returns true if a `record` of `system` has a value in another spelling than the system last had. Beside the entity's own value, such an
+/// edit looks like the system's way to write that.
+pub fn is_respelt(process: &Process, state: &State, system: &str, record: &Value) -> bool {
+    let replica = recall(state, system).map(replica::Replica::from_value).unwrap_or_default();
+    paths::split_all(process, record).iter().any(|(path, seen)| {
+        let held = replica.find_held(path);
+        !likeness::is_blank(&held) && !likeness::is_same(&held, seen) && is_echo_of(&held, seen)
+    })
+}
+
+fn recall<'s>(state: &'s State, name: &str) -> Option<&'s Value> {
+    let stored = state.origins.as_ref()?.revisions.get(&*format!("{name}{MEMORY}"))?;
+    Some(&stored.revision)
+}
+
 /// The facts about the sync that last for one decision only.
 #[derive(Default)]
 pub(super) struct SyncNotes {
@@ -70,8 +87,7 @@ impl SyncNotes {
 
 impl Draft<'_> {
     fn recall(&self, name: &str) -> Option<&Value> {
-        let stored = self.state.origins.as_ref()?.revisions.get(&*format!("{name}{MEMORY}"))?;
-        Some(&stored.revision)
+        recall(&self.state, name)
     }
 
     fn remember(&mut self, name: &str, revision: Value) {

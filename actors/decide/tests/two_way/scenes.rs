@@ -431,3 +431,20 @@ fn a_value_that_the_process_computes_is_never_taken_for_an_echo() {
         (["040 11111111"; 2].map(String::from), Vec::new())
     );
 }
+
+#[test]
+fn a_listed_record_shows_an_edit_of_the_spelling_but_not_the_systems_own_spelling() {
+    let mut world = link(CUSTOMER, Channel::Read, |systems| systems[1].reformats = true);
+    let is_respelt = |world: &SyncWorld, system: usize| {
+        let (played, state) = (&world.systems[system], &world.records["A"].state);
+        crate::decide::is_respelt(
+            &world.process,
+            state,
+            played.name,
+            &played.read(&world.find_id("A", system)),
+        )
+    };
+    assert!(!is_respelt(&world, 0) && !is_respelt(&world, 1));
+    world.systems[0].set("odoo1", "name", &"ACME".into());
+    assert!(is_respelt(&world, 0));
+}

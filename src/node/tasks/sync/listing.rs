@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use syncline_actors::decide::is_echo_of;
+use syncline_actors::decide::{is_echo_of, is_respelt};
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::matching::plan::flatten;
@@ -43,11 +43,12 @@ fn is_suspicious(listed: usize, linked: usize, missing: usize) -> bool {
     (listed == 0 && missing > 0) || (missing > MISSING_USUAL && missing * 10 > linked)
 }
 
-/// Returns true if a system's record has a value that the `fields` of its entity lack, in any spelling.
-fn has_other_values(process: &Process, fields: &Value, record: &Value) -> bool {
-    let differs =
-        |(path, theirs): &(String, Value)| !is_echo_of(fields.path(path).unwrap_or(&Value::Null), theirs);
-    flatten(process, record).iter().any(differs)
+/// Returns true if a system's record has an edit that its entity lacks. Some edits leave a record's time as it is, and no poll shows them.
+fn is_edited(process: &Process, state: &State, system: &str, record: &Value) -> bool {
+    let differs = |(path, theirs): &(String, Value)| {
+        !is_echo_of(state.fields.path(path).unwrap_or(&Value::Null), theirs)
+    };
+    flatten(process, record).iter().any(differs) || is_respelt(process, state, system, record)
 }
 
 impl Syncer {
@@ -159,23 +160,13 @@ impl Syncer {
         }
     }
 
-    /// Passes on listed records, since some edits leave a record's time as it is, and no poll shows them.
-    async fn report_edits(
-        &self,
-        system: &SyncSystem,
-        edited: Vec<(EntityId, Value)>,
-        began: Timestamp,
-    ) -> Result<(), SyncError> {
-        // Without a reading, the entity would take over values that may be outdated by now.
-        if system.subscription.read.is_none() {
-            return Ok(());
-        }
-        let name = system.name();
-        let tell = |(entity, record): (EntityId, Value)| async move {
-            let data = Value::map([("system", Value::from(name)), ("record", record)]);
-            self.send(&entity, "record.seen", format!("listed:{name}:{}", began.0), data).await.map(drop)
+    /// Sends each entity the message `name` with its data, under one `id`.
+    async fn tell_each(&self, name: &str, id: String, all: Vec<(EntityId, Value)>) -> Result<(), SyncError> {
+        let id = &id;
+        let tell = |(entity, data): (EntityId, Value)| async move {
+            self.send(&entity, name, id.clone(), data).await.map(drop)
         };
-        stream::iter(edited).map(tell).buffer_unordered(AT_ONCE).try_collect().await
+        stream::iter(all).map(tell).buffer_unordered(AT_ONCE).try_collect().await
     }
 
     /// Tells the entities whose id a complete listing lacks, or has with other values. They read the record before they believe it.
@@ -188,7 +179,11 @@ impl Syncer {
         let records = self.read_listing(list).await?.into_iter();
         let listed: HashMap<_, _> =
             records.filter_map(|record| Some((to_text(record.get("id")?)?, record))).collect();
-        let mut edited = Vec::new();
+        let (name, mut edited) = (system.name(), Vec::new());
+        let to_data =
+            |member: &'static str, value: Value| Value::map([("system", Value::from(name)), (member, value)]);
+        // Without a reading, an entity would take over listed values that may be outdated by now.
+        let is_read = system.subscription.read.is_some();
         let (mut linked, mut missing, mut after) = (0, Vec::new(), None);
         while let Some(entities) = self.load_page(synced.kind(), &mut after).await? {
             for (entity, state) in entities {
@@ -199,16 +194,16 @@ impl Syncer {
                 let Some((_, own)) = own.filter(|_| !is_gone && state.began_at <= began) else { continue };
                 linked += 1;
                 match listed.get(&own) {
-                    None => missing.push((entity, own)),
-                    Some(record) if has_other_values(&synced.process, &state.fields, record) => {
-                        edited.push((entity, record.clone()));
+                    None => missing.push((entity, to_data("id", Value::from(own)))),
+                    Some(record) if is_read && is_edited(&synced.process, &state, name, record) => {
+                        edited.push((entity, to_data("record", record.clone())));
                     }
                     Some(_) => {}
                 }
             }
         }
-        self.report_edits(system, edited, began).await?;
-        let (name, count, end) = (system.name(), missing.len(), format!("end:{}", list.seq));
+        self.tell_each("record.seen", format!("listed:{name}:{}", began.0), edited).await?;
+        let (count, end) = (missing.len(), format!("end:{}", list.seq));
         if is_suspicious(listed.len(), linked, count)
             && list.field("is_confirmed") != Some(&Value::Bool(true))
         {
@@ -225,11 +220,7 @@ impl Syncer {
             let data = Value::map([("records", write_count(listed.len()))]);
             self.send(&brake, "record_brake.counted", format!("counted:{}", began.0), data).await?;
         }
-        let tell = |(entity, own): (EntityId, String)| async move {
-            let data = Value::map([("system", Value::from(name)), ("id", Value::from(own))]);
-            self.send(&entity, "record.missing", format!("missing:{name}:{}", began.0), data).await.map(drop)
-        };
-        stream::iter(missing).map(tell).buffer_unordered(AT_ONCE).try_collect::<()>().await?;
+        self.tell_each("record.missing", format!("missing:{name}:{}", began.0), missing).await?;
         self.send(id, "record_list.compared", end, Value::map([("missing", write_count(count))]))
             .await
             .map(drop)
