@@ -6,10 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, OnceLock};
 
-use cel::Env;
-use cel::common::ast::{IdedExpr, SourceInfo};
 use syncline_model::budget::{self, Budget, BudgetGuard, BudgetOverrun};
 use syncline_model::definitions::DataType;
 use syncline_model::document::table::Tables;
@@ -24,6 +22,7 @@ mod nesting;
 mod node;
 mod operators;
 mod pattern;
+mod syntax;
 mod time;
 mod types;
 mod val;
@@ -31,6 +30,7 @@ mod val;
 use eval::Evaluator;
 use fault::EvalFault;
 use node::ExprNode;
+use syntax::parse_source;
 pub use types::ValueType;
 
 /// Maximum length of an expression, in bytes.
@@ -46,9 +46,6 @@ pub const ITEMS_MAX: usize = 10_000;
 
 /// Depth to which the types of a shape's members are known.
 const DECLARED_DEPTH: usize = 3;
-
-/// An environment without macros: they are compiled like functions.
-static ENV: LazyLock<Env> = LazyLock::new(Env::default);
 
 /// A compiled expression. Cheap to clone.
 #[derive(Clone)]
@@ -440,21 +437,6 @@ impl Expr {
     }
 }
 
-fn parse_source(source: &str) -> Result<(IdedExpr, SourceInfo), ExprError> {
-    if source.len() > SOURCE_BYTES_MAX {
-        let message =
-            format!("the expression has {} bytes, at most {SOURCE_BYTES_MAX} are allowed", source.len());
-        return Err(ExprError::new(message).with_hint("split it: assign a part to a field first"));
-    }
-    if nesting::measure_depth(source) > NESTED_MAX {
-        let error = ExprError::new("the expression is nested too deeply");
-        return Err(error.with_hint("split it: assign a part to a field first"));
-    }
-    let parser = ENV.parser().max_recursion_depth(DEPTH_MAX).enable_ident_escape_syntax(true);
-    let parsed = parser.parse_with_source_info(source);
-    parsed.map_err(|errors| syntax_error(source, &errors))
-}
-
 fn is_absent(path: &[String], scope: &Scope<'_>) -> bool {
     look_up(path, scope).is_none()
 }
@@ -469,19 +451,6 @@ impl fmt::Debug for Expr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Expr({})", self.source())
     }
-}
-
-/// Converts the parser's first error to one line, without its drawing.
-fn syntax_error(source: &str, errors: &cel::ParseErrors) -> ExprError {
-    let said = errors.to_string();
-    let first = said.lines().find(|line| !line.trim().is_empty()).unwrap_or("it cannot be read");
-    let first = first.trim_start_matches("ERROR: ").trim_start_matches("<input>:");
-    let error =
-        ExprError::new(format!("`{}` is not a valid expression: {first}", Value::from(source).preview(80)));
-    if source.contains('=') && !source.contains("==") {
-        return error.with_hint("to compare, write `==`");
-    }
-    error.with_hint("text goes in single quotes: 'like this'")
 }
 
 #[cfg(test)]
