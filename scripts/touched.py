@@ -12,6 +12,7 @@ import json
 import os
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from fnmatch import fnmatch
@@ -56,6 +57,9 @@ GROUPS = {
     "package": ["scripts/package", "deploy/package/*", "tests/package.rs"],
     "bugs": ["tests/simulation/*", "src/node/tests/*"],
 }
+# What each group roughly adds to a run on two cores, with its builds and downloads, and what all may add.
+MINUTES = {"leases": 8, "servers": 13, "systems": 15, "browser": 5, "package": 2, "bugs": 2}
+HEAVY_MINUTES_MAX = 27
 
 # Crates whose behaviour is also tested in another package.
 ALSO = {
@@ -174,13 +178,15 @@ def build_arguments(selection: Selection, packages: dict[str, Package]) -> list[
 
 
 def choose_groups(paths: list[str], turn: int) -> list[str]:
-    """Returns the groups that the paths concern, and the one whose turn it is."""
-    in_turn = list(GROUPS)[turn % len(GROUPS)]
-    return [
-        group
-        for group, patterns in GROUPS.items()
-        if group == in_turn or any(fnmatch(path, pattern) for path in paths for pattern in patterns)
-    ]
+    """Returns the group whose turn it is, and those that most of the paths concern, as far as HEAVY_MINUTES_MAX allows."""
+    chosen = {list(GROUPS)[turn % len(GROUPS)]}
+    counts = Counter(group for group in GROUPS for path in paths if any(fnmatch(path, pattern) for pattern in GROUPS[group]))
+    for group, _ in counts.most_common():
+        if sum(MINUTES[each] for each in chosen | {group}) <= HEAVY_MINUTES_MAX:
+            chosen.add(group)
+        else:
+            print(f"NOT RUN, for lack of time, although its files changed: HEAVY={group} scripts/test ci", file=sys.stderr)
+    return [group for group in GROUPS if group in chosen]
 
 
 def find_edits() -> list[str]:

@@ -1,5 +1,7 @@
 """Tests that scripts/touched.py chooses the right tests in this workspace."""
 
+import contextlib
+import io
 import sys
 import unittest
 from fnmatch import fnmatch
@@ -47,6 +49,12 @@ class Groups(unittest.TestCase):
 
     def test_a_changed_path_adds_its_group(self):
         self.assertEqual(touched.choose_groups(["src/console/console.css"], 0), ["leases", "browser"])
+
+    def test_a_group_that_does_not_fit_into_the_time_is_named(self):
+        paths = ["src/protocols/lib.rs", "tests/systems/a.py", "tests/systems/b.py"]
+        with contextlib.redirect_stderr(io.StringIO()) as said:
+            self.assertEqual(touched.choose_groups(paths, 0), ["leases", "systems"])
+        self.assertIn("HEAVY=servers", said.getvalue())
 
 
 class Tables(unittest.TestCase):
