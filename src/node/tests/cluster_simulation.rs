@@ -33,6 +33,8 @@ mod path;
 #[path = "../../../tests/simulation/simulation/plan.rs"]
 mod plan;
 mod reader;
+mod restore;
+mod rolling;
 #[path = "../../../tests/simulation/simulation/runner.rs"]
 mod runner;
 mod site;

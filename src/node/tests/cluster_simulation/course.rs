@@ -136,7 +136,7 @@ fn all_met(ground: &Simulation) -> bool {
 }
 
 /// Waits until every client has an answer, the outbox is empty, and nothing needs an operator.
-async fn settle(ground: &Simulation) {
+pub(crate) async fn settle(ground: &Simulation) {
     let began = ground.now();
     loop {
         tokio::time::sleep(Duration::from_millis(700)).await;

@@ -25,7 +25,7 @@ use syncline_outbox::{Dispatcher, DispatcherDeps, EpochLookup, NoopOutboxObserve
 use tokio::task::JoinHandle;
 
 use super::bugs::{Bug, Store};
-use super::ground::Simulation;
+use super::ground::{Simulation, lock};
 use super::life::Life;
 use super::net::{SEEDS, Socket, Wires, address};
 use super::parts::{CATALOG, CONNECTORS, DRAIN, HintForwarder, LivingHost, check_bounds};
@@ -93,6 +93,20 @@ struct Gate {
 }
 
 impl Gate {
+    /// Notes a request under its key, and removes the mark of a restore from that: the book knows an effect by its place alone.
+    fn note(&self, request: &mut WireRequest) {
+        let ground = &self.line.ground;
+        let Some(header) = request.headers.get_mut("idempotency-key") else { return };
+        let key = header.to_str().unwrap().to_owned();
+        if let Some((place, _)) = key.rsplit_once(":r") {
+            *header = place.parse().unwrap();
+            ground.forgive([place.to_owned()]);
+        }
+        if !request.operation.ends_with(" probe") {
+            lock(&ground.requests).entry(key).or_default().insert(request.body.clone());
+        }
+    }
+
     /// Checks that no effect leaves a node whose lease is in doubt.
     fn check(&self, request: &WireRequest) -> Result<(), String> {
         let ground = &self.line.ground;
@@ -123,13 +137,14 @@ impl Gate {
 
 #[async_trait]
 impl Wire for Gate {
-    async fn send(&self, request: WireRequest) -> Result<WireResponse, WireError> {
+    async fn send(&self, mut request: WireRequest) -> Result<WireResponse, WireError> {
         let ground = &self.line.ground;
         if ground.net.sleeps(self.me) {
             // The node is suspended before it sends a byte, and the call has timed out when it resumes.
             ground.net.awake(self.me).await;
             return Err(WireError::Unsent("the node slept".to_owned()));
         }
+        self.note(&mut request);
         ground.check(self.check(&request));
         let answer = self.line.send(request).await;
         ground.net.awake(self.me).await;
@@ -210,7 +225,7 @@ impl Running {
         let entities = Arc::new(LivingHost { host: host.clone(), life: life.clone() });
         let line = Line { ground: ground.clone(), life: life.clone() };
         let outside = DispatcherDeps {
-            rollbacks: syncline_outbox::RollbackLog::default(),
+            rollbacks: ground.rollbacks.clone(),
             blobs: BlobStore::new(()),
             journal: journal.clone(),
             own_entities: entities.clone(),

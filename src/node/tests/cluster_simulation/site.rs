@@ -1,9 +1,12 @@
 //! The environment of a cluster: a network, and a store with a replica that may be promoted.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
+use bytes::Bytes;
 use syncline_actors::placement::planner::PlacementOverrides;
+use syncline_journal::rollback::RollbackLog;
 use syncline_journal_memory::{GroupHandle, ReplicaGroup};
 use tokio::sync::watch;
 
@@ -85,6 +88,10 @@ pub(crate) struct Site {
     losses: Mutex<Losses>,
     /// The operator's placement overrides; never set.
     pub(crate) orders: watch::Sender<Arc<PlacementOverrides>>,
+    /// The restores that the nodes know of.
+    pub(crate) rollbacks: RollbackLog,
+    /// The bodies that were sent under each idempotency key.
+    pub(crate) requests: Mutex<BTreeMap<String, BTreeSet<Bytes>>>,
 }
 
 impl Site {
@@ -94,7 +101,15 @@ impl Site {
         group.set_lag(temper.lag);
         let own = GroupHandle::open(&group, 0, Arc::new(DirectPath));
         let orders = watch::Sender::default();
-        Self { net: Net::new(seed, temper.nodes), group, own, losses: Mutex::default(), orders }
+        Self {
+            net: Net::new(seed, temper.nodes),
+            group,
+            own,
+            losses: Mutex::default(),
+            orders,
+            rollbacks: RollbackLog::default(),
+            requests: Mutex::default(),
+        }
     }
 
     pub(crate) fn group(&self) -> &ReplicaGroup {
