@@ -45,7 +45,10 @@ async fn openssl_and_unzip_confirm_the_evidence_of_a_period() {
         try_start(folder, files(), &[&format!("audit.key=file:{}/key", folder.display())]).await.unwrap();
     scan(&node, "P1", &["depot"]).await;
     scan(&node, "P2", &["depot"]).await;
-    tokio::time::sleep(Duration::from_millis(20)).await;
+    let before = SystemClock.now();
+    while SystemClock.now() <= before {
+        tokio::task::yield_now().await;
+    }
     let since = SystemClock.now().to_string();
     scan(&node, "P1", &["<script>", "door"]).await;
     std::fs::write(folder.join("e.zip"), export(&node, select_since(&since)).await).unwrap();
