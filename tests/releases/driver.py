@@ -173,15 +173,15 @@ class Site(contextlib.ExitStack):
         if not shutil.which("redis-server"):
             raise Failure("redis-server is missing; install Redis 7 or later")
         (self.folder / "redis").mkdir(exist_ok=True)
+        (self.folder / "gossip.key").write_bytes(base64.b64encode(WEBHOOK_KEY))
         options = f"--bind 127.0.0.1 --port {self.redis_port} --dir redis --appendonly yes --appendfsync always"
         log = self.folder / "redis.log"
         self.start("redis", ["redis-server", *options.split()], self.bare_environment, lambda: "Ready to" in log.read_text())
 
-    def start_node(self, *settings: str) -> None:
+    def start_node(self, *settings: str, name: str = "node") -> None:
         """Starts a node with the release's own settings file; on Redis, as a cluster of one, if Redis was started."""
         settings += (f"http.listen=127.0.0.1:{self.port}", 'auth.tokens=[{name="ada",role="admin",token="env:SYNCLINE_TOKEN"}]')
         if "redis" in self.processes:
-            (self.folder / "gossip.key").write_bytes(base64.b64encode(WEBHOOK_KEY))
             settings += (
                 "journal.store=redis",
                 f'journal.redis.urls=["redis://127.0.0.1:{self.redis_port}"]',
@@ -194,7 +194,7 @@ class Site(contextlib.ExitStack):
                 f"cluster.keys=file:{self.folder}/gossip.key",
             )
         command = [str(self.program), "run", "--config", "config/syncline.toml", *(f"--set={each}" for each in settings)]
-        self.start("node", command, self.environment, self.is_node_ready)
+        self.start(name, command, self.environment, self.is_node_ready)
 
     def is_node_ready(self) -> bool:
         with contextlib.suppress(ConnectionError):
