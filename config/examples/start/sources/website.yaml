@@ -4,7 +4,7 @@
 source: website
 title: Website
 owner: {team: support, escalate: "#support"}
-preset: standard-webhooks       # how it signs; docs/sources.md lists all presets
+preset: standard-webhooks       # how it signs; see docs/sources.md for other presets
 secrets:
   - {id: current, ref: "env:WEBSITE_SECRET"}
 
