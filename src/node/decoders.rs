@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue};
@@ -109,7 +108,7 @@ async fn run_apart(
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl MessageDecoder for SourceDecoders {
     async fn decode(&self, message: EncodedMessage<'_>) -> Result<(HeaderMap, Bytes), DecodeFailure> {
         let missing = || DecodeFailure::Unavailable("the schemas of the source are not loaded".to_owned());

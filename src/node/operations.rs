@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::value::RawValue;
@@ -23,6 +22,7 @@ use syncline_actors::process::Process;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
+use syncline_api::Operate as _;
 use syncline_api::{self as api, MessageOutcome, OverrideRequest, Page, Principal, Refusal};
 use syncline_base::blobs::{BlobStore, BlobStream};
 use syncline_base::clock::SharedClock;
@@ -164,7 +164,7 @@ pub(crate) struct OperationsService {
     pub(crate) viewer: Option<Arc<sight::LimitedViewer>>,
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl api::Operate for OperationsService {
     fn as_seen_by(&self, who: Option<&Principal>) -> Option<Arc<dyn api::Operate>> {
         Some(Arc::new(self.limit_to(who)?))

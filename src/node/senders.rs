@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use http::header::{CONTENT_TYPE, HeaderValue};
 use http::{HeaderMap, Method};
@@ -22,7 +21,7 @@ const ANSWER_MAX: usize = 64 << 10;
 #[derive(Debug)]
 pub struct SenderClient(pub Arc<dyn Wire>);
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl SenderApi for SenderClient {
     async fn ask(&self, question: KeyRequest) -> Result<Bytes, String> {
         let mut headers = HeaderMap::new();

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_actors::envelope::Envelope;
 use syncline_actors::id::{Epoch, NodeId, ShardId};
@@ -31,7 +30,7 @@ pub(super) struct PeerRequestHandler {
     pub(super) exceptions: Arc<ExceptionCache>,
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl Handler for PeerRequestHandler {
     async fn handle(&self, request: TransportRequest) -> Bytes {
         let response = match PeerRequest::decode(&request.payload) {

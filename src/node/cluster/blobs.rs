@@ -1,6 +1,5 @@
 //! Keeps the chunks of blobs in the journal, as records of the built-in process `blob`.
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_actors::blob::{build_chunk_message, build_renewal_message, extract_chunk};
 use syncline_actors::class::Latency;
@@ -25,7 +24,7 @@ pub(crate) fn open(router: &Router, clock: &SharedClock) -> BlobStore {
     BlobStore::new(JournalChunks { router: router.clone(), clock: clock.clone() })
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl ChunkStore for JournalChunks {
     async fn write_chunk(&self, chunk: &EntityId, content: &[u8]) -> Result<(), DeliverError> {
         let seq = self.router.state(chunk).await?.map_or(0, |state| state.seq);

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_actors::entity::State;
 use syncline_actors::envelope::Envelope;
@@ -242,7 +241,7 @@ impl Router {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl Deliver for Router {
     /// Waits a while if no node holds the entity's shard; see [`DeliverError::NotOwner`].
     async fn deliver(&self, mut message: Envelope, priority: Priority) -> Result<Reply, DeliverError> {
@@ -268,14 +267,14 @@ impl Deliver for Router {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl ReadState for Router {
     async fn read_state(&self, entity: &EntityId) -> Result<Option<State>, DeliverError> {
         self.state(entity).await
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl StoredMessages for Router {
     async fn read(&self, entity: &EntityId, seq: u64) -> Result<Option<Envelope>, DeliverError> {
         let records = self.host.timeline(entity, seq, 1).await?;

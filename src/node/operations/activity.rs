@@ -4,7 +4,6 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
@@ -65,7 +64,7 @@ type PlacedActs = Vec<(ActPlace, PersonActivity)>;
 /// A time range, from its first millisecond to before its last.
 type ActTimes = (i64, i64);
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateActivity for OperationsService {
     async fn activity(&self, query: &ActivityQuery) -> Result<ActivityList, Refusal> {
         let now = self.clock.now();

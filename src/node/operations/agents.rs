@@ -1,6 +1,5 @@
 //! Reads an agent's proposal, and checks that the record is still as the agent saw it.
 
-use async_trait::async_trait;
 use syncline_actors::approval::ProposedChange;
 use syncline_actors::decision::Change;
 use syncline_actors::entity::State;
@@ -18,7 +17,7 @@ use super::{ChangeRequest, OperationsService, not_found, parse_exception_id, que
 /// Maximum number of characters of a reason, which a person has to read.
 const REASON_MAX: usize = 4_000;
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateAgents for OperationsService {
     async fn explain_wait(&self, who: &Principal, id: &EntityId) -> Result<WaitExplanation, Refusal> {
         self.build_wait_explanation(who, id).await

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use async_trait::async_trait;
 use syncline_actors::approval::{APPROVAL, ProposedChange};
 use syncline_actors::decision::ExceptionClass;
 use syncline_actors::entity::State;
@@ -21,7 +20,7 @@ use super::{OperationsService, PauseChange, masking, paging, parse_exception_id,
 /// Maximum number of decisions that are listed for each state in which a process asks a second person.
 const DECISIONS_MAX: usize = 50;
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateApprovals for OperationsService {
     async fn approvals(
         &self,

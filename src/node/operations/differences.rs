@@ -1,6 +1,5 @@
 //! Lists the differences that reconciliation has found, and corrects them on request.
 
-use async_trait::async_trait;
 use syncline_actors::approval::ProposedChange;
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
@@ -12,7 +11,7 @@ use super::proposals::ChangeRequest;
 use super::{OperationsService, to_refusal};
 use crate::tasks::reconcile::show_change;
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateDifferences for OperationsService {
     async fn differences(&self) -> Result<Vec<ComparedSystem>, Refusal> {
         let _turn = self.readers.acquire().await;

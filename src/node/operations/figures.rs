@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use serde_json::Number;
 use syncline_actors::decision::Ending;
 use syncline_actors::figures::{
@@ -28,7 +27,7 @@ struct ProcessCounters {
     days: BTreeMap<String, u64>,
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateFigures for OperationsService {
     async fn figures(&self, query: &FigureQuery) -> Result<FigureReport, Refusal> {
         let catalog = self.host().catalog();

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use syncline_actors::document::parse_duration;
 use syncline_actors::envelope::Action;
 use syncline_actors::id::EntityId;
@@ -30,7 +29,7 @@ const STATUS_WITHIN: Duration = Duration::from_secs(1);
 /// Ends a snooze.
 const NOW: &str = "now";
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateInbox for OperationsService {
     async fn inbox(
         &self,

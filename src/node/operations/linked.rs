@@ -2,7 +2,6 @@
 
 use std::sync::{Arc, Weak};
 
-use async_trait::async_trait;
 use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::notice::{AnswerCall, ButtonClick};
@@ -24,7 +23,7 @@ use crate::tasks::links::build_default_form;
 /// The reason in the audit trail if the person gives none.
 const REASON: &str = "decided from a notice";
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateLinks for OperationsService {
     async fn open_link(
         &self,
@@ -247,7 +246,7 @@ impl ChatClickHandler {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl ClickHandler for ChatClickHandler {
     fn takes(&self, source: &str) -> bool {
         let Some(operator) = self.0.upgrade() else { return false };

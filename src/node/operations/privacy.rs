@@ -5,7 +5,6 @@ mod export;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use syncline_actors::id::EntityId;
 use syncline_actors::rights::ActionKind;
 use syncline_api::{
@@ -69,7 +68,7 @@ async fn find_open(eraser: &Eraser, person: &str) -> Result<Option<ErasureCase>,
     }))
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperatePrivacy for OperationsService {
     async fn erase(&self, who: &Principal, request: ErasureRequest) -> Result<ErasureReport, Refusal> {
         let context = self.open_privacy(who)?;

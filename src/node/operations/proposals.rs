@@ -4,7 +4,6 @@
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use syncline_actors::approval::{APPROVAL, ApprovedChange, ProposedChange, compare_values};
 use syncline_actors::decide::{SALT, capture_basis, decide, decide_rejection, find_outdated};
 use syncline_actors::decision::Verdict;
@@ -482,7 +481,7 @@ impl ApprovalService {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl SenderRights for ApprovalService {
     async fn check(
         &self,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use syncline_actors::decision::Verdict;
 use syncline_actors::entity::State;
 use syncline_actors::mask::Mask;
@@ -38,7 +37,7 @@ impl From<SyncError> for Refusal {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateSync for OperationsService {
     async fn list_syncs(&self) -> Result<Vec<FirstSync>, Refusal> {
         let mut all = Vec::new();

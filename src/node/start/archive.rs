@@ -3,7 +3,6 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_actors::document::suggest;
 use syncline_actors::process::Catalog;
@@ -36,7 +35,7 @@ impl ArchiveBucket {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl ArchiveObjects for ArchiveBucket {
     async fn create(&self, name: &str, content: Bytes) -> Result<(), String> {
         self.call(name, ObjectCall::Create(content)).await.map(drop)

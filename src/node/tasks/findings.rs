@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use syncline_actors::decide::is_echo_of;
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Envelope, Event};
@@ -39,7 +38,7 @@ impl FindingRecorder {
     }
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl WatchSink for FindingRecorder {
     async fn note(&self, row: &OutboxRow, finding: WatchFinding<'_>) -> Result<(), String> {
         let (process, state) = self.load(&row.entity).await?;

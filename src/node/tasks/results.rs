@@ -2,7 +2,6 @@
 
 use std::sync::{Arc, OnceLock};
 
-use async_trait::async_trait;
 use syncline_actors::matching::RECORD_LIST;
 use syncline_actors::outbox::OutboxRow;
 use syncline_actors::value::Value;
@@ -25,7 +24,7 @@ pub(crate) struct ResultRouter {
     pub(crate) syncer: OnceLock<Arc<Syncer>>,
 }
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl ResultSink for ResultRouter {
     fn is_for(&self, row: &OutboxRow) -> bool {
         matches!(row.entity.kind(), POLL | RECONCILE | RECORD_LIST)

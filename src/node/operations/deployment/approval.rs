@@ -10,7 +10,6 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use serde::Serialize;
 use syncline_actors::decision::Verdict;
 use syncline_actors::envelope::{Body, Envelope, Event};
@@ -42,7 +41,7 @@ const ENDED_LISTED: usize = 10;
 /// Number of deployments that are read from the store at a time.
 const PAGE: usize = 500;
 
-#[async_trait]
+#[syncline_macros::async_impl]
 impl OperateDeployments for OperationsService {
     async fn check_deployment(
         &self,
