@@ -212,7 +212,7 @@ async fn apply(
     if is_preview {
         return preview(client, ask.ok().filter(|_| running.has_policy.is_some()), report, out).await;
     }
-    note(diff::render_report(&report, out));
+    note(format!("{} in the files themselves", diff::render_report(&report, out)));
     deploy(client, &running, &ask?, out).await
 }
 
