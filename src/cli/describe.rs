@@ -246,7 +246,7 @@ fn list_exceptions(process: &Process, integration: &Integration) -> NameGroups {
     group(holds.chain(failures).chain(late).chain(conflicts).chain(synced))
 }
 
-/// Returns the connectors, processes and streams whose input reads a field.
+/// Returns the connectors, processes, streams and views whose input reads a field.
 fn list_receivers(process: &Process, field: &str, integration: &Integration) -> BTreeSet<String> {
     let is_field =
         |path: &Vec<String>| *path[0] == *process.name && path.get(1).is_none_or(|name| name == field);
@@ -264,7 +264,11 @@ fn list_receivers(process: &Process, field: &str, integration: &Integration) -> 
     let streams = integration.streams.get(&process.name).into_iter().flatten();
     let streams = streams.filter(|stream| stream.fields.as_ref().is_none_or(|fields| fields.contains(field)));
     let streams = streams.map(|stream| format!("stream {}", stream.name));
-    effects.chain(synced.map(|one| one.connector.to_string())).chain(streams).collect()
+    let views = integration.views.values();
+    let views =
+        views.filter(|view| view.fields.values().any(|shown| shown.value.references().iter().any(is_field)));
+    let views = views.map(|view| format!("view {}", view.name));
+    effects.chain(synced.map(|one| one.connector.to_string())).chain(streams).chain(views).collect()
 }
 
 fn list_gaps(process: &ProcessAssessment, integration: &Integration) -> Vec<String> {

@@ -32,7 +32,11 @@ fn an_assessment_has_flows_owners_proof_and_gaps() {
         "idempotency: none\n    uncertain: hold",
     );
     edit("connectors/teams.yaml", "\ntitle: ", "\ntitle: A|<b> ");
+    let view = "{view: contact, version: 1, title: Contact, process: request, fields: {to: {type: text, value: request.email}}}";
+    fs::create_dir_all(home.path().join("views")).unwrap();
+    fs::write(home.path().join("views/contact.yaml"), view).unwrap();
     let after = describe();
+    assert_eq!(after["processes"][0]["personal_data"], json!({"email": ["desk", "view contact"]}));
     assert_eq!(after["processes"][0]["gaps"][1], "no probe or idempotency for desk.create_ticket");
     assert_eq!(
         after["connectors"][1]["proof"],
