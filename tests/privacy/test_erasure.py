@@ -227,7 +227,7 @@ class Erasure(Company):
         self.settings["journal.store"] = "redis"
         for name in "ab":
             self.start(name)
-        wait_until(lambda: [one["shards"] > 100 for one in self.ask("cluster")["nodes"]] == [True, True])
+        wait_until(lambda: [one["shards"] > 100 for one in self.ask("cluster")["holders"]] == [True, True])
         self.cli("connectors resume crm --reason test")
         self.ship()
         self.wait_for_rest()

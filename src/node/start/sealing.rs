@@ -93,6 +93,11 @@ pub async fn seal_store(settings: &Settings) -> Result<StoreTransfer, Error> {
         let why = if is_copied { "finish its restore or move first" } else { "it is encrypted already" };
         return Err(Error::Transfer(format!("{}: {why}", path.display())));
     }
+    if syncline_archive::is_in_use(&file.read_notes()?) {
+        return Err(Error::Transfer(
+            "a store that has an archive cannot be encrypted: the archive is never rewritten".to_owned(),
+        ));
+    }
     if !is_copied {
         fresh = transfer::clear_scratch(&path);
         let (folder, copy) = (open_folder(settings, true)?, fresh.clone());
