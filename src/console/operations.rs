@@ -195,7 +195,7 @@ async fn check_permission(
         let name = ask.who.escape_debug();
         let why = if ask.groups.is_empty() {
             format!(
-                "there is no token called `{name}`; for a person who signs in with the identity provider, name the groups too"
+                "there is no token called `{name}`, or it is limited to views and commands; for a person who signs in with the identity provider, name the groups too"
             )
         } else {
             format!("`{name}` could not sign in: no setting of `auth.oidc` gives a role to these groups")

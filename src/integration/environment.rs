@@ -21,7 +21,7 @@ pub(crate) fn is_overlay(text: &str) -> bool {
 
 /// Returns true if a line begins with this key, even in a file that cannot be parsed.
 pub(crate) fn has_key(text: &str, key: &str) -> bool {
-    text.lines().any(|line| {
+    text.split(['\n', '\r']).any(|line| {
         let rest = line.trim_start_matches(['\u{feff}', '{', ' ', '"', '\'']).strip_prefix(key);
         rest.is_some_and(|rest| rest.trim_start_matches([' ', '"', '\'']).starts_with(':'))
     })

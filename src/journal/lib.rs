@@ -449,6 +449,19 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
         after: Option<&IndexRow>,
         limit: usize,
     ) -> Result<Vec<IndexRow>, Error>;
+    /// Returns up to `limit` rows of the search index with exactly this text, in any order.
+    async fn search_exact(&self, text: &str, limit: usize) -> Result<Vec<IndexRow>, Error> {
+        let mut found = Vec::new();
+        loop {
+            // They sort before longer texts, and most texts have few.
+            let page = found.len().clamp(8, 512).min(limit - found.len());
+            let (rows, full) = (self.search(text, found.last(), page).await?, found.len() + page);
+            found.extend(rows.into_iter().take_while(|row| row.text == text));
+            if found.len() < full || full == limit {
+                return Ok(found);
+            }
+        }
+    }
     /// Replaces an entity's entries in the search index, which are sorted, if its last record is number `seq`. Otherwise returns false and
     /// writes nothing. For entities that were stored before their fields could be searched; else [`Append::index`] keeps them right.
     async fn index(&self, entity: &EntityId, seq: u64, entries: &[IndexEntry]) -> Result<bool, Error>;

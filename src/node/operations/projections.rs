@@ -7,12 +7,12 @@ use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::{Mask, MaskedValues, Redactor};
 use syncline_actors::ownership::root;
+use syncline_actors::process::personal::is_erased;
 use syncline_actors::rights::{ActionKind, Sight};
 use syncline_actors::search::SearchQuery;
 use syncline_actors::value::Value;
 use syncline_actors::view::{CallSource, KEY, RecordSource, ViewDef, ViewError, ViewSource, is_found_by};
 use syncline_api::{Principal, Refusal};
-use syncline_journal::IndexRow;
 use syncline_outbox::DirectReadError;
 
 use super::{OperationsService, masking, store_refusal};
@@ -20,8 +20,8 @@ use super::{OperationsService, masking, store_refusal};
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 1_000;
 
-/// Number of rows of the index read at once.
-const PAGE: usize = 200;
+/// Maximum number of rows of the index with the text of a request.
+const ROWS_MAX: usize = 50_000;
 
 /// Number of entities read at the same time.
 const READS: usize = 8;
@@ -81,16 +81,9 @@ impl<'v> ViewLookup<'v> {
         self.after.as_ref().is_none_or(|after| after.key() < id.key())
     }
 
-    /// Returns the row of the index after which the matches begin; `None` if the index has none.
-    fn find_start(&self) -> Option<IndexRow> {
-        let text = SearchQuery::parse(&self.text)
-            .filter(|_| self.find_by != [KEY])?
-            .prefixes()
-            .into_iter()
-            .next()?;
-        // No key sorts before `!`.
-        let entity = self.after.clone().or_else(|| EntityId::new(&self.source.process, "!").ok())?;
-        Some(IndexRow { text, entity, field: String::new() })
+    /// Returns the text as the search index has it; `None` if only a key can match.
+    fn to_index_text(&self) -> Option<String> {
+        SearchQuery::parse(&self.text).filter(|_| self.find_by != [KEY])?.prefixes().into_iter().next()
     }
 }
 
@@ -124,53 +117,45 @@ impl OperationsService {
 
     /// Returns the matches in the order of their keys. The cursor never names a hidden entity.
     async fn find_view_page(&self, lookup: &ViewLookup<'_>) -> Result<Value, Refusal> {
-        let process = &*lookup.source.process;
-        let mut position = lookup.find_start().filter(|_| self.find_sight(process) != Sight::Nothing);
-        if position.is_some() && self.indexer.list_incomplete().iter().any(|name| name == process) {
-            let what = format!("the search index of `{process}` is being built, so matches could be missing");
-            return Err(Refusal::Busy { what, retry_after: RETRY_AFTER });
-        }
-        let mut own = EntityId::new(process, &lookup.text).ok().filter(|_| lookup.find_by.contains(&KEY));
-        let (mut items, mut bytes, mut last) = (Vec::new(), 0, None::<EntityId>);
-        while position.is_some() || own.is_some() {
-            let mut ids = self.read_candidates(lookup, &mut position).await?;
-            ids.extend(own.take_if(|own| position.as_ref().is_none_or(|row| own.key() <= row.entity.key())));
-            let ids: Vec<_> =
-                ids.into_iter().filter(|id| lookup.is_on_page(id) && Some(id) != last.as_ref()).collect();
-            for part in ids.chunks(READS) {
-                let reads: Vec<_> = part.iter().map(|id| self.project_match(lookup, id)).collect();
-                for (id, item) in part.iter().zip(try_join_all(reads).await?) {
-                    let Some(item) = item else { continue };
-                    if items.len() == lookup.limit || bytes >= PAGE_BYTES_MAX {
-                        return Ok(build_page(items, last.as_ref()));
-                    }
-                    (bytes, last) = (bytes + item.weight(), Some(id.clone()));
-                    items.push(item);
+        let ids: Vec<_> =
+            self.list_view_candidates(lookup).await?.into_iter().filter(|id| lookup.is_on_page(id)).collect();
+        let (mut items, mut bytes, mut last) = (Vec::new(), 0, None);
+        for part in ids.chunks(READS) {
+            let reads: Vec<_> = part.iter().map(|id| self.project_match(lookup, id)).collect();
+            for (id, item) in part.iter().zip(try_join_all(reads).await?) {
+                let Some(item) = item else { continue };
+                if items.len() == lookup.limit || bytes >= PAGE_BYTES_MAX {
+                    return Ok(build_page(items, last));
                 }
+                (bytes, last) = (bytes + item.weight(), Some(id));
+                items.push(item);
             }
         }
         Ok(build_page(items, None))
     }
 
-    /// Returns the entities in the next rows of the index, and advances `position`; to `None` after the last of them.
-    async fn read_candidates(
-        &self,
-        lookup: &ViewLookup<'_>,
-        position: &mut Option<IndexRow>,
-    ) -> Result<BTreeSet<EntityId>, Refusal> {
-        let Some(start) = position.take() else { return Ok(BTreeSet::new()) };
-        let mut rows = self
-            .journal
-            .search(&start.text, Some(&start), PAGE)
-            .await
-            .map_err(|error| store_refusal(&error))?;
-        rows.retain(|row| row.text == start.text && row.entity.kind() == start.entity.kind());
-        *position = rows.get(PAGE - 1).cloned();
-        Ok(rows
+    /// Returns the entities that may match, for all pages: an encrypted index has no order in which a page could continue.
+    async fn list_view_candidates(&self, lookup: &ViewLookup<'_>) -> Result<BTreeSet<EntityId>, Refusal> {
+        let process = &*lookup.source.process;
+        let own = EntityId::new(process, &lookup.text).ok().filter(|_| lookup.find_by.contains(&KEY));
+        let Some(text) = lookup.to_index_text().filter(|_| self.find_sight(process) != Sight::Nothing) else {
+            return Ok(own.into_iter().collect());
+        };
+        if self.indexer.list_incomplete().iter().any(|name| name == process) {
+            let what = format!("the search index of `{process}` is being built, so matches could be missing");
+            return Err(Refusal::Busy { what, retry_after: RETRY_AFTER });
+        }
+        let rows =
+            self.journal.search_exact(&text, ROWS_MAX + 1).await.map_err(|error| store_refusal(&error))?;
+        if rows.len() > ROWS_MAX {
+            return Err(Refusal::Malformed(format!(
+                "this value occurs more than {ROWS_MAX} times; find the record by another one"
+            )));
+        }
+        let wanted = rows
             .into_iter()
-            .filter(|row| lookup.find_by.contains(&root(&row.field)))
-            .map(|row| row.entity)
-            .collect())
+            .filter(|row| row.entity.kind() == process && lookup.find_by.contains(&root(&row.field)));
+        Ok(wanted.map(|row| row.entity).chain(own).collect())
     }
 
     /// Returns the view of an entity; `None` if it is hidden, or only has the words of the text.
@@ -187,7 +172,11 @@ impl OperationsService {
                 data.insert(other.kind(), state.fields);
             }
         }
-        view.project(&data).map(Some).map_err(refuse)
+        match view.project(&data) {
+            // An erasure may have taken a required value, which nobody can bring back.
+            Err(_) if is_erased(&state) => Ok(None),
+            projected => projected.map(Some).map_err(refuse),
+        }
     }
 
     /// Returns a visible entity with masked fields. The mask of its own version counts even if that has no file any more.

@@ -223,6 +223,26 @@ impl OperationsStore for SealedJournal {
         }
     }
 
+    async fn search_exact(&self, text: &str, limit: usize) -> Result<Vec<IndexRow>, Error> {
+        let place = blind_prefix(&self.folder, text) + " ";
+        let (mut found, mut after) = (Vec::new(), None);
+        loop {
+            let stored = self.inner.search(&place, after.as_ref(), PAGE).await?;
+            after = stored.get(PAGE - 1).cloned();
+            for row in stored {
+                let own = match self.get_keys(&row.entity).open_entry(&row.text) {
+                    Ok(Some(own)) => Some(own),
+                    _ => self.load_keys(&row.entity).await?.open_entry(&row.text)?,
+                };
+                found.extend(own.filter(|own| own == text).map(|text| IndexRow { text, ..row }));
+            }
+            if after.is_none() || found.len() >= limit {
+                found.truncate(limit);
+                return Ok(found);
+            }
+        }
+    }
+
     async fn index(&self, entity: &EntityId, seq: u64, entries: &[IndexEntry]) -> Result<bool, Error> {
         let keys = self.load_keys(entity).await?;
         if keys.mark.is_unfinished && !self.is_current(entity, seq).await? {
