@@ -100,7 +100,7 @@ def ruled(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Agent]:
 
 
 def send(node: Node, entity: str, command: str, **data: object) -> None:
-    node.call("POST", "/v1/commands", {"entity": entity, "command": command, "data": data})
+    node.call("POST", "/v1/commands", {"entity": entity, "command": command, "data": data}, "anna")
 
 
 def ask(node: Node, key: str, customer: str = "Acme", limit: int = 900) -> str:
@@ -157,7 +157,7 @@ def test_a_proposal_is_bound_to_all_that_the_agent_saw(agent: Agent) -> None:
 def test_commands_decisions_and_resolutions_wait_too(agent: Agent) -> None:
     node, entity = agent.node, "credit/new"
     schema = agent.tools["propose_command"].input_schema
-    assert schema["properties"]["command"]["enum"] == ["credit.ask", "credit.close", "credit.note"]
+    assert schema["properties"]["command"]["enum"] == ["credit.ask", "credit.close", "credit.note", "credit.waive"]
     limit = "12345678901234567.89"
     proposal = agent.call(
         "propose_command", entity=entity, seen=0, reason="r", command="credit.ask", data={"customer": "A", "limit": limit}
@@ -251,6 +251,8 @@ def test_an_agent_is_not_one_of_two_people(ruled: Agent) -> None:
     assert ruled.call("read_record", entity=entity)["fields"]["limit"] == 20000
     assert approve(node, taken, "boris").json["status"] == "done"
     assert ruled.call("read_record", entity=entity)["fields"]["limit"] == 15000
+    seen = ruled.call("read_record", entity=entity)["seq"]
+    assert "needs a second person" in ruled.fail("propose_command", entity=entity, seen=seen, reason="r", command="credit.waive")
 
 
 def test_a_proposal_outlasts_a_crash(tmp_path: Path) -> None:

@@ -9,18 +9,22 @@ fields:
   customer: {type: text, search: true}
   limit: number
   note: text
+  asked_by: text
   iban: {type: text, mask: true}
 messages:
   credit.ask: {is: command, starts: true, data: {customer: text, limit: number}}
   credit.note: {is: command, data: {note: text}}
   credit.close: {is: command, out_of_turn: defer}
+  credit.waive: {is: command}
   credit.repaid: {is: event}
 effects:
   pay: {call: bank.pay, with: {amount: credit.limit}, failure: exception}
 states:
   new:
     on:
-      credit.ask: {set: {customer: data.customer, limit: data.limit, iban: "'DE89370400440532013000'"}, to: review}
+      credit.ask:
+        set: {customer: data.customer, limit: data.limit, asked_by: message.person, iban: "'DE89370400440532013000'"}
+        to: review
   review:
     hold:
       reason: "'a limit of ' + string(credit.limit) + ' for ' + masked(credit.iban) + ' needs a review'"
@@ -35,6 +39,10 @@ states:
     on: {pay.ok: {to: open}}
   open:
     waits_for: [credit.repaid]
-    on: {credit.repaid: {to: closed}, credit.close: {to: closed}}
+    on:
+      credit.repaid: {to: closed}
+      credit.close: {to: closed}
+      credit.waive: {second_person: credit.asked_by, to: waived}
     after: {30d: {to: closed}}
   closed: {end: completed}
+  waived: {end: completed}
