@@ -7,7 +7,7 @@ process: contract
 version: 2
 title: Contract
 owner: {team: deal-desk, escalate: "#deal-desk"}
-class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: new
 fields:
   account_id: {type: text, search: true}

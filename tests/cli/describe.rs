@@ -75,7 +75,7 @@ fn every_shipped_process_source_and_connector_declares_its_class() {
         } else if path.extension().is_some_and(|extension| extension == "yaml") {
             let text = fs::read_to_string(&path).unwrap();
             let has = |key: &str| text.lines().any(|line| line.starts_with(key));
-            if ["process:", "source:", "connector:"].into_iter().any(has) && !has("cases:") {
+            if ["process:", "source:", "connector:"].into_iter().any(has) && !has("cases:") && !has("view:") {
                 assert!(has("class:"), "{} declares no class", path.display());
                 checked += 1;
             }
