@@ -193,6 +193,7 @@ def test_a_wrong_proposal_is_explained_and_asks_nobody(agent: Agent) -> None:
         ("propose_correction", seen | {"set": {"limit": "many"}}, "limit"),
         ("propose_correction", seen | {"set": {"limit": 1234567890123456.78}}, "send it as text"),
         ("propose_correction", seen | {"set": {"iban": "•••• 3000"}}, "is masked"),
+        ("propose_correction", seen | {"set": {"iban": IBAN}}, "could not check"),
         ("propose_correction", seen | {"sett": {}}, "unknown field `sett`"),
         ("propose_correction", seen | {"reason": " "}, "must say why"),
         ("propose_correction", seen | {"seen": 9}, "read it again"),

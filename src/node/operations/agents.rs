@@ -4,6 +4,7 @@ use syncline_actors::approval::ProposedChange;
 use syncline_actors::decision::Change;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
+use syncline_actors::mask::Mask;
 use syncline_actors::process::BUILTIN;
 use syncline_actors::value::Value;
 use syncline_api::{
@@ -30,12 +31,13 @@ impl OperateAgents for OperationsService {
                 who.0
             )));
         }
-        let ParsedProposal { entity, seen, reason, change } = ParsedProposal::parse(proposal)?;
+        let ParsedProposal { entity, seen, reason, mut change } = ParsedProposal::parse(proposal)?;
         if reason.trim().is_empty() || reason.chars().count() > REASON_MAX {
             return Err(Refusal::Malformed(format!(
                 "`reason` must say why, in 1 to {REASON_MAX} characters"
             )));
         }
+        check_unmasked(&self.mask(), &mut change)?;
         let state = self.load_as_seen(&entity, seen).await?;
         let process = self.require_process(&entity, &state)?;
         if let ProposedChange::Command { name, .. } = &change
@@ -111,6 +113,21 @@ impl ParsedProposal {
             }
         })
     }
+}
+
+/// Refuses a value that would be masked, such as a bank account: its approver could not check it.
+fn check_unmasked(mask: &Mask, change: &mut ProposedChange) -> Result<(), Refusal> {
+    for values in change.values_mut() {
+        for (path, value) in values.as_map().into_iter().flatten() {
+            if mask.redact_at(&path.replace('[', "."), value) != *value {
+                let why = format!(
+                    "`{path}` has a masked value, which an approver could not check: leave it to a person"
+                );
+                return Err(Refusal::Forbidden(why));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn parse_resolution(exception: u64, ask: &ResolutionProposal) -> Result<ProposedChange, Refusal> {
