@@ -44,7 +44,7 @@ impl Draft<'_> {
             Body::Command(_) => return Err(refusal),
             Body::Outcome(outcome) => drop(self.settle(outcome).ok_or(Rejection::Stale)?),
             Body::Timer(timer) if self.is_set(timer) => {
-                self.change(Change::TimerCleared { name: timer.name.clone() })
+                self.change(Change::TimerCleared { name: timer.name.clone() });
             }
             Body::Timer(_) => return Err(Rejection::Stale),
             Body::Intervention(by) => match by.action {

@@ -203,7 +203,7 @@ impl Eraser {
         let mut walker = PartWalker::new(|part| {
             let DataPart::Field(path, value) = part else { return };
             visit_leaves(path, value, &mut |path, leaf| {
-                kept.extend((!rules.is_erased(path)).then(|| leaf.to_plain_text()))
+                kept.extend((!rules.is_erased(path)).then(|| leaf.to_plain_text()));
             });
         });
         walker.walk_state(&mut self.store.load_history(entity).await?.state);
@@ -297,7 +297,7 @@ fn list_limits(sealed_at: &str) -> Vec<String> {
         "Earlier copies of the key folder, until they are deleted, or `privacy.key` is replaced and the old one destroyed.",
         "Keys of records, amounts, times, fields that are not declared personal, and hashes that can confirm a guess.",
         "In others' records and files: single words, compressed content, and entries that only a backup still has.",
-        "Messages that arrive later, exported files, and other systems.",
+        "Messages that arrive later, ids of messages in logs, exported files, and other systems.",
     ]
     .map(str::to_owned)
     .into()

@@ -211,7 +211,7 @@ impl SealedJournal {
             row.progress.last = keys.open_words(&row.progress.last).unwrap_or(row.progress.last);
             match opened {
                 Some(opened) => {
-                    rows.push(OutboxRow { progress: row.progress, latency: row.latency, ..opened })
+                    rows.push(OutboxRow { progress: row.progress, latency: row.latency, ..opened });
                 }
                 None => rows.extend(self.rebuild_effect(&keys, row).await?),
             }

@@ -93,6 +93,7 @@ class Company(unittest.TestCase):
         self.ports = {name: (find_port(), find_port()) for name in "ab"}
         self.nodes: dict[str, subprocess.Popen[bytes]] = {}
         self.settings: Json = {"privacy.key": "env:KEY", "privacy.keys_dir": str(self.folder / "keys")}
+        self.settings["log.level"] = "error"  # A warning may have the id of a message, which here is an email address.
 
     def spawn(self, log: str, *command: str | Path) -> subprocess.Popen[bytes]:
         with (self.folder / f"{log}.log").open("a") as output:

@@ -77,7 +77,7 @@ class Erasure(Company):
 
     def test_no_file_has_the_person(self) -> None:
         (self.folder / "archive").mkdir()
-        self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "0s", "archive.every": "1s"}
+        self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "1s", "archive.every": "1s"}
         self.start()
         self.begin_business()
         waiting = self.erase("--apply --pass-on", code=1)

@@ -110,7 +110,7 @@ impl OperatePrivacy for OperationsService {
     }
 
     async fn sign_receipt(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal> {
-        self.build_receipt(who, &person.person).await
+        Box::pin(self.build_receipt(who, &person.person)).await
     }
 
     async fn export_person(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal> {

@@ -24,6 +24,13 @@ fn refuse(key: &'static str, why: &str) -> Error {
     Error::Setting { key, why: why.to_owned() }
 }
 
+fn blame_settings(error: syncline_journal::Error) -> Error {
+    match error {
+        syncline_journal::Error::Open(why) => refuse("privacy", &why),
+        other => other.into(),
+    }
+}
+
 /// Returns the store with its keys; `None` if encryption is off. Refuses a store that does not fit the settings.
 pub(super) async fn open(
     settings: &Settings,
@@ -41,7 +48,11 @@ pub(super) async fn open(
         )),
         (Some(_), _) => {
             let folder = open_folder(settings, !is_sealed)?;
-            Ok(Some(SealedJournal::open(journal.clone(), folder, SystemClock.now()).await?))
+            Ok(Some(
+                SealedJournal::open(journal.clone(), folder, SystemClock.now())
+                    .await
+                    .map_err(blame_settings)?,
+            ))
         }
     }
 }
@@ -71,7 +82,7 @@ fn open_folder(settings: &Settings, may_create: bool) -> Result<Arc<KeyFolder>, 
     let secrets: Vec<_> = secrets.iter().map(|secret| secret.expose_secret().trim()).collect();
     let why = "it is not set: name a folder that all nodes share, and that is in no backup of the store";
     let path = privacy.keys_dir.as_ref().ok_or_else(|| refuse("privacy.keys_dir", why))?;
-    Ok(KeyFolder::open(path, &secrets, may_create)?)
+    KeyFolder::open(path, &secrets, may_create).map_err(blame_settings)
 }
 
 /// Replaces the embedded store by an encrypted copy, while no node runs. After an interruption, it is run again.

@@ -64,7 +64,7 @@ impl Eraser {
                             called.insert(effect.connector);
                         }
                         Change::Settled { effect, class: OutcomeClass::Ok, .. } => {
-                            deleted.extend(asked.remove(&effect))
+                            deleted.extend(asked.remove(&effect));
                         }
                         _ => {}
                     }

@@ -142,7 +142,7 @@ impl<F: FnMut(DataPart<'_>)> PartWalker<F> {
     fn walk_change(&mut self, change: &mut Change) {
         match change {
             Change::Assigned { field, value } | Change::Disputed { field, value, .. } => {
-                self.walk_field(field, value)
+                self.walk_field(field, value);
             }
             Change::Written { field, value, revision, .. } => {
                 self.walk_field(field, value);
@@ -154,7 +154,7 @@ impl<F: FnMut(DataPart<'_>)> PartWalker<F> {
             }
             Change::Resolved { effect, result } => self.walk_data([&mut effect.input, result]),
             Change::Settled { result: data, .. } | Change::Revised { revision: data, .. } => {
-                self.walk_data([data])
+                self.walk_data([data]);
             }
             Change::Compensating { reason } | Change::Closed { reason, .. } => self.walk_texts([reason]),
             Change::Deferred { id, body } => {
@@ -162,7 +162,7 @@ impl<F: FnMut(DataPart<'_>)> PartWalker<F> {
                 self.walk_body(body);
             }
             Change::Resumed { id } | Change::WaitsFrom { id, .. } | Change::Dated { about: id, .. } => {
-                self.0(DataPart::Id(id))
+                self.0(DataPart::Id(id));
             }
             Change::Opened(exception) => self.walk_exception(exception),
             Change::Refused(rejection) => self.walk_rejection(rejection),

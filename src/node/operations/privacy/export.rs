@@ -74,7 +74,8 @@ impl OperationsService {
         }
         let mut file = EvidenceWriter::default();
         add_json(&mut file, "receipt.json", &reports)?;
-        self.sign_file(file, ("receipt.zip", format!("Receipt of the erasure of {person}")), who).await
+        Box::pin(self.sign_file(file, ("receipt.zip", format!("Receipt of the erasure of {person}")), who))
+            .await
     }
 
     pub(super) async fn build_person_export(
@@ -102,7 +103,8 @@ impl OperationsService {
             "summary.json",
             &json!({"person": person, "systems": systems, "also_named_in": others}),
         )?;
-        let file = self.sign_file(file, ("person.zip", format!("Personal data of {person}")), who).await?;
+        let file =
+            Box::pin(self.sign_file(file, ("person.zip", format!("Personal data of {person}")), who)).await?;
         self.audit_action(who, ("export", "exported a person's data"), person, "").await;
         Ok(file)
     }
@@ -128,7 +130,7 @@ impl OperationsService {
             for blob in list_files(record) {
                 match self.blobs.read(entity.region(), &blob).await {
                     Ok(content) if added.insert(blob.hash.clone()) => {
-                        drop(add_raw(file, &blob.hash, &content)?)
+                        drop(add_raw(file, &blob.hash, &content)?);
                     }
                     Ok(_) | Err(BlobError::Missing(_)) => {}
                     Err(BlobError::Store(error)) => return Err(operations::to_refusal(&error)),
