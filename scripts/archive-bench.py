@@ -124,7 +124,6 @@ def main() -> int:
         settings = ["auth.open=true", f"archive.folder={archive}", "archive.after=100ms", "archive.every=500ms"]
         if redis := start_redis(lab) if harness.read_setting("REDIS") else None:
             settings += ["journal.store=redis", "journal.redis.tier=relaxed", f'journal.redis.urls=["redis://127.0.0.1:{redis}"]']
-            settings += [f"cluster.listen=127.0.0.1:{harness.find_port()}"]
         node, began = lab.start_node(*settings, "audit.heads_every=0s"), time.monotonic()
         fill(node, count)
         seconds, peak = time.monotonic() - began, node.read_memory("VmHWM")
