@@ -5,7 +5,7 @@ use futures::future::{join_all, try_join_all};
 use syncline_base::telemetry;
 use syncline_journal::Error;
 use syncline_journal::archive::{BlockPlace, EntityBundle};
-use syncline_model::id::{EntityId, Epoch, ShardId};
+use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
 
 use crate::chain::{ChainAddition, NOTE};
 use crate::index::{choose_merge, merge_runs, write_run};
@@ -46,7 +46,8 @@ impl ArchivedJournal {
     /// If the store or the archive fails. Whatever has not moved is still in the store.
     pub async fn archive_due(&self, epoch_of: EpochLookup<'_>) -> Result<u64, Error> {
         self.announce().await?;
-        self.check_nodes().await?;
+        let holders = self.store.holdings().await?.into_iter().filter_map(|holding| holding.node).collect();
+        self.check_nodes(holders).await?;
         let (now, mut batch, mut cursor) =
             (self.deps()?.clock.now(), SegmentBatch::default(), Some(Vec::new()));
         while let Some(from) = cursor {
@@ -70,11 +71,13 @@ impl ArchivedJournal {
         self.move_batch(&mut batch, &epoch_of).await
     }
 
-    /// Checks that every node with shards has opened the archive.
-    async fn check_nodes(&self) -> Result<(), Error> {
-        let (holdings, notes) = (self.store.holdings().await?, self.store.notes().await?);
-        let mut nodes = holdings.into_iter().filter_map(|holding| holding.node);
-        nodes.find(|node| !notes.contains_key(&format!("{NOTE}{node}"))).map_or(Ok(()), |node| {
+    /// Checks that these nodes have opened the archive. Others would not find what leaves the store.
+    ///
+    /// # Errors
+    /// Names the first that has not.
+    pub async fn check_nodes(&self, nodes: Vec<NodeId>) -> Result<(), Error> {
+        let notes = self.store.notes().await?;
+        nodes.iter().find(|node| !notes.contains_key(&format!("{NOTE}{node}"))).map_or(Ok(()), |node| {
             Err(access_error(format!(
                 "node `{node}` has not opened it; give all nodes this release and `[archive]`"
             )))

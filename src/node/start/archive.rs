@@ -130,8 +130,13 @@ impl Startup<'_> {
             load_key: Arc::new(move || notary.load_key()),
             clock: clock.clone(),
         });
-        let archiver =
-            Archiver { journal, router: operator.router.clone(), clock, every: self.settings.archive.every };
+        let archiver = Archiver {
+            journal,
+            router: operator.router.clone(),
+            cluster: operator.cluster.clone(),
+            clock,
+            every: self.settings.archive.every,
+        };
         self.tasks.spawn_cancellable("archive", archiver.run());
     }
 }

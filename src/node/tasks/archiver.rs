@@ -10,7 +10,7 @@ use syncline_host::UPKEEP;
 use syncline_journal::{Error, OperationsStore as _};
 
 use super::upkeep;
-use crate::cluster::Router;
+use crate::cluster::{ClusterMembership, Router};
 
 /// The time before the first round, and after a failed one.
 const RETRY: Duration = Duration::from_mins(1);
@@ -23,6 +23,7 @@ const FAILURES_MAX: u32 = 3;
 pub(crate) struct Archiver {
     pub(crate) journal: Arc<ArchivedJournal>,
     pub(crate) router: Router,
+    pub(crate) cluster: Option<Arc<ClusterMembership>>,
     pub(crate) clock: SharedClock,
     pub(crate) every: Duration,
 }
@@ -49,9 +50,18 @@ impl Archiver {
         }
     }
 
+    async fn archive_due(&self) -> Result<u64, Error> {
+        // A node without shards answers requests too.
+        if let Some(cluster) = &self.cluster {
+            let nodes = cluster.members().iter().map(|member| member.card.node.clone()).collect();
+            self.journal.announce().await?;
+            self.journal.check_nodes(nodes).await?;
+        }
+        self.journal.archive_due(&|shard| self.router.host().epoch(shard)).await
+    }
+
     async fn run_round(&self) -> Result<(), String> {
-        let epoch_of = |shard| self.router.host().epoch(shard);
-        let entities = Box::pin(self.journal.archive_due(&epoch_of)).await.map_err(|error| {
+        let entities = Box::pin(self.archive_due()).await.map_err(|error| {
             telemetry::count_archive_failures("write", 1);
             tracing::error!(%error, "archiving failed; due entities stay in the store");
             match error {
