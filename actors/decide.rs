@@ -38,6 +38,7 @@ mod invariants;
 mod migration;
 mod owned;
 mod page;
+mod reopen;
 mod revision;
 mod scope;
 mod send;
@@ -103,7 +104,7 @@ fn try_decide(process: &Process, state: &State, envelope: &Envelope) -> Result<D
     }
     let verdict = Budget::TOGETHER.enforce(|| {
         let verdict = match &envelope.body {
-            Body::Command(_) | Body::Event(_) => draft.handle_message(&envelope.body)?,
+            Body::Command(_) | Body::Event(_) => draft.reopen_and_handle(&envelope.body)?,
             Body::Outcome(outcome) => draft.handle_outcome(outcome)?,
             Body::Timer(timer) => draft.handle_timer(timer)?,
             Body::Intervention(intervention) => draft.handle_intervention(intervention)?,

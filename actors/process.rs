@@ -332,6 +332,8 @@ pub struct StateDef {
     pub commit: bool,
     /// Set if the instance ends in this state.
     pub end: Option<Ending>,
+    /// The events that reopen an instance which has ended here, each with the state that takes it.
+    pub reopen: BTreeMap<Arc<str>, Arc<str>>,
     /// Its position in the file.
     pub place: Place,
 }

@@ -184,6 +184,7 @@ pub fn apply(state: &mut State, change: &Change, seq: u64, at: Timestamp) {
         }
         Change::Assigned { field, value } => state.fields.set_path(field, value.clone()),
         Change::Entered { state: status } => {
+            state.ending = None;
             state.status = status.clone();
             state.since = at;
         }

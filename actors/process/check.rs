@@ -223,7 +223,7 @@ impl<'p> ProcessChecker<'p> {
             let Some(state) = process.states.get(&name) else { continue };
             if reached.insert(name) {
                 next.extend(list_exits(state).filter_map(|t| t.to.clone()));
-                next.extend(state.list_chosen().cloned());
+                next.extend(state.list_chosen().chain(state.reopen.values()).cloned());
             }
         }
         for (name, state) in process.states.iter().filter(|(name, _)| !reached.contains(*name)) {
@@ -292,6 +292,7 @@ impl<'p> ProcessChecker<'p> {
                 self.error(&state.place, &path, format!("state `{name}` can never be left"), fix);
             }
             self.check_waits(name, state);
+            self.check_reopen(name, state);
             // An approval is decided on a page of its own.
             let leads_nowhere =
                 state.hold.as_ref().is_some_and(|hold| hold.choices.is_empty()) && *process.name != *APPROVAL;
@@ -301,6 +302,33 @@ impl<'p> ProcessChecker<'p> {
             }
         }
         self.check_loops();
+    }
+
+    /// Checks that `reopen` leads from an end to states that take its events.
+    fn check_reopen(&mut self, name: &str, state: &StateDef) {
+        let (process, path) = (self.process, format!("states.{name}.reopen"));
+        let names: Vec<&str> = process.messages.keys().map(|known| &**known).collect();
+        for (event, to) in &state.reopen {
+            self.require_known(&state.place, &path, "message", event, &names);
+            self.require_state(&state.place, &path, to);
+            let Some((def, target)) = process.messages.get(event).zip(process.states.get(to)) else {
+                continue;
+            };
+            let trigger = Trigger::Message(event.clone());
+            let mut anywhere = process.anywhere.get(&trigger).into_iter().flatten();
+            let (problem, fix) = if state.end.is_none() || process.is_master_data {
+                (format!("state `{name}` is no end of a business process"), "delete `reopen`")
+            } else if def.is_command {
+                (format!("`{event}` is a command"), "name only events")
+            } else if target.end.is_some() || target.hold.is_some() {
+                (format!("state `{to}` has an `end` or a `hold`"), "name a state that waits for the event")
+            } else if !target.on.contains_key(&trigger) && anywhere.all(|t| t.except.contains(to)) {
+                (format!("state `{to}` has no transition for `{event}`"), "add one under its `on`")
+            } else {
+                continue;
+            };
+            self.error(&state.place, &path, problem, fix);
+        }
     }
 
     /// Checks `waits_for`: the state must have transitions for those messages. Warns if an instance can get stuck in the state.

@@ -292,6 +292,11 @@ impl ProcessParser {
             end: fields
                 .optional("end")
                 .map(|end| end.choice(&endings).map_or(Ending::Completed, |end| end.value)),
+            reopen: fields
+                .optional_entries("reopen")
+                .into_iter()
+                .filter_map(|(event, state)| Some((event.value.into(), state.text()?.value.into())))
+                .collect(),
             place: fields.item().place().clone(),
         };
         state.add_implied_choice();

@@ -45,8 +45,8 @@ impl EntityStore for ArchivedJournal {
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, Error> {
-        // Only an ended entity can be archived, and only its append is copied.
-        if !append.ended || append.seq == 1 {
+        // A new entity is not archived, so its append needs no copy.
+        if append.seq == 1 {
             return self.store.append(append).await;
         }
         loop {
@@ -66,7 +66,7 @@ impl EntityStore for ArchivedJournal {
     }
 
     async fn append_run(&self, appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
-        let Some(first) = appends.first().filter(|first| first.ended) else {
+        let Some(first) = appends.first().filter(|first| first.seq > 1) else {
             return self.store.append_run(appends).await;
         };
         loop {

@@ -217,7 +217,7 @@ impl LoadedEntity {
             at: envelope.at,
             dedup: std::iter::once(id).chain(business).collect(),
             answer: record.answer.clone(),
-            ended: self.state.ending.is_some() || find_ending(&record).is_some(),
+            ended: (self.state.ending.is_some() && !enters_state(&record)) || find_ending(&record).is_some(),
             rows,
             terms,
             index: None,
@@ -428,6 +428,10 @@ fn list_foreign_ids(record: &Record) -> impl Iterator<Item = Arc<str>> {
         }
         _ => None,
     })
+}
+
+fn enters_state(record: &Record) -> bool {
+    record.changes.iter().any(|change| matches!(change, Change::Entered { .. }))
 }
 
 fn is_refusal(record: &Record) -> bool {

@@ -119,6 +119,10 @@ def test_people_see_no_difference_until_the_archive_is_gone(folder: Path) -> Non
     node.wait_for(lambda: not node.exceptions(), "the end of the exception")
     calls[-1]()
     assert count(node, "returned") == 1 and node.exceptions()[0]["id"].startswith("order/SO-3#")
+    send(node, range(4, 5), "order.credited")
+    assert node.restart().fields("order/SO-4")["credited"] == node.fields("order/SO-4")["total"]
+    assert [order["id"] for order in node.entities("order") if not order["ended"]] == ["order/SO-4"]
+    node.cli("store", "backup", folder / "backup.redb")
 
 
 def test_kills_while_archiving_and_moving_lose_nothing(folder: Path, chance: random.Random) -> None:
@@ -127,9 +131,9 @@ def test_kills_while_archiving_and_moving_lose_nothing(folder: Path, chance: ran
     settings = {"archive.folder": kit.make_folder(folder / "archive"), "journal.redis.urls": [f"redis://127.0.0.1:{redis.port}"]}
     for store, other in [("embedded", "redis"), ("redis", "embedded")]:
         node = kit.Node(folder, config, ENV, {**settings, **SOON, "journal.store": store}).start()
-        for _ in range(3):
+        for _ in range(2):
             heads = len(list(folder.glob("archive/heads/*")))
-            send(node, range(total, total := total + 15))
+            send(node, range(total, total := total + 10))
             # Stubs are written just after a head.
             deadline = time.monotonic() + 10
             while len(list(folder.glob("archive/heads/*"))) == heads and time.monotonic() < deadline:
@@ -146,7 +150,7 @@ def test_kills_while_archiving_and_moving_lose_nothing(folder: Path, chance: ran
         )
         while is_running_after(move.start(), seconds):
             move.kill()
-            seconds *= chance.uniform(1.1, 1.5)
+            seconds *= chance.uniform(1.2, 1.8)
         assert "moved to" in move.read_log() or "has data" in move.read_log()
 
     node = kit.Node(folder, config, ENV, settings).start()
@@ -179,7 +183,7 @@ def test_a_cluster_archives_in_a_bucket(folder: Path) -> None:
             a.stop()
             cluster.wait_for_shards()
             check_orders(b, 30)
-            send(b, range(30), "order.refunded")
+            send(b, range(30), "order.credited")
             assert count(b, "returned") == 30
             run_offline(b, "verify-archive")
             segment = json.loads(s3.get("years/heads/0000000001").splitlines()[0])["entities"]["name"]

@@ -9,8 +9,10 @@ fields:
   customer: {type: text, search: true}
   total: money
   scan: any
+  credited: money
 messages:
   order.invoiced: {is: event, starts: true}
+  order.credited: {is: event}
   order.refunded: {is: event, out_of_turn: hold}
 head: {Customer: order.customer, Total: order.total}
 effects: {}
@@ -19,7 +21,13 @@ states:
     on:
       order.invoiced: {set: {customer: data.customer, total: data.total, scan: "default(data.scan, null)"}, to: completed}
       order.refunded: {}
-  completed: {end: completed}
+  crediting:
+    waits_for: [order.credited]
+    on:
+      order.credited: {set: {credited: data.total}}
+    after:
+      30d: {to: completed}
+  completed: {end: completed, reopen: {order.credited: crediting}}
 close:
   interface: "'erp'"
   currency: order.total.currency

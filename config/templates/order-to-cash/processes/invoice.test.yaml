@@ -39,7 +39,18 @@ cases:
       - {when: read.ok, then: {state: settled, calls: {answer_payment: {to: payment/pi_1, data: {amount: 0 EUR, why: invoice INV9 is paid}}}}}
       - {wait: 400d, then: {ended: completed}}
       - {when: invoice.pay, then: {verdict: ignored, exceptions: []}}
-      - {when: invoice.credit_due, then: {exceptions: [{summary: had no effect}]}}
+      - {when: invoice.issued, then: {exceptions: [{summary: had no effect}]}}
+
+  - name: a refund after two years reopens the invoice, and is booked
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {wait: 730d, then: {ended: completed}}
+      - when: invoice.credit_due
+      - {run: true, then: {state: settled, calls: {write_credit: {total: 119 EUR}, book_refund: {amount: 119 EUR}}, exceptions: []}}
 
   - name: a payment in another currency is not booked, and the ERP's own invoices get no reminders
     steps:

@@ -561,7 +561,7 @@ states:
     after:
       400d: {to: closed}
 
-  closed: {end: completed}
+  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled}}
 
   other_invoice:
     hold:

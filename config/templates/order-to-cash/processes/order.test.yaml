@@ -48,8 +48,14 @@ cases:
       - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {calls: {deliver_order: {id: "7"}}}}
       - {run: true, then: {state: paid, calls: []}}
       - {when: order.reported, data: {changed_at: "2025-11-24T09:00:00Z", cancelled: true}, then: {verdict: ignored}}
+      - {wait: 730d, then: {ended: completed}}
+      - {when: order.reported, data: {changed_at: "2025-11-24T09:00:00Z"}, then: {verdict: ignored, ended: completed}}
+      - when: order.reported
+        data: {changed_at: "2027-11-24T10:00:00Z", shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}],
+               refunds: [{id: re_1, date: "2027-11-24", amount: 119 EUR}]}
+        then: {calls: {pass_refund: {to: invoice/INV-9, data: {amount: 119 EUR}}}, exceptions: []}
+      - {run: true, then: {state: paid}}
       - {wait: 400d, then: {ended: completed}}
-      - {when: order.reported, data: {cancelled: true}, then: {exceptions: [{summary: had no effect}]}}
 
   - name: a CRM's order is taxed, sent to the warehouse, and invoiced when it has left
     key: crm-1

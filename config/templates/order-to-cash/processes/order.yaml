@@ -436,7 +436,7 @@ states:
     after:
       400d: {to: cancelled}
 
-  completed: {end: completed}
+  completed: {end: completed, reopen: {order.reported: paid, invoice.status_changed: paid}}
   booked_by_hand: {end: completed}
   cancelled: {end: cancelled}
 

@@ -26,7 +26,8 @@ cases:
       - {run: true, then: {state: applied, calls: {offer: {to: invoice/INV1, data: {id: "1", reference: L1-1, channel: transfer, amount: 119 EUR}}}}}
       - {when: payment.received, then: {state: applied, calls: []}}
       - {wait: 400d, then: {ended: completed}}
-      - {when: payment.refunded, then: {exceptions: [{summary: had no effect}]}}
+      - {when: payment.refunded, then: {state: awaiting_credit}}
+      - {when: payment.refund_booked, then: {state: applied, exceptions: []}}
 
   - name: the same id with another amount or day is left to a person
     steps:

@@ -469,7 +469,7 @@ states:
     after:
       400d: {to: closed}
 
-  closed: {end: completed}
+  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied}}
 
 # While a booking is under way, messages wait for their turn. The shop and the provider may both report one payment.
 anywhere:

@@ -156,7 +156,11 @@ impl StoreComparison<'_> {
         let state = History::rebuild(entity, &stored)
             .map_err(|why| Refusal::Broken(format!("{entity}: {why}")))?
             .state;
-        let has_expired = state.ending.is_some() && signed_at.unwrap_or(state.since) < self.expired_before;
+        // The state of a reopened record does not show when it had ended.
+        let process = self.service.host().catalog().find_governing(entity.kind(), state.version);
+        let can_reopen = process.is_some_and(|def| def.states.values().any(|end| !end.reopen.is_empty()));
+        let ended_at = if can_reopen { Some(state.began_at) } else { state.ending.map(|_| state.since) };
+        let has_expired = ended_at.is_some_and(|at| signed_at.unwrap_or(at) < self.expired_before);
         let is_trimmed = state.seq.saturating_sub(last) >= self.service.notary.retention.records.get();
         if first == 1 && state.seq >= last && (has_expired || is_trimmed) {
             return Ok(());
