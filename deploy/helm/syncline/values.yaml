@@ -47,6 +47,7 @@ integration:
   files: {}
 
 # Any other setting of `syncline run --print-defaults`, by section, e.g. {journal: {redis: {tier: redis-replicated}}}.
+# The pods of a cluster need one `audit.key`. Folders for `archive` and `privacy` must be `extraVolumes` that all pods share.
 settings: {}
 
 # What the integration and the settings name with `env:` and `file:`, e.g. envFrom: [{secretRef: {name: syncline-systems}}].
