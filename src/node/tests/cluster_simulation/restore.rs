@@ -1,31 +1,25 @@
 //! A restore: all nodes die, the store goes back many seconds, and the senders repeat their messages in another order.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_journal::OperationsStore as _;
 use syncline_journal::rollback::Rollback;
-use tokio::task::JoinSet;
 
 use super::chance::{Chance, TraceLevel};
 use super::course::settle;
 use super::ground::{Simulation, lock};
 use super::operator::operate;
 use super::plan::plan;
+use super::rolling::start_all;
 use super::site::{FaultRates, LEASE};
-use super::world::{keep, settle_in_time};
+use super::world::settle_in_time;
 
 /// Returns seeds whose store does not wait for its replica, which can then stand for the backup.
 fn list_seeds() -> impl Iterator<Item = u64> {
     (0..).filter(|seed| !FaultRates::new(*seed).waits).take(2)
 }
 
-fn start_nodes(ground: &Arc<Simulation>) -> JoinSet<()> {
-    (0..ground.temper.nodes).map(|index| keep(ground.clone(), index)).collect()
-}
-
-async fn go_back(ground: &Simulation, mut keepers: JoinSet<()>) {
-    keepers.shutdown().await;
+async fn go_back(ground: &Simulation) {
     for node in ground.nodes() {
         node.crash().await;
     }
@@ -46,19 +40,19 @@ async fn find_reused_keys(seed: u64, is_noted: bool) -> Vec<String> {
     let mut chance = Chance::new(seed, "restore");
     ground.be_quiet();
     ground.repair();
-    let keepers = start_nodes(&ground);
+    start_all(&ground, 1).await;
     plan(&ground, &mut chance);
     tokio::time::sleep(chance.millis(4_000, 8_000)).await;
     ground.group().set_lag(Duration::from_hours(1));
     tokio::time::sleep(chance.millis(15_000, 25_000)).await;
-    go_back(&ground, keepers).await;
+    go_back(&ground).await;
     if is_noted {
         let note = Rollback { at: ground.now(), ..Rollback::default() }.to_note();
         ground.store().set_note(&Rollback::make_note_key(0), Some(&note)).await.expect("it never fails");
         ground.rollbacks.refresh(&ground.store().notes().await.expect("it never fails")).expect("a rollback");
     }
 
-    let _keepers = start_nodes(&ground);
+    start_all(&ground, 2).await;
     plan(&ground, &mut chance);
     tokio::spawn(operate(ground.clone()));
     settle_in_time(&ground, settle(&ground)).await;

@@ -29,6 +29,10 @@ async fn start(ground: &Arc<Simulation>, index: usize, boot: u64) -> Arc<Running
     node
 }
 
+pub(super) async fn start_all(ground: &Arc<Simulation>, boot: u64) -> Vec<Arc<Running>> {
+    futures::future::join_all((0..ground.temper.nodes).map(|index| start(ground, index, boot))).await
+}
+
 async fn restart_each(ground: &Arc<Simulation>, nodes: Vec<Arc<Running>>) {
     for node in nodes {
         ground.set_node(node.index, None);
@@ -57,8 +61,7 @@ async fn list_failures(seed: u64) -> Vec<String> {
     let ground = Simulation::new(seed, None, TraceLevel::Tail);
     ground.be_quiet();
     ground.repair();
-    let nodes =
-        futures::future::join_all((0..ground.temper.nodes).map(|index| start(&ground, index, 1))).await;
+    let nodes = start_all(&ground, 1).await;
     let mut answers = JoinSet::new();
     tokio::select! {
         biased;
