@@ -115,6 +115,7 @@ pub struct ProposedValue {
 #[serde(deny_unknown_fields)]
 pub struct ApprovalRequest {
     /// The id of the proposed change.
+    #[schemars(pattern(crate::patterns::KEY))]
     pub id: String,
     /// [`Approval::hash`], as the person saw it. Needed to approve.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -57,16 +57,19 @@ pub enum DeployRequest {
         /// Identifies the files that run now, as the admin has seen them. Refused if others run meanwhile.
         instead_of: String,
         /// The reason; kept in the journal.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Applies the files that ran before the last ones.
     Undo {
         /// The reason; kept in the journal.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
     /// Lets each node run the files of its own directory again, from its next start on.
     End {
         /// The reason; kept in the journal.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
 }

@@ -17,6 +17,7 @@ pub struct UndoRequest {
     pub until: Option<String>,
     /// The reason for the audit trail. Without one, nothing is changed.
     #[serde(default)]
+    #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: Option<String>,
     /// The `next` of the previous answer.
     #[serde(default)]

@@ -8,6 +8,7 @@ use axum::extract::{FromRequest, FromRequestParts, Path, Query, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
 use syncline_api::{ExceptionQuery, Principal, RecordQuery};
 use syncline_base::config::Role;
 use syncline_base::problem::HttpProblem;
@@ -241,9 +242,22 @@ impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for JsonBody<T> {
                 "the body cannot be read: it is a list; send a JSON object",
             ));
         }
-        let read = serde_json::from_slice(&bytes);
+        let read =
+            serde_json::from_slice(&bytes).or_else(|error| read_with_whole_numbers(&bytes).ok_or(error));
         read.map(Self).map_err(|error| HttpProblem::bad_request(format!("the body cannot be read: {error}")))
     }
+}
+
+/// Reads an object with a member such as `7.0`, which JSON Schema counts as an integer and serde does not. Nested data keeps its digits.
+fn read_with_whole_numbers<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    let members: BTreeMap<String, &RawValue> = serde_json::from_slice(bytes).ok()?;
+    let mut text = bytes.to_vec();
+    for number in members.values().map(|value| value.get()).filter(|value| value.ends_with(".0")) {
+        // Replaced in place, so that a member that is given twice stays an error.
+        let end = number.as_ptr().addr() - bytes.as_ptr().addr() + number.len();
+        text[end - 2..end].fill(b' ');
+    }
+    serde_json::from_slice(&text).ok()
 }
 
 fn unreadable_body(rejection: &BytesRejection) -> HttpProblem {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use syncline_connector::contract::ConnectorDef;
 use syncline_integration::Integration;
 
-use crate::schema::{JsonMembers, choose_name};
+use crate::schema::{NamedParts, choose_name};
 
 const INTRODUCTION: &str = "\
 The messages that a Syncline node receives from its sources, and those that it publishes. A message can arrive more than once. If it is not \
@@ -33,15 +33,15 @@ pub fn describe_messages(integration: &Integration) -> Value {
 /// The channels so far, each with one operation of the same name.
 #[derive(Default)]
 struct ChannelList {
-    channels: JsonMembers,
-    operations: JsonMembers,
-    schemas: JsonMembers,
+    channels: NamedParts,
+    operations: NamedParts,
+    schemas: NamedParts,
 }
 
 impl ChannelList {
     /// Adds a channel, whose name is made of `words`. `action` is what the node does: `send` or `receive`.
     fn add(&mut self, action: &str, words: &str, mut channel: Value, messages: Vec<Value>) {
-        let (name, mut by_name) = (choose_name(&self.channels, words), JsonMembers::new());
+        let (name, mut by_name) = (choose_name(&self.channels, words), NamedParts::new());
         for message in messages {
             let words = format!("{name} {}", message["title"].as_str().unwrap_or_default());
             by_name.insert(choose_name(&by_name, &words), message);

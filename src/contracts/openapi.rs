@@ -1,6 +1,7 @@
 //! The description of the HTTP API, in `OpenAPI` 3.1.
 
 mod builder;
+mod derived;
 mod messages;
 mod problems;
 mod routes;

@@ -10,7 +10,7 @@ const PARTS_MAX: usize = 10_000;
 const NUMBER: &str = r"^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$";
 
 /// The members of a JSON object.
-pub(crate) type JsonMembers = Map<String, Value>;
+pub(crate) type NamedParts = Map<String, Value>;
 
 /// Returns the schema of the values that [`DataType::fit`] accepts.
 pub(crate) fn describe_input(kind: &DataType) -> Value {
@@ -80,7 +80,7 @@ impl TypeWriter<'_> {
 
 /// Returns the schema of an object. Each member has a name, a schema, and true if it is required.
 pub(crate) fn describe_object<'n>(members: impl IntoIterator<Item = (&'n str, Value, bool)>) -> Value {
-    let (mut properties, mut required) = (JsonMembers::new(), Vec::new());
+    let (mut properties, mut required) = (NamedParts::new(), Vec::new());
     for (name, schema, is_required) in members {
         properties.insert(name.to_owned(), schema);
         required.extend(is_required.then_some(name));
@@ -132,7 +132,7 @@ pub(crate) fn refer_to(section: &str, name: &str) -> Value {
 }
 
 /// Joins words to a name that `taken` lacks, and that generators can use in any language: `order.cancel` becomes `OrderCancel`.
-pub(crate) fn choose_name(taken: &JsonMembers, words: &str) -> String {
+pub(crate) fn choose_name(taken: &NamedParts, words: &str) -> String {
     let mut stem = String::new();
     for word in words.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()) {
         stem.push_str(&word[..1].to_ascii_uppercase());
@@ -147,7 +147,7 @@ pub(crate) fn choose_name(taken: &JsonMembers, words: &str) -> String {
 }
 
 /// Adds a schema under a name made of `words`, and returns a reference to it.
-pub(crate) fn add_schema(schemas: &mut JsonMembers, words: &str, schema: Value) -> Value {
+pub(crate) fn add_schema(schemas: &mut NamedParts, words: &str, schema: Value) -> Value {
     let name = choose_name(schemas, words);
     let reference = refer_to("schemas", &name);
     schemas.insert(name, schema);

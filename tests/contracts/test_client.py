@@ -49,7 +49,7 @@ def test_a_generated_client_drives_an_order(shop: Node, tmp_path: Path, monkeypa
     ship = models.OrderShipCommand(entity="order/WEB-1", command="order.ship", data=models.OrderShipCommandData(tracking="1Z9"))
     assert call("messages.send_command", body=ship, idempotency_key="ship").verdict == "applied"
     event = models.OrderDeliveredEvent(specversion="1.0", id="1", source="van", type_="order.delivered", subject="order/WEB-1")
-    assert call("messages.send_events", body=event).status == "delivered"
+    assert call("messages.send_event", body=event).status == "delivered"
 
     [order] = call("views.read_order_status_v1", q="WEB-1").items
     assert (order.number, order.state, order.tracking, order.due) == ("WEB-1", "delivered", "1Z9", date(2027, 1, 4))

@@ -29,12 +29,20 @@ def test_each_operation_has_the_parameters_that_the_node_lists(shop: Node) -> No
     for method, path, operation in list_operations(shop):
         described = {one["name"] for one in operation["parameters"] if one["in"] == "query"}
         answer = shop.request(method, f"{path}?unknown=1")
-        if listed := re.search(rb'no parameter `unknown`.*?there are: ([^"]*)', answer.body):
+        if listed := re.search(rb'parameter `unknown`.*?(?:there are|one of): ([^"]*)', answer.body):
             assert set(re.findall(r"\w+", listed[1].decode())) - {"none"} == described, path
             compared += 1
         else:
             assert not described or operation["operationId"] == "import_rows", (path, answer.body)
     assert compared > 30
+
+
+def test_bodies_and_paths_are_read_as_described(shop: Node) -> None:
+    assert "shard 7 " in shop.request("POST", "/v1/cluster/accept", {"shard": 7.0, "reason": "x"}).json["detail"]
+    for body in ({"shard": 7.5, "reason": "x"}, [7, "x"]):
+        assert shop.request("POST", "/v1/cluster/accept", body).status == 400
+    for path in ("/hooks/%ff", "/v1/batches/%ff"):
+        assert shop.request("POST", path).json["status"] == 400
 
 
 def test_a_limited_token_gets_only_its_own_part(shop: Node) -> None:
@@ -47,9 +55,11 @@ def test_a_limited_token_gets_only_its_own_part(shop: Node) -> None:
 
 
 def test_the_page_shows_the_description_and_its_links_lead_somewhere(shop: Node) -> None:
-    assert b"order.place" not in shop.request("GET", "/api", who=None).body
+    assert b"order-status" not in shop.request("GET", "/api", who=None).body
     browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
     page = browser.open(f"{shop.url}/login", f"token={shop.tokens['viewer']}&to=/api".encode()).read().decode()
+    for link in re.findall(r'href="(/api\?part=\w+)"', page):
+        page += browser.open(shop.url + link).read().decode()
     for text in ("data.lines[].quantity", "GET /v1/views/stock/1", "data.fields.total.currency", "&lt;b&gt;the shop"):
         assert text in page
     for link in set(re.findall(r'href="(/api/[^"]+)"', page)):

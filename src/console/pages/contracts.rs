@@ -15,10 +15,13 @@ use syncline_base::problem::HttpProblem;
 use super::layout::{ErrorPage, HtmlPage};
 use super::visitor::Visitor;
 use crate::evidence::to_download;
-use crate::extractors::NamePath;
+use crate::extractors::{NamePath, QueryParams};
 use crate::operations::to_problem;
 use crate::{Backend, ConsoleState};
 use schema::{list_entries, list_items, render_parameters, render_schema, render_text, resolve, to_text};
+
+/// The member of a command's schema that names its process.
+const PROCESS: &str = "x-syncline-process";
 
 /// An operation with its method and path.
 type DescribedRoute<'d> = (&'d str, &'d str, &'d Value);
@@ -30,9 +33,11 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/api/files/{name}", get(download))
 }
 
-async fn show(visitor: Visitor, backend: Backend) -> Result<HtmlPage, ErrorPage> {
+async fn show(visitor: Visitor, backend: Backend, mut params: QueryParams) -> Result<HtmlPage, ErrorPage> {
+    let part = params.take_text("part");
+    params.finish("part")?;
     let contracts = backend.operate.load_contracts().await.map_err(to_problem)?;
-    Ok(HtmlPage::new("API", Some(&visitor), &render_page(&contracts)))
+    Ok(HtmlPage::new("API", Some(&visitor), &render_page(&contracts, part.as_deref())))
 }
 
 async fn show_type(
@@ -64,7 +69,8 @@ async fn download(_: Visitor, backend: Backend, NamePath(name): NamePath) -> Res
     Ok(to_download(&name, "application/json", format!("{document:#}\n").into()))
 }
 
-fn render_page(Contracts { openapi, asyncapi }: &Contracts) -> Markup {
+/// Renders the section called `part`, or else the first.
+fn render_page(Contracts { openapi, asyncapi }: &Contracts, part: Option<&str>) -> Markup {
     let mut groups: BTreeMap<&str, Vec<DescribedRoute<'_>>> = BTreeMap::new();
     for (path, methods) in list_entries(&openapi["paths"]) {
         for (method, operation) in list_entries(methods) {
@@ -92,6 +98,7 @@ fn render_page(Contracts { openapi, asyncapi }: &Contracts) -> Markup {
         ("Routes", "Send your token as `Authorization: Bearer TOKEN`.", routes.collect()),
     ];
     sections.retain(|(_, _, rows)| !rows.is_empty());
+    let chosen = sections.iter().position(|(title, ..)| Some(*title) == part).unwrap_or(0);
     html! {
         div.api {
             div.top {
@@ -102,9 +109,13 @@ fn render_page(Contracts { openapi, asyncapi }: &Contracts) -> Markup {
                 }
             }
             p.quiet { "Generated from the running integration. Version " (to_text(&openapi["info"]["version"])) }
-            p.facts { @for (title, ..) in &sections { a href={ "#" (title) } { (title) } } }
-            @for (title, lead, rows) in &sections {
-                h2 id=(title) { (title) }
+            nav.buttons aria-label="Parts of the API" {
+                @for (place, (title, ..)) in sections.iter().enumerate() {
+                    a.button.second[place != chosen] href={ "/api?part=" (title) } aria-current=[(place == chosen).then_some("page")] { (title) }
+                }
+            }
+            @if let Some((title, lead, rows)) = sections.get(chosen) {
+                h2 { (title) }
                 p.quiet { (render_text(lead)) }
                 @for row in rows { (row) }
             }
@@ -117,14 +128,23 @@ fn render_row(name: &str, summary: &str, content: &Markup) -> Markup {
 }
 
 fn render_commands(document: &Value) -> Vec<Markup> {
-    let render = |reference| {
-        let command = resolve(document, reference);
-        let name = to_text(&command["properties"]["command"]["const"]);
-        let members: Vec<_> =
-            list_entries(&command["properties"]["data"]["properties"]).map(|(name, _)| name).collect();
-        render_row(name, &members.join(", "), &render_schema(document, command))
+    let choices = list_items(&document["components"]["schemas"]["Command"]["oneOf"]);
+    let commands: Vec<_> = choices.map(|choice| resolve(document, choice)).collect();
+    let processes = commands.chunk_by(|one, next| one[PROCESS] == next[PROCESS]);
+    let render = |commands: &[&Value]| {
+        html! { h3 { code { (to_text(&commands[0][PROCESS])) } } @for command in commands { (render_command(document, command)) } }
     };
-    list_items(&document["components"]["schemas"]["Command"]["oneOf"]).map(render).collect()
+    processes.map(render).collect()
+}
+
+fn render_command(document: &Value, command: &Value) -> Markup {
+    let members: Vec<_> =
+        list_entries(&command["properties"]["data"]["properties"]).map(|(name, _)| name).collect();
+    render_row(
+        to_text(&command["properties"]["command"]["const"]),
+        &members.join(", "),
+        &render_schema(document, command),
+    )
 }
 
 fn render_channels(document: &Value, action: &str) -> Vec<Markup> {

@@ -7,7 +7,7 @@ use syncline_model::definitions::DataType;
 use syncline_model::value::mask::Mask;
 
 use super::{ChannelList, fits_address, name_connector};
-use crate::schema::{JsonMembers, choose_name, describe_object, describe_output};
+use crate::schema::{NamedParts, choose_name, describe_object, describe_output};
 
 /// Adds the operations that publish to a broker, except those of streams.
 pub(super) fn add_all(all: &mut ChannelList, integration: &Integration) {
@@ -37,7 +37,7 @@ pub(super) fn describe_channel(title: &str, connector: &ConnectorDef, operation:
     let mut key = String::new();
     if let Some(route) = &operation.request.route {
         let pieces = if route.destination.is_empty() { &route.key } else { &route.destination };
-        let mut parameters = JsonMembers::new();
+        let mut parameters = NamedParts::new();
         let address = join_pieces(pieces, |source| {
             let name = choose_name(&parameters, &format!("{} value", source.trim_start_matches("input.")));
             parameters.insert(name.clone(), json!({"description": format!("`{source}`")}));

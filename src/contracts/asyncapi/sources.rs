@@ -9,7 +9,7 @@ use syncline_ingress::source::{MessageRule, SourceDef};
 use syncline_integration::Integration;
 
 use super::{ChannelList, fits_address, name_connector};
-use crate::schema::{JsonMembers, choose_name, refer_to};
+use crate::schema::{NamedParts, choose_name, refer_to};
 
 pub(super) fn add_all(all: &mut ChannelList, integration: &Integration) {
     let mut payloads = BTreeMap::new();
@@ -73,7 +73,7 @@ fn describe_message(source: &SourceDef, name: &str, rule: &MessageRule) -> Value
         rule.send.iter().map(|send| format!("`{}` of `{}`", send.name.value, send.process.value)).collect();
     let mut sentences = Vec::new();
     if !targets.is_empty() {
-        sentences.push(format!("Becomes {}.", Vec::from_iter(targets).join(", ")));
+        sentences.push(format!("Becomes {}.", targets.into_iter().collect::<Vec<_>>().join(", ")));
     }
     if source.preset.identify.each.is_some() {
         sentences.push("It is an item of a list in the request.".to_owned());
@@ -86,7 +86,7 @@ fn describe_message(source: &SourceDef, name: &str, rule: &MessageRule) -> Value
 }
 
 /// Adds a file of `schemas/`, and returns a reference to it.
-fn add_file(schemas: &mut JsonMembers, integration: &Integration, file: &str) -> Value {
+fn add_file(schemas: &mut NamedParts, integration: &Integration, file: &str) -> Value {
     let path = format!("schemas/{file}");
     let in_any_case = || Some(integration.files.iter().find(|(name, _)| name.eq_ignore_ascii_case(&path))?.1);
     let text = integration.files.get(&path).or_else(in_any_case);

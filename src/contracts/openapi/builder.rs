@@ -2,13 +2,14 @@
 
 use schemars::generate::SchemaSettings;
 use schemars::transform::{RecursiveTransform, ReplaceBoolSchemas};
-use schemars::{JsonSchema, Schema, SchemaGenerator};
+use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};
 use syncline_api::patterns;
 use syncline_base::config::Role;
 
+use super::derived::{name_variants, narrow, remove_rust, to_markdown};
 use super::problems::name_response;
-use crate::schema::{JsonMembers, describe_text, list_members, refer_to};
+use crate::schema::{NamedParts, describe_text, list_members, refer_to};
 
 pub(super) const JSON: &str = "application/json";
 
@@ -68,9 +69,10 @@ impl ApiBuilder {
     }
 
     /// Returns the paths and the schemas. A type of both requests and answers is described as it is read, which requires less.
-    pub(super) fn finish(mut self) -> (Value, JsonMembers) {
+    pub(super) fn finish(mut self) -> (Value, NamedParts) {
         let mut schemas = self.answers.take_definitions(true);
         schemas.extend(self.requests.take_definitions(true));
+        name_variants(&mut schemas);
         (self.paths, schemas)
     }
 }
@@ -129,7 +131,8 @@ impl RouteBuilder<'_> {
 
     /// Adds an optional query parameter that counts from 1.
     pub(super) fn position(self, name: &str, description: &str) -> Self {
-        let schema = json!({"type": "integer", "format": "int64", "minimum": 1, "description": description});
+        let schema =
+            json!({"type": "integer", "minimum": 1, "maximum": u64::MAX, "description": description});
         self.parameter("query", name, schema, false)
     }
 
@@ -155,6 +158,19 @@ impl RouteBuilder<'_> {
     pub(super) fn body<T: JsonSchema>(self) -> Self {
         let schema = self.requests.subschema_for::<T>().to_value();
         self.body_as(JSON, schema)
+    }
+
+    /// Adds a body of the type `T` as the schema `name`, for a handler that asks for more than the type does: it needs some members, each
+    /// with a pattern, and refuses others.
+    pub(super) fn narrow_body<T: JsonSchema>(
+        self,
+        name: &str,
+        needed: &[(&str, &str)],
+        refused: &[&str],
+    ) -> Self {
+        let whole = T::json_schema(self.requests).to_value();
+        self.requests.definitions_mut().insert(name.to_owned(), narrow(&whole, needed, refused));
+        self.body_as(JSON, refer_to("schemas", name))
     }
 
     pub(super) fn body_as(self, media_type: &str, schema: Value) -> Self {
@@ -193,30 +209,9 @@ pub(super) fn describe_bytes() -> Value {
 fn describe_path_part(name: &str) -> Value {
     match name {
         "kind" => json!({"type": "string", "pattern": patterns::KIND, "description": "The process."}),
-        "key" => {
-            json!({"type": "string", "pattern": patterns::PRINTABLE, "description": "The business key, e.g. `SO-1`."})
+        "key" | "id" | "run" => {
+            json!({"type": "string", "pattern": patterns::KEY, "description": format!("The {name}.")})
         }
         _ => describe_text(&format!("The {name}.")),
     }
-}
-
-/// Rewrites the parts of a derived schema that only Rust's tools understand.
-fn remove_rust(schema: &mut Schema) {
-    let Some(schema) = schema.as_object_mut() else { return };
-    if let Some(Value::String(text)) = schema.get_mut("description") {
-        *text = to_markdown(text);
-    }
-    // These defaults exist to read the answers of older nodes.
-    schema.remove("default");
-    if schema.get("format").is_some_and(|format| format == "uint32") {
-        schema.insert("maximum".to_owned(), u32::MAX.into());
-    }
-    if schema.get("format").and_then(Value::as_str).is_some_and(|format| format.starts_with("uint")) {
-        schema.insert("format".to_owned(), "int64".into());
-    }
-}
-
-/// Removes the links and line breaks of a doc comment.
-fn to_markdown(comment: &str) -> String {
-    comment.replace("[`", "`").replace("`]", "`").replace("::", ".").replace('\n', " ")
 }

@@ -2,18 +2,20 @@
 
 use serde_json::{Value, json};
 use syncline_actors::process::check::list_data_reads;
-use syncline_actors::process::{Catalog, Process};
-use syncline_api::patterns::PRINTABLE;
+use syncline_actors::process::{Catalog, Process, record};
+use syncline_api::patterns::{KEY, PRINTABLE};
+use syncline_model::definitions::DataType;
 use syncline_model::value::Value as ModelValue;
 
 use crate::schema::{
-    JsonMembers, add_schema, allow_null, annotate, describe_constant, describe_input, describe_object,
+    NamedParts, add_schema, allow_null, annotate, describe_constant, describe_input, describe_object,
+    describe_text,
 };
 
 /// Adds the schemas `Command` and `Event`, each a choice among the messages of all processes.
-pub(super) fn add_schemas(schemas: &mut JsonMembers, catalog: &Catalog) {
+pub(super) fn add_schemas(schemas: &mut NamedParts, catalog: &Catalog) {
     for (title, tag, is_command) in [("Command", "command", true), ("Event", "type", false)] {
-        let (mut choices, mut mapping) = (Vec::new(), JsonMembers::new());
+        let (mut choices, mut mapping) = (Vec::new(), NamedParts::new());
         for process in catalog.names().into_iter().filter_map(|name| catalog.newest(name)) {
             for (name, _) in process.messages.iter().filter(|(_, message)| message.is_command == is_command) {
                 let short = name.strip_prefix(&format!("{}.", process.name)).unwrap_or(name);
@@ -35,8 +37,8 @@ pub(super) fn add_schemas(schemas: &mut JsonMembers, catalog: &Catalog) {
 
 fn describe_message(process: &Process, name: &str) -> Value {
     let (message, kind) = (&process.messages[name], &*process.name);
-    let mut entity = describe_id(&format!("`{kind}/` and the business key."));
-    entity["pattern"] = format!("^{kind}/{}", PRINTABLE.trim_start_matches('^')).into();
+    let mut entity = describe_text(&format!("`{kind}/` and the business key, of at most 200 bytes."));
+    entity["pattern"] = format!("^{kind}/{}", KEY.trim_start_matches('^')).into();
     let (data, needs_data) = describe_data(process, name);
     let correlation = describe_id("The id that related messages share; by default the entity.");
     let mut schema = if message.is_command {
@@ -68,6 +70,9 @@ fn describe_message(process: &Process, name: &str) -> Value {
 
 /// Returns the schema of a message's data, and true if the data is required.
 fn describe_data(process: &Process, name: &str) -> (Value, bool) {
+    if let Some(schema) = describe_record_data(name).filter(|_| process.is_record_message(name)) {
+        return (schema, true);
+    }
     if let Some(kind) = &process.messages[name].data {
         let is_optional = kind.fit(&ModelValue::Null).is_ok();
         let schema = describe_input(kind);
@@ -77,6 +82,25 @@ fn describe_data(process: &Process, name: &str) -> (Value, bool) {
     let read: Vec<_> = list_data_reads(process, name).unwrap_or_default().into_keys().collect();
     let reads = if read.is_empty() { String::new() } else { format!(" It reads `{}`.", read.join("`, `")) };
     (json!({"description": format!("The process declares no type.{reads}")}), false)
+}
+
+/// Describes the data of the commands that all master data accepts. The program checks it itself, without a declared type.
+fn describe_record_data(command: &str) -> Option<Value> {
+    let id = |name, description| (name, annotate(describe_input(&DataType::Text), description), true);
+    let map = |name, description, is_required| {
+        (name, annotate(describe_input(&DataType::Map), description), is_required)
+    };
+    let system = id("system", "The connector.");
+    Some(describe_object(match command {
+        record::MERGE => vec![id("into", "The key of the record that survives.")],
+        record::LINK => vec![system, id("id", "The record's id there.")],
+        record::UNLINK | record::RECREATE => vec![system],
+        record::RESTORE => vec![
+            map("values", "The values to write, by path.", true),
+            map("expect", "The current values.", false),
+        ],
+        _ => return None,
+    }))
 }
 
 fn describe_id(description: &str) -> Value {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use syncline_base::problem::TYPES;
 
-use crate::schema::{JsonMembers, annotate, describe_object, describe_text, refer_to};
+use crate::schema::{NamedParts, annotate, describe_object, describe_text, refer_to};
 
 /// The types of problem, by status.
 const STATUSES: [(u16, &str); 12] = [
@@ -28,7 +28,7 @@ pub(super) fn name_response(status: u16) -> String {
     format!("Problem{status}")
 }
 
-pub(super) fn describe_responses() -> JsonMembers {
+pub(super) fn describe_responses() -> NamedParts {
     let describe = |(status, description): (u16, &str)| {
         let content = json!({"application/problem+json": {"schema": refer_to("schemas", "Problem")}});
         let mut response = json!({"description": description, "content": content});

@@ -4,22 +4,15 @@
 
 use schemars::JsonSchema;
 use serde_json::json;
+use syncline_api::patterns::{ENTITY, EXCEPTION, NOT_BLANK};
 use syncline_api::{self as types, MessageOutcome, Page};
-use syncline_base::config::Role::{Admin, Agent, Operator, Viewer};
+use syncline_base::config::Role::{Admin, Agent, Viewer};
 
 use super::builder::{ApiBuilder, JSON, describe_bytes};
 use crate::schema::refer_to;
 
 const BYTES: &str = "application/octet-stream";
-
-/// The outcome of a single event, or those of a batch of any other size.
-#[derive(JsonSchema)]
-#[schemars(untagged)]
-#[expect(dead_code, reason = "only its schema is used")]
-enum EventAnswer {
-    One(Box<MessageOutcome>),
-    Many(Page<MessageOutcome>),
-}
+const REASON: (&str, &str) = ("reason", NOT_BLANK);
 
 pub(super) fn add_all(api: &mut ApiBuilder) {
     add_messages(api);
@@ -49,11 +42,14 @@ fn add_messages(api: &mut ApiBuilder) {
         .body_as(JSON, refer_to("schemas", "Command"))
         .problems(&[408, 422])
         .answer::<MessageOutcome>();
-    api.post("/v1/events", "send_events", "Send CloudEvents. The binary mode, with `ce-*` headers, works too. An event whose data does not fit its type is kept, and opens an exception.")
+    // With a second media type for batches, openapi-python-client generates a function that cannot run.
+    let text = "Send a CloudEvent. If its data does not fit its type, it is kept and opens an exception. \
+        The binary mode (`ce-*` headers) works too, and so does a list as `application/cloudevents-batch+json`; \
+        the outcomes of several events are answered in `items`.";
+    api.post("/v1/events", "send_event", text)
         .body_as("application/cloudevents+json", refer_to("schemas", "Event"))
-        .body_as("application/cloudevents-batch+json", json!({"type": "array", "items": refer_to("schemas", "Event")}))
         .problems(&[408, 422])
-        .answer::<EventAnswer>();
+        .answer::<MessageOutcome>();
     let file = json!({"type": "string", "maxLength": 128, "description": "The file's name or hash, on which the ids of its rows depend."});
     api.post(
         "/v1/batches/{source}",
@@ -167,14 +163,14 @@ fn add_exceptions(api: &mut ApiBuilder) {
     .body::<types::DecideRequest>()
     .answer::<MessageOutcome>();
     api.post("/v1/exceptions/retry", "retry_exception", "Retry, optionally with corrected fields.")
-        .body::<types::InterventionRequest>()
+        .narrow_body::<types::InterventionRequest>("RetryRequest", &[], &["result", "to", "cancel"])
         .answer::<MessageOutcome>();
     api.post(
         "/v1/exceptions/resolve",
         "resolve_exception",
         "Mark an exception as done. Send at most one of `result`, `to` and `cancel`.",
     )
-    .body::<types::InterventionRequest>()
+    .narrow_body::<types::InterventionRequest>("ResolveRequest", &[], &["set"])
     .answer::<MessageOutcome>();
     api.post(
         "/v1/exceptions/triage",
@@ -192,19 +188,20 @@ fn add_approvals(api: &mut ApiBuilder) {
         .answer::<types::Approvals>();
     api.get("/v1/approvals/{id}", "get_approval", "Read a proposed change, with old and new values.")
         .answer::<types::Approval>();
-    for (verb, text) in [
-        (
-            "approve",
-            "Approve a change. Send its `hash`. The answer's `status` says whether it was carried out.",
-        ),
-        ("reject", "Reject a change. Send a `reason`."),
-        ("withdraw", "Withdraw your own change."),
-    ] {
-        api.post(&format!("/v1/approvals/{verb}"), &format!("{verb}_change"), text)
-            .role(if verb == "withdraw" { Agent } else { Operator })
-            .body::<types::ApprovalRequest>()
-            .answer::<types::Approval>();
-    }
+    api.post(
+        "/v1/approvals/approve",
+        "approve_change",
+        "Approve a change. `status` says whether it was carried out.",
+    )
+    .narrow_body::<types::ApprovalRequest>("ApproveRequest", &[("hash", NOT_BLANK)], &[])
+    .answer::<types::Approval>();
+    api.post("/v1/approvals/reject", "reject_change", "Reject a change.")
+        .narrow_body::<types::ApprovalRequest>("RejectRequest", &[REASON], &[])
+        .answer::<types::Approval>();
+    api.post("/v1/approvals/withdraw", "withdraw_change", "Withdraw your own change.")
+        .role(Agent)
+        .body::<types::ApprovalRequest>()
+        .answer::<types::Approval>();
     api.post(
         "/v1/may",
         "check_permission",
@@ -222,7 +219,7 @@ fn add_proposals(api: &mut ApiBuilder) {
         );
         api.post(&format!("/v1/proposals/{kind}"), &format!("propose_{kind}"), &text)
             .role(Agent)
-            .body::<T>()
+            .narrow_body::<T>(&T::schema_name(), &[REASON, ("exception", EXCEPTION), ("entity", ENTITY)], &[])
             .answer::<types::Approval>();
     }
     api.tag = "Proposals";
@@ -279,6 +276,7 @@ fn add_reports(api: &mut ApiBuilder) {
 
 fn add_audit(api: &mut ApiBuilder) {
     api.tag = "Audit";
+    let record = json!({"type": "string", "pattern": ENTITY, "description": "One record: `kind/key`."});
     api.get(
         "/v1/activity",
         "list_activity",
@@ -292,7 +290,7 @@ fn add_audit(api: &mut ApiBuilder) {
         "Export signed evidence. Choose one of `record`, a period with `since`, and `heads`.",
     )
     .role(Viewer)
-    .option("record", "One record: `kind/key`.")
+    .parameter("query", "record", record, false)
     .option("since", "The start of a period.")
     .option("until", "Its end.")
     .option("process", "Only this process in that period.")
@@ -422,15 +420,15 @@ fn add_deployments(api: &mut ApiBuilder) {
     api.get("/v1/deployments/{id}", "get_deployment", "Read a deployment with its business effect.")
         .problems(&[409])
         .answer::<types::DeploymentReview>();
-    for (verb, text) in [
-        ("approve", "Approve a deployment. It needs no `hash`."),
-        ("reject", "Reject a deployment. Send a `reason`."),
-        ("withdraw", "Withdraw a deployment."),
-    ] {
-        api.post(&format!("/v1/deployments/{verb}"), &format!("{verb}_deployment"), text)
-            .body::<types::ApprovalRequest>()
-            .answer::<types::DeploymentReview>();
-    }
+    api.post("/v1/deployments/approve", "approve_deployment", "Approve a deployment. It needs no `hash`.")
+        .body::<types::ApprovalRequest>()
+        .answer::<types::DeploymentReview>();
+    api.post("/v1/deployments/reject", "reject_deployment", "Reject a deployment.")
+        .narrow_body::<types::ApprovalRequest>("RejectRequest", &[REASON], &[])
+        .answer::<types::DeploymentReview>();
+    api.post("/v1/deployments/withdraw", "withdraw_deployment", "Withdraw a deployment.")
+        .body::<types::ApprovalRequest>()
+        .answer::<types::DeploymentReview>();
 }
 
 fn add_nodes(api: &mut ApiBuilder) {

@@ -2,16 +2,15 @@
 
 use serde_json::{Value, json};
 use syncline_actors::view::{RecordSource, ViewSource, Views};
-use syncline_api::patterns::NOT_BLANK;
 use syncline_model::value::mask::Mask;
 
 use super::builder::{ApiBuilder, JSON, RouteBuilder};
-use crate::schema::{JsonMembers, add_schema, describe_object, describe_output, describe_text, list_members};
+use crate::schema::{NamedParts, add_schema, describe_object, describe_output, describe_text, list_members};
 
 /// Adds the routes, and returns the schemas of their answers.
-pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> JsonMembers {
+pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> NamedParts {
     api.tag = "Views";
-    let (mut schemas, unmasked) = (JsonMembers::new(), Mask::default());
+    let (mut schemas, unmasked) = (NamedParts::new(), Mask::default());
     for view in views.values() {
         let (name, version) = (&view.name, view.version);
         let words = format!("{name} view {version}");
@@ -42,7 +41,7 @@ pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> JsonMembers {
 }
 
 fn add_search<'a>(route: RouteBuilder<'a>, records: &RecordSource) -> RouteBuilder<'a> {
-    let text = json!({"type": "string", "pattern": NOT_BLANK, "description": "The key or value to find."});
+    let text = describe_text("The key or value to find.");
     let keys: Vec<&str> = records.find_by.iter().map(String::as_str).collect();
     let route = route.parameter("query", "q", text, true).pages();
     if keys.is_empty() { route } else { route.choice("by", &keys, "Compare `q` only with this.") }

@@ -119,6 +119,8 @@ async fn serve(
 
 impl BatchParameters {
     fn parse(mut parameters: BTreeMap<String, String>) -> Result<Self, HttpProblem> {
+        // As on the other routes, an empty parameter counts as missing.
+        parameters.retain(|_, value| !value.is_empty());
         let delimiter = parameters.remove("delimiter");
         let format = match parameters.remove("format").as_deref() {
             Some("csv") => delimiter

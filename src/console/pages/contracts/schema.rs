@@ -54,7 +54,7 @@ pub(super) fn render_schema(document: &Value, schema: &Value) -> Markup {
 pub(super) fn render_parameters(parameters: &Value) -> Markup {
     html! {
         @for (place, title) in [("path", "Path"), ("header", "Headers"), ("query", "Query")] {
-            @let here = Vec::from_iter(list_items(parameters).filter(|one| one["in"] == place));
+            @let here = list_items(parameters).filter(|one| one["in"] == place).collect::<Vec<_>>();
             @if !here.is_empty() {
                 p.part { strong { (title) } }
                 dl.members {
