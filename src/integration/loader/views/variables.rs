@@ -64,7 +64,7 @@ impl<'c> ViewVariables<'c> {
                 is_masked |= !matches!(root.as_str(), "entity" | "input") && mask.covers(&members.join("."));
                 match (self.types.get(root).map(|kind| kind.find_part(members)), members.first()) {
                     (Some(Err(misfit)), _) => {
-                        item.refuse(misfit.below(root).to_string(), "read what its type has")
+                        item.refuse(misfit.below(root).to_string(), "read what its type has");
                     }
                     (Some(Ok(_)), Some(field)) => self.check_versions(item, (root, field), expr, is_optional),
                     _ => {}
