@@ -69,6 +69,8 @@ pub struct CallSource {
     pub input: DataType,
     /// Builds the operation's input from them; `None` passes them on.
     pub with: Option<Mapping>,
+    /// The condition under which the result has what the caller asked for; always if absent.
+    pub found: Option<Expr>,
 }
 
 /// A member of a view's answer.
@@ -232,6 +234,12 @@ impl CallSource {
         let Some(with) = &self.with else { return Ok(input.clone()) };
         let built = Budget::MESSAGE.enforce(|| with.eval(&Scope::new().with("input", input)));
         built.map_err(|error| ViewError::new("with", &error))
+    }
+
+    /// Returns false if the result says that the system has nothing for the input.
+    pub fn is_found(&self, data: &ViewData) -> Result<bool, ViewError> {
+        let Some(found) = &self.found else { return Ok(true) };
+        found.eval_bool(&data.as_scope()).map_err(|error| ViewError::new("found", &error))
     }
 
     /// Returns the variables of a call.

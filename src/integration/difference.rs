@@ -15,12 +15,13 @@ use crate::files::COMPANY;
 use crate::loader::version_pointers;
 
 mod contracts;
+mod fields;
 mod views;
 
 /// One change between two integrations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct IntegrationChange {
-    /// `process`, `command`, `stream`, `view`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices` or `file`.
+    /// `process`, `command`, `stream`, `view`, `mask`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices` or `file`.
     pub what: &'static str,
     /// Its name, e.g. `order 2` or `crm opportunity.confirmed 1`.
     pub name: String,
@@ -54,6 +55,7 @@ pub fn compare_integrations(old: (&Integration, &Files), new: (&Integration, &Fi
     found.compare_processes(old.0, new.0);
     found.compare_contracts(old.0, new.0);
     found.compare_views(old.0, new.0);
+    found.compare_masks(old.0, new.0);
     found.compare_sources(old, new);
     found.compare_connectors(old, new);
     found.compare_objectives(old.0, new.0);
@@ -262,6 +264,7 @@ impl IntegrationDiff {
             .iter()
             .filter(|(_, changes)| !changes.is_empty())
             .map(|(what, changes)| format!("{what}s {changes}"))
+            .chain(fields::list_field_changes(last, process))
             .collect();
         let inner = if parts.is_empty() { "with the same parts".to_owned() } else { parts.join("; ") };
         let mut change = format!("is new, besides {}: {inner}; new instances begin under it", last.version);

@@ -95,6 +95,7 @@ mod systems;
 mod trail;
 mod undo;
 mod view;
+mod view_trial;
 mod waiting;
 mod watch;
 

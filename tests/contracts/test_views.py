@@ -89,6 +89,7 @@ view: stock
 version: 1
 call: depot.get_both
 input: {sku: text, spares?: bool}
+found: result.count > 0
 fields: {available: {type: number, value: result.count}, account: {type: text, value: result.iban}}
 """,
     "views/dashboard.json": "[a file that is not ours",
@@ -101,7 +102,7 @@ rights:
 }
 TOKENS: dict[str, dict[str, object]] = {
     "portal": {"role": "admin", "views": ["status/1"], "commands": ["order.cancel"]},
-    "partner": {"role": "viewer", "views": ["status", "stock"], "groups": ["partner"]},
+    "partner": {"role": "operator", "views": ["status", "stock"], "commands": ["order.cancel"], "groups": ["partner"]},
     "guest": {"role": "viewer", "groups": ["guest"]},
     "slow": {"role": "viewer", "rate": "3/h"},
 }
@@ -117,7 +118,7 @@ class Depot(BaseHTTPRequestHandler):
         self.send_response(int(self.path[1:]) if self.path[1:].isdigit() else 200)
         self.send_header("content-type", "application/json")
         self.end_headers()
-        self.wfile.write(json.dumps({"count": 7, "iban": IBAN, "cost": "internal"}).encode())
+        self.wfile.write(json.dumps({"count": 0 if self.path == "/none" else 7, "iban": IBAN, "cost": "internal"}).encode())
 
 
 @pytest.fixture(scope="module")
@@ -214,8 +215,8 @@ def test_pages_have_each_visible_match_once(tmp_path: Path, files: Path, setting
 def test_an_offered_operation_shows_only_its_fields_and_keeps_the_connectors_rate(node: Node) -> None:
     assert node.call("GET", "/v1/views/stock/1?sku=A&spares=true", who="partner") == {"available": 14, "account": "•••• 3000"}
     assert get_status(node, "/v1/views/stock/1?sku=A", "guest") == 403
-    answers = [node.request("GET", f"/v1/views/stock/1?sku={sku}") for sku in (404, 422, 500, "A", "A", "A", "A")]
-    assert [answer.status for answer in answers] == [404, 409, 503, 200, 200, 200, 503]
+    answers = [node.request("GET", f"/v1/views/stock/1?sku={sku}") for sku in (404, 422, 500, "none", "A", "A", "A")]
+    assert [answer.status for answer in answers] == [404, 409, 503, 404, 200, 200, 503]
     assert int(answers[-1].headers["retry-after"]) > 0
     assert not any(b"internal" in answer.body for answer in answers)
 
@@ -255,6 +256,15 @@ def test_a_limited_token_sends_only_its_commands_and_gets_no_session(node: Node)
         assert "set-cookie" not in refusal.value.headers
 
 
+def test_a_command_does_not_tell_a_hidden_order_from_a_missing_one(node: Node) -> None:
+    send(node, "order/E-1", "order.place", customer="Else")
+    assert send(node, "order/E-1", "order.cancel", "partner") == 200
+    hidden, missing = (
+        node.request("POST", "/v1/commands", {"entity": f"order/E-{n}", "command": "order.cancel"}, "partner") for n in "12"
+    )
+    assert (hidden.status, hidden.body.replace(b"E-1", b"E-2")) == (403, missing.body)
+
+
 def test_a_rate_counts_each_request_once(node: Node) -> None:
     answers = [
         node.request("GET", path, who="slow") for path in ("/v1/exceptions", "/metrics", "/v1/views/status/1?q=a", "/v1/board")
@@ -273,10 +283,18 @@ def test_a_policy_stops_a_breaking_view_and_one_view_covers_two_process_versions
         send(node, "order/1", "order.place", customer="Both", note="old")
         apply = [str(PROGRAM), "config", "apply", str(new), "--yes", "--reason=remarks", f"--node={node.url}"]
         token = {"SYNCLINE_TOKEN": node.tokens["admin"]}
-        (new / "views/status.yaml").write_text(view.replace("text?", "remark?"))
-        refused = subprocess.run(apply, env=ENVIRONMENT | token, capture_output=True, text=True, timeout=60)
-        assert refused.returncode != 0
-        assert "`fields.text` is removed" in " ".join((refused.stdout + refused.stderr).split())
+        (new / "processes/order.yaml").unlink()
+        renamed = STATUS.replace("order.note", "order.remark")
+        for text, words in [
+            (renamed.replace("text?", "remark?"), "`fields.text` is removed"),
+            (renamed, "`text` would lose its value for 1 of the stored records, e.g. order/1"),
+            (renamed.replace("open?", "open"), "`open` would fail for 1 of the stored records"),
+        ]:
+            (new / "views/status.yaml").write_text(text)
+            refused = subprocess.run(apply, env=ENVIRONMENT | token, capture_output=True, text=True, timeout=60)
+            assert refused.returncode != 0
+            assert words in " ".join((refused.stdout + refused.stderr).split())
+        (new / "processes/order.yaml").write_text(ORDER)
         (new / "views/status.yaml").write_text(view)
         run(*apply, env=token)
         wait_until(lambda: send(node, "order/2", "order.place", customer="Both", remark="new") == 200, "the new version")

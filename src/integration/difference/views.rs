@@ -20,6 +20,13 @@ impl IntegrationDiff {
                 None => vec!["is removed: its callers get 404".to_owned()],
             };
             self.add_breaks("view", format!("{name} {version}"), &breaks);
+            let is_plain = |field: &str| {
+                new.views.get(id).and_then(|is| is.fields.get(field)).is_some_and(|is| !is.is_masked)
+            };
+            for (field, _) in was.fields.iter().filter(|(field, was)| was.is_masked && is_plain(field)) {
+                let change = format!("`fields.{field}` is no longer masked");
+                self.add("view", format!("{name} {version}"), change, false, BTreeSet::new());
+            }
         }
         for (name, version) in new.views.keys().filter(|id| !old.views.contains_key(id)) {
             self.add("view", format!("{name} {version}"), "is new", false, BTreeSet::new());

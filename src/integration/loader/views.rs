@@ -10,7 +10,7 @@ use syncline_actors::process::{Catalog, Process};
 use syncline_actors::view::{CallSource, KEY, RecordSource, ViewDef, ViewField, ViewSource, Views};
 use syncline_connector::contract::{ConnectorDef, OperationDef};
 use syncline_expr::mapping::Mapping;
-use syncline_expr::reading::{compile_expr, compile_mapping};
+use syncline_expr::reading::{compile_expr, compile_guard, compile_mapping};
 use syncline_model::definitions::{DataType, ShapeMember, ShapeMembers, ValueOutline};
 use syncline_model::document::{Fields, Item, Spanned};
 
@@ -125,7 +125,7 @@ impl Loader<'_> {
         variables: &mut ViewVariables<'_>,
     ) -> Option<CallSource> {
         let (call, parameters, with) = (top.text("call"), top.optional("input"), top.optional("with"));
-        let call = call?;
+        let (found, call) = (top.optional("found"), call?);
         let (connector, operation) = self.find_read_operation(&call, connectors)?;
         let parameters = parameters.map_or_else(|| Some(Arc::default()), |item| parse_parameters(&item))?;
         let input = DataType::Shape(parameters.clone());
@@ -143,7 +143,12 @@ impl Loader<'_> {
             call.refuse(self.reader, mistake, "give the operation what it needs, in `input` or `with`");
         }
         variables.add_value("result", find_result_type(operation));
-        Some(CallSource { connector, operation: operation.name.clone(), input, with })
+        let found = found.and_then(|item| {
+            let guard = compile_guard(&item, &variables.names)?;
+            variables.check_reads(&item, &Mapping::expr(guard.clone()));
+            Some(guard)
+        });
+        Some(CallSource { connector, operation: operation.name.clone(), input, with, found })
     }
 
     /// Finds an operation of a connector or a role, with the connector's name. Reports one that may write.

@@ -65,7 +65,7 @@ pub static VIEW_TESTS: KeyTable = KeyTable {
             Key::optional("related", "fields by id"),
             Key::optional("input", "of a call"),
             Key::optional("result", "of a call"),
-            Key::mandatory("then", "fields of the answer"),
+            Key::mandatory("then", "fields of the answer; null for 404"),
         ]),
     ],
 };

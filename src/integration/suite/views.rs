@@ -29,21 +29,20 @@ pub(super) fn run_cases(node: &YamlNode, reader: &Reader, integration: &Integrat
 
 fn run_case(item: &Item<'_>, view: &ViewDef, catalog: &Catalog) -> Option<CaseResult> {
     let mut case = item.fields()?;
-    let (name, then) = (case.text("name"), case.entries("then"));
+    let (name, then) = (case.text("name"), case.require("then"));
     let data = match &view.source {
         ViewSource::Records(source) => read_records(&mut case, source, catalog),
         ViewSource::Call(source) => read_call(&mut case, source, catalog),
     };
     case.finish();
-    let (name, then, answer) = (name?, then?, data?.and_then(|data| view.project(&data)));
-    let mut expected = Vec::new();
-    for (field, value) in &then {
-        find_named(field, "field of the view", &view.fields, item.reader())?;
-        expected.push((field.value.as_str(), read_value(value)?));
-    }
+    let (name, expected) = (name?, read_expected(&then?, view)?);
+    let answer = data?.and_then(|data| match &view.source {
+        ViewSource::Call(source) if !source.is_found(&data)? => Ok(Value::Null),
+        _ => view.project(&data),
+    });
     let mut differences = Vec::new();
     match answer {
-        Ok(found) => add_differences("then", &Value::map(expected), &found, &mut differences),
+        Ok(found) => add_differences("then", &expected, &found, &mut differences),
         Err(error) => differences.push(error.to_string()),
     }
     let failure = (!differences.is_empty()).then(|| CaseFailure {
@@ -53,6 +52,16 @@ fn run_case(item: &Item<'_>, view: &ViewDef, catalog: &Catalog) -> Option<CaseRe
         exceptions: Vec::new(),
     });
     Some(CaseResult { name: name.value, place: name.place, steps: 1, failure, seen: Coverage::default() })
+}
+
+/// Reads fields of the answer, or null for a call that finds nothing.
+fn read_expected(then: &Item<'_>, view: &ViewDef) -> Option<Value> {
+    if !then.is_null() {
+        for (field, _) in then.entries()? {
+            find_named(&field, "field of the view", &view.fields, then.reader())?;
+        }
+    }
+    read_value(then)
 }
 
 fn read_records(

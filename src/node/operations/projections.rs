@@ -32,6 +32,8 @@ const PAGE_BYTES_MAX: usize = 4 << 20;
 /// `Retry-After` while an index is built or a system fails, in seconds.
 const RETRY_AFTER: u64 = 5;
 
+const NOTHING_FOUND: &str = "the system behind this view has nothing for these parameters";
+
 /// A request for the entities of a view.
 struct ViewLookup<'v> {
     view: &'v ViewDef,
@@ -208,7 +210,11 @@ impl OperationsService {
         let read = self.dispatcher.read(&source.connector, &source.operation, &input).await;
         let mask = self.mask();
         let result = read.map_err(|error| report_read_error(view, error, &mask))?;
-        view.project(&CallSource::collect_data(given, &result, &mask)).map_err(refuse)
+        let data = CallSource::collect_data(given, &result, &mask);
+        if !source.is_found(&data).map_err(refuse)? {
+            return Err(Refusal::NotFound(NOTHING_FOUND.to_owned()));
+        }
+        view.project(&data).map_err(refuse)
     }
 }
 
@@ -230,11 +236,7 @@ fn report_read_error(view: &ViewDef, error: DirectReadError, mask: &Mask) -> Ref
     };
     let (refusal, why) = match error {
         DirectReadError::NoTurn(wait) => return busy("takes no further calls now", wait.as_secs() + 1),
-        DirectReadError::Refused(Some(404 | 410), _) => {
-            return Refusal::NotFound(
-                "the system behind this view has nothing for these parameters".to_owned(),
-            );
-        }
+        DirectReadError::Refused(Some(404 | 410), _) => return Refusal::NotFound(NOTHING_FOUND.to_owned()),
         DirectReadError::Refused(_, why) => {
             (Refusal::Conflict("the system behind this view refuses these parameters".to_owned()), why)
         }

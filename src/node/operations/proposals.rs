@@ -526,6 +526,7 @@ impl SenderRights for ApprovalService {
         if let Some(operator) = self.operator.get().and_then(Weak::upgrade) {
             operator.check_sees_builtin(who, entity, &state).await?;
         }
+        self.rights.check_addressee(who, message, &state)?;
         // Checked before the rules, which may have changed since: an approved change must not be applied again.
         if self.rights.asks_second_person()
             && let Some(answer) = self.find_answer(who, (entity, &state), (&change, key)).await?

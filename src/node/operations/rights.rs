@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use syncline_actors::decide::preview_corrections;
 use syncline_actors::entity::State;
+use syncline_actors::envelope::{Body, Envelope};
 use syncline_actors::field_path::FieldPath;
 use syncline_actors::id::EntityId;
 use syncline_actors::process::Process;
@@ -293,6 +294,35 @@ impl RightsChecker {
         let Some(entity) = entity.filter(|_| !self.is_empty()) else { return self.check(who, kind, what) };
         let Some(state) = self.load_addressee(entity).await? else { return Ok(()) };
         self.check_entity(who, entity, &state, &Intent::new(kind, what, None))
+    }
+
+    /// Refuses a command to a hidden entity, and in the same words one that fails because there is none, if `who` does not see them all.
+    pub(crate) fn check_addressee(
+        &self,
+        who: &Principal,
+        message: &Envelope,
+        state: &State,
+    ) -> Result<(), Refusal> {
+        let (entity, Body::Command(command)) = (&message.subject, &message.body) else { return Ok(()) };
+        if !self.limits_sight() || self.find_sight(who, entity.kind()) == Sight::Everything {
+            return Ok(());
+        }
+        let is_hidden =
+            self.check_rules(who, entity, state, &Intent::new(ActionKind::See, "", None)).is_err();
+        let is_refused = match self.router.host().catalog().newest(entity.kind()) {
+            Some(process) if !state.has_begun() => {
+                let starts = process.messages.get(&command.name).is_some_and(|declared| declared.starts);
+                !starts && (is_hidden || syncline_actors::decide::decide(process, state, message).is_err())
+            }
+            _ => is_hidden,
+        };
+        if is_refused {
+            return Err(Refusal::Forbidden(format!(
+                "{entity} does not exist, or the rights hide it from `{}`",
+                who.0
+            )));
+        }
+        Ok(())
     }
 
     /// Returns the state of the entity that a message is for, which is empty if the message begins it. Returns `None` if its region is not

@@ -17,6 +17,7 @@ pub static VIEW: KeyTable = KeyTable {
         Key::optional("call", "instead of `process`: a read operation"),
         Key::optional("input", "its parameters' types"),
         Key::optional("with", "the operation's input"),
+        Key::optional("found", "expression; 404 if false"),
         Key::mandatory("fields", "by name").by_name().members(&[
             Key::mandatory("type", ""),
             Key::mandatory("value", ""),

@@ -46,7 +46,7 @@ fields:
   most?: {type: number, value: payee.limit}
 ",
     ),
-    (RATE, "view: rate\nversion: 1\ncall: bank.get_rate\ninput: {code: text}\nfields: {rate: {type: number, value: result.rate}}\n"),
+    (RATE, "view: rate\nversion: 1\ncall: bank.get_rate\ninput: {code: text}\nfound: result.rate != null\nfields: {rate: {type: number, value: result.rate}}\n"),
     (
         CASES,
         "view: status
@@ -61,7 +61,7 @@ cases:
     ),
     (
         "views/rate.test.yaml",
-        "view: rate\nversion: 1\ncases: [{name: exact, input: {code: USD}, result: {rate: '1.10'}, then: {rate: 1.10}}]\n",
+        "view: rate\nversion: 1\ncases: [{name: exact, input: {code: USD}, result: {rate: '1.10'}, then: {rate: 1.10}}, {name: none, input: {code: X}, result: {rate: null}, then: null}]\n",
     ),
 ];
 
@@ -145,7 +145,7 @@ fn a_changed_view_concerns_the_owner_of_its_data() {
 fn a_case_passes_only_if_the_view_answers_as_it_says() {
     let summarize = |edit| suite::summarize(&load(edit), &BTreeSet::new());
     let summary = summarize(UNCHANGED);
-    assert_eq!((summary.passed, summary.problems), (2, Vec::new()));
+    assert_eq!((summary.passed, summary.problems), (3, Vec::new()));
     for (edit, expected) in [
         ((CASES, "place: Bonn", "place: Ulm"), "fails at"),
         ((CASES, ", city: Bonn", ""), "fails at"),
@@ -157,5 +157,20 @@ fn a_case_passes_only_if_the_view_answers_as_it_says() {
     ] {
         let problems = summarize(edit).problems.concat();
         assert!(problems.contains(expected), "{edit:?}: {problems}");
+    }
+}
+
+#[test]
+fn a_removed_mask_and_a_changed_type_are_named() {
+    let mut files = edit_files((PROCESS, "{type: text, mask: true}", "date"));
+    files.remove(PROCESS);
+    let (old, new) = (load(UNCHANGED), read(&files, "").integration.unwrap());
+    let changes = compare_integrations((&old, &old.files), (&new, &new.files)).changes;
+    for (what, expected) in [
+        ("process", "`iban` was text, and is a date; `iban` is no longer masked"),
+        ("view", "`fields.account` is no longer masked"),
+        ("mask", "is removed"),
+    ] {
+        assert!(changes.iter().any(|one| one.what == what && one.change.contains(expected)), "{changes:#?}");
     }
 }

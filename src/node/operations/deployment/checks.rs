@@ -15,6 +15,7 @@ use super::effect::EffectScan;
 use super::in_force::{PackageReader, RulesInForce};
 use super::{Replacement, check_versions, run_blocking};
 use crate::operations::OperationsService;
+use crate::operations::view_trial::try_views;
 
 /// The time for which a request waits for a check, well within `http.request_timeout`.
 const WAIT: Duration = Duration::from_secs(4);
@@ -72,6 +73,7 @@ impl OperationsService {
                 run_blocking(move || check_files(&rules, &packed, &reader)).await?;
             check_versions(&journal, &new).await?;
             findings.effects = EffectScan::run(&journal, (&old, &new), &mut facts).await?;
+            findings.changes.extend(try_views(&journal, (&old, &new), &mut facts).await?);
             findings.breaking.clone_from(&facts.breaks);
             Ok((facts, DeploymentFindings { at, ..findings }))
         });
