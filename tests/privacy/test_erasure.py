@@ -3,10 +3,12 @@
 import base64
 import json
 import shutil
+import subprocess
+import time
 import unittest
 import zipfile
 
-from company import PROGRAM, Company, Json, wait_until
+from company import HERE, PROGRAM, Company, Json, wait_until
 from forensics import Keys, read_all
 
 ERIKA: Json = {
@@ -100,6 +102,9 @@ class Erasure(Company):
         self.assertEqual(self.list_exceptions("upkeep"), [])
         self.cli("audit check heads.zip")
         self.cli("audit export order/1 --to order.zip")
+        self.send("customer", {"3": {"name": "No Orders", "email": "no@orders.example", "address": {}}})
+        wait_until(lambda: not self.show("customer/3")["pending"])
+        self.assertRegex(self.cli("erase customer/3 --apply --pass-on --reason asked"), "deleted in +crm")
         self.send("order", {"1": ERIKA})
         self.assertEqual(self.list_exceptions("order"), [], "a duplicate stays one")
         self.send("customer", {"1": ERIKA, "2": MAX}, again="later")
@@ -122,6 +127,7 @@ class Erasure(Company):
         self.cli("store salvage held.redb --to salvaged.redb --reason test")
         self.cli("store restore salvaged.redb", self.write_settings())
         self.start()
+        wait_until(lambda: "order/2" in self.find("neighb"))
         self.check_erased()
         summaries = [one["summary"] for one in self.list_exceptions("order")]
         self.assertEqual(summaries, ["[erased]", "Pack the parcel. For Max Neighbour"])
@@ -179,6 +185,18 @@ class Erasure(Company):
             self.check_erased()
             self.stop()
         self.assertEqual(self.search_files(key="NEW_KEY"), [b"erika zw"], "the invoices have only the name")
+
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", self.folder / "clock.so", HERE / "../releases/clock.c"], check=True)
+        later = 12 * 365 * 86_400
+        self.env |= {"LD_PRELOAD": str(self.folder / "clock.so"), "CLOCK_OFFSET": str(later)}
+        self.start()
+        wait_until(lambda: self.list_exceptions("upkeep"))
+        self.assertEqual(self.ask("privacy/erasures")["items"][0]["status"], "retained", "the clock may be wrong")
+        self.cli("store confirm-clock --reason test", time.strftime("%F", time.gmtime(time.time() + later)))
+        self.stop()
+        self.start()
+        wait_until(lambda: self.ask("privacy/erasures")["items"][0]["status"] == "done")
+        self.assertEqual([self.show(f"invoice/{key}")["fields"]["name"] for key in "12"], ["[erased]", ERIKA["name"]])
 
     def test_kills(self) -> None:
         """Kills the node as soon as it has written the remains of one more record, until the erasure is done."""

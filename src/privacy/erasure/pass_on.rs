@@ -60,7 +60,10 @@ impl Eraser {
                             {
                                 asked.insert(effect.id, effect.connector.clone());
                             }
-                            deleted.remove(&effect.connector);
+                            if subscription.is_none_or(|known| known.read.as_ref() != Some(&effect.operation))
+                            {
+                                deleted.remove(&effect.connector);
+                            }
                             called.insert(effect.connector);
                         }
                         Change::Settled { effect, class: OutcomeClass::Ok, .. } => {

@@ -57,6 +57,12 @@ impl PersonValues {
         self.sought.iter().any(|value| words.contains(value))
     }
 
+    /// Like [`Self::is_named_in`], but also within longer words. For the person's own records, where it cannot be somebody else.
+    pub(super) fn is_embedded_in(&self, text: &str) -> bool {
+        let words = to_words(text);
+        self.sought.iter().any(|value| words.contains(value.trim()))
+    }
+
     /// Like [`Self::is_named_in`], for UTF-8, Latin-1, and the Latin letters of UTF-16.
     pub(super) fn is_named_in_bytes(&self, bytes: &[u8]) -> bool {
         let chunks = bytes.utf8_chunks();

@@ -37,6 +37,7 @@ impl Scrubber<'_> {
             }
             (_, DataPart::Evidence(evidence)) => *evidence = None,
             (Self::File, _) => {}
+            (Self::Own { person, .. }, DataPart::Id(id)) if person.is_embedded_in(id) => *id = ERASED.into(),
             (Self::Own { .. }, DataPart::Text(text)) if !text.is_empty() => *text = ERASED.into(),
             (
                 Self::Own { person, .. } | Self::Mentions(person),
@@ -52,7 +53,7 @@ impl Scrubber<'_> {
             (Self::Mentions(person), DataPart::Data(value)) => *value = remove_mentions(person, value, false),
             (Self::Own { person, rules, .. }, DataPart::Field(path, value)) => {
                 let is_erased = |path: &str, leaf: &Value| {
-                    rules.is_erased(path) || leaf.as_text().is_some_and(|text| person.is_named_in(text))
+                    rules.is_erased(path) || leaf.as_text().is_some_and(|text| person.is_embedded_in(text))
                 };
                 *value = erase_leaves(person, path, value, &is_erased);
             }
@@ -60,7 +61,7 @@ impl Scrubber<'_> {
                 let is_erased = |path: &str, leaf: &Value| {
                     let text = leaf.to_plain_text();
                     if kept.contains(&text) {
-                        return person.is_named_in(&text);
+                        return leaf.as_text().is_some_and(|text| person.is_embedded_in(text));
                     }
                     leaf.as_text().is_some()
                         || matches!(leaf, Value::Int(number) if number.unsigned_abs() >= LONG_NUMBER)
