@@ -51,7 +51,7 @@ impl ArchiveObjects for FakeObjects {
         self.begin_call().await?;
         match *self.fault.lock() {
             Some(ObjectFault::Garbles) if name.starts_with("segments") => {
-                content = vec![0; content.len()].into()
+                content = vec![0; content.len()].into();
             }
             Some(ObjectFault::Overwrites) => drop(self.files.lock().remove(name)),
             _ => {}

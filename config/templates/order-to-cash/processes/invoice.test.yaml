@@ -50,7 +50,10 @@ cases:
       - run: true
       - {wait: 730d, then: {ended: completed}}
       - when: invoice.credit_due
-      - {run: true, then: {state: settled, calls: {write_credit: {total: 119 EUR}, book_refund: {amount: 119 EUR}}, exceptions: []}}
+      - run: true
+        then:
+          state: settled
+          calls: {read: {}, write_credit: {total: 119 EUR}, book_refund: {amount: 119 EUR}, explain_refund: {to: payment/pi_1}}
 
   - name: a payment in another currency is not booked, and the ERP's own invoices get no reminders
     steps:
