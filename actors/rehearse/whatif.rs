@@ -78,6 +78,34 @@ pub enum SkipReason {
 /// # Errors
 /// [`SkipReason`] if the journal cannot be replayed.
 pub fn run(process: &Process, journal: &[Record]) -> Result<Option<ReplayDifference>, SkipReason> {
+    Ok(replay_all(process, journal)?.into_difference())
+}
+
+/// Like [`run`], without the differences that the `present` definition makes already, for an entity of an older one.
+///
+/// # Errors
+/// [`SkipReason`] if the journal cannot be replayed.
+pub fn run_against(
+    present: &Process,
+    process: &Process,
+    journal: &[Record],
+) -> Result<Option<ReplayDifference>, SkipReason> {
+    let mut run = replay_all(process, journal)?;
+    if run.old.version != present.version
+        && let Ok(ReplayRun { new, sent: [_, sent], verdicts, .. }) = replay_all(present, journal)
+    {
+        run.old = new;
+        run.sent[OLD] = sent;
+        for known in &verdicts {
+            if let Some(at) = run.verdicts.iter().position(|verdict| verdict == known) {
+                run.verdicts.remove(at);
+            }
+        }
+    }
+    Ok(run.into_difference())
+}
+
+fn replay_all<'r>(process: &'r Process, journal: &[Record]) -> Result<ReplayRun<'r>, SkipReason> {
     if journal.first().is_none_or(|first| first.seq != 1) {
         return Err(SkipReason::NoBeginning);
     }
@@ -85,7 +113,7 @@ pub fn run(process: &Process, journal: &[Record]) -> Result<Option<ReplayDiffere
     for record in journal {
         run.replay(record)?;
     }
-    Ok(run.into_difference())
+    Ok(run)
 }
 
 struct ReplayRun<'r> {

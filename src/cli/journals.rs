@@ -147,7 +147,7 @@ impl JournalOrigin {
             Self::Node(client) => {
                 let (kind, key) = split_id(id);
                 let entity: EntityInfo = client.get(&["v1", "entities", kind, key], &[]).await?;
-                Ok(Some(entity.version))
+                Ok((entity.version > 0).then_some(entity.version))
             }
             Self::Store(journal) => {
                 let entity = EntityId::parse(id).map_err(|error| CliError::internal(error.to_string()))?;

@@ -314,6 +314,18 @@ fn the_business_effect_is_shown_without_a_policy_too() {
         "`desk.create_ticket` needs the input `title`, which is not given"
     );
     assert_eq!(site.read_status()["applied"], Value::Null);
+
+    site.run("anna", "config apply NEW --yes --reason r").assert_exit_code(0);
+    site.run("anna", "command request/none contact.unknown").assert_exit_code(1);
+    site.edit(PROCESS, "version: 2", "version: 3");
+    let shown = site.run("anna", "config apply NEW --json").assert_exit_code(0).json();
+    let effect = &shown["review"]["findings"]["effects"][0];
+    assert_eq!(
+        ["replayed", "different"].map(|name| effect[name].clone()),
+        [3, 0],
+        "version 2 made that change"
+    );
+    assert!(!shown.to_string().contains("request/none"), "{shown}");
 }
 
 #[test]

@@ -66,7 +66,7 @@ impl<'s> EffectScan<'s> {
             let mut scan = Self { journal, effect, obstacles: BTreeMap::new() };
             let (newest, total) = scan.read_all(calls.as_ref()).await?;
             if let Some(process) = process {
-                scan.replay(process, newest, total).await?;
+                scan.replay((old.catalog.newest(kind), process), newest, total).await?;
             }
             let effect = scan.finish();
             // Even if none runs now: records begin on the present version until the deployment is applied.
@@ -97,7 +97,8 @@ impl<'s> EffectScan<'s> {
             let heads = self.journal.heads(&self.effect.process, after.as_deref(), PAGE).await;
             let heads = heads.map_err(|error| store_refusal(&error))?;
             after = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
-            for head in heads {
+            // A rejected message leaves a journal, but no record.
+            for head in heads.into_iter().filter(|head| !head.status.is_empty()) {
                 if let Some(calls) = calls.filter(|_| !head.ended) {
                     self.check_calls(calls, &head.entity).await?;
                 }
@@ -138,7 +139,7 @@ impl<'s> EffectScan<'s> {
 
     async fn replay(
         &mut self,
-        process: &Arc<Process>,
+        (present, process): (Option<&Arc<Process>>, &Arc<Process>),
         ids: Vec<EntityId>,
         total: u64,
     ) -> Result<(), Refusal> {
@@ -152,11 +153,14 @@ impl<'s> EffectScan<'s> {
                 Err(error) if error.is_transient() => return Err(store_refusal(&error)),
                 _ => continue,
             };
-            let process = process.clone();
+            let (present, process) = (present.cloned(), process.clone());
             let replayed = run_blocking(move || {
                 let records: Result<Vec<_>, _> =
                     page.frames.iter().map(|frame| codec::decode_record(frame)).collect();
-                Ok(records.ok().map(|records| whatif::run(&process, &records)))
+                Ok(records.ok().map(|records| match &present {
+                    Some(present) => whatif::run_against(present, &process, &records),
+                    None => whatif::run(&process, &records),
+                }))
             });
             if let Some(result) = replayed.await? {
                 summary.add(&id.to_string(), result);
