@@ -8,6 +8,7 @@ use syncline_actors::class::ServiceClass;
 use syncline_actors::mask::Mask;
 use syncline_actors::ownership::ConflictPolicy;
 use syncline_actors::process::{EffectDef, FailurePath, LetterContent, Process, SendTarget, check};
+use syncline_actors::view::ViewSource;
 use syncline_connector::contract::{ConnectorDef, Idempotency, OperationDef};
 use syncline_ingress::source::SourceDef;
 use syncline_integration::{Integration, list_systems};
@@ -38,6 +39,8 @@ struct Assessment {
     processes: Vec<ProcessAssessment>,
     sources: Vec<AssessedPart>,
     connectors: Vec<AssessedPart>,
+    /// The views that call each connector.
+    connector_views: NameGroups,
 }
 
 /// The facts that processes, sources and connectors have in common.
@@ -78,6 +81,9 @@ struct ProcessAssessment {
     /// The direct receivers of each personal field.
     personal_data: NameGroups,
     masked: Vec<String>,
+    commands: Vec<String>,
+    /// The views that show its data, with their versions.
+    views: Vec<String>,
     objectives: Vec<String>,
     reconciled_with: Vec<String>,
 }
@@ -89,6 +95,13 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         |one: &SourceDef| AssessedPart::new(&one.name, &one.title, &one.owner.team, one.class);
     let assessment = Assessment {
         hash: integration.hash.clone(),
+        connector_views: group(connectors.keys().flat_map(|name| {
+            let views = list_views(
+                &integration,
+                |source| matches!(source, ViewSource::Call(of) if of.connector == *name),
+            );
+            views.into_iter().map(move |view| (name, view))
+        })),
         processes: list_newest(&integration).map(|process| assess_process(process, &integration)).collect(),
         sources: sources.values().map(assess_source).collect(),
         connectors: connectors.values().map(|one| assess_connector(one, &args.directory)).collect(),
@@ -166,6 +179,16 @@ fn assess_process(process: &Process, integration: &Integration) -> ProcessAssess
             .map(|(field, _)| (field.clone(), list_receivers(process, field, integration)))
             .collect(),
         masked: process.fields.keys().filter(|field| mask.covers(field)).cloned().collect(),
+        commands: process
+            .messages
+            .iter()
+            .filter(|(_, one)| one.is_command)
+            .map(|(name, _)| name.to_string())
+            .collect(),
+        views: list_views(
+            integration,
+            |source| matches!(source, ViewSource::Records(of) if *of.process == *name || of.related.contains_key(name)),
+        ),
         objectives: slos.map(|slo| slo.name.to_string()).collect(),
         reconciled_with: compared.map(|one| one.name.to_string()).collect(),
     };
@@ -195,6 +218,11 @@ fn list_calls(process: &Process, integration: &Integration) -> NameGroups {
     let streams = integration.streams.get(&process.name).into_iter().flatten();
     let all = effects.chain(synced).chain(streams.map(|stream| (&stream.connector, &stream.operation)));
     group(all.filter(|(connector, _)| integration.connectors.contains_key(*connector)))
+}
+
+fn list_views(integration: &Integration, is_meant: impl Fn(&ViewSource) -> bool) -> Vec<String> {
+    let views = integration.views.values().filter(|view| is_meant(&view.source));
+    views.map(|view| format!("{} {}", view.name, view.version)).collect()
 }
 
 fn list_newest(integration: &Integration) -> impl Iterator<Item = &Process> {
@@ -263,11 +291,12 @@ fn list_receivers(process: &Process, field: &str, integration: &Integration) -> 
     let synced = process.subscribers.iter().filter(|one| one.input.references().iter().any(is_field));
     let streams = integration.streams.get(&process.name).into_iter().flatten();
     let streams = streams.filter(|stream| stream.fields.as_ref().is_none_or(|fields| fields.contains(field)));
-    let streams = streams.map(|stream| format!("stream {}", stream.name));
+    let note = if integration.catalog.mask().covers(field) { " (masked)" } else { "" };
+    let streams = streams.map(|stream| format!("stream {}{note}", stream.name));
     let views = integration.views.values();
     let views =
         views.filter(|view| view.fields.values().any(|shown| shown.value.references().iter().any(is_field)));
-    let views = views.map(|view| format!("view {}", view.name));
+    let views = views.map(|view| format!("view {}{note}", view.name));
     effects.chain(synced.map(|one| one.connector.to_string())).chain(streams).chain(views).collect()
 }
 

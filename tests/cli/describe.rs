@@ -36,6 +36,7 @@ fn an_assessment_has_flows_owners_proof_and_gaps() {
     fs::create_dir_all(home.path().join("views")).unwrap();
     fs::write(home.path().join("views/contact.yaml"), view).unwrap();
     let after = describe();
+    assert_eq!(after["processes"][0]["views"], json!(["contact 1"]));
     assert_eq!(after["processes"][0]["personal_data"], json!({"email": ["desk", "view contact"]}));
     assert_eq!(after["processes"][0]["gaps"][1], "no probe or idempotency for desk.create_ticket");
     assert_eq!(
@@ -60,6 +61,7 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
         "{debtor}"
     );
     assert_eq!(order["personal_data"]["sale"], json!(["odoo", "process debtor", "process invoice"]));
+    assert!(order["commands"].to_string().contains("order.cancel"), "{order}");
     assert!(!order["exceptions"].to_string().contains("commit_tax"), "{order}");
     assert!(!all.to_string().contains("only the default class"));
 }

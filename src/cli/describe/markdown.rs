@@ -25,6 +25,7 @@ pub(super) fn render(all: &Assessment) -> String {
     blocks.extend(kinds.iter().map(|(kind, parts)| render_parts(kind, parts)));
     blocks.extend([
         format!("Proof is known for copies of shipped connectors. {levels}."),
+        render_groups(["connector", "offered in the views"], &all.connector_views),
         PERSONAL_DATA.to_owned(),
         "## Gaps".to_owned(),
         if gaps.is_empty() { "None.".to_owned() } else { render_groups(["gap", "where"], &gaps) },
@@ -51,7 +52,7 @@ fn render_parts(kind: &str, parts: &[&AssessedPart]) -> String {
     render_table(&head, rows)
 }
 
-fn render_process(process: &ProcessAssessment) -> [String; 10] {
+fn render_process(process: &ProcessAssessment) -> [String; 11] {
     let ProcessAssessment { part, version, .. } = process;
     let (objectives, compared, masked) =
         (join(&process.objectives), join(&process.reconciled_with), join(&process.masked));
@@ -60,6 +61,7 @@ fn render_process(process: &ProcessAssessment) -> [String; 10] {
         format!(
             "Version {version}. Objectives: {objectives}. Reconciled with: {compared}. Masked: {masked}."
         ),
+        format!("Commands: {}. Views: {}.", join(&process.commands), join(&process.views)),
         draw(process),
         render_groups(["source", "sends"], &process.sources),
         render_groups(["connector", "calls"], &process.calls),
