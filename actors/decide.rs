@@ -35,6 +35,7 @@ mod history;
 mod hold;
 mod intervention;
 mod invariants;
+mod masked;
 mod migration;
 mod owned;
 mod page;
@@ -118,6 +119,7 @@ fn try_decide(process: &Process, state: &State, envelope: &Envelope) -> Result<D
         let def = process.states.get(&draft.state.status);
         draft.renew_hold(def);
         draft.check_stranded(def, state)?;
+        draft.remember_replaced(state);
         Ok(draft.into_decision(verdict))
     })
 }

@@ -36,6 +36,7 @@ pub mod form;
 pub mod keys;
 mod kind;
 pub mod map;
+mod masked_inputs;
 pub mod matching;
 pub mod migration;
 pub mod page;

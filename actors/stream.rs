@@ -125,7 +125,7 @@ impl ProcessStream {
         let chosen = all.filter(|(name, _)| self.has_field(name));
         let mut fields = Value::map(chosen.map(|(name, value)| (name.clone(), value.clone())));
         if !self.mask.is_empty() || !own.is_empty() {
-            let (mask, mut found) = (self.mask.clone().union(own), MaskedValues::default());
+            let (mask, mut found) = (self.mask.clone().union(own), MaskedValues::of_replaced(state));
             mask.collect_masked(&state.fields, &mut found);
             fields = Redactor::new(&mask, &found).redact_value(&fields);
         }

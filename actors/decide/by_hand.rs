@@ -15,6 +15,7 @@ use syncline_model::ownership::{OPERATOR, root};
 use syncline_model::people::sender;
 use syncline_model::value::Value;
 
+use super::masked::check_whole;
 use super::{Draft, Payload};
 use crate::process::Trigger;
 use crate::process::ahead::Lookahead;
@@ -64,6 +65,7 @@ impl<'a> Draft<'a> {
             return Ok(());
         }
         self.check_not_builtin()?;
+        check_whole(&self.process.mask, set)?;
         let used = self.list_retry_fields(exception)?;
         for field in fields.keys().map(|field| root(field)) {
             if !self.process.fields.contains_key(field) {
@@ -218,6 +220,7 @@ impl<'a> Draft<'a> {
             return Ok(());
         }
         self.check_not_builtin()?;
+        check_whole(&self.process.mask, result)?;
         let Some(effect) = self.state.parked.get(&exception.number) else { return Ok(()) };
         if !self.process.protected.reads_step(&effect.name) {
             return Ok(());

@@ -2,8 +2,10 @@
 
 use syncline_model::decision::{Effect, Rejection};
 use syncline_model::envelope::{Outcome, OutcomeClass};
+use syncline_model::people::sender;
 use syncline_model::value::Value;
 
+use super::masked::check_whole;
 use super::{Draft, Payload};
 use crate::process::EffectDef;
 
@@ -14,6 +16,9 @@ fn reject(problem: String) -> Rejection {
 impl Draft<'_> {
     /// Returns the payload of a message with its data converted; `None` if the message declares no type.
     pub(super) fn fit_data(&self, message: &str, payload: &Payload) -> Result<Option<Payload>, Rejection> {
+        if !self.process.mask.is_empty() && sender::is_person(&self.writer) {
+            check_whole(&self.process.mask.for_message(message), &payload.data)?;
+        }
         let Some(kind) = self.process.messages.get(message).and_then(|def| def.data.as_ref()) else {
             return Ok(None);
         };

@@ -47,7 +47,7 @@ pub enum MoneyError {
     #[error("the currency is no ISO 4217 code such as EUR")]
     Currency,
     /// The amount is finer than the currency's smallest unit.
-    #[error("the amount has more decimals than the {1} of {0}: round it, as in `round(price(x, currency))`")]
+    #[error("the amount has more decimals than the {1} of {0}: round it")]
     Decimals(SmolStr, u32),
     /// Two currencies meet.
     #[error("{0} and {1} are different currencies")]

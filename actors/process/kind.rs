@@ -144,7 +144,8 @@ impl Process {
         {
             return Some(Err(Misfit {
                 path: String::new(),
-                reason: "money can only be written as a whole".to_owned(),
+                reason: "money can only be written as a whole: set its field to a value such as `119.00 EUR`"
+                    .to_owned(),
             }));
         }
         Some(

@@ -102,6 +102,7 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     };
     top.finish();
     process.protected = ProtectedFields::of(&process);
+    process.mask = super::masked_inputs::extend_mask(&process);
     process.set_rests();
     process.add_record_messages();
     Some(process)

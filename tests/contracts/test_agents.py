@@ -185,6 +185,24 @@ def test_a_masked_value_stays_masked_in_the_text_that_a_proposal_replaces(agent:
     assert "pay to" in json.dumps(agent.call("read_record", entity=f"approval/{proposal['id']}"))
 
 
+def test_a_masked_value_is_neither_lost_nor_shown_when_it_is_replaced(agent: Agent) -> None:
+    node, entity, other = agent.node, ask(agent.node, "replaced"), "DE75512108001245126199"
+    command = {"entity": entity, "command": "credit.note"}
+    for path, body in [
+        ("commands", command | {"data": {"note": "n", "account": "•••• 3000"}}),
+        ("exceptions/retry", {"id": agent.read_exception(entity)["exception"], "reason": "r", "set": {"iban": "•••• 3000"}}),
+    ]:
+        assert "send the whole value" in node.request("POST", f"/v1/{path}", body).json["detail"]
+    assert node.request("POST", "/v1/commands", command | {"data": {"account": other}}).status == 409
+    assert other not in json.dumps([agent.call("read_history", entity=entity), node.call("GET", "/v1/activity")])
+    assert "could not check" in agent.fail("propose_command", seen=4, reason="r", data={"note": "n", "account": other}, **command)
+
+    send(node, entity, "credit.note", note=f"was {IBAN}", account=other)
+    fields = agent.call("read_record", entity=entity)["fields"]
+    assert (fields["note"], fields["iban"]) == ("was •••• 3000", "•••• 6199")
+    assert IBAN[2:] not in json.dumps(agent.call("read_history", entity=entity))
+
+
 def test_a_wrong_proposal_is_explained_and_asks_nobody(agent: Agent) -> None:
     entity, before = ask(agent.node, "wrong"), agent.call("list_proposals")
     seen = agent.read_exception(entity)

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 
+use crate::entity::State;
 use crate::value::{Entries, SmolStr, Value};
 
 /// Number of characters of a masked text that are shown.
@@ -30,6 +31,9 @@ const NAME_MAX: usize = 64;
 /// Replaces the hidden part of a text.
 pub const MASKED: &str = "••••";
 
+/// The source of the revision in which an entity remembers replaced values. Like all memory, it is never shown.
+pub const REPLACED: &str = "masked values (memory)";
+
 /// Keys under which data name a field, as in `{name: "iban", value: "DE89…"}`.
 const NAMING: [&str; 8] = ["name", "key", "field", "label", "attribute", "property", "parameter", "column"];
 
@@ -46,6 +50,8 @@ pub struct Mask {
     names: BTreeSet<String>,
     /// Names that are shown although they have the words of a masked one.
     shown: BTreeSet<String>,
+    /// Names that are masked only in the data of one message or choice, by its name.
+    inputs: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// Returns the letters and digits of a name, in lower case.
@@ -105,7 +111,10 @@ impl Mask {
     /// Combines two masks.
     #[must_use]
     pub fn union(mut self, other: &Self) -> Self {
-        let Self { words, names, shown } = other;
+        let Self { words, names, shown, inputs } = other;
+        for (message, members) in inputs {
+            self.inputs.entry(message.clone()).or_default().extend(members.iter().cloned());
+        }
         self.words.extend(words.iter().cloned());
         self.names.extend(names.iter().cloned());
         self.shown.extend(shown.iter().cloned());
@@ -129,6 +138,37 @@ impl Mask {
     /// Returns true if nothing is masked.
     pub fn is_empty(&self) -> bool {
         self.words.is_empty() && self.names.is_empty()
+    }
+
+    /// Masks `member` in the data of `message`.
+    pub fn add_input(&mut self, message: &str, member: &str) {
+        if !self.has(member) {
+            self.inputs.entry(message.to_owned()).or_default().insert(member.to_owned());
+        }
+    }
+
+    /// Returns the mask for the data of a message or choice.
+    pub fn for_message(&self, name: &str) -> Cow<'_, Self> {
+        match self.inputs.get(name) {
+            Some(members) => Cow::Owned(self.clone().and(members.iter().map(String::as_str))),
+            None => Cow::Borrowed(self),
+        }
+    }
+
+    /// Returns the mask for a map, which may hold a message, as letters and proposed changes do.
+    fn for_map(&self, map: &Entries) -> Cow<'_, Self> {
+        let message = ["command", "event", "choice"].into_iter().find_map(|key| map.get(key)?.as_text());
+        message.map_or(Cow::Borrowed(self), |name| self.for_message(name))
+    }
+
+    /// Returns true if a masked part of the value under `path` is already shortened, as it is shown.
+    pub fn is_shortened(&self, path: &str, value: &Value) -> bool {
+        match value {
+            _ if self.covers(path) => value.to_json().contains(MASKED),
+            Value::Map(map) => map.iter().any(|(name, inner)| self.is_shortened(name, inner)),
+            Value::List(list) => list.iter().any(|inner| self.is_shortened("", inner)),
+            _ => false,
+        }
     }
 
     /// Returns true if a field with exactly this name is declared as masked, in any spelling.
@@ -192,8 +232,9 @@ impl Mask {
         }
         match value {
             Value::Map(map) => {
+                let mask = self.for_map(map);
                 let part = |(name, inner, is_masked): (&SmolStr, &Value, bool)| {
-                    (name.clone(), if is_masked { mask_value(inner) } else { self.redact_with(inner, hide) })
+                    (name.clone(), if is_masked { mask_value(inner) } else { mask.redact_with(inner, hide) })
                 };
                 Value::Map(Arc::new(self.entries(map).map(part).collect()))
             }
@@ -219,8 +260,9 @@ impl Mask {
     fn collect_masked_in(&self, value: &Value, is_masked: bool, found: &mut MaskedValues) {
         match value {
             Value::Map(map) => {
+                let mask = self.for_map(map);
                 for (_, inner, own) in self.entries(map) {
-                    self.collect_masked_in(inner, is_masked || own, found);
+                    mask.collect_masked_in(inner, is_masked || own, found);
                 }
             }
             Value::List(list) if self.is_pair(list) => self.collect_masked_in(&list[1], true, found),
@@ -260,6 +302,30 @@ impl Mask {
 pub struct MaskedValues(BTreeSet<String>);
 
 impl MaskedValues {
+    /// Returns the former values of an entity that its texts repeated when they were replaced.
+    pub fn of_replaced(state: &State) -> Self {
+        let stored =
+            state.origins.as_ref().and_then(|origins| origins.revisions.get(REPLACED)?.revision.as_list());
+        // An erasure leaves a mark in place of each value.
+        let values = stored.into_iter().flatten().map(Value::to_plain_text);
+        Self(values.filter(|value| !value.is_empty() && value.chars().all(char::is_alphanumeric)).collect())
+    }
+
+    /// Returns true if there are none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Removes those that `other` has too.
+    pub fn remove_all(&mut self, other: &Self) {
+        self.0.retain(|value| !other.0.contains(value));
+    }
+
+    /// Converts them to the form in which they are stored.
+    pub fn into_texts(self) -> impl Iterator<Item = Value> {
+        self.0.into_iter().map(Value::from)
+    }
+
     fn add(&mut self, text: &str) {
         let value: String = normalize_name(text).take(SOUGHT_MAX + 1).collect();
         if (SOUGHT_MIN..=SOUGHT_MAX).contains(&value.chars().count()) && self.0.len() < VALUES_MAX {
@@ -298,6 +364,12 @@ impl<'m> Redactor<'m> {
             Cow::Owned(shown) => Some(shown),
             Cow::Borrowed(_) => None,
         })
+    }
+
+    /// Returns the data of a message or choice as it may be shown.
+    #[must_use]
+    pub fn redact_data(&self, message: &str, data: &Value) -> Value {
+        Redactor { mask: &self.mask.for_message(message), finder: self.finder.clone() }.redact_value(data)
     }
 
     /// Returns the value under `path` as it may be shown.

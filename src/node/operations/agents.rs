@@ -13,7 +13,7 @@ use syncline_api::{
 use syncline_base::config::Role;
 
 use super::choice::parse_values;
-use super::{ChangeRequest, OperationsService, not_found, parse_exception_id, query_checks};
+use super::{ChangeRequest, OperationsService, masking, not_found, parse_exception_id, query_checks};
 
 /// Maximum number of characters of a reason, which a person has to read.
 const REASON_MAX: usize = 4_000;
@@ -117,6 +117,7 @@ impl ParsedProposal {
 
 /// Refuses a value that would be masked, such as a bank account: its approver could not check it.
 fn check_unmasked(mask: &Mask, change: &mut ProposedChange) -> Result<(), Refusal> {
+    let mask = mask.for_message(&masking::name_message(change));
     for values in change.values_mut() {
         for (path, value) in values.as_map().into_iter().flatten() {
             if mask.redact_at(&path.replace('[', "."), value) != *value {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use syncline_actors::decision::{Change, Effect, Exception, Rejection, Verdict};
 use syncline_actors::entity::State;
-use syncline_actors::envelope::{Action, Body};
+use syncline_actors::envelope::{Action, Body, ProposedChange};
 use syncline_actors::mask::{MASKED, Mask, MaskedValues, Redactor};
 use syncline_actors::outbox::{ExceptionRow, OutboxRow};
 use syncline_actors::record::Record;
@@ -15,7 +15,7 @@ use syncline_actors::value::{Entries, SmolStr, Value};
 
 /// Collects the masked values in an entity's state.
 pub(crate) fn find_in_state(mask: &Mask, state: &State) -> MaskedValues {
-    let mut found = MaskedValues::default();
+    let mut found = MaskedValues::of_replaced(state);
     let effects = state.pending.values().chain(state.parked.values()).map(|effect| &effect.input);
     let steps = state.steps.iter().flat_map(|step| [&step.input, &step.result]);
     let waiting = state.deferred.iter().filter_map(|waiting| waiting.body.data());
@@ -27,7 +27,8 @@ pub(crate) fn find_in_state(mask: &Mask, state: &State) -> MaskedValues {
 
 /// Adds the masked values in a record.
 pub(crate) fn find_in_record(mask: &Mask, record: &Record, found: &mut MaskedValues) {
-    record.envelope.body.data().into_iter().for_each(|data| mask.collect_masked(data, found));
+    let body = &record.envelope.body;
+    body.data().into_iter().for_each(|data| mask.for_message(body.name()).collect_masked(data, found));
     for change in &record.changes {
         match change {
             Change::Assigned { field, value }
@@ -117,6 +118,16 @@ pub(crate) fn mask_outbox(hide: &Redactor<'_>, mut rows: Vec<OutboxRow>) -> Vec<
     rows
 }
 
+/// Returns the name of the message or choice in a change; empty if it has none.
+pub(crate) fn name_message(change: &ProposedChange) -> Arc<str> {
+    match change {
+        ProposedChange::Command { name, .. }
+        | ProposedChange::Event { name, .. }
+        | ProposedChange::Decide { choice: name, .. } => name.clone(),
+        _ => Arc::default(),
+    }
+}
+
 fn hide_text(hide: &Redactor<'_>, text: &mut Arc<str>) {
     let Cow::Owned(shown) = hide.redact_text(text) else { return };
     *text = shown.into();
@@ -150,8 +161,8 @@ fn hide_effect(hide: &Redactor<'_>, effect: &mut Effect) {
 
 fn hide_body(hide: &Redactor<'_>, body: &mut Body) {
     match body {
-        Body::Command(command) => command.data = hide.redact_value(&command.data),
-        Body::Event(event) => event.data = hide.redact_value(&event.data),
+        Body::Command(command) => command.data = hide.redact_data(&command.name, &command.data),
+        Body::Event(event) => event.data = hide.redact_data(&event.name, &event.data),
         Body::Outcome(outcome) => {
             outcome.result = hide.redact_value(&outcome.result);
             hide_text(hide, &mut outcome.detail);
@@ -164,12 +175,13 @@ fn hide_body(hide: &Redactor<'_>, body: &mut Body) {
                 Action::Migrate(migration) => migration.fields = hide.redact_value(&migration.fields),
                 Action::Decide(taken) => {
                     taken.set = hide.redact_value(&taken.set);
-                    taken.data = hide.redact_value(&taken.data);
+                    taken.data = hide.redact_data(&taken.choice, &taken.data);
                 }
                 Action::Triage { change, .. } => hide_comment(hide, change),
                 Action::Agreed(agreed) => {
                     agreed.basis = hide.redact_value(&agreed.basis);
-                    agreed.change.values_mut().for_each(|value| *value = hide.redact_value(value));
+                    let name = name_message(&agreed.change);
+                    agreed.change.values_mut().for_each(|value| *value = hide.redact_data(&name, value));
                 }
                 Action::SendOn { .. } | Action::Cancel { .. } => {}
             }

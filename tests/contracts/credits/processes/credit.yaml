@@ -13,7 +13,7 @@ fields:
   iban: {type: text, mask: true}
 messages:
   credit.ask: {is: command, starts: true, data: {customer: text, limit: number}}
-  credit.note: {is: command, data: {note: text}}
+  credit.note: {is: command, data: {note: text, account?: text}}
   credit.close: {is: command, out_of_turn: defer}
   credit.waive: {is: command}
   credit.repaid: {is: event}
@@ -33,7 +33,7 @@ states:
       choices: {Open: {retry: true}, Pay out: {to: paying}}
     on:
       retry: {to: open}
-      credit.note: {set: {note: data.note}}
+      credit.note: {set: {note: data.note, iban?: data.account}}
   paying:
     call: [pay]
     on: {pay.ok: {to: open}}
