@@ -138,3 +138,21 @@ fn a_type_of_millions_of_parts_is_described_in_part() {
     let text = describe_api(&integration).to_string();
     assert!(text.len() < 2 << 20 && text.contains("too large to be described"));
 }
+
+#[test]
+fn a_diff_names_a_command_whose_new_data_running_records_refuse() {
+    let old = load_with_types("  request: {a: text}\n");
+    for (kind, count) in [("{a: text, b?: text}", 1), ("{a: text}", 0)] {
+        let mut files = Files::clone(&old.files);
+        files.insert(
+            "processes/loan.yaml".to_owned(),
+            PROCESS.replace("version: 1", "version: 2").replace("request", kind),
+        );
+        let changes =
+            syncline_integration::compare_integrations((&old, &old.files), (&load(&files), &files)).changes;
+        let hints = changes
+            .iter()
+            .filter(|one| one.name == "loan.open" && !one.breaking && one.change.contains("migrate"));
+        assert_eq!(hints.count(), count, "{kind}");
+    }
+}

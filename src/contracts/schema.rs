@@ -55,8 +55,7 @@ impl TypeWriter<'_> {
     fn write_shape<'t>(&mut self, members: impl Iterator<Item = (&'t str, &'t DataType, bool)>) -> Value {
         let mut schema = describe_object(members.map(|(name, kind, is_optional)| {
             // A masked number is sent as text.
-            let part =
-                if self.mask.covers(name) { json!({"description": "Masked."}) } else { self.write(kind) };
+            let part = if self.mask.covers(name) { mark_masked(json!({})) } else { self.write(kind) };
             (name, if is_optional && self.is_input { allow_null(part) } else { part }, !is_optional)
         }));
         if self.is_input {
@@ -112,6 +111,11 @@ pub(crate) fn describe_constant(text: &str) -> Value {
 pub(crate) fn annotate(mut schema: Value, description: &str) -> Value {
     schema["description"] = description.into();
     schema
+}
+
+pub(crate) fn mark_masked(mut schema: Value) -> Value {
+    schema["x-syncline-masked"] = true.into();
+    annotate(schema, "Made from masked data, such as `•••• 3000`. Show it, but never send it back.")
 }
 
 pub(crate) fn allow_null(mut schema: Value) -> Value {

@@ -1,6 +1,7 @@
 """The official parser reads the descriptions of messages, and real messages fit them."""
 
 import json
+import shutil
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +40,21 @@ def test_the_official_parser_accepts_the_descriptions(tmp_path: Path) -> None:
     validator.validate(example)
     example["data"]["BillingAddress"] = 7
     assert not validator.is_valid(example)
+
+
+def test_a_stream_into_a_database_is_described_by_its_parameters(tmp_path: Path) -> None:
+    shutil.copytree(HERE / "shop", tmp_path, dirs_exist_ok=True, ignore=shutil.ignore_patterns("views"))
+    operation = {"sql": "INSERT INTO events VALUES (:data)", "parameters": {"data": "input.data"}, "idempotency": "natural"}
+    connector = {
+        "connector": "depot",
+        "owner": {"team": "data", "escalate": "#data"},
+        "base_url": "postgres://127.0.0.1:1/events",
+        "auth": {"scheme": "basic", "username": {"ref": "env:NAME"}, "password": {"ref": "env:PASSWORD"}},
+        "operations": {"post_event": operation},
+    }
+    (tmp_path / "connectors/depot.yaml").write_text(json.dumps(connector))
+    [message] = json.loads(run(PROGRAM, "contracts", "asyncapi", tmp_path))["channels"]["StreamOrders"]["messages"].values()
+    assert message["payload"]["properties"]["data"]["properties"]["fields"]["properties"]["due"]["format"] == "date"
 
 
 def test_published_events_fit_their_description(shop: Node, published: list[tuple[str, Any]]) -> None:

@@ -45,6 +45,11 @@ def test_bodies_and_paths_are_read_as_described(shop: Node) -> None:
         assert shop.request("POST", path).json["status"] == 400
 
 
+def test_masked_members_of_a_view_are_marked(shop: Node) -> None:
+    members = shop.call("GET", "/v1/openapi.json")["components"]["schemas"]["OrderStatusView1"]["properties"]
+    assert [name for name, member in members.items() if member.get("x-syncline-masked")] == ["pin"]
+
+
 def test_a_limited_token_gets_only_its_own_part(shop: Node) -> None:
     answer = shop.request("GET", "/v1/openapi.json", who="portal")
     assert set(answer.json["paths"]) == {"/v1/commands", "/v1/views/order-status/1"}

@@ -7,7 +7,7 @@ use syncline_model::definitions::DataType;
 use syncline_model::value::mask::Mask;
 
 use super::{ChannelList, fits_address, name_connector};
-use crate::schema::{NamedParts, choose_name, describe_object, describe_output};
+use crate::schema::{NamedParts, annotate, choose_name, describe_object, describe_output};
 
 /// Adds the operations that publish to a broker, except those of streams.
 pub(super) fn add_all(all: &mut ChannelList, integration: &Integration) {
@@ -79,6 +79,15 @@ pub(super) fn describe_message(name: &str, operation: &OperationDef, input: &Val
         BodyTemplate::Form(parts) => {
             ("application/x-www-form-urlencoded".to_owned(), describe_parts(parts, input))
         }
+        BodyTemplate::Sql(sql) => (
+            "application/json".to_owned(),
+            annotate(describe_parts(&sql.parameters, input), "The parameters of an SQL statement."),
+        ),
+        // A mail, or steps: their data has no schema of its own.
+        BodyTemplate::Mail(_) | BodyTemplate::None if request.route.is_none() => (
+            "application/json".to_owned(),
+            annotate(input.clone(), "The input from which the operation makes its calls."),
+        ),
         _ => ("application/octet-stream".to_owned(), json!({})),
     };
     let content_type = find_content_type(operation).unwrap_or(content_type);

@@ -12,6 +12,9 @@ use crate::schema::{
     describe_text,
 };
 
+const OLDER_RECORDS: &str =
+    " A record with a lower `version` accepts only what that version declares, until it is migrated.";
+
 /// Adds the schemas `Command` and `Event`, each a choice among the messages of all processes.
 pub(super) fn add_schemas(schemas: &mut NamedParts, catalog: &Catalog) {
     for (title, tag, is_command) in [("Command", "command", true), ("Event", "type", false)] {
@@ -65,7 +68,8 @@ fn describe_message(process: &Process, name: &str) -> Value {
     schema["additionalProperties"] = (!message.is_command).into();
     schema["x-syncline-process"] = kind.into();
     let starts = if message.starts { " It can start a record." } else { "" };
-    annotate(schema, &format!("{}, version {}.{starts}", process.title, process.version))
+    let older = if process.version > 1 { OLDER_RECORDS } else { "" };
+    annotate(schema, &format!("{}, version {}.{starts}{older}", process.title, process.version))
 }
 
 /// Returns the schema of a message's data, and true if the data is required.

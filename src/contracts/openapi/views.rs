@@ -1,11 +1,13 @@
 //! A route for each version of each view.
 
 use serde_json::{Value, json};
-use syncline_actors::view::{RecordSource, ViewSource, Views};
+use syncline_actors::view::{RecordSource, ViewDef, ViewSource, Views};
 use syncline_model::value::mask::Mask;
 
 use super::builder::{ApiBuilder, JSON, RouteBuilder};
-use crate::schema::{NamedParts, add_schema, describe_object, describe_output, describe_text, list_members};
+use crate::schema::{
+    NamedParts, add_schema, describe_object, describe_output, describe_text, list_members, mark_masked,
+};
 
 /// Adds the routes, and returns the schemas of their answers.
 pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> NamedParts {
@@ -14,7 +16,7 @@ pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> NamedParts {
     for view in views.values() {
         let (name, version) = (&view.name, view.version);
         let words = format!("{name} view {version}");
-        let item = add_schema(&mut schemas, &words, describe_output(&view.to_type(), &unmasked));
+        let item = add_schema(&mut schemas, &words, describe_item(view));
         let id = format!("read_{name}_v{version}");
         let route = api
             .get(&format!("/v1/views/{name}/{version}"), &id, "")
@@ -38,6 +40,15 @@ pub(super) fn add_all(api: &mut ApiBuilder, views: &Views) -> NamedParts {
         }
     }
     schemas
+}
+
+fn describe_item(view: &ViewDef) -> Value {
+    let mut schema = describe_output(&view.to_type(), &Mask::default());
+    for (name, _) in view.fields.iter().filter(|(_, field)| field.is_masked) {
+        let member = &mut schema["properties"][name];
+        *member = mark_masked(member.take());
+    }
+    schema
 }
 
 fn add_search<'a>(route: RouteBuilder<'a>, records: &RecordSource) -> RouteBuilder<'a> {

@@ -21,6 +21,9 @@ impl IntegrationDiff {
                     self.add_breaks("command", name.to_string(), &compare_command(name, before, after));
                 }
             }
+            if is_new {
+                self.report_wider_commands(before, after);
+            }
             for was in old.streams.get(&before.name).into_iter().flatten() {
                 let is = new.streams.get(&before.name).into_iter().flatten().find(|is| is.name == was.name);
                 let breaks = match is {
@@ -32,6 +35,19 @@ impl IntegrationDiff {
                     None => vec!["is no longer published".to_owned()],
                 };
                 self.add_breaks("stream", format!("{} {}", was.name, before.name), &breaks);
+            }
+        }
+    }
+
+    /// Names the commands that a client of the new version can send in a form that instances of the old one refuse.
+    fn report_wider_commands(&mut self, before: &Process, after: &Process) {
+        for (name, _) in after.messages.iter().filter(|(_, message)| message.is_command) {
+            if before.messages.contains_key(name) && !compare_command(name, after, before).is_empty() {
+                let version = before.version;
+                let change = format!(
+                    "accepts more, but not for instances of version {version}: migrate them before callers rely on it"
+                );
+                self.add("command", name.to_string(), change, false, BTreeSet::new());
             }
         }
     }

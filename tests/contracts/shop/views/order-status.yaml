@@ -8,3 +8,4 @@ fields:
   due: {type: date, value: order.due}
   total: {type: money, value: order.total}
   tracking?: {type: text, value: order.tracking}
+  pin?: {type: text, value: order.pin}
