@@ -146,7 +146,7 @@ pub static STATE: KeyTable = KeyTable {
         Key::optional("waits_for", "messages from outside that are enough to wait for ([why](processes.md#what-a-state-waits-for))"),
         Key::optional("commit", "`true`: earlier steps are no longer undone"),
         Key::optional("end", "the entity ends here: `completed`, `cancelled` or `failed`"),
-        Key::optional("reopen", "with `end`: late events, each with the state in which it reopens the entity").by_name(),
+        Key::optional("reopen", "with `end`: for each late event, the state that takes it").by_name(),
     ],
 };
 

@@ -158,7 +158,7 @@ pub static WATCH: KeyTable = KeyTable {
         Key::group("for a mailbox", "").members(&[
             Key::mandatory("mailbox", "e.g. `INBOX`"),
             Key::optional("user", "its owner, if the connector signs in with a token"),
-            Key::optional("senders", r#"the only addresses that are read, e.g. `["*@initech.example"]`; they must have passed DMARC"#),
+            Key::optional("senders", r#"the only ones read, e.g. `["*@initech.example"]`; they must have passed DMARC"#),
             Key::optional("flag", "mails stay and get this flag: `seen`, `flagged` or your own; mails that have it are not read"),
         ]),
     ],

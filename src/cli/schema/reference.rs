@@ -64,7 +64,7 @@ An *expression* is [CEL](expressions.md), with exact decimals. The names that it
 const SETTINGS_INTRO: &str = "
 ## Settings
 
-Settings of a node are written in TOML. [`config/syncline.toml`](../config/syncline.toml) explains each and has its default; so has `syncline run --print-defaults`.
+[`config/syncline.toml`](../config/syncline.toml) and `syncline run --print-defaults` explain each.
 
 | section | keys |
 | --- | --- |

@@ -104,8 +104,8 @@ pub static AUTH: KeyTable = KeyTable {
             Key::optional("client_secret", "not for a public client"),
             Key::mandatory("redirect_url", "the address of a node's `/connect/callback`, as the vendor knows it"),
             Key::mandatory("sealing_key", "encrypts the tokens in the store; one key in each line, the newest first"),
-            Key::optional("authorize_parameters", "added to the address at which the person signs in"),
-            Key::optional("refresh_lasts", "how long the vendor keeps an unused refresh token, if its answers do not say it"),
+            Key::optional("authorize_parameters", "added to `authorize_url`"),
+            Key::optional("refresh_lasts", "the life of an unused refresh token, unless answers state it"),
             Key::group("[token keys](#token-requests)", "").table(&TOKEN_REQUEST),
         ]),
         Key::group("for `oauth2_jwt_bearer`", "a signed statement about whom Syncline acts for").members(&[
