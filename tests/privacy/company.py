@@ -4,6 +4,7 @@ import base64
 import http.server
 import json
 import os
+import re
 import secrets
 import socket
 import subprocess
@@ -133,7 +134,7 @@ class Company(unittest.TestCase):
             name, node = self.nodes.popitem()
             node.terminate()
             node.wait()
-            assert "panicked" not in (log := (self.folder / f"{name}.log").read_text()), log
+            assert not re.search("panicked|unreadable", log := (self.folder / f"{name}.log").read_text()), log
 
     def request(self, path: str, body: Json | None = None, node: str = "a") -> bytes:
         token = self.env["SHOP_SECRET"] if path.startswith("/hooks") else self.tokens["ada"]
