@@ -8,10 +8,18 @@ use super::Draft;
 use crate::process::personal::{ERASURE_EVENT, is_erased};
 use crate::process::record::MISSING;
 
+/// Number of open exceptions from which further late events show only in the history.
+const EXCEPTIONS_MAX: usize = 20;
+
 impl Draft<'_> {
     /// Returns true if the message tells of an erasure, or is for an erased entity.
     pub(super) fn concerns_erasure(&self) -> bool {
         is_erased(&self.state) || self.is_erasure_event()
+    }
+
+    fn report_after_erasure(&mut self, summary: String) {
+        let about = format!("erasure {}", self.seq);
+        self.open_exception(&about, ExceptionClass::Failure, None, summary, Value::Null, "");
     }
 
     fn is_erasure_event(&self) -> bool {
@@ -26,23 +34,28 @@ impl Draft<'_> {
         match &envelope.body {
             _ if !is_erased(&self.state) => {}
             _ if self.is_erasure_event() => {
-                self.close_exceptions(|_| true, "erased");
                 for name in self.state.timers.clone().into_keys() {
                     self.change(Change::TimerCleared { name });
                 }
             }
             Body::Event(event) => {
-                if *event.name != *MISSING && self.state.exceptions.is_empty() {
+                if *event.name != *MISSING && self.state.exceptions.len() < EXCEPTIONS_MAX {
                     let summary = format!(
-                        "`{}` from {} arrived after this record was erased, and had no effect. Handle it in that system, then erase the person again: the message is readable until then",
+                        "`{}` from {} arrived after this record was erased, and had no effect. Handle it in that system, mark this as done, and erase the person again: the message is readable until then",
                         event.name, envelope.source
                     );
-                    self.open_exception("erasure", ExceptionClass::Failure, None, summary, Value::Null, "");
+                    self.report_after_erasure(summary);
                 }
                 return Ok(self.ignore(refusal));
             }
             Body::Command(_) => return Err(refusal),
-            Body::Outcome(outcome) => drop(self.settle(outcome).ok_or(Rejection::Stale)?),
+            Body::Outcome(outcome) => {
+                let effect = self.settle(outcome).ok_or(Rejection::Stale)?;
+                self.report_after_erasure(format!(
+                    "This record is erased, so it stays in the state {} and its call to {} is not followed up. Check it in that system",
+                    self.state.status, effect.connector
+                ));
+            }
             Body::Timer(timer) if self.is_set(timer) => {
                 self.change(Change::TimerCleared { name: timer.name.clone() });
             }

@@ -54,8 +54,8 @@ fields:
 
 personal:
   of: "payment.applied.map(one, 'invoice/' + one.invoice)"
-  fields: [payer]
-  also: [reference, reason]
+  fields: []                   # the payer may be somebody else, such as a provider
+  also: [payer, reference, reason]
   erase_in: [applied]
   keep_years: 10
 

@@ -41,6 +41,9 @@ pub struct ErasureRequest {
     /// Further records of theirs that are not linked to it.
     #[serde(default)]
     pub with: Vec<String>,
+    /// Records of others that only seem to name the person, and stay as they are.
+    #[serde(default)]
+    pub without: Vec<String>,
     /// The step; a preview by default.
     #[serde(default)]
     pub step: ErasureStep,
@@ -95,6 +98,9 @@ pub struct ErasureReport {
     pub person: String,
     /// The further records that were named.
     pub with: Vec<String>,
+    /// The records that were left out.
+    #[serde(default)]
+    pub without: Vec<String>,
     /// Its progress.
     pub status: ErasureStatus,
     /// The admin who asked for it.

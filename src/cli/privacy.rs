@@ -29,6 +29,9 @@ pub(super) struct Args {
     /// A further record of theirs that is not linked to it. May be repeated.
     #[arg(long, value_name = "RECORD")]
     with: Vec<String>,
+    /// A record of somebody else to leave as it is. May be repeated.
+    #[arg(long, value_name = "RECORD", conflicts_with_all = ["approve", "withdraw"])]
+    without: Vec<String>,
     /// Erase. This cannot be undone.
     #[arg(long, group = "step")]
     apply: bool,
@@ -82,12 +85,13 @@ pub(super) struct PersonFileArgs {
 
 impl Args {
     pub(super) async fn run(self, out: Printer) -> Result<(), CliError> {
-        let Self { person, with, apply, approve, withdraw, pass_on, reason, node } = self;
+        let Self { person, with, without, apply, approve, withdraw, pass_on, reason, node } = self;
         let steps =
             [(apply, ErasureStep::Apply), (approve, ErasureStep::Approve), (withdraw, ErasureStep::Withdraw)];
         let step =
             steps.into_iter().find_map(|(is_chosen, step)| is_chosen.then_some(step)).unwrap_or_default();
-        let request = ErasureRequest { person, with, step, reason: reason.unwrap_or_default(), pass_on };
+        let request =
+            ErasureRequest { person, with, without, step, reason: reason.unwrap_or_default(), pass_on };
         let report: ErasureReport = serde_json::from_slice(&post(&node, "erasures", &request).await?)
             .map_err(|error| CliError::refusal(format!("cannot read the node's answer: {error}")))?;
         out.print_value(&report, |report| render_report(report, out))?;
@@ -180,10 +184,13 @@ fn render_report(report: &ErasureReport, out: Printer) -> String {
         ErasureStatus::Done => "Erased.",
     };
     let mut parts = vec![verdict.to_owned()];
-    if !report.items.is_empty() {
-        let rows =
-            report.items.iter().map(|item| [item.record.clone(), to_word(item.fate), item.note.clone()]);
-        parts.push(out.render_table(&["record", "result", "details"], rows));
+    let mut groups = std::collections::BTreeMap::<_, Vec<&str>>::new();
+    for item in &report.items {
+        groups.entry((item.fate, &item.note)).or_default().push(&item.record);
+    }
+    for ((fate, note), records) in groups {
+        let head = out.render_facts([(to_word(fate), note.clone())]);
+        parts.push(format!("{}\n   {}", head.trim_end(), records.join("\n   ")));
     }
     let list_systems = |has_deleted: bool| {
         let systems = report.systems.iter().filter(|(_, deleted)| **deleted == has_deleted);
@@ -196,6 +203,9 @@ fn render_report(report: &ErasureReport, out: Printer) -> String {
     }
     if report.items.iter().any(|item| item.fate == PersonItemFate::Stays) {
         facts.push(("to check", "If a record that stays is theirs, add it with --with.".to_owned()));
+    }
+    if report.erased_at.is_none() && !report.items.is_empty() {
+        facts.push(("to check", "If a record is a namesake's, leave it out with --without.".to_owned()));
     }
     facts.extend(report.limits.iter().map(|limit| ("not reached", limit.clone())));
     if report.erased_at.is_some() {

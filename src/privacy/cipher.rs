@@ -14,15 +14,15 @@ pub(crate) const OVERHEAD: usize = NONCE_LEN + 16;
 
 /// A secret key of 256 bits.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct SealingKey(pub(crate) [u8; 32]);
+pub(crate) struct CipherKey(pub(crate) [u8; 32]);
 
-impl fmt::Debug for SealingKey {
+impl fmt::Debug for CipherKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("SealingKey")
+        f.write_str("CipherKey")
     }
 }
 
-impl SealingKey {
+impl CipherKey {
     pub(crate) fn generate() -> Result<Self, Error> {
         let mut bytes = [0; 32];
         let filled = SystemRandom::new().fill(&mut bytes);

@@ -2,6 +2,7 @@
 //!
 //! Copies go first and the person's own record last: the values by which the copies are found last as long as they are needed.
 
+mod links;
 mod pass_on;
 mod person;
 mod scrub;
@@ -133,13 +134,13 @@ impl Eraser {
         };
         let named: Vec<_> =
             case.entities.iter().filter(|entity| is_first || !is_erased(entity)).cloned().collect();
-        let mut survey = self.survey(named.clone(), is_first).await?;
+        let mut survey = self.survey(named.clone(), is_first, &case.report.without).await?;
         if is_first
             && case.report.pass_on
             && !survey.is_blocked()
             && self.pass_on(&survey.own, &case.report).await?
         {
-            survey = self.survey(named, true).await?;
+            survey = self.survey(named, true, &case.report.without).await?;
         }
         let found: Vec<_> =
             survey.own.iter().rev().filter(|entity| !case.entities.contains(entity)).cloned().collect();
@@ -185,6 +186,7 @@ impl Eraser {
             let (scrubber, depth) = match entity.kind() {
                 BLOB => (Scrubber::File, ErasureDepth::Whole { closes: false }),
                 _ if holds_copies(entity) => (mentions, ErasureDepth::Copies),
+                _ if survey.commented.contains(entity) => (mentions, ErasureDepth::Texts),
                 _ => (mentions, ErasureDepth::Messages),
             };
             self.erase_entity(entity, scrubber, depth).await?;
@@ -239,6 +241,9 @@ impl Eraser {
             let is_needed = match (scrubber, depth) {
                 (Scrubber::Own { .. }, _) => self.find_obstacle(entity, &before).await?.is_some(),
                 (_, ErasureDepth::Copies) => is_in_use(entity, &before, &history.state),
+                (_, ErasureDepth::Texts) => {
+                    history.state.fields != before.fields || self.has_rows(entity, &before).await?
+                }
                 _ => history.state != before,
             };
             if is_needed {
@@ -256,7 +261,7 @@ impl Eraser {
             });
             visited.await?;
             if round == 0 || is_whole || !replaced.is_empty() || history.state != before {
-                let generation = self.store.shred(entity, depth, history, replaced).await?;
+                let generation = self.store.replace_by_remains(entity, depth, history, replaced).await?;
                 let event = Body::Event(Event { name: ERASURE_EVENT.into(), data: Value::Null });
                 self.send(entity, format!("{ERASURE_EVENT}.{generation}"), event).await?;
                 if !self.store.is_current(entity, before.seq + 1).await? {

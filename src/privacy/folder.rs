@@ -24,7 +24,7 @@ use syncline_base::codec;
 use syncline_base::secret::private;
 use syncline_journal::Error;
 
-use crate::cipher::SealingKey;
+use crate::cipher::CipherKey;
 use crate::to_corrupt;
 use crate::tree::KeyTree;
 
@@ -57,7 +57,7 @@ pub(crate) struct ErasureMark {
 #[derive(Debug)]
 pub struct KeyFolder {
     files: KeyFiles,
-    pub(crate) common: SealingKey,
+    pub(crate) common: CipherKey,
     shards: Vec<Mutex<Arc<ShardKeys>>>,
 }
 
@@ -65,7 +65,7 @@ pub struct KeyFolder {
 struct KeyFiles {
     path: PathBuf,
     /// The first one encrypts; all decrypt.
-    masters: Vec<SealingKey>,
+    masters: Vec<CipherKey>,
 }
 
 impl KeyFolder {
@@ -75,7 +75,7 @@ impl KeyFolder {
     /// [`Error::Open`] if a file is missing, or no secret opens it.
     pub fn open(path: &Path, secrets: &[&str], may_create: bool) -> Result<Arc<Self>, Error> {
         assert!(!secrets.is_empty(), "a key folder needs a key");
-        let masters = secrets.iter().map(|secret| SealingKey(Hash::of(secret.as_bytes()).0)).collect();
+        let masters = secrets.iter().map(|secret| CipherKey(Hash::of(secret.as_bytes()).0)).collect();
         let files = KeyFiles { path: path.to_owned(), masters };
         if may_create {
             private::create_directory(path).map_err(files.explain(""))?;
@@ -225,12 +225,12 @@ impl KeyFiles {
         }
         for name in ShardId::all().map(name_shard) {
             if !has(&name)? {
-                let tree = KeyTree::new(SealingKey::generate()?);
+                let tree = KeyTree::new(CipherKey::generate()?);
                 self.write_keys(&name, 0, &ShardKeys { version: 0, tree, erased: BTreeMap::new() })?;
             }
         }
         flush(&self.path.join("..")).map_err(self.explain(".."))?;
-        self.write_keys(COMMON, 0, &SealingKey::generate()?)
+        self.write_keys(COMMON, 0, &CipherKey::generate()?)
     }
 
     fn read_and_rotate<T: Serialize + DeserializeOwned>(&self, name: &str) -> Result<T, Error> {

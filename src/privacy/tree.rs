@@ -8,23 +8,23 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cipher::SealingKey;
+use crate::cipher::CipherKey;
 
 const HEIGHT: u8 = 120;
 
 /// The kept nodes with their heights, by their first position in big-endian bytes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct KeyTree(BTreeMap<[u8; 16], (u8, SealingKey)>);
+pub(crate) struct KeyTree(BTreeMap<[u8; 16], (u8, CipherKey)>);
 
 impl KeyTree {
-    pub(crate) fn new(root: SealingKey) -> Self {
+    pub(crate) fn new(root: CipherKey) -> Self {
         Self(BTreeMap::from([([0; 16], (HEIGHT, root))]))
     }
 
     /// Returns the key at a position; `None` if it was destroyed.
-    pub(crate) fn find(&self, position: u128) -> Option<SealingKey> {
+    pub(crate) fn find(&self, position: u128) -> Option<CipherKey> {
         let (start, (height, key)) = self.0.range(..=position.to_be_bytes()).next_back()?;
-        let descend = |key: SealingKey, level: u8| key.descend((position >> level) & 1 == 1);
+        let descend = |key: CipherKey, level: u8| key.descend((position >> level) & 1 == 1);
         (position - u128::from_be_bytes(*start) < 1 << height)
             .then(|| (0..*height).rev().fold(key.clone(), descend))
     }
@@ -51,7 +51,7 @@ mod tests {
 
     #[test]
     fn destroying_ranges_leaves_exactly_the_other_keys() {
-        let whole = KeyTree::new(SealingKey([7; 32]));
+        let whole = KeyTree::new(CipherKey([7; 32]));
         for base in [0, (1 << 119) - 16, (1 << 120) - 32] {
             let (mut tree, mut gone) = (whole.clone(), Vec::new());
             for (start, end) in [(5, 6), (9, 9), (14, 19), (31, 32), (0, 1), (4, 15), (0, 32)] {

@@ -44,6 +44,7 @@ class Erasure(Company):
         self.send("order", both)
         self.send("unknown", {"1": ERIKA | {"note": "Her dog bites"}})
         self.ask("exceptions/triage", {"id": self.list_exceptions("order")[0]["id"], "comment": "Her dog bites"})
+        self.ask("exceptions/triage", {"id": self.list_exceptions("order")[1]["id"], "comment": "Erika Zwölfgrün phoned"})
         wait_until(lambda: len(self.crm.records) == 2)
         self.crm.changes += self.crm.records.values()
         wait_until(lambda: all(b"record.seen" in self.request(f"/v1/entities/customer/{key}/timeline") for key in both))
@@ -83,7 +84,9 @@ class Erasure(Company):
         self.start()
         self.begin_business()
         waiting = self.erase("--apply --pass-on", code=1)
-        self.assertEqual([one["record"].split("/")[0] for one in waiting["items"]], ["order", "quarantine"])
+        self.assertEqual([one["record"].split("/")[0] for one in waiting["items"]], ["order", "order", "quarantine"])
+        preview = self.erase("--without order/2")["items"]
+        self.assertEqual([one["record"] for one in preview if one["fate"] == "stays"], ["order/2"])
         self.assertEqual((len(self.list_exceptions("upkeep")), self.find("erik")), (1, ["customer/1", "order/1"]))
         self.cli("store backup held.redb")
         self.cli("connectors pause crm --reason test")
@@ -109,6 +112,8 @@ class Erasure(Company):
         self.assertEqual(self.list_exceptions("order"), [], "a duplicate stays one")
         self.send("customer", {"1": ERIKA, "2": MAX}, again="later")
         self.assertIn("after this record was erased", self.list_exceptions("customer")[0]["summary"])
+        self.assertEqual(self.erase(code=1)["status"], "waiting", "the late message is not handled")
+        self.ask("exceptions/resolve", {"id": self.list_exceptions("customer")[0]["id"], "reason": "handled"})
         self.erase()
         self.check_erased()
         self.stop()
@@ -123,6 +128,7 @@ class Erasure(Company):
         self.wait_for_rest()
         self.check_erased()
         self.assertEqual([one["label"] for one in self.crm.booked], ["For Max Neighbour"])
+        self.assertIn("not followed up", self.list_exceptions("order")[0]["summary"])
         self.stop()
         self.cli("store salvage held.redb --to salvaged.redb --reason test")
         self.cli("store restore salvaged.redb", self.write_settings())
@@ -227,6 +233,13 @@ class Erasure(Company):
         self.stop()
         self.cli("store verify a")
         self.assertEqual(self.search_files(), [], f"after {kills} kills")
+
+        self.start()
+        self.ask("commands", {"entity": "invoice/9", "command": "invoice.issue", "data": {"order": "order/1", "name": "Erika"}})
+        self.assertIn("new data in invoice/9", self.cli("person receipt customer/1 --to receipt.zip", code=1))
+        self.stop()
+        self.start()
+        wait_until(lambda: any("new data" in one["summary"] for one in self.list_exceptions("upkeep")))
 
     def test_sealing_and_cluster(self) -> None:
         self.settings["privacy.key"] = None

@@ -5,7 +5,7 @@ mod export;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_actors::id::EntityId;
+use syncline_actors::id::{EntityId, ShardId};
 use syncline_actors::rights::ActionKind;
 use syncline_api::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, EvidenceFile, OperatePrivacy, Page,
@@ -21,6 +21,9 @@ use crate::tasks::upkeep;
 
 /// Time between two looks for erasures that are due, and for keys that other nodes have destroyed.
 const LOOK_EVERY: Duration = Duration::from_mins(1);
+
+/// Time between two searches for new records of erased people.
+const CHECK_EVERY: Duration = Duration::from_hours(24);
 
 /// The first and the longest pause after a failure.
 const RETRY_MIN: Duration = Duration::from_secs(1);
@@ -125,7 +128,7 @@ async fn preview(eraser: &Eraser, mut asked: ErasureCase) -> Result<ErasureRepor
         .await?
         .filter(|open| open.report.status == ErasureStatus::Proposed);
     let ErasureCase { mut report, entities, .. } = proposed.unwrap_or(asked);
-    let survey = eraser.survey(entities, true).await.map_err(to_refusal)?;
+    let survey = eraser.survey(entities, true, &report.without).await.map_err(to_refusal)?;
     if survey.own.is_empty() {
         return Err(refuse_unknown(&report.person));
     }
@@ -161,7 +164,7 @@ impl OperationsService {
         who: &Principal,
         request: ErasureRequest,
     ) -> Result<ErasureCase, Refusal> {
-        let ErasureRequest { person, with, reason, pass_on, .. } = request;
+        let ErasureRequest { person, with, without, reason, pass_on, .. } = request;
         let (entities, now) = (parse_records(&context.eraser, &person, &with)?, self.clock.now());
         let (status, due) = if context.needs_second_person {
             (ErasureStatus::Proposed, None)
@@ -172,6 +175,7 @@ impl OperationsService {
         let report = ErasureReport {
             person,
             with,
+            without,
             status,
             requested_by,
             requested_at,
@@ -189,11 +193,14 @@ impl OperationsService {
         mut asked: ErasureCase,
         open: Option<ErasureCase>,
     ) -> Result<ErasureCase, Refusal> {
-        let ErasureReport { person, with, pass_on, requested_by, .. } = &asked.report;
+        let ErasureReport { person, with, without, pass_on, requested_by, .. } = &asked.report;
         if let Some(open) = open {
-            if (*pass_on && !open.report.pass_on) || !with.iter().all(|id| open.report.with.contains(id)) {
+            if (*pass_on && !open.report.pass_on)
+                || !with.iter().all(|id| open.report.with.contains(id))
+                || !without.iter().all(|id| open.report.without.contains(id))
+            {
                 return Err(Refusal::Conflict(format!(
-                    "a narrower erasure of {person} is open; withdraw it first"
+                    "a different erasure of {person} is open; withdraw it first"
                 )));
             }
             return Ok(ErasureCase { due: open.due.map(|_| self.clock.now()), ..open });
@@ -265,8 +272,15 @@ impl OperationsService {
     /// Continues the erasures that were interrupted, that wait, or whose retention has ended.
     pub(crate) async fn keep_erasing(self: Arc<Self>) {
         let Some(context) = &self.privacy else { return };
-        let mut retry = RETRY_MIN;
+        let (mut retry, mut next_check) = (RETRY_MIN, self.clock.now());
         loop {
+            // One node checks for all.
+            if next_check <= self.clock.now() && self.host().epoch(ShardId(0)).is_some() {
+                match Box::pin(self.report_returned(&context.eraser)).await {
+                    Ok(()) => next_check = self.clock.now().plus(CHECK_EVERY),
+                    Err(error) => tracing::warn!(%error, "new records of erased people not looked for"),
+                }
+            }
             let pause = match Box::pin(self.continue_due_erasures(&context.eraser)).await {
                 Ok(pause) => {
                     retry = RETRY_MIN;
@@ -280,6 +294,18 @@ impl OperationsService {
             };
             let _ = tokio::time::timeout(pause, context.wake.notified()).await;
         }
+    }
+
+    /// Opens an exception for each erased person who has a readable record again.
+    async fn report_returned(&self, eraser: &Eraser) -> Result<(), Error> {
+        for (ErasureReport { person, requested_at, .. }, entity) in eraser.list_returned().await? {
+            let problem =
+                format!("{person} was erased, and has new data in {entity}. See `syncline erase {person}`");
+            let key = format!("returned:{requested_at}");
+            let reported = upkeep::report(&self.router, &key, Some(problem.as_str()), self.clock.now()).await;
+            reported.map_err(|error| Error::Unavailable(error.to_string()))?;
+        }
+        Ok(())
     }
 
     /// Returns the time until the next look.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use syncline_actors::blob::BlobRef;
+use syncline_actors::ownership::root;
 use syncline_actors::process::personal::{ERASED, PersonalRules};
 use syncline_actors::value::Value;
 
@@ -72,6 +73,27 @@ impl Scrubber<'_> {
             }
         }
     }
+}
+
+/// The places of mentions on which no process acts.
+pub(super) const IN_TEXTS: &str = "comments or reasons";
+pub(super) const IN_REQUESTS: &str = "raw requests";
+
+/// Returns the name of a part if [`Scrubber::Mentions`] would change it.
+pub(super) fn locate_mention(person: &PersonValues, part: DataPart<'_>) -> Option<String> {
+    let (is_named, place) = match part {
+        DataPart::Field(path, value) => {
+            let place = if path.is_empty() { "current data" } else { root(path) };
+            (clean_member(person, path, value, false) != *value, place)
+        }
+        DataPart::Data(value) => (remove_mentions(person, value, false) != *value, "messages"),
+        DataPart::Text(text) => (person.is_named_in(text), IN_TEXTS),
+        DataPart::Id(id) => (person.is_named_in(id), "ids"),
+        DataPart::Evidence(raw) => {
+            (raw.as_ref().is_some_and(|raw| person.is_named_in_bytes(&raw.body.0)), IN_REQUESTS)
+        }
+    };
+    is_named.then(|| place.to_owned())
 }
 
 fn join(path: &str, name: &str) -> String {

@@ -15,8 +15,9 @@ use syncline_api::{PersonItem, PersonItemFate};
 use syncline_journal::{Error, OperationsStore as _, OutboxStore as _};
 
 use super::Eraser;
+use super::links::follow_links;
 use super::person::PersonValues;
-use super::scrub::{Scrubber, visit_leaves};
+use super::scrub::{IN_REQUESTS, IN_TEXTS, Scrubber, locate_mention, visit_leaves};
 use super::walk::{DataPart, PartWalker};
 
 /// Number of heads read at once.
@@ -34,6 +35,8 @@ pub struct PersonSurvey {
     /// Each entity, with what an erasure would do to it now.
     pub items: BTreeMap<EntityId, PersonItem>,
     pub(super) values: PersonValues,
+    /// The entities of others that name the person only in comments and other sentences.
+    pub(super) commented: BTreeSet<EntityId>,
     /// The hashes of the files that have data of the person.
     files: BTreeSet<String>,
     /// The hashes of the files that other entities still need.
@@ -94,13 +97,19 @@ impl Eraser {
         Some((process, process.personal.as_ref()?))
     }
 
-    /// Surveys the person whose entities are `named` and, if it `follows_links`, those that belong to them.
-    pub async fn survey(&self, named: Vec<EntityId>, follows_links: bool) -> Result<PersonSurvey, Error> {
+    /// Surveys the person whose entities are `named` and, if it `follows_links`, those that belong to them. The records of others in
+    /// `without` stay.
+    pub async fn survey(
+        &self,
+        named: Vec<EntityId>,
+        follows_links: bool,
+        without: &[String],
+    ) -> Result<PersonSurvey, Error> {
         self.store.refresh_keys().await?;
         let mut survey = PersonSurvey::default();
-        let own = if follows_links { self.follow_links(named).await? } else { named };
+        let own = if follows_links { follow_links(&self.read_links().await?, named) } else { named };
         for entity in own.iter().rev() {
-            self.survey_own(entity, &mut survey).await?;
+            self.survey_own(entity, &own, &mut survey).await?;
         }
         if survey.items.is_empty() {
             return Ok(survey);
@@ -114,6 +123,9 @@ impl Eraser {
         }
         self.survey_files(&mut survey).await?;
         for (entity, item) in &mut survey.items {
+            if without.contains(&item.record) && !own.contains(entity) {
+                (item.fate, item.note) = (PersonItemFate::Stays, "left out on request".to_owned());
+            }
             if survey.values.is_named_in(entity.key()) {
                 item.note.push_str("; its key names the person, and stays");
             }
@@ -121,13 +133,7 @@ impl Eraser {
         Ok(survey)
     }
 
-    /// Returns true if an entity exists, or one that belongs to it.
-    pub async fn has_records(&self, entity: &EntityId) -> Result<bool, Error> {
-        Ok(self.store.load_history(entity).await?.state.seq > 0
-            || self.follow_links(vec![entity.clone()]).await?.len() > 1)
-    }
-
-    async fn list_entities(&self, kind: &str) -> Result<Vec<EntityId>, Error> {
+    pub(super) async fn list_entities(&self, kind: &str) -> Result<Vec<EntityId>, Error> {
         let mut entities = Vec::new();
         loop {
             let heads = self.store.heads(kind, entities.last().map(EntityId::key), PAGE).await?;
@@ -138,26 +144,9 @@ impl Eraser {
         }
     }
 
-    async fn follow_links(&self, mut own: Vec<EntityId>) -> Result<Vec<EntityId>, Error> {
-        let mut members = BTreeMap::<EntityId, Vec<EntityId>>::new();
-        for kind in self.catalog.names() {
-            let Some((_, rules)) = self.find_rules(kind).filter(|(_, rules)| rules.of.is_some()) else {
-                continue;
-            };
-            for entity in self.list_entities(kind).await? {
-                for owner in rules.list_owners(&entity, &self.store.load_history(&entity).await?.state) {
-                    members.entry(owner).or_default().push(entity.clone());
-                }
-                tokio::task::yield_now().await;
-            }
-        }
-        let (mut known, mut next): (BTreeSet<_>, _) = (own.iter().cloned().collect(), 0);
-        while let Some(owner) = own.get(next) {
-            let found = members.remove(owner).unwrap_or_default();
-            own.extend(found.into_iter().filter(|member| known.insert(member.clone())));
-            next += 1;
-        }
-        Ok(own)
+    /// Returns true if an entity has calls or exceptions.
+    pub(super) async fn has_rows(&self, entity: &EntityId, state: &State) -> Result<bool, Error> {
+        Ok(!state.exceptions.is_empty() || !self.store.outbox_of(entity).await?.is_empty())
     }
 
     /// Returns the reason why an entity of the person cannot be erased yet, if there is one.
@@ -171,10 +160,10 @@ impl Eraser {
         };
         Ok(if !state.pending.is_empty() || !self.store.outbox_of(entity).await?.is_empty() {
             Some("a call is under way".to_owned())
-        } else if is_erased(state) {
-            None
         } else if !state.exceptions.is_empty() {
             Some("it has an open exception".to_owned())
+        } else if is_erased(state) {
+            None
         } else if !state.deferred.is_empty() || !rules.is_at_rest(process, state) {
             Some(format!("it is still running, in the state {}", state.status))
         } else {
@@ -190,7 +179,12 @@ impl Eraser {
             .filter(|until| *until > self.clock.now())
     }
 
-    async fn survey_own(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+    async fn survey_own(
+        &self,
+        entity: &EntityId,
+        own: &[EntityId],
+        survey: &mut PersonSurvey,
+    ) -> Result<(), Error> {
         let mut state = self.store.load_history(entity).await?.state;
         if state.seq == 0 || survey.items.contains_key(entity) {
             return Ok(());
@@ -220,35 +214,55 @@ impl Eraser {
                 .add(entity, PersonItemFate::Retained, &format!("readable until {day}, then erased"))
                 .until = Some(day.clone());
             survey.needed_files.extend(to_hashes(files.clone()));
+        } else if is_closed {
+            survey.add(entity, PersonItemFate::Erased, "it was erased before; now also any later messages");
         } else {
             survey.add(entity, PersonItemFate::Erased, "personal fields, texts and raw requests");
+        }
+        let owners = rules.map(|rules| rules.list_owners(entity, &state)).unwrap_or_default();
+        if let Some(other) = owners.iter().find(|owner| !is_closed && !own.contains(owner))
+            && let Some(item) = survey.items.get_mut(entity)
+        {
+            item.note = format!("{}; take care: it belongs to {other}", item.note);
         }
         survey.files.extend(to_hashes(files));
         Ok(())
     }
 
-    async fn survey_other(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
-        tokio::task::yield_now().await;
-        let state = self.store.load_history(entity).await?.state;
-        let mut walker = PartWalker::new(|part| Scrubber::Mentions(&survey.values).scrub(part));
-        let (mut clean, mut files) = (state.clone(), Vec::new());
-        walker.walk_state(&mut clean);
-        let is_retained = self.find_retention(entity, &state).is_some();
-        let mut is_in_data = clean != state;
-        let mut is_named = is_in_data || self.store.get_keys(entity).mark.is_unfinished;
+    /// Returns the places in which an entity names the person, and the files of its records.
+    async fn find_mentions(
+        &self,
+        entity: &EntityId,
+        mut state: State,
+        person: &PersonValues,
+    ) -> Result<(BTreeSet<String>, Vec<BlobRef>), Error> {
+        let (mut places, mut files) = (BTreeSet::<String>::new(), Vec::new());
+        let mut walker = PartWalker::new(|part| places.extend(locate_mention(person, part)));
+        walker.walk_state(&mut state);
         let visited = self.store.visit_records(entity, 1, |record| {
             let mut record = record.decode()?;
-            let mut clean = record.clone();
-            walker.walk_record(&mut clean);
-            is_named |= clean != record;
-            clean.envelope.evidence.clone_from(&record.envelope.evidence);
-            is_in_data |= clean != record;
-            if is_retained || entity.kind() == QUARANTINE {
-                files.extend(list_files(&mut record));
-            }
+            walker.walk_record(&mut record);
+            files.extend(list_files(&mut record));
             Ok(())
         });
         visited.await?;
+        Ok((places, files))
+    }
+
+    async fn survey_other(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+        tokio::task::yield_now().await;
+        let state = self.store.load_history(entity).await?.state;
+        let (places, mut files) = self.find_mentions(entity, state.clone(), &survey.values).await?;
+        let mut clean = state.clone();
+        PartWalker::new(|part| Scrubber::Mentions(&survey.values).scrub(part)).walk_state(&mut clean);
+        let is_retained = self.find_retention(entity, &state).is_some();
+        let is_named = !places.is_empty() || self.store.get_keys(entity).mark.is_unfinished;
+        let is_in_data = places.iter().any(|place| place != IN_TEXTS && place != IN_REQUESTS);
+        let is_commented = places.contains(IN_TEXTS);
+        let is_busy = is_commented && self.has_rows(entity, &state).await?;
+        if !is_retained && entity.kind() != QUARANTINE {
+            files.clear();
+        }
         if !holds_copies(entity) {
             survey.needed_files.extend(to_hashes(BlobRef::find_all(&state.fields)).chain(to_hashes(files)));
         } else if state.ending.is_none() {
@@ -257,23 +271,20 @@ impl Eraser {
             survey.files.extend(to_hashes(files));
         }
         let (fate, note) = match (is_named, holds_copies(entity)) {
-            (true, true) if is_in_use(entity, &state, &clean) => {
-                (PersonItemFate::Open, "it names the person, and is not finished")
-            }
-            (true, true) => (PersonItemFate::Cleaned, "copies of the person's data"),
-            (true, false) if is_in_data => {
-                (PersonItemFate::Stays, "it has values of the person, but is not linked to them")
-            }
-            (true, false) if is_retained => {
-                (PersonItemFate::Stays, "a raw request names the person, and must be kept")
-            }
-            (true, false) => (PersonItemFate::Cleaned, "raw requests that also name the person"),
+            (true, true) if is_in_use(entity, &state, &clean) => (PersonItemFate::Open, "it is not finished"),
+            (true, false) if is_in_data => (PersonItemFate::Stays, "it is not linked to the person"),
+            (true, false) if is_retained => (PersonItemFate::Stays, "it must be kept"),
+            (true, false) if is_busy => (PersonItemFate::Open, "it has an open exception or call"),
+            (true, _) => (PersonItemFate::Cleaned, "copies of the person's data"),
             (false, _) if survey.values.is_named_in(entity.key()) => {
                 (PersonItemFate::Stays, "it has no data of the person")
             }
             (false, _) => return Ok(()),
         };
-        survey.add(entity, fate, note);
+        survey.commented.extend(is_commented.then(|| entity.clone()));
+        let places = places.into_iter().collect::<Vec<_>>().join(", ");
+        let note = if places.is_empty() { note.to_owned() } else { format!("{note}; found in {places}") };
+        survey.add(entity, fate, &note);
         Ok(())
     }
 

@@ -13,7 +13,7 @@ use syncline_actors::id::EntityId;
 use syncline_actors::search::IndexEntry;
 use syncline_journal::Error;
 
-use crate::cipher::SealingKey;
+use crate::cipher::CipherKey;
 use crate::folder::{ErasureMark, KeyFolder, ShardKeys};
 
 const MAGIC: &[u8] = b"SYK";
@@ -26,7 +26,7 @@ const INDEX_STEPS: [usize; 13] = [2, 4, 6, 8, 10, 12, 16, 20, 24, 28, 32, 40, 48
 
 /// The use of a key. The numbers are stored.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum KeyPurpose {
+pub(super) enum SealPurpose {
     Record = 0,
     /// Snapshots and the rows of lists, which can be computed again from the records.
     Derived = 1,
@@ -40,7 +40,7 @@ pub(crate) struct EntityKeys {
     pub(super) number: u64,
     pub(crate) mark: ErasureMark,
     /// For hashes and ids. It is never destroyed.
-    pub(super) lasting: SealingKey,
+    pub(super) lasting: CipherKey,
     shard: Arc<ShardKeys>,
 }
 
@@ -52,14 +52,14 @@ impl EntityKeys {
         Self { entity: entity.clone(), number, mark, lasting, shard }
     }
 
-    pub(super) fn locate(&self, generation: u32, purpose: KeyPurpose, seq: u64) -> u128 {
+    pub(super) fn locate(&self, generation: u32, purpose: SealPurpose, seq: u64) -> u128 {
         (u128::from(self.number) << 56)
             | (u128::from(generation) << 34)
             | ((purpose as u128) << 32)
             | u128::from(seq.min(u32::MAX.into()))
     }
 
-    pub(super) fn seal(&self, purpose: KeyPurpose, seq: u64, plain: &[u8]) -> Vec<u8> {
+    pub(super) fn seal(&self, purpose: SealPurpose, seq: u64, plain: &[u8]) -> Vec<u8> {
         let position = self.locate(self.mark.generation, purpose, seq);
         let key = self.shard.tree.find(position).expect("only keys of earlier generations are destroyed");
         let sealed = key.encrypt(&lz4_flex::compress_prepend_size(plain));
@@ -86,7 +86,7 @@ impl EntityKeys {
         if plain.is_empty() {
             Arc::default()
         } else {
-            encode(self.seal(KeyPurpose::Derived, seq, plain)).into()
+            encode(self.seal(SealPurpose::Derived, seq, plain)).into()
         }
     }
 
@@ -128,8 +128,8 @@ impl EntityKeys {
         }
     }
 
-    fn find_index_key(&self) -> SealingKey {
-        let position = self.locate(self.mark.index_generation, KeyPurpose::Index, 0);
+    fn find_index_key(&self) -> CipherKey {
+        let position = self.locate(self.mark.index_generation, SealPurpose::Index, 0);
         self.shard.tree.find(position).expect("the key of the index is replaced when it is destroyed")
     }
 }

@@ -21,7 +21,7 @@ use syncline_actors::value::Value;
 use syncline_base::codec::{self, FrameSchema};
 use syncline_journal::{EntitySnapshot, Error};
 
-use super::keys::{EntityKeys, KeyPurpose, encode};
+use super::keys::{EntityKeys, SealPurpose, encode};
 use crate::{cipher, to_corrupt};
 
 /// The place of a record or snapshot in the chain that users of the store see. It outlasts an erasure.
@@ -40,7 +40,12 @@ const LINK_BYTES: usize = 4 + 8 + 32 + 32 + cipher::OVERHEAD;
 pub(super) type LinkedFrame = (ChainLink, Option<Bytes>);
 
 impl EntityKeys {
-    fn seal_frame(&self, purpose: KeyPurpose, (seq, prev, hash): (u64, Hash, Hash), frame: &[u8]) -> Vec<u8> {
+    fn seal_frame(
+        &self,
+        purpose: SealPurpose,
+        (seq, prev, hash): (u64, Hash, Hash),
+        frame: &[u8],
+    ) -> Vec<u8> {
         let link = [&self.mark.generation.to_be_bytes()[..], &seq.to_be_bytes(), &prev.0, &hash.0].concat();
         [self.lasting.encrypt(&link), self.seal(purpose, seq, frame)].concat()
     }
@@ -68,7 +73,7 @@ impl EntityKeys {
     /// Returns the outline of the record in `frame`, which follows the stored record with the hash `prev`.
     pub(super) fn seal_record(&self, frame: &[u8], hash: Hash, prev: Hash) -> Result<Record, Error> {
         let record = codec::decode_record(frame).map_err(to_corrupt)?;
-        let sealed = self.seal_frame(KeyPurpose::Record, (record.seq, record.prev, hash), frame);
+        let sealed = self.seal_frame(SealPurpose::Record, (record.seq, record.prev, hash), frame);
         let envelope = Envelope {
             id: self.blind_id(&record.envelope.id),
             source: sender::system(&record.envelope.source).into(),
@@ -115,7 +120,7 @@ impl EntityKeys {
             status: state.status,
             since: state.since,
             began_at: state.began_at,
-            fields: Value::from(encode(self.seal_frame(KeyPurpose::Derived, link, &snapshot.frame))),
+            fields: Value::from(encode(self.seal_frame(SealPurpose::Derived, link, &snapshot.frame))),
             pending: state.pending.iter().map(|(id, effect)| (*id, outline_effect(effect))).collect(),
             timers: state.timers,
             exceptions: state

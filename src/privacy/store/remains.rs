@@ -12,7 +12,7 @@ use syncline_base::codec;
 use syncline_journal::{EntitySnapshot, Error, History, StoredHistory};
 
 use super::SealedJournal;
-use super::keys::{EntityKeys, GENERATION_MAX, KeyPurpose};
+use super::keys::{EntityKeys, GENERATION_MAX, SealPurpose};
 use super::outline::{ChainLink, LinkedFrame};
 use crate::folder::ShardKeys;
 use crate::to_corrupt;
@@ -40,7 +40,9 @@ impl OpenedRecord {
 pub(crate) enum ErasureDepth {
     /// Those of some records, whose changes stay the same.
     Messages,
-    /// Also those of its snapshots and rows.
+    /// Also those of its snapshots and rows so far. The entity must have no calls and no exceptions.
+    Texts,
+    /// Also those of the rows that it writes meanwhile. For built-in entities, which publish no events.
     Copies,
     /// All. If it `closes`, the entity acts on no further message.
     Whole { closes: bool },
@@ -256,7 +258,7 @@ impl SealedJournal {
     /// Replaces the state of an entity by `history`, and its records by those in `replaced`. Returns the new generation.
     ///
     /// One atomic write of the shard's keys does it. A record that the entity writes meanwhile stays readable.
-    pub(crate) async fn shred(
+    pub(crate) async fn replace_by_remains(
         &self,
         entity: &EntityId,
         depth: ErasureDepth,
@@ -273,17 +275,23 @@ impl SealedJournal {
         let at = |purpose, seq| keys.locate(former, purpose, seq);
         let single = replaced
             .iter()
-            .map(|record| keys.locate(record.link.generation, KeyPurpose::Record, record.link.seq));
+            .map(|record| keys.locate(record.link.generation, SealPurpose::Record, record.link.seq));
         let mut destroyed: Vec<_> = single.map(|position| position..position + 1).collect();
-        destroyed.push(at(KeyPurpose::Remains, 0)..keys.locate(former + 1, KeyPurpose::Record, 0));
+        destroyed.push(at(SealPurpose::Remains, 0)..keys.locate(former + 1, SealPurpose::Record, 0));
         match depth {
             ErasureDepth::Messages => {}
-            ErasureDepth::Copies => destroyed.push(at(KeyPurpose::Derived, 0)..at(KeyPurpose::Index, 0)),
+            ErasureDepth::Texts => {
+                for generation in 0..=former {
+                    let locate = |seq| keys.locate(generation, SealPurpose::Derived, seq);
+                    destroyed.push(locate(0)..locate(next));
+                }
+            }
+            ErasureDepth::Copies => destroyed.push(at(SealPurpose::Derived, 0)..at(SealPurpose::Index, 0)),
             ErasureDepth::Whole { closes } => {
                 destroyed.extend([
-                    keys.locate(0, KeyPurpose::Record, 0)..at(KeyPurpose::Record, next),
-                    at(KeyPurpose::Derived, 0)..at(KeyPurpose::Derived, next),
-                    at(KeyPurpose::Index, 0)..at(KeyPurpose::Remains, 0),
+                    keys.locate(0, SealPurpose::Record, 0)..at(SealPurpose::Record, next),
+                    at(SealPurpose::Derived, 0)..at(SealPurpose::Derived, next),
+                    at(SealPurpose::Index, 0)..at(SealPurpose::Remains, 0),
                 ]);
                 (keys.mark.index_generation, keys.mark.is_closed) = (former + 1, closes);
             }
@@ -291,7 +299,7 @@ impl SealedJournal {
         let mut records = self.read_remains(&keys).await?.records;
         records.extend(replaced.into_iter().map(|record| (record.link.hash.0, record.frame)));
         (keys.mark.generation, keys.mark.is_unfinished) = (former + 1, true);
-        let content = keys.seal(KeyPurpose::Remains, 0, &EntityRemains { history, records }.encode()?);
+        let content = keys.seal(SealPurpose::Remains, 0, &EntityRemains { history, records }.encode()?);
         let written = self.folder.run(move |folder| {
             folder.update(keys.entity.shard(), |shard| {
                 set_mark(shard, &keys, former)?;
@@ -318,7 +326,7 @@ impl SealedJournal {
         let mut keys = self.get_keys(entity);
         keys.mark.is_unfinished = false;
         let former =
-            keys.locate(0, KeyPurpose::Record, 0)..keys.locate(keys.mark.generation, KeyPurpose::Record, 0);
+            keys.locate(0, SealPurpose::Record, 0)..keys.locate(keys.mark.generation, SealPurpose::Record, 0);
         let written = self.folder.run(move |folder| {
             folder.update(keys.entity.shard(), |shard| {
                 if matches!(depth, ErasureDepth::Whole { .. }) {

@@ -46,8 +46,8 @@ fields:
 
 personal:
   of: "payment.applied.map(number, 'invoice/' + number)"
-  fields: [payer]
-  also: [text, dispute, trouble]
+  fields: []                   # the payer may be somebody else, such as a provider
+  also: [payer, text, dispute, trouble]
   erase_in: [applied]
   keep_years: 10
 

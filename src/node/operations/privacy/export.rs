@@ -72,6 +72,12 @@ impl OperationsService {
                 "{person} has not been erased; see `syncline person erasures`"
             )));
         }
+        let returned = self.open_privacy(who)?.eraser.list_returned().await.map_err(to_refusal)?;
+        if let Some((_, entity)) = returned.iter().find(|(report, _)| report.person == person) {
+            return Err(Refusal::Conflict(format!(
+                "{person} has new data in {entity}; erase them again first"
+            )));
+        }
         let mut file = EvidenceWriter::default();
         add_json(&mut file, "receipt.json", &reports)?;
         Box::pin(self.sign_file(file, ("receipt.zip", format!("Receipt of the erasure of {person}")), who))
@@ -84,8 +90,10 @@ impl OperationsService {
         asked: &PersonSelection,
     ) -> Result<EvidenceFile, Refusal> {
         let (eraser, person) = (&self.open_privacy(who)?.eraser, &asked.person);
-        let survey =
-            eraser.survey(parse_records(eraser, person, &asked.with)?, true).await.map_err(to_refusal)?;
+        let survey = eraser
+            .survey(parse_records(eraser, person, &asked.with)?, true, &[])
+            .await
+            .map_err(to_refusal)?;
         if survey.own.is_empty() {
             return Err(refuse_unknown(person));
         }
