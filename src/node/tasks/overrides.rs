@@ -20,13 +20,11 @@ use syncline_actors::placement::{Regions, planner};
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::SharedClock;
 use syncline_base::guard::Guard;
-use syncline_journal::redb::SALVAGED;
 use syncline_journal::rollback::RollbackLog;
-use syncline_journal::{Error, INDEX, SharedJournal};
+use syncline_journal::{Error, SharedJournal};
 use syncline_outbox::Dispatcher;
 use tokio::sync::{Notify, watch};
 
-use super::{balance, clocks, deployment};
 use crate::cluster::ClusterMembership;
 
 /// Time between two reads.
@@ -51,9 +49,7 @@ fn list_sign_outs(notes: &BTreeMap<String, String>) -> Vec<(String, Timestamp)> 
 
 /// Returns true if `key` holds an operator's override, and not the data of another component that uses the same table.
 fn is_override(key: &str) -> bool {
-    ![REGIONS, SIGNED_OUT, balance::KEPT, clocks::KEPT, deployment::KEPT, SALVAGED, INDEX]
-        .iter()
-        .any(|other| key.starts_with(other))
+    ["connector/", "shard/", "node/", "placement/"].iter().any(|prefix| key.starts_with(prefix))
 }
 
 /// One override, with its author. Unknown fields come from another version and are ignored.
@@ -92,7 +88,9 @@ impl OverrideSet {
     /// removed it could remove a new one.
     fn read(kept: &BTreeMap<String, String>, now: Timestamp) -> Self {
         let mut overrides = Self::default();
-        for (key, text) in kept.iter().filter(|(key, _)| is_override(key)) {
+        // A later version may have overrides under other keys.
+        let is_like_one = |text: &str| serde_json::from_str::<Override>(text).is_ok();
+        for (key, text) in kept.iter().filter(|(key, text)| is_override(key) || is_like_one(text)) {
             let Ok(given) = serde_json::from_str::<Override>(text) else {
                 tracing::error!(
                     key,
@@ -459,12 +457,14 @@ mod tests {
             "cluster/region/eu",
             "balance:node-1",
             "clocks/doubt",
+            "archive:node-1",
+            "sealed/version",
             "deployment/node-1",
             "salvaged/2026-12-17",
         ] {
             assert!(!is_override(key), "{key}");
         }
-        for key in ["connector/erp/paused", "shard/7/pin", "node/c/drain", PLACEMENT, "of/another/version"] {
+        for key in ["connector/erp/paused", "shard/7/pin", "node/c/drain", PLACEMENT] {
             assert!(is_override(key), "{key}");
         }
     }
