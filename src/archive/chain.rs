@@ -158,6 +158,33 @@ impl ArchivedJournal {
         self.write_note(&*self.read_tip().await?).await
     }
 
+    /// Returns a sentence about the archive's newest head.
+    ///
+    /// # Errors
+    /// If this node could not add to the archive.
+    pub async fn read_status(&self) -> Result<String, Error> {
+        let tip = self.read_tip().await?;
+        self.load_key_after(&tip.head).await?;
+        Ok(match tip.head.number {
+            0 => "empty so far".to_owned(),
+            number => format!("head {number}, signed at {}", tip.head.at),
+        })
+    }
+
+    /// Returns the signing key, if the node trusts the signer of `last`. A head that a stray key has signed could never be taken back.
+    async fn load_key_after(&self, last: &ArchiveHead) -> Result<AuditKey, Error> {
+        let load_key = self.deps()?.load_key.clone();
+        let (key, mut trusted) = run_blocking(move || load_key()).await?.map_err(access_error)?;
+        trusted.push(key.to_public());
+        if last.number == 0 || trusted.iter().any(|known| known.to_pem() == last.key) {
+            return Ok(key);
+        }
+        Err(access_error(format!(
+            "another key has signed {}; set that `audit.key`, or add its public key to `audit.trusted_keys`",
+            name_head(last.number)
+        )))
+    }
+
     async fn write_note(&self, ChainTip { head, hash }: &ChainTip) -> Result<(), Error> {
         self.store.set_note(&format!("{NOTE}{}", self.node), Some(&format!("{} {hash}", head.number))).await
     }
@@ -165,14 +192,13 @@ impl ArchivedJournal {
     /// Adds a head, reads it back, and notes it in the store. Adds none if another node has merged the same runs.
     pub(crate) async fn extend_chain(&self, addition: ChainAddition) -> Result<(), Error> {
         let (deps, _alone) = (self.deps()?, self.extending.lock().await);
-        let load_key = deps.load_key.clone();
-        let key = run_blocking(move || load_key()).await?.map_err(access_error)?;
         let (run, index_segments) = addition.run.unzip();
         loop {
             let last = self.read_tip().await?;
             if !addition.replaced.iter().all(|run| last.head.index.contains(run)) {
                 return Ok(());
             }
+            let key = self.load_key_after(&last.head).await?;
             let mut index = last.head.index.clone();
             index.retain(|old| !addition.replaced.contains(old) && Some(old) != run.as_ref());
             index.extend(run.clone());

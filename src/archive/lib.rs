@@ -21,7 +21,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use syncline_audit::AuditKey;
+use syncline_audit::{AuditKey, AuditPublicKey};
 use syncline_base::clock::SharedClock;
 use syncline_journal::Error;
 use syncline_journal::archive::ArchivingStore;
@@ -48,8 +48,8 @@ pub struct ArchivedJournal {
     reindexed: Mutex<Vec<EntityId>>,
 }
 
-/// Returns the key that signs heads. It may block.
-pub type SigningKeyLoader = Arc<dyn Fn() -> Result<AuditKey, String> + Send + Sync>;
+/// Returns the key that signs heads, and the other keys that are trusted. It may block.
+pub type SigningKeyLoader = Arc<dyn Fn() -> Result<(AuditKey, Vec<AuditPublicKey>), String> + Send + Sync>;
 
 /// The dependencies of an archive.
 pub struct ArchiveDeps {

@@ -46,6 +46,7 @@ impl ArchivedJournal {
     /// If the store or the archive fails. Whatever has not moved is still in the store.
     pub async fn archive_due(&self, epoch_of: EpochLookup<'_>) -> Result<u64, Error> {
         self.announce().await?;
+        self.read_status().await?;
         let holders = self.store.holdings().await?.into_iter().filter_map(|holding| holding.node).collect();
         self.check_nodes(holders).await?;
         let (now, mut batch, mut cursor) =

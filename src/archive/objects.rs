@@ -17,6 +17,9 @@ use tokio::sync::Semaphore;
 /// Maximum number of bytes in one read.
 const READ_MAX: u64 = 8 << 20;
 
+/// Begins the text of [`access_error`].
+pub(crate) const UNUSABLE: &str = "the archive cannot be used";
+
 /// Time limit for a call of a folder, which may be on a network.
 const FOLDER_TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -117,7 +120,7 @@ pub(crate) async fn read_exact(
 
 #[expect(clippy::needless_pass_by_value, reason = "it stands in `map_err`")]
 pub(crate) fn access_error(why: String) -> Error {
-    Error::Unavailable(format!("the archive cannot be used: {why}"))
+    Error::Unavailable(format!("{UNUSABLE}: {why}"))
 }
 
 /// Returns the error for a missing object. It is transient, because the usual cause is a disk that is not mounted.

@@ -1,20 +1,24 @@
-//! Verifies a whole archive, and compares it with a store's file. For the command line: it blocks between its reads.
+//! Verifies a whole archive, and compares it with a store's file. It blocks between its reads, so no running node calls it.
 
 use std::collections::{BTreeMap, HashSet};
 
-use futures::future::join_all;
+use futures::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use syncline_audit::AuditPublicKey;
+use syncline_journal::Error;
 use syncline_journal::archive::{BlockPlace, EntityBundle};
-use syncline_journal::redb::{Redb, StoreFile};
-use syncline_journal::{Error, OperationsStore as _};
+use syncline_journal::redb::StoreFile;
 
+use crate::ArchivedJournal;
 use crate::chain::{ArchiveHead, find_noted, link_error, name_head, read_head, read_known};
-use crate::objects::{ArchiveObjects, damage_error, missing_error};
+use crate::objects::{ArchiveObjects, UNUSABLE, damage_error, missing_error};
 use crate::segment::{SegmentSeal, name_segment, read_segment};
 
 /// The chain has ended after this many missing heads in a row.
 const GAP_MAX: u64 = 100;
+
+/// Number of stubs that are written at once.
+const RELINKS: usize = 128;
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -27,8 +31,6 @@ pub struct ArchiveReport {
     pub sha256: String,
     /// The number of intact copies of entities.
     pub entities: u64,
-    /// The number of stubs that [`ArchiveVerifier::relink`] has written.
-    pub relinked: u64,
     /// Everything that is wrong.
     pub problems: Vec<String>,
 }
@@ -39,8 +41,8 @@ pub struct ArchiveVerifier<'v> {
     objects: &'v dyn ArchiveObjects,
     trusted: &'v [AuditPublicKey],
     report: ArchiveReport,
-    /// The segments of entities that a trusted key has signed, oldest first.
-    segments: Vec<SegmentSeal>,
+    /// The segments of entities that a trusted key has signed, with the numbers of their heads, oldest first.
+    segments: Vec<(u64, SegmentSeal)>,
     strangers: HashSet<String>,
 }
 
@@ -63,8 +65,8 @@ impl<'v> ArchiveVerifier<'v> {
     pub async fn verify(mut self, store: Option<&StoreFile>) -> Result<ArchiveReport, Error> {
         self.check_chain().await?;
         let mut intact = HashSet::new();
-        for seal in std::mem::take(&mut self.segments) {
-            intact.extend(self.read_entities(&seal).await.into_iter().map(|(_, place)| place));
+        for (_, seal) in std::mem::take(&mut self.segments) {
+            intact.extend(self.read_entities(&seal).await?.into_iter().map(|(_, place)| place));
         }
         let Some(store) = store else { return Ok(self.report) };
         let known = read_known(self.objects, find_noted(&store.read_notes()?)).await;
@@ -81,27 +83,40 @@ impl<'v> ArchiveVerifier<'v> {
         Ok(self.report)
     }
 
-    /// Verifies the archive, and gives `store` the stubs that it lacks.
+    /// Gives a store that went back the entities which were archived since; if it `may_lack_any`, as after a salvage, all that it lacks.
+    /// `list_counts` returns the daily counters of an entity's records, each with its record's number. Returns the damage found.
     ///
     /// # Errors
-    /// If the archive cannot be read at all or is another store's, or the store cannot be written.
-    pub async fn relink(mut self, store: &Redb) -> Result<ArchiveReport, Error> {
-        read_known(self.objects, find_noted(&store.notes().await?)).await?;
+    /// If the archive cannot be read, is another store's or has an unknown signer, or the store cannot be written. Call it again then.
+    pub async fn relink(
+        mut self,
+        journal: &ArchivedJournal,
+        may_lack_any: bool,
+        list_counts: &(dyn Fn(&EntityBundle) -> Vec<(u64, String)> + Sync),
+    ) -> Result<Vec<String>, Error> {
+        let (store, mut entities) = (&journal.store, 0_u64);
+        let notes = store.notes().await?;
+        let known = read_known(self.objects, find_noted(&notes)).await?.head.number;
+        self.report.heads = if may_lack_any { 0 } else { known };
         self.check_chain().await?;
-        while let Some(seal) = self.segments.pop() {
-            let entities = self.read_entities(&seal).await;
-            for linked in
-                join_all(entities.into_iter().map(|(bundle, place)| store.relink(bundle, place))).await
-            {
-                match linked {
-                    Err(Error::Conflict { entity, expected, found }) => self.report.problems.push(format!(
-                        "{entity} stays at record {found} in the store, but the archive has {expected}; have its later messages sent again"
-                    )),
-                    linked => self.report.relinked += u64::from(linked?),
+        if !self.strangers.is_empty() {
+            return Err(Error::Open(self.report.problems.join("; ")));
+        }
+        while let Some((number, seal)) = self.segments.pop() {
+            store.exclude_older_releases().await?;
+            let mut found = self.read_entities(&seal).await?;
+            while !found.is_empty() {
+                let mut writes = Vec::new();
+                for (bundle, place) in found.split_off(found.len().saturating_sub(RELINKS)) {
+                    // The store has counted what it knew, even if it has lost the stub.
+                    let counts = if number > known { list_counts(&bundle) } else { Vec::new() };
+                    writes.push(store.relink(bundle, place, counts));
                 }
+                entities += try_join_all(writes).await?.into_iter().map(u64::from).sum::<u64>();
             }
         }
-        Ok(self.report)
+        tracing::info!(entities, "archived entities added to the restored store");
+        Ok(self.report.problems)
     }
 
     fn note_failure<T>(&mut self, outcome: Result<T, Error>) -> Option<T> {
@@ -116,7 +131,7 @@ impl<'v> ArchiveVerifier<'v> {
     }
 
     async fn check_chain(&mut self) -> Result<(), Error> {
-        let (mut number, mut previous) = (0, Some(String::new()));
+        let (mut number, mut previous) = (self.report.heads, (self.report.heads == 0).then(String::new));
         while number < self.report.heads + GAP_MAX {
             number += 1;
             let expected = previous.take();
@@ -143,7 +158,7 @@ impl<'v> ArchiveVerifier<'v> {
         if self.trusted.iter().all(|key| key.to_pem() != head.key) {
             if self.strangers.insert(head.key.clone()) {
                 self.report.problems.push(format!(
-                    "{} of node `{}` is the first that an unknown key has signed: if the key is yours, pass it with --key",
+                    "{} of node `{}` is the first that an unknown key has signed: if the key is yours, add its public key to `audit.trusted_keys`",
                     name_head(head.number),
                     head.node.escape_debug()
                 ));
@@ -154,12 +169,16 @@ impl<'v> ArchiveVerifier<'v> {
             let read = read_segment(self.objects, seal).await;
             self.note_failure(read);
         }
-        self.segments.extend(head.entities.clone());
+        self.segments.extend(head.entities.clone().map(|seal| (head.number, seal)));
     }
 
     /// Returns the intact entities of a segment.
-    async fn read_entities(&mut self, seal: &SegmentSeal) -> Vec<(EntityBundle, BlockPlace)> {
-        let (read, mut found) = (read_segment(self.objects, seal).await, Vec::new());
+    async fn read_entities(&mut self, seal: &SegmentSeal) -> Result<Vec<(EntityBundle, BlockPlace)>, Error> {
+        let (read, mut found) = match read_segment(self.objects, seal).await {
+            // An outage says nothing about the segment.
+            Err(Error::Unavailable(why)) if why.starts_with(UNUSABLE) => return Err(Error::Unavailable(why)),
+            read => (read, Vec::new()),
+        };
         for (place, items) in self.note_failure(read).unwrap_or_default() {
             for item in &*items {
                 match EntityBundle::decode(item).filter(|bundle| bundle.check().is_ok()) {
@@ -169,6 +188,6 @@ impl<'v> ArchiveVerifier<'v> {
             }
         }
         self.report.entities += found.len() as u64;
-        found
+        Ok(found)
     }
 }

@@ -89,13 +89,6 @@ pub(super) enum StoreCommand {
         #[command(flatten)]
         archive: archive::ArchiveOptions,
     },
-    /// Add the archived entities that a salvaged store or an older backup lacks, before it is restored.
-    Relink {
-        /// The store's file.
-        store: PathBuf,
-        #[command(flatten)]
-        archive: archive::ArchiveOptions,
-    },
     /// Copy the readable data of a damaged store to a new one, and list what is lost. Does not change the damaged one.
     Salvage {
         /// The node's data directory, or the store's file.
@@ -152,6 +145,7 @@ impl StoreCommand {
                 if store.damage.is_empty()
                     && store.deletion_paused.is_none()
                     && store.full.is_none()
+                    && store.archive_problem.is_none()
                     && is_confirmed
                 {
                     Ok(())
@@ -178,7 +172,6 @@ impl StoreCommand {
                 print_verified(&verified, &format!("{} holds", path.display()), out)
             }
             Self::VerifyArchive { store, archive } => Box::pin(archive.verify(store.as_deref(), out)).await,
-            Self::Relink { store, archive } => Box::pin(archive.relink(&store, out)).await,
             Self::Salvage { store, to, reason, begin_anew } => {
                 let ids = begin_anew.iter().map(|id| EntityId::parse(id)).collect::<Result<BTreeSet<_>, _>>();
                 let begin_anew = ids.map_err(|error| CliError::input(format!("--begin-anew: {error}")))?;
@@ -367,6 +360,7 @@ fn render_status(store: &api::StoreInfo, out: Printer) -> String {
         ("old data", store.deletion_paused.clone().unwrap_or_else(|| "deleted on schedule".to_owned())),
         ("salvaged", store.salvaged.join("\n")),
         ("restored", store.restored.iter().map(render_restore).collect::<Vec<_>>().join("\n")),
+        ("archive", store.archive_problem.as_ref().or(store.archive.as_ref()).cloned().unwrap_or_default()),
         ("memory", store.full.clone().unwrap_or_default()),
     ])
 }
@@ -396,8 +390,7 @@ fn print_salvaged(salvaged: &SalvageReport, from: &Path, to: &Path, out: Printer
         format!("{} holds {} entities; {lost}", to.display(), verified.entities)
     })?;
     output::note(format!(
-        "If the node has an archive, run `syncline store relink {1}` first.\n\
-         To use it: move {0}, {0}.log and {0}.control to another directory, then rename {1} to {0}.",
+        "To use it: move {0}, {0}.log and {0}.control to another directory, then rename {1} to {0}.",
         from.display(),
         to.display()
     ));

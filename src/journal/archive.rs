@@ -69,6 +69,14 @@ pub trait ArchivingStore: Journal {
     async fn evict(&self, epoch: Epoch, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error>;
     /// Replaces a stub by its entity, if it still names `place`. Needs no epoch, because the entity reads the same before and after.
     async fn reinstate(&self, bundle: EntityBundle, place: BlockPlace) -> Result<(), Error>;
+    /// Writes the stub of an entity that the store has lost, or of which it has an earlier stub, and returns true. Adds those of the daily
+    /// `counts` whose record numbers are new to the store. An entity that is in the store itself stays as it is.
+    async fn relink(
+        &self,
+        bundle: EntityBundle,
+        place: BlockPlace,
+        counts: Vec<(u64, String)>,
+    ) -> Result<bool, Error>;
     /// Returns the place of an entity, if it is archived.
     async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error>;
     /// Scans the keys of the search terms whose entities are archived. No entity lists its terms, so they follow it later.

@@ -84,7 +84,7 @@ pub enum Error {
         place: Box<archive::BlockPlace>,
     },
     /// The store did not answer, or could not write. Whether anything was written is unknown: stop the actor and replay.
-    #[error("journal unavailable: {0}")]
+    #[error("{prefix}{0}", prefix = name_unavailable(.0))]
     Unavailable(String),
     /// Stored data is corrupt (checksum, chain or frame). Nothing was written. A person must look into it; the text says where.
     #[error("journal corrupt: {0}")]
@@ -92,6 +92,11 @@ pub enum Error {
     /// The store cannot be opened, or refuses a request; the text says why and what to do. Nothing was changed.
     #[error("cannot open the store: {0}")]
     Open(String),
+}
+
+/// Returns the words before the reason of [`Error::Unavailable`]. A store works without its archive, and is not blamed for it.
+fn name_unavailable(why: &str) -> &'static str {
+    if why.starts_with("the archive") { "" } else { "journal unavailable: " }
 }
 
 impl Error {

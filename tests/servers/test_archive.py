@@ -111,6 +111,7 @@ def test_people_see_no_difference_until_the_archive_is_gone(folder: Path) -> Non
     ]
     for refusal in map(read_refusal, calls):
         assert refusal.startswith("503") and "create or mount it" in refusal
+    assert "mount" in node.cli("store", "status", check=False).stdout
     send(node, range(5, 6))
     assert "archiving fails" in node.wait_for(node.exceptions, "the exception")[0]["summary"]
     assert node.is_ready() and node.metric("syncline_archive_failures_total", operation="write") > 0
@@ -155,11 +156,14 @@ def test_kills_while_archiving_and_moving_lose_nothing(folder: Path, chance: ran
 
     node = kit.Node(folder, config, ENV, settings).start()
     check_orders(node, total)
+    figures = node.request("/figures.csv")
     node.stop()
     assert json.loads(run_offline(node, "verify-archive", "--store", node.data, "--json").stdout)["entities"] >= total
-    run_offline(node, "relink", folder / "embedded.redb")
     run_offline(node, "restore", folder / "embedded.redb")
-    check_orders(node.start(), total)
+    # The backup has only the first half. The rest comes from the archive.
+    assert len(node.start().entities("order")) == total and node.request("/figures.csv") == figures
+    check_orders(node, total)
+    assert "unreadable override" not in node.read_log()
 
 
 def is_running_after(server: Any, seconds: float) -> bool:

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use syncline_archive::ArchiveVerifier;
 use syncline_audit::AuditKey;
 use syncline_journal::redb::{self, SalvageRequest};
 use syncline_journal::redis::{Redis, RedisOptions};
@@ -109,6 +108,8 @@ async fn a_verification_names_each_object_that_is_changed_cut_or_missing() {
     *site.objects.files.lock() = intact;
     site.key = AuditKey::generate_pem().unwrap();
     assert!(site.list_problems().await[0].contains("unknown key"));
+    site.add("order/2").await;
+    assert!(site.archive().await.unwrap_err().to_string().contains("another key has signed"));
 }
 
 #[tokio::test]
@@ -143,11 +144,8 @@ async fn a_salvage_keeps_stubs_and_the_archive_replaces_lost_ones() {
     let request = SalvageRequest { reason: "test".to_owned(), at: at(9), begin_anew: BTreeSet::new() };
     let salvaged = redb::salvage(&path("older"), &path("salvaged"), &request).unwrap().verified;
     assert_eq!((salvaged.entities, salvaged.damage), (1, vec![]));
-    let (store, keys) =
-        (open_embedded(&path("salvaged")), [AuditKey::from_pem(&site.key).unwrap().to_public()]);
-    let report = ArchiveVerifier::new(&*site.objects, &keys).relink(&store).await.unwrap();
-    assert_eq!((report.relinked, report.problems), (1, vec![]));
-    site.store = store;
+    site.store = open_embedded(&path("salvaged"));
+    site.relink(true).await;
     assert_eq!(site.read_all().await, before);
     site.store.close().await.unwrap();
     assert_eq!(redb::verify(&path("salvaged")).unwrap().damage, []);

@@ -39,6 +39,7 @@ on_both_stores! {
     only_due_entities_leave_and_retention_spares_the_rest
     an_archived_entity_is_indexed_anew
     two_nodes_extend_one_chain
+    a_store_that_is_behind_gets_the_newest_stubs_and_counts_each_record_once
     heads_are_in_order_when_one_shard_has_them_all
 }
 
@@ -171,4 +172,18 @@ async fn heads_are_in_order_when_one_shard_has_them_all(site: ArchiveSite) {
     site.archive().await.unwrap();
     let heads = site.store.heads("order", None, 10).await.unwrap();
     assert_eq!(heads.into_iter().map(|head| head.entity).collect::<Vec<_>>(), ids[..10]);
+}
+
+async fn a_store_that_is_behind_gets_the_newest_stubs_and_counts_each_record_once(mut site: ArchiveSite) {
+    let place = tempfile::tempdir().unwrap();
+    let ahead = ArchiveSite::new(crate::site::open_embedded(&place.path().join("ahead"))).await;
+    (site.objects, site.key) = (ahead.objects.clone(), ahead.key.clone());
+    let mut chain = ahead.add("order/1").await;
+    for records in [2, 3] {
+        ahead.archive().await.unwrap();
+        site.relink(false).await;
+        assert_eq!(site.read_all().await, ahead.read_all().await);
+        assert_eq!(site.store.counts("2026-12").await.unwrap()["2026-12"], records);
+        chain.put(&ahead.open(), build_late(&chain, &format!("late {records}"), vec![])).await;
+    }
 }

@@ -11,7 +11,7 @@ use syncline_archive::{ArchiveDeps, ArchiveObjects, ArchivePolicy, ArchiveVerifi
 use syncline_audit::AuditKey;
 use syncline_base::clock::SystemClock;
 use syncline_base::config::{ArchiveSettings, Settings};
-use syncline_journal::archive::ArchivingStore;
+use syncline_journal::archive::{ArchivingStore, EntityBundle};
 use syncline_journal::redb::{Redb, RedbOptions};
 use syncline_journal::{Append, EntitySnapshot, Error, History, SharedJournal};
 use syncline_model::decision::{Change, Ending};
@@ -86,6 +86,10 @@ pub(crate) fn build_entry(text: &str) -> Vec<IndexEntry> {
     vec![IndexEntry { text: text.to_owned(), field: "name".to_owned() }]
 }
 
+fn list_counts(bundle: &EntityBundle) -> Vec<(u64, String)> {
+    (1..=bundle.list_records(1, 9).len() as u64).map(|seq| (seq, "2026-12".to_owned())).collect()
+}
+
 /// Returns a further record of an ended entity.
 pub(crate) fn build_late(chain: &Chain, message: &str, changes: Vec<Change>) -> Append {
     Append { ended: true, ..chain.next(message, 3, changes) }
@@ -102,7 +106,9 @@ impl ArchiveSite {
     pub(crate) fn open_as(&self, node: &str) -> Arc<ArchivedJournal> {
         let journal = ArchivedJournal::new(self.store.clone(), ArchivePolicy::new(&self.settings), node);
         let key = self.key.clone();
-        let load_key = Arc::new(move || AuditKey::from_pem(&key).map_err(|error| error.to_string()));
+        let load_key = Arc::new(move || {
+            AuditKey::from_pem(&key).map(|key| (key, Vec::new())).map_err(|error| error.to_string())
+        });
         journal.connect(ArchiveDeps {
             objects: self.objects.clone(),
             load_key,
@@ -117,6 +123,13 @@ impl ArchiveSite {
 
     pub(crate) async fn archive(&self) -> Result<u64, Error> {
         self.open_as("n1").archive_due(&|_| Some(Epoch(1))).await
+    }
+
+    /// Adds what the store lacks, and counts each record under `2026-12`.
+    pub(crate) async fn relink(&self, may_lack_any: bool) {
+        let (keys, journal) = ([AuditKey::from_pem(&self.key).unwrap().to_public()], self.open_as("n1"));
+        let verifier = ArchiveVerifier::new(&*self.objects, &keys);
+        assert_eq!(verifier.relink(&journal, may_lack_any, &list_counts).await.unwrap(), [""; 0]);
     }
 
     pub(crate) async fn list_problems(&self) -> Vec<String> {

@@ -1,12 +1,12 @@
-//! `syncline store verify-archive` and `relink`. They read the archive themselves, and need no node.
+//! `syncline store verify-archive`. It reads the archive itself, and needs no node.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use syncline_archive::{ArchiveObjects, ArchiveReport, ArchiveVerifier};
 use syncline_audit::AuditPublicKey;
-use syncline_journal::redb::{Redb, RedbOptions, StoreFile};
-use syncline_journal::{Error, OperationsStore as _};
+use syncline_journal::Error;
+use syncline_journal::redb::StoreFile;
 
 use super::{
     CliError, Printer, ProgressLine, SettingsOptions, find_store, run_quietly, to_failure, to_node_failure,
@@ -49,16 +49,6 @@ impl ArchiveOptions {
         drop(progress);
         print_report(report, out)
     }
-
-    pub(super) async fn relink(&self, store: &Path, out: Printer) -> Result<(), CliError> {
-        let ((objects, keys), path) = (self.open()?, find_store(store)?);
-        let store = run_quietly(|| Redb::open(&path, RedbOptions::default()))?;
-        let progress = ProgressLine::start("comparing the archive with the store");
-        let report = ArchiveVerifier::new(&*objects, &keys).relink(&store).await;
-        store.close().await.map_err(|error| to_failure(&error))?;
-        drop(progress);
-        print_report(report, out)
-    }
 }
 
 fn read_key(path: &Path) -> Result<AuditPublicKey, String> {
@@ -82,7 +72,6 @@ fn print_report(report: Result<ArchiveReport, Error>, out: Printer) -> Result<()
             ("last head", format!("{}, signed at {}", report.heads, report.signed_at)),
             ("sha256", report.sha256.clone()),
             ("entities", report.entities.to_string()),
-            ("relinked", if report.relinked > 0 { report.relinked.to_string() } else { String::new() }),
             ("problems", problems),
         ])
     })?;

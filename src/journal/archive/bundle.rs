@@ -103,6 +103,11 @@ impl EntityBundle {
         (self.head.seq + 1).saturating_sub(self.records.len() as u64)
     }
 
+    /// Returns true if `stored` is the stub of an earlier copy.
+    pub(crate) fn supersedes(&self, stored: &StoredHead) -> bool {
+        stored.place.is_some() && stored.seq < self.head.seq && stored.updated_at <= self.head.updated_at
+    }
+
     /// Returns the head that stays in the store.
     pub(crate) fn encode_stub(&self, place: BlockPlace) -> Vec<u8> {
         StoredHead { place: Some(place), ..self.head.clone() }.encode()

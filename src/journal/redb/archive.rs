@@ -47,6 +47,32 @@ impl ArchivingStore for Redb {
         self.write(bundle.weight(), move |tables| reinstate(tables, &bundle, place)).await
     }
 
+    async fn relink(
+        &self,
+        bundle: EntityBundle,
+        place: BlockPlace,
+        counts: Vec<(u64, String)>,
+    ) -> Result<bool, Error> {
+        self.write(512, move |tables| {
+            let (key, kind) = (keys::entity(&bundle.entity), bundle.entity.kind());
+            let mut known = 0;
+            if let Some(stored) = apply::read_head(tables, &key)? {
+                if !bundle.supersedes(&stored) {
+                    return Ok(false);
+                }
+                tables.count(TableName::Census, keys::status(kind, &stored.status), -1);
+                known = stored.seq;
+            }
+            for (_, counter) in counts.iter().filter(|(seq, _)| *seq > known) {
+                tables.count(TableName::Census, keys::status(keys::COUNTS, counter), 1);
+            }
+            tables.count(TableName::Census, keys::status(kind, &bundle.head.status), 1);
+            tables.put(TableName::Heads, &key, &bundle.encode_stub(place));
+            Ok(true)
+        })
+        .await
+    }
+
     async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error> {
         let entity = entity.clone();
         self.read(move |view| Ok(read_head(view, &entity)?.and_then(|head| head.place))).await
@@ -82,29 +108,6 @@ impl ArchivingStore for Redb {
     ) -> Result<CompactionCounts, Error> {
         let cursor = CompactionCursor { kinds: Some(kinds.to_vec()), ..CompactionCursor::start() };
         self.compact_from(cursor, now, ended_before).await
-    }
-}
-
-impl Redb {
-    /// Writes the stub of an entity that a salvaged or older store has lost. Returns true if it did, false if the store has the entity,
-    /// and [`Error::Conflict`] if it has an earlier state of it that is no stub.
-    pub async fn relink(&self, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error> {
-        self.write(256, move |tables| {
-            let (key, kind) = (keys::entity(&bundle.entity), bundle.entity.kind());
-            match apply::read_head(tables, &key)? {
-                Some(head) if head.seq >= bundle.head.seq => return Ok(false),
-                Some(StoredHead { place: None, seq: found, .. }) => {
-                    let (entity, expected) = (bundle.entity.clone(), bundle.head.seq);
-                    return Err(Error::Conflict { entity, expected, found }.into());
-                }
-                Some(head) => tables.count(TableName::Census, keys::status(kind, &head.status), -1),
-                None => {}
-            }
-            tables.count(TableName::Census, keys::status(kind, &bundle.head.status), 1);
-            tables.put(TableName::Heads, &key, &bundle.encode_stub(place));
-            Ok(true)
-        })
-        .await
     }
 }
 

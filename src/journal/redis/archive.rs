@@ -73,6 +73,29 @@ impl ArchivingStore for Redis {
         Ok(())
     }
 
+    async fn relink(
+        &self,
+        bundle: EntityBundle,
+        place: BlockPlace,
+        counts: Vec<(u64, String)>,
+    ) -> Result<bool, Error> {
+        let (shard, name) = (bundle.entity.shard(), names::entity(&bundle.entity));
+        let stored = self.read_head(shard, &name).await?;
+        let census = |head: &StoredHead| format!("{}\0{}", bundle.entity.kind(), head.status);
+        let (known, former, counted) = match stored {
+            Some(stub) if bundle.supersedes(&stub) => (stub.seq, stub.encode(), census(&stub)),
+            Some(_) => return Ok(false),
+            None => (0, Vec::new(), String::new()),
+        };
+        let mut call = FunctionCall::writing("relink", self.shared.names.lease(shard));
+        call.push(name).push(former).push(counted).push(bundle.encode_stub(place)).push(census(&bundle.head));
+        for (_, counter) in counts.iter().filter(|(seq, _)| *seq > known) {
+            call.push(counter);
+        }
+        let said = self.check_answer("relink", shard, Epoch(0), self.write_shard(shard, call).await?)?;
+        Ok(matches!(said, ScriptReply::Done(_)))
+    }
+
     async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error> {
         Ok(self.read_head(entity.shard(), &names::entity(entity)).await?.and_then(|head| head.place))
     }

@@ -688,6 +688,20 @@ local function reinstate(keys, args)
   return {'OK'}
 end
 
+-- ARGV: entity, its stub and field in :n so far or '' for both, the new stub and field, daily counters.
+local function relink(keys, args)
+  local t, entity = tag(keys), args[1]
+  if (read_head(keys, args)[1] or '') ~= args[2] then return {'GONE'} end
+  redis.call('ZADD', t .. ':k', 0, entity .. '\0' .. args[4])
+  redis.call('HINCRBY', t .. ':n', args[5], 1)
+  if args[2] ~= '' then
+    redis.call('ZREM', t .. ':k', entity .. '\0' .. args[2])
+    if redis.call('HINCRBY', t .. ':n', args[3], -1) == 0 then redis.call('HDEL', t .. ':n', args[3]) end
+  end
+  for k = 6, #args do redis.call('HINCRBY', t .. ':d:' .. sub(args[k], 1, 7), args[k], 1) end
+  return {'OK'}
+end
+
 -- The keys of the daily counters that a shard may have. A function cannot search for keys.
 local function month_keys(t)
   local found = {}
@@ -766,6 +780,7 @@ register('progress', whole(progress))
 register('save_snapshot', save_snapshot)
 register('index', whole(index))
 register('import', whole(import))
+register('relink', whole(relink))
 register('reinstate', whole(reinstate))
 
 -- A full server still keeps leases and takes orders, and what frees memory still runs.

@@ -4,22 +4,31 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use syncline_actors::decision::Change;
 use syncline_actors::document::suggest;
+use syncline_actors::entity::State;
+use syncline_actors::figures::list_counters;
 use syncline_actors::process::Catalog;
-use syncline_archive::{ArchiveDeps, ArchiveFolder, ArchiveObjects, ArchivePolicy};
+use syncline_archive::{ArchiveDeps, ArchiveFolder, ArchiveObjects, ArchivePolicy, ArchiveVerifier};
 use syncline_audit::AuditPublicKey;
 use syncline_base::clock::{SharedClock, SystemClock};
+use syncline_base::codec;
 use syncline_base::config::Settings;
 use syncline_connector::client::ConnectorClient;
 use syncline_connector::http::wire::{SystemWire, Wire};
 use syncline_connector::protocol::ObjectCall;
 use syncline_connector::read_reference;
 use syncline_integration::Integration;
+use syncline_journal::archive::EntityBundle;
+use syncline_journal::rollback::Rollback;
 
 use super::Startup;
 use crate::Error;
 use crate::operations::{Notary, OperationsService};
-use crate::tasks::archiver::Archiver;
+use crate::tasks::archiver::{Archiver, UNLINKED};
+
+/// The note with the time of the last restore after which the store was compared with its archive.
+const RELINKED: &str = "archive/relinked";
 
 /// An archive in the bucket of a connector.
 #[derive(Debug)]
@@ -86,7 +95,55 @@ pub fn list_trusted_keys(settings: &Settings) -> Result<Vec<AuditPublicKey>, Str
     Notary::new(settings).load_existing_keys()
 }
 
+/// Returns the daily counters of an entity's records, each with the record's number. Encrypted records show too little for more than the start.
+fn list_counts(bundle: &EntityBundle, is_sealed: bool) -> Vec<(u64, String)> {
+    let (mut state, mut counts) = (State::default(), Vec::new());
+    for frame in bundle.list_records(1, usize::MAX) {
+        let record = codec::decode_record(&frame).ok().filter(|record| record.seq == state.seq + 1);
+        let Some(mut record) = record else { break };
+        let before = state.clone();
+        state.fold(&record);
+        record.changes.retain(|change| !is_sealed || matches!(change, Change::Began { .. }));
+        counts.extend(list_counters(&before, &record).into_iter().map(|counter| (record.seq, counter)));
+    }
+    counts
+}
+
 impl Startup<'_> {
+    /// Gives a store that went back the archived entities that it lacks, before a message could begin one of them anew.
+    pub(super) async fn relink_archive(&self, integration: &Integration) -> Result<(), Error> {
+        let Some(archive) = self.directory.as_ref().and_then(|directory| directory.archive.clone()) else {
+            return Ok(());
+        };
+        let notes = self.journal.notes().await?;
+        let restore = Rollback::list(&notes)?.into_iter().rfind(|(_, rollback)| rollback.shards.is_none());
+        let Some((_, Rollback { at, from, .. })) = restore else { return Ok(()) };
+        let (mut at, again) = (at.to_string(), format!("{at} again"));
+        let is_repeat = notes.get(RELINKED) == Some(&again);
+        if notes.get(RELINKED) == Some(&at) {
+            return Ok(());
+        }
+        tracing::info!("comparing the restored store with its archive");
+        let objects = open_archive(self.settings, Some(integration))?;
+        let keys = list_trusted_keys(self.settings).map_err(|why| Error::Setting { key: "audit", why })?;
+        let is_sealed = self.settings.privacy.key.is_some();
+        let count = move |bundle: &EntityBundle| list_counts(bundle, is_sealed);
+        let problems = ArchiveVerifier::new(&*objects, &keys)
+            .relink(&archive, from.is_none() || is_repeat, &count)
+            .await?;
+        if let Some(first) = problems.first() {
+            // A loss that cannot be repaired must not slow every start.
+            let fix = if is_repeat { "" } else { ". The next start of a node looks once more" };
+            if !is_repeat {
+                at = again;
+            }
+            let problem = format!("archived records may be missing since the restore: {first}{fix}");
+            tracing::error!(alarm = true, "{problem}");
+            self.journal.set_note(UNLINKED, Some(problem.as_str())).await?;
+        }
+        Ok(self.journal.set_note(RELINKED, Some(at.as_str())).await?)
+    }
+
     /// Checks the names in `[archive]`.
     pub(super) fn check_archive(
         &self,
@@ -127,9 +184,10 @@ impl Startup<'_> {
         let (notary, clock) = (operator.notary.clone(), self.clock.clone());
         journal.connect(ArchiveDeps {
             objects,
-            load_key: Arc::new(move || notary.load_key()),
+            load_key: Arc::new(move || Ok((notary.load_key()?, notary.load_existing_keys()?))),
             clock: clock.clone(),
         });
+        let _ = operator.maintenance.archive.set(journal.clone());
         let archiver = Archiver {
             journal,
             router: operator.router.clone(),

@@ -18,6 +18,9 @@ const RETRY: Duration = Duration::from_mins(1);
 /// The number of failed rounds in a row at which a person is told.
 const FAILURES_MAX: u32 = 3;
 
+/// The note with the damage that a restored store has found in its archive, until an exception has it.
+pub(crate) const UNLINKED: &str = "archive/unlinked";
+
 /// The task that archives.
 #[derive(Debug)]
 pub(crate) struct Archiver {
@@ -78,6 +81,14 @@ impl Archiver {
     /// Opens or closes this node's exception, which may be from before its start.
     async fn report(&self, failure: Option<String>) -> Result<(), String> {
         let (node, now) = (self.router.host().node(), self.clock.now());
+        let notes = self.journal.notes().await.map_err(|error| error.to_string())?;
+        if let Some(problem) = notes.get(UNLINKED) {
+            let key = format!("unlinked:{now}");
+            upkeep::report(&self.router, &key, Some(problem.as_str()), now)
+                .await
+                .map_err(|error| error.to_string())?;
+            self.journal.set_note(UNLINKED, None).await.map_err(|error| error.to_string())?;
+        }
         let prefix = format!("archive:{node}:");
         let known =
             self.journal.heads(UPKEEP, Some(&prefix), usize::MAX).await.map_err(|error| error.to_string())?;

@@ -1,12 +1,13 @@
 //! Periodic maintenance: deletes expired data, checks the store and tidies the metrics.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use syncline_actors::time::Timestamp;
 use syncline_api as api;
+use syncline_archive::ArchivedJournal;
 use syncline_base::clock::SharedClock;
 use syncline_base::telemetry::Metrics;
 use syncline_journal::redb::SALVAGED;
@@ -54,6 +55,8 @@ pub(crate) struct Maintenance {
     ended_for: Duration,
     clocks: ClockChecker,
     checks: Mutex<StoreCheckResults>,
+    /// Set if the store has an archive.
+    pub(crate) archive: OnceLock<Arc<ArchivedJournal>>,
 }
 
 /// The results of checks of the store.
@@ -90,6 +93,7 @@ impl Maintenance {
             ended_for,
             clocks,
             checks: Mutex::new(checks),
+            archive: OnceLock::new(),
         }
     }
 
@@ -242,6 +246,10 @@ impl Maintenance {
     /// If the store does not answer.
     pub(crate) async fn status(&self) -> Result<api::StoreInfo, Error> {
         let notes = self.journal.notes().await?;
+        let archive = match self.archive.get() {
+            Some(archive) => Some(Box::pin(archive.read_status()).await),
+            None => None,
+        };
         let salvaged =
             notes.iter().filter(|(key, _)| key.starts_with(SALVAGED)).map(|(_, note)| note.clone());
         let checks = self.lock_checks();
@@ -256,6 +264,11 @@ impl Maintenance {
             damage: damage.collect(),
             salvaged: salvaged.collect(),
             restored: rollbacks::list_for_api(&notes)?,
+            archive_problem: archive
+                .as_ref()
+                .and_then(|status| status.as_ref().err())
+                .map(ToString::to_string),
+            archive: archive.and_then(Result::ok),
             full: self.router.as_ref().and_then(Router::find_refusal),
         })
     }
