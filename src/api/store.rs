@@ -23,6 +23,12 @@ pub struct StoreInfo {
     /// The reason why new messages are refused: Redis is nearly full.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub full: Option<String>,
+    /// The archive's newest head, in words.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<String>,
+    /// The reason why the archive cannot be used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive_problem: Option<String>,
 }
 
 /// A restore of the store, or an accepted loss.

@@ -28,7 +28,7 @@ const REMOVALS: usize = 512;
 const PROBE: &str = "write-once";
 
 /// Returns the epoch under which entities of a shard may be moved; `None` to leave them.
-type EpochLookup<'e> = &'e (dyn Fn(ShardId) -> Option<Epoch> + Sync);
+type ShardEpochs<'e> = &'e (dyn Fn(ShardId) -> Option<Epoch> + Sync);
 
 /// The entities for the next segment.
 #[derive(Default)]
@@ -44,7 +44,7 @@ impl ArchivedJournal {
     ///
     /// # Errors
     /// If the store or the archive fails. Whatever has not moved is still in the store.
-    pub async fn archive_due(&self, epoch_of: EpochLookup<'_>) -> Result<u64, Error> {
+    pub async fn archive_due(&self, epoch_of: ShardEpochs<'_>) -> Result<u64, Error> {
         self.announce().await?;
         self.read_status().await?;
         let holders = self.store.holdings().await?.into_iter().filter_map(|holding| holding.node).collect();
@@ -103,7 +103,7 @@ impl ArchivedJournal {
         &self,
         batch: &mut SegmentBatch,
         entities: &[EntityId],
-        epoch_of: EpochLookup<'_>,
+        epoch_of: ShardEpochs<'_>,
     ) -> Result<(), Error> {
         for some in entities.chunks(READS) {
             let reads: Vec<_> = some.iter().map(|entity| self.store.read_bundle(entity)).collect();
@@ -125,7 +125,7 @@ impl ArchivedJournal {
         Ok(())
     }
 
-    async fn move_batch(&self, batch: &mut SegmentBatch, epoch_of: EpochLookup<'_>) -> Result<(), Error> {
+    async fn move_batch(&self, batch: &mut SegmentBatch, epoch_of: ShardEpochs<'_>) -> Result<(), Error> {
         let (objects, bundles) = (self.objects()?, std::mem::take(&mut batch.bundles));
         batch.bytes = 0;
         let (items, bundles): (Vec<_>, Vec<_>) =
@@ -156,7 +156,7 @@ impl ArchivedJournal {
         &self,
         bundle: EntityBundle,
         place: BlockPlace,
-        epoch_of: EpochLookup<'_>,
+        epoch_of: ShardEpochs<'_>,
     ) -> Result<bool, Error> {
         let entity = bundle.entity().clone();
         let Some(epoch) = epoch_of(entity.shard()) else { return Ok(false) };

@@ -104,6 +104,7 @@ pub(crate) async fn assemble(
     let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
     let remembered = startup.check_store().await?;
+    Box::pin(startup.relink_archive(&integration)).await?;
 
     let Integration {
         catalog,

@@ -71,6 +71,7 @@ const STATUSES: [&str; 4] = ["200", "202", "500", "503"];
 /// Registers the counters and histograms of everything that `labels` names, at zero.
 pub fn register_counters(labels: &Labels) {
     FENCED.add(&[], 0);
+    super::catalog::ARCHIVE_FAILURES.register(&[], &["read", "write"]);
     REPLAYS.register(&[], &["manual", "bulk", "auto"]);
     FORWARDED.register(&[], &["answered", "elsewhere", "refused"]);
     MOVED.register(&[], &["taken", "given"]);
@@ -95,6 +96,7 @@ fn register_process(process: &ProcessLabels) {
     let name = process.name.as_str();
     PROCESSES_BEGUN.add(&[name], 0);
     PANICS.add(&[name], 0);
+    super::catalog::ARCHIVED.register(&[name], &["archived", "returned", "skipped"]);
     PROCESS_DURATION.register_histogram(&[name]);
     MESSAGE_DURATION.register_histogram(&[name]);
     PROCESSES_ENDED.register(&[name], &["completed", "cancelled", "failed"]);

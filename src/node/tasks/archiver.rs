@@ -34,8 +34,6 @@ pub(crate) struct Archiver {
 impl Archiver {
     /// Runs until it is cancelled.
     pub(crate) async fn run(self) {
-        telemetry::count_archive_failures("read", 0);
-        telemetry::count_archive_failures("write", 0);
         if let Err(error) = self.journal.announce().await {
             tracing::error!(%error, "archive not opened");
         }

@@ -13,9 +13,6 @@ use syncline_actors::time::Timestamp;
 use syncline_base::clock::{Moment, SharedClock};
 use syncline_journal::{Error, SharedJournal};
 
-/// Prefix of the keys under which the store remembers the time.
-pub(crate) const KEPT: &str = "clocks/";
-
 /// The key of the time at which the clocks last agreed (RFC 3339).
 const AGREED: &str = "clocks/agreed";
 
