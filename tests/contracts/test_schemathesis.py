@@ -9,8 +9,8 @@ from kit import Node, run
 HERE = Path(__file__).parent
 
 
-def run_schemathesis(node: Node, folder: Path, phases: str) -> None:
-    options = [f"--seed={os.environ.get('SEED', 1)}", f"--max-examples={os.environ.get('EXAMPLES', 5)}", f"--phases={phases}"]
+def run_schemathesis(node: Node, folder: Path, *more: str) -> None:
+    options = [f"--seed={os.environ.get('SEED', 1)}", f"--max-examples={os.environ.get('EXAMPLES', 5)}", *more]
     env = {
         "ADMIN": node.tokens["admin"],
         "AGENT": node.tokens["agent"],
@@ -41,9 +41,10 @@ def test_answers_about_real_orders_fit_the_description(shipped: Node) -> None:
 
 
 def test_random_requests_show_no_violation(shipped: Node, tmp_path: Path) -> None:
-    run_schemathesis(shipped, tmp_path, "fuzzing,stateful")
+    # The node delays its answer to a wrong token, so the next test makes that check, with several requests at once.
+    run_schemathesis(shipped, tmp_path, "--phases=fuzzing,stateful", "--exclude-checks=ignored_auth")
 
 
 def test_boundary_values_show_no_violation(shop: Node, tmp_path: Path) -> None:
     """With the many messages of the shipped processes, this phase takes minutes."""
-    run_schemathesis(shop, tmp_path, "coverage")
+    run_schemathesis(shop, tmp_path, "--phases=coverage", "--workers=8")

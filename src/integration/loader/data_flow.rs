@@ -231,7 +231,7 @@ mod tests {
             (
                 "sources/crm.yaml",
                 "          reason: \"default(body.data.Reason__c, 'cancelled in the CRM')\"\n",
-                "          other: \"1\"\n",
+                "          {}\n",
             ),
             ("sources/crm.yaml", "          phone??: \"body.data.Phone\"\n", ""),
         ];
