@@ -190,7 +190,7 @@ tokens = [
     let expected = [
         "node.toml:4:19: `auth.tokens[0].role`: unknown variant `root`, expected one of `viewer`, `agent`, `operator`, `admin`",
         "node.toml:4:34: `auth.tokens[0].token`: it must be a reference, not the secret itself: write `env:NAME` for an environment variable, or `file:/path` for a file",
-        "node.toml:4:59: `auth.tokens[0].expires`: unknown field `expires`, expected one of `name`, `role`, `groups`, `token`",
+        "node.toml:4:59: `auth.tokens[0].expires`: unknown field `expires`, expected one of `name`, `role`, `groups`, `token`, `views`, `commands`, `rate`",
     ];
     assert_eq!(found[..3], expected);
     assert!(found[3].starts_with("node.toml:5:3: `auth.tokens[1]`: `role` is missing"), "{found:?}");
