@@ -41,10 +41,10 @@ def test_answers_about_real_orders_fit_the_description(shipped: Node) -> None:
 
 
 def test_random_requests_show_no_violation(shipped: Node, tmp_path: Path) -> None:
-    # The node delays its answer to a wrong token, so the next test makes that check, with several requests at once.
+    # The node delays its answer to a wrong token, so only the next test makes that check.
     run_schemathesis(shipped, tmp_path, "--phases=fuzzing,stateful", "--exclude-checks=ignored_auth")
 
 
 def test_boundary_values_show_no_violation(shop: Node, tmp_path: Path) -> None:
     """With the many messages of the shipped processes, this phase takes minutes."""
-    run_schemathesis(shop, tmp_path, "--phases=coverage", "--workers=8")
+    run_schemathesis(shop, tmp_path, "--phases=coverage")
