@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures whole orders, from the CRM's webhook to the invoice, in the shipped integration with its connectors' rates lifted.
 
-The simulated systems run in a process of their own; the figures are the node's. Several programs take turns, so that they compare.
+The simulated systems run in a process of their own; the figures are the node's. Several programs take turns.
 """
 
 import argparse
@@ -93,7 +93,8 @@ def main() -> None:
     for run in arguments.runs:
         orders, customers = map(int, run.split(":"))
         for program in arguments.programs:
-            print(f"| {program.name} | {orders:,} | {customers:,} | {measure(program.resolve(), orders, customers)} |", flush=True)
+            cells = measure(program.resolve(), orders, customers)
+            print(f"| {program.name} | {orders:,} | {customers:,} | {cells} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -174,7 +174,7 @@ impl TimerStore for ArchivedJournal {
 }
 
 #[async_trait]
-#[warn(clippy::missing_trait_methods)]
+#[expect(clippy::missing_trait_methods, reason = "`search_exact` uses `search`, which reads the archive too")]
 impl OperationsStore for ArchivedJournal {
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         self.store.exceptions(filter).await
