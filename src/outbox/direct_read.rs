@@ -44,7 +44,7 @@ pub(super) struct WaitingRead {
     started: oneshot::Sender<oneshot::Receiver<ReadAnswer>>,
 }
 
-/// What a call has shown about the connector.
+/// The health of a connector, as one call has shown it.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct ReadReport {
     /// True if the system answered normally; `None` if it was not called.
