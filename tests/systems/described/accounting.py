@@ -91,7 +91,7 @@ class AccountingTests:
     def company(self, template, fake, tmp_path):
         """Has a copy of the integration with only what the connector needs, which loads faster."""
         server, integration = template[0], copy.copy(template[1])
-        others = shutil.ignore_patterns("processes", "rights", "sources", "schemas", "hubspot*", "*.test.yaml")
+        others = shutil.ignore_patterns("processes", "views", "rights", "sources", "schemas", "hubspot*", "*.test.yaml")
         integration.folder = shutil.copytree(integration.folder, tmp_path / "integration", ignore=others)
         server.handle, server.requests, server.errors = lambda request: fake.handle(request), [], []
         yield Company(self.system, fake, server, integration, self.options)
