@@ -99,8 +99,9 @@ class Keys:
         # In a snapshot, a link of 104 bytes comes first, so its text begins at no border of base64.
         for text in set(re.findall(rb"[A-Za-z0-9+/]{200,}", data)):
             data += b"".join(base64.b64decode(text[skip:] + b"A" * (-len(text[skip:]) % 4)) for skip in range(4))
-        headers = re.finditer(rb"SYK(.)(.{15})(\0...)", data, re.DOTALL)
-        boxes = {(one[1][0], int.from_bytes(one[2]), data[one.end() : one.end() + int.from_bytes(one[3])]) for one in headers}
+        # Matches may overlap: a header that compression has cut short must not hide the one after it.
+        headers = re.finditer(rb"SYK(?=(.)(.{15})(\0...))", data, re.DOTALL)
+        boxes = {(one[1][0], int.from_bytes(one[2]), data[one.end(3) : one.end(3) + int.from_bytes(one[3])]) for one in headers}
         for shard, position, sealed in boxes:
             self.shards[position >> 56] = shard
             yield decompress(self.open(shard, position, sealed)[4:])
