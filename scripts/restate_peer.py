@@ -1,0 +1,108 @@
+"""Installs and starts Restate, and the service of benches/restate/orders, for comparisons. Needs npm."""
+
+import functools
+import http.client
+import json
+import shutil
+import subprocess
+import sys
+import threading
+import urllib.request
+from contextlib import closing
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+harness: Any = import_module("harness")  # It has no types.
+
+SOURCE: Path = harness.ROOT / "benches/restate"
+HOME: Path = harness.ROOT / "target/restate"
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+@functools.cache
+def install_server() -> Path:
+    """Installs Restate and the Node.js service in HOME, and returns the server's program."""
+    HOME.mkdir(parents=True, exist_ok=True)
+    for name in ("package.json", "service.mjs"):
+        shutil.copy(SOURCE / name, HOME)
+    command = ["npm", "install", "--ignore-scripts", "--no-audit", "--no-fund"]
+    if not shutil.which("npm") or subprocess.run(command, cwd=HOME, stdout=sys.stderr).returncode:
+        raise harness.Failure("npm cannot install Restate")
+    return next(HOME.glob("node_modules/@restatedev/restate-server-linux-*/bin/restate-server"))
+
+
+def read_version() -> str:
+    return str(json.loads((install_server().parent.parent / "package.json").read_text())["version"])
+
+
+@functools.cache
+def build_order_service() -> Path:
+    subprocess.run(
+        ["cargo", "build", "--release", "--locked", "--quiet", "--target-dir", HOME], cwd=SOURCE / "orders", check=True
+    )
+    return HOME / "release/restate-orders"
+
+
+def post_until_answered(url: str, body: object = None) -> None:
+    request = urllib.request.Request(url, method="POST")
+    if body:
+        request = urllib.request.Request(url, json.dumps(body).encode(), {"content-type": "application/json"})
+    harness.wait_until(lambda: HTTP.open(request, timeout=30).read(), f"Restate answers {url}")
+
+
+def start_server(place: Any, service: Any) -> Any:
+    """Returns Restate with its default settings, on loopback and without telemetry, with `service` registered."""
+    ingress, admin, fabric = (harness.find_port() for _ in range(3))
+    variables = {
+        "RESTATE_INGRESS__BIND_ADDRESS": f"127.0.0.1:{ingress}",
+        "RESTATE_ADMIN__BIND_ADDRESS": f"127.0.0.1:{admin}",
+        "RESTATE_BIND_ADDRESS": f"127.0.0.1:{fabric}",
+        "RESTATE_ADVERTISED_ADDRESS": f"http://127.0.0.1:{fabric}",
+        "RESTATE_LISTEN_MODE": "tcp",
+        "RESTATE_DISABLE_TELEMETRY": "true",
+        "RESTATE_LOG_FILTER": "warn",
+    }
+    server = harness.Server(place, ingress, [install_server()], variables).wait_until_ready("/restate/health")
+    post_until_answered(f"http://127.0.0.1:{admin}/deployments", {"uri": service.build_url()})
+    return server
+
+
+def start_relay(place: Any, port: int, server: Any) -> None:
+    """Forwards each webhook of the warehouse to its order's workflow, which Restate needs named in the address."""
+
+    class Relay(BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def handle(self) -> None:
+            with closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=60)) as self.upstream:
+                super().handle()
+
+        def do_POST(self) -> None:
+            body = self.rfile.read(int(self.headers["content-length"]))
+            headers = dict(self.headers) | {"idempotency-key": self.headers["webhook-id"]}
+            self.upstream.request("POST", f"/Order/{json.loads(body)['data']['order_number']}/ship/send", body, headers)
+            answer = self.upstream.getresponse()
+            answer.read()
+            self.send_response_only(answer.status)
+            self.send_header("content-length", "0")
+            self.end_headers()
+
+    relay = place.enter_context(ThreadingHTTPServer(("127.0.0.1", port), Relay))
+    relay.socket.listen(1024)  # The default backlog of 5 is too short for a burst of shipments.
+    threading.Thread(target=relay.serve_forever, daemon=True).start()
+    place.callback(relay.shutdown)
+
+
+def start_for_orders(place: Any, sandbox_url: str, webhook_port: int) -> list[Any]:
+    """Returns Restate and the order service, both ready. The warehouse's webhooks are taken at `webhook_port`."""
+    program, port = build_order_service(), harness.find_port()
+    tokens = json.loads(subprocess.check_output(["node", SOURCE / "sign-in.mjs", sandbox_url]))
+    variables = {"PORT": str(port), "SANDBOX_URL": sandbox_url, "WEBHOOK_SECRET": harness.SECRET, **tokens}
+    service = harness.Server(place, port, [program], variables).wait_until_ready()
+    server = start_server(place, service)
+    for key in range(100):  # Spread over the partitions, so that their start is not measured.
+        post_until_answered(server.build_url(f"/Customer/{key}/balance"))
+    start_relay(place, webhook_port, server)
+    return [server, service]

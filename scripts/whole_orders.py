@@ -1,0 +1,262 @@
+"""Workloads of the shipped integration, with its connectors' rates lifted: whole orders, payments and a record's backlog.
+
+Each starts new servers. The simulated systems run in a process of their own, which is not measured.
+"""
+
+import base64
+import hmac
+import http.client
+import json
+import re
+import shutil
+import subprocess
+import time
+from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from importlib import import_module
+from pathlib import Path
+from typing import Any, TypedDict
+
+import restate_peer
+
+harness: Any = import_module("harness")  # It has no types.
+
+CONFIG: Path = harness.ROOT / "config"
+ORDER = json.loads((CONFIG / "examples/opportunity.confirmed.json").read_text())
+SECRETS = {f"SYNCLINE_{source}_SECRET": harness.SECRET for source in ("CRM", "WAREHOUSE", "BANK")}
+SENDERS = 16
+# A run fails if the simulated systems get no call for this long.
+PATIENCE_SECONDS = 180
+
+# The path, id and body of a webhook.
+Webhook = tuple[str, str, dict[str, Any]]
+
+
+class Costs(TypedDict):
+    """The result of a run. CPU and bytes are for each of `count` orders, payments or changes; `calls` are by operation."""
+
+    count: int
+    cpu_ms: float
+    written_bytes: float
+    rss_bytes: int
+    seconds: float
+    calls: dict[str, int]
+
+
+def send_in_order(port: int, webhooks: Iterable[Webhook]) -> None:
+    """Sends the webhooks one after the other, and repeats one that is refused for now."""
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
+
+        def is_accepted(path: str, name: str, body: str) -> bool:
+            now = str(int(time.time()))
+            signature = base64.b64encode(hmac.digest(harness.KEY, f"{name}.{now}.{body}".encode(), "sha256")).decode()
+            headers = {"webhook-id": name, "webhook-timestamp": now, "webhook-signature": f"v1,{signature}"}
+            connection.request("POST", path, body, headers | {"content-type": "application/json"})
+            answer = connection.getresponse()
+            text = answer.read().decode()
+            if answer.status in (429, 503):
+                time.sleep(min(1, float(answer.getheader("retry-after", "1"))))  # Refusals count as the server's work.
+            elif answer.status not in (200, 202):
+                raise harness.Failure(f"{name} is answered with {answer.status}: {text}")
+            return answer.status < 300
+
+        for path, name, message in webhooks:
+            harness.wait_until(partial(is_accepted, path, name, json.dumps(message)), f"{name} is accepted", PATIENCE_SECONDS)
+
+
+def send_concurrently(port: int, webhooks: list[Webhook]) -> None:
+    with ThreadPoolExecutor(SENDERS) as senders:
+        list(senders.map(lambda first: send_in_order(port, webhooks[first::SENDERS]), range(SENDERS)))
+
+
+def build_order(number: int, customer: int, path: str = "/hooks/crm", **fields: object) -> Webhook:
+    data = ORDER["data"] | {"Id": f"OPP-{number}", "OrderNumber__c": f"SO-{number}", "AccountId": f"ACC-{customer}", **fields}
+    return path, data["Id"], ORDER | {"data": data}
+
+
+def build_payment(number: int, invoice: str) -> Webhook:
+    now = datetime.now(UTC)
+    data = {"id": f"PAY-{number}", "date": f"{now:%F}", "amount": "119.00", "currency": "EUR", "name": "Buyer", "text": invoice}
+    return "/hooks/bank", data["id"], {"type": "transaction.booked", "timestamp": f"{now:%FT%TZ}", "data": data}
+
+
+def build_change(number: int) -> Webhook:
+    at = f"{datetime(2026, 1, 1) + timedelta(seconds=number):%FT%TZ}"
+    data = {"Id": "ACC-0", "Name": f"Company {number}", "SystemModstamp": at}
+    return "/hooks/crm", f"CHANGE-{number}", {"type": "account.changed", "timestamp": at, "data": data}
+
+
+def export_config(commit: str, folder: Path) -> Path:
+    """Returns a copy of that commit's config/ in `folder`."""
+    archive = subprocess.check_output(["git", "archive", commit, "config"], cwd=harness.ROOT)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    return folder / "config"
+
+
+class Run:
+    """The simulated systems, and the servers that are measured against them."""
+
+    def __init__(self, place: Any, simulator: Path) -> None:
+        self.place, self.webhook_port, port = place, harness.find_port(), harness.find_port()
+        command = [simulator, "sandbox", "--listen", f"127.0.0.1:{port}", "--target", f"http://127.0.0.1:{self.webhook_port}"]
+        self.sandbox = harness.Server(place, port, command, SECRETS).wait_until_ready()
+        self.node: Any = None
+        self.servers: list[Any] = []
+
+    def start_node(self, program: Path, config: Path = CONFIG) -> None:
+        config = shutil.copytree(config, self.place.folder / "config")
+        for file in config.glob("connectors/*.yaml"):
+            text = re.sub(r"rate: \d+/s, burst: \d+", "rate: 10000/s, burst: 1000", file.read_text())
+            address = r'^base_url: .*"http://127.0.0.1:7272(/\w+)".*'
+            text, count = re.subn(address, rf"base_url: {self.sandbox.build_url()}\1", text, flags=re.M)
+            if count != 1:
+                raise harness.Failure(f"{file.name} does not call the simulated systems")
+            file.write_text(text)
+        self.node = harness.Node(self.place, program, config=config, variables=SECRETS, port=self.webhook_port)
+        self.servers = [self.node.wait_until_ready()]
+
+    def read_summary(self) -> Any:
+        return json.loads(self.sandbox.ask("/ledger/summary"))
+
+    def read_entity(self, name: str) -> Any:
+        return json.loads(self.node.ask(f"/v1/entities/{name}"))
+
+    def switch_connector(self, name: str, action: str) -> None:
+        headers = self.node.build_headers() | {"content-type": "application/json"}
+        with closing(http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=60)) as connection:
+            connection.request("POST", f"/v1/connectors/{name}/{action}", '{"reason": "benchmark"}', headers)
+            if (answer := connection.getresponse()).status != 200:
+                raise harness.Failure(f"cannot {action} {name}: {answer.read().decode()}")
+
+    def read_counters(self) -> tuple[float, float, float]:
+        """Returns the servers' CPU seconds and bytes written so far, and the time."""
+        written = sum(one.read_number("io", "write_bytes") for one in self.servers)
+        return sum(one.read_cpu() for one in self.servers), written, time.monotonic()
+
+    def wait_for(self, operation: str, count: int) -> tuple[float, float, float]:
+        """Waits until the simulated systems have applied `operation` so often, and calls have ceased. Returns the counters then.
+
+        Asks the node only at the end, because its answers count as its work.
+        """
+        requests, called_at = 0, time.monotonic()
+        while time.monotonic() < called_at + PATIENCE_SECONDS:
+            time.sleep(max(0.2, requests / 100_000))  # A summary reads the whole ledger.
+            summary = self.read_summary()
+            applied = summary["operations"].get(operation, {}).get("applied", 0)
+            for server in self.servers:
+                server.check_running()
+            if summary["total"]["requests"] > requests:
+                requests, called_at = summary["total"]["requests"], time.monotonic()
+            elif applied >= count:
+                counters = self.read_counters()
+                if not self.node or self.node.read_metric("syncline_queue_depth") == 0:
+                    return counters
+                time.sleep(1)
+        if self.node:
+            self.node.check_applied()
+        log = self.servers[0].log.read_text(errors="replace")[-4000:]
+        raise harness.Failure(f"the run is stuck after {applied} of {count} calls of {operation}; the end of the log:\n{log}")
+
+    def measure(self, count: int, send: Callable[[], None], last_operation: str, applied: int) -> Costs:
+        """Returns the costs from the start of `send` until `last_operation` has been applied so often."""
+        before = self.read_counters()
+        send()
+        after = self.wait_for(last_operation, applied)
+        cpu, written, seconds = (last - first for last, first in zip(after, before, strict=True))
+        rss, summary = sum(one.read_memory("VmHWM") for one in self.servers), self.read_summary()
+        if self.node:
+            self.node.check_applied()
+        if summary["violations"]:
+            raise harness.Failure(f"{summary['violations']} calls broke a rule of the simulated systems")
+        calls = {name: one["requests"] for name, one in summary["operations"].items() if not name.endswith(".token")}
+        return Costs(
+            count=count, cpu_ms=cpu * 1000 / count, written_bytes=written / count, rss_bytes=rss, seconds=seconds, calls=calls
+        )
+
+    def measure_orders(self, orders: list[Webhook]) -> Costs:
+        count = len(orders)
+        costs = self.measure(count, lambda: send_concurrently(self.servers[0].port, orders), "payments.create_intent", count)
+        # A second invoice for one order would be a violation, so the count proves that each has its own.
+        if (invoices := self.read_summary()["operations"]["erp.create_invoice"]["applied"]) != count:
+            raise harness.Failure(f"the ERP has {invoices} invoices for {count} orders")
+        return costs
+
+
+def measure_orders(program: Path, orders: int, customers: int, config: Path = CONFIG, simulator: Path | None = None) -> Costs:
+    """Measures orders from the CRM's webhook until every system knows their invoices."""
+    with harness.Place() as place:
+        run = Run(place, simulator or program)
+        run.start_node(program, config)
+        return run.measure_orders([build_order(number, number % customers) for number in range(orders)])
+
+
+def measure_restate(simulator: Path, orders: int, customers: int) -> Costs:
+    """Measures the same on Restate: its server and the service together."""
+    with harness.Place() as place:
+        run = Run(place, simulator)
+        run.servers = restate_peer.start_for_orders(place, run.sandbox.build_url(), run.webhook_port)
+        return run.measure_orders([build_order(n, n % customers, f"/Order/SO-{n}/run/send") for n in range(orders)])
+
+
+def measure_payments(program: Path, payments: int, batch: int = 50) -> Costs:
+    """Measures bank transfers that together pay one invoice.
+
+    Each batch is booked before the next is sent, so that runs differ in the size of the invoice and not in that of the burst.
+    """
+    with harness.Place() as place:
+        run = Run(place, program)
+        run.start_node(program)
+        line = ORDER["data"]["OpportunityLineItems"][0] | {"Quantity": payments, "UnitPrice": "100.00"}  # 119.00 with tax
+        run.measure_orders([build_order(0, 0, Amount=f"{payments * 100}.00", OpportunityLineItems=[line])])
+        invoice = run.read_entity("order/SO-0")["fields"]["invoice_number"]
+        webhooks = [build_payment(number, invoice) for number in range(payments)]
+
+        def is_booked(count: int) -> bool:
+            time.sleep(0.25)  # Reading the invoice counts as the node's work.
+            booked = run.read_summary()["operations"].get("erp.put_payment", {}).get("applied", 0)
+            return booked >= count and not run.read_entity(f"invoice/{invoice}")["pending"]
+
+        def send() -> None:
+            for first in range(0, payments, batch):
+                harness.wait_until(partial(is_booked, first), f"{first} payments are booked")
+                send_concurrently(run.node.port, webhooks[first : first + batch])
+
+        costs = run.measure(payments, send, "erp.put_payment", payments)
+        if unpaid := float(run.read_entity(f"invoice/{invoice}")["fields"]["open"]):
+            raise harness.Failure(f"{unpaid} of the invoice is still open")
+        return costs
+
+
+def measure_changes(program: Path, changes: int) -> Costs:
+    """Measures changes of one customer while the ERP's connector is paused, and the catching up after it is resumed."""
+    with harness.Place() as place:
+        run = Run(place, program)
+        run.start_node(program)
+        send_in_order(run.node.port, [build_change(0)])
+        run.wait_for("crm.update_account", 1)
+        run.switch_connector("erp", "pause")
+
+        def send() -> None:
+            send_in_order(run.node.port, map(build_change, range(1, changes + 1)))
+            run.switch_connector("erp", "resume")
+
+        costs = run.measure(changes, send, "erp.upsert_customer", 2)
+        customer = run.read_entity("customer/ACC-0")
+        if (customer["status"], customer["fields"]["name"]) != ("ready", f"Company {changes}"):
+            raise harness.Failure(f"the customer's last change is not in sync: {customer}")
+        return costs
+
+
+def check_same_calls(one: Costs, other: Costs) -> None:
+    """Fails unless both runs called each operation equally often."""
+    counts = {name: (one["calls"].get(name, 0), other["calls"].get(name, 0)) for name in one["calls"] | other["calls"]}
+    if different := {name: pair for name, pair in counts.items() if pair[0] != pair[1]}:
+        raise harness.Failure(f"the two runs made different calls: {different}")
+
+
+def format_costs(costs: Costs) -> list[str]:
+    """Returns the cells for CPU, bytes written and peak memory."""
+    return [f"{costs['cpu_ms']:.2f} ms", f"{costs['written_bytes'] / 1000:,.0f} KB", f"{costs['rss_bytes'] / 2**20:,.0f} MiB"]
