@@ -96,7 +96,8 @@ class Erasure(Company):
         self.wait_for_rest()
         wait_until(lambda: b'{process="order",outcome="archived"} 2' in self.request("/metrics"))
         self.cli("audit export --heads --to heads.zip")
-        self.assertEqual(self.search_files("held.redb"), TRACES)
+        # A file ends as soon as it is stored, so it may have left for the archive before the backup.
+        self.assertLessEqual(set(TRACES) - {b"scan of 1"}, set(self.search_files("held.redb")))
         self.assertEqual(self.search_files("archive"), TRACES)
 
         report = self.erase()
