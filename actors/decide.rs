@@ -43,7 +43,6 @@ mod reopen;
 mod revision;
 mod scope;
 mod send;
-mod splice;
 mod substance;
 mod sync;
 mod timers;

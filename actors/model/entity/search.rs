@@ -109,34 +109,23 @@ impl SearchFields {
         found.into_iter().collect()
     }
 
-    fn is_searched(&self, change: &Change) -> bool {
-        match change {
-            Change::Assigned { field, .. }
-            | Change::Spliced { field, .. }
-            | Change::Written { field, .. } => self.0.contains(root(field)),
-            Change::Began { .. } | Change::Migrated { .. } => true,
-            _ => false,
-        }
-    }
-
     /// Returns the index entries of an entity after `record`, if they differ from those of `state`, the state before it.
     pub fn list_changed(&self, state: &State, record: &Record) -> Option<Vec<IndexEntry>> {
-        if let Some(derived) = &self.1 {
+        if self.1.is_some() {
             let (entity, mut after) = (&record.envelope.subject, state.clone());
             record
                 .changes
                 .iter()
                 .for_each(|change| apply(&mut after, change, record.seq, record.envelope.at));
-            if state.has_begun()
-                && !record.changes.iter().any(|change| self.is_searched(change))
-                && derived.derive(entity, state) == derived.derive(entity, &after)
-            {
-                return None;
-            }
             let entries = self.list_all(entity, &after);
             return (entries != self.list_all(entity, state)).then_some(entries);
         }
-        let mut changes = record.changes.iter().filter(|change| self.is_searched(change)).peekable();
+        let is_searched = |change: &&Change| match change {
+            Change::Assigned { field, .. } | Change::Written { field, .. } => self.0.contains(root(field)),
+            Change::Began { .. } | Change::Migrated { .. } => true,
+            _ => false,
+        };
+        let mut changes = record.changes.iter().filter(is_searched).peekable();
         changes.peek()?;
         let mut after = State { fields: state.fields.clone(), version: state.version, ..State::default() };
         changes.for_each(|change| apply(&mut after, change, record.seq, record.envelope.at));
@@ -170,8 +159,7 @@ fn add_text(text: &str, field: &str, found: &mut BTreeSet<IndexEntry>) {
             return;
         }
         let (before, rest) = words.split_at(at);
-        let turned: Vec<&str> = rest.iter().chain(before).map(String::as_str).collect();
-        found.insert(IndexEntry { text: turned.join(" "), field: field.to_owned() });
+        found.insert(IndexEntry { text: [rest, before].concat().join(" "), field: field.to_owned() });
     }
 }
 

@@ -31,7 +31,6 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 mod definitions;
-mod large;
 mod runs;
 
 mod fixture {
