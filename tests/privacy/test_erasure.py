@@ -80,7 +80,7 @@ class Erasure(Company):
 
     def test_no_file_has_the_person(self) -> None:
         (self.folder / "archive").mkdir()
-        self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "1s", "archive.every": "1s"}
+        self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "1h", "archive.every": "1s"}
         self.start()
         self.begin_business()
         waiting = self.erase("--apply --pass-on", code=1)
@@ -89,6 +89,10 @@ class Erasure(Company):
         self.assertEqual([one["record"] for one in preview if one["fate"] == "stays"], ["order/2"])
         self.assertEqual((len(self.list_exceptions("upkeep")), self.find("erik")), (1, ["customer/1", "order/1"]))
         self.cli("store backup held.redb")
+        # A file ends as soon as it is stored, and must not leave for the archive before that backup.
+        self.stop()
+        self.settings["archive.after"] = "1s"
+        self.start()
         self.cli("connectors pause crm --reason test")
         self.ship()
         self.cli("store backup calling.redb")
@@ -96,8 +100,7 @@ class Erasure(Company):
         self.wait_for_rest()
         wait_until(lambda: b'{process="order",outcome="archived"} 2' in self.request("/metrics"))
         self.cli("audit export --heads --to heads.zip")
-        # A file ends as soon as it is stored, so it may have left for the archive before the backup.
-        self.assertLessEqual(set(TRACES) - {b"scan of 1"}, set(self.search_files("held.redb")))
+        self.assertEqual(self.search_files("held.redb"), TRACES)
         self.assertEqual(self.search_files("archive"), TRACES)
 
         report = self.erase()
