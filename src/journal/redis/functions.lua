@@ -233,8 +233,13 @@ end
 local function suspect(keys, args)
   local why = redis.call('HGET', keys[1], 's')
   if args[1] == '' then
-    if why ~= HAS_STUBS then redis.call('HDEL', keys[1], 's') end
+    if why == HAS_STUBS or redis.call('HDEL', keys[1], 'stubs') == 1 then
+      redis.call('HSET', keys[1], 's', HAS_STUBS)
+    else
+      redis.call('HDEL', keys[1], 's')
+    end
   elseif not why or why == HAS_STUBS then
+    if why then redis.call('HSET', keys[1], 'stubs', '1') end
     redis.call('HSET', keys[1], 's', args[1])
   end
   return {'OK'}

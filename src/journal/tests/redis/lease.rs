@@ -5,7 +5,7 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use redis::{ConnectionLike as _, Value};
-use syncline_journal::redis::Redis;
+use syncline_journal::redis::{Library, Redis};
 use syncline_model::id::{Epoch, NodeId};
 use syncline_model::placement::lease::Lease;
 use syncline_model::time::Timestamp;
@@ -75,4 +75,21 @@ async fn the_library_handles_leases_as_the_rules_do() {
         }
     }
     assert!(some.iter().all(|count| *count > 50), "taken, held, renewed, fenced, given back: {some:?}");
+}
+
+#[tokio::test]
+async fn an_accepted_loss_leaves_a_shard_with_archived_entities_closed_to_older_releases() {
+    let server = Server::start();
+    let _loaded = Redis::open(server.options()).await.unwrap();
+    let mut connection = redis::Client::open(server.url()).unwrap().get_connection().unwrap();
+    let library = Library::default();
+    let mark = library.text().split("HAS_STUBS = '").nth(1).unwrap().split('\'').next().unwrap();
+    server.say(&["HSET", "{a}:l", "s", mark]);
+    for (key, afterwards) in [("{a}:l", Some(mark)), ("{b}:l", None)] {
+        for (why, expected) in [("a record is lost", Some("a record is lost")), ("", afterwards)] {
+            say(&mut connection, "suspect", key, &[why.to_owned()]);
+            let found: Option<String> = redis::cmd("HGET").arg(key).arg("s").query(&mut connection).unwrap();
+            assert_eq!(found.as_deref(), expected);
+        }
+    }
 }
