@@ -21,6 +21,7 @@ use syncline_model::value::{SmolStr, Value};
 
 use crate::decide::{decide, decide_rejection};
 use crate::process::Process;
+use crate::process::personal::ERASURE_EVENT;
 
 mod tally;
 
@@ -71,6 +72,9 @@ pub enum SkipReason {
     /// The process loops under the new definition.
     #[error("it would loop forever under the new definition")]
     Circles,
+    /// Its messages are no longer what they were.
+    #[error("its personal data was erased")]
+    Erased,
 }
 
 /// Replays a whole journal, starting with its first record, under `process`. Returns `None` if the entity ends as it did.
@@ -108,6 +112,9 @@ pub fn run_against(
 fn replay_all<'r>(process: &'r Process, journal: &[Record]) -> Result<ReplayRun<'r>, SkipReason> {
     if journal.first().is_none_or(|first| first.seq != 1) {
         return Err(SkipReason::NoBeginning);
+    }
+    if journal.iter().any(|record| record.envelope.body.name() == ERASURE_EVENT) {
+        return Err(SkipReason::Erased);
     }
     let mut run = ReplayRun::new(process, journal);
     for record in journal {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::whatif::{self, DifferenceGroup, WhatIfSummary};
+use syncline_api::RunningIntegration;
 
 use super::CliError;
 use super::journals::{JournalOptions, JournalOrigin};
@@ -46,6 +47,9 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     };
     let processes = select_newest(&integration.catalog, args.process.as_deref())?;
     let journals = JournalOrigin::open(&args.from)?;
+    if !integration.environments.is_empty() && integration.environment.is_none() {
+        check_no_environment(&journals).await?;
+    }
     let progress = ProgressLine::start("replaying");
     let mut tallies = BTreeMap::new();
     for process in processes {
@@ -58,6 +62,15 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     drop(progress);
     out.print_report(&tallies, |tallies| render_tallies(tallies, out))?;
     if tallies.values().any(|tally| tally.different > 0) { Err(CliError::Reported) } else { Ok(()) }
+}
+
+/// Refuses to compare files without an overlay with a node that runs one: the overlay's values would show as differences.
+async fn check_no_environment(journals: &JournalOrigin) -> Result<(), CliError> {
+    let JournalOrigin::Node(client) = journals else { return Ok(()) };
+    let running: RunningIntegration = client.get(&["v1", "integration"], &[]).await?;
+    let Some(name) = running.environment else { return Ok(()) };
+    Err(CliError::input(format!("the node runs the environment `{name}`, but none is chosen here"))
+        .fix(format!("add `--environment {name}`")))
 }
 
 /// Returns the newest version of each process, or only of the process `name`.

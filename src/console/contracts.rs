@@ -58,6 +58,10 @@ fn narrow(whole: &Value, caller: &ScopedCaller) -> Value {
         });
     }
     schemas["Command"] = json!({"oneOf": commands});
+    if commands.len() == 1 {
+        // As in the whole description, for generators that fail on a lone reference.
+        schemas["Command"]["anyOf"] = commands.into();
+    }
     let mut used = Map::new();
     collect_schemas(&part, &schemas, &mut used);
     part["components"]["schemas"] = used.into();

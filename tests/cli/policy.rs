@@ -347,4 +347,5 @@ fn the_files_with_the_expected_hash_run_with_the_overlay_of_the_node() {
     site.run("anna", &apply).assert_exit_code(0);
     site.run("anna", &status).assert_exit_code(0);
     site.wait_for("connectors list --json", "Live desk");
+    site.assert_refused("anna", "whatif --definitions NEW", "add `--environment live`");
 }

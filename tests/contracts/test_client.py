@@ -55,3 +55,8 @@ def test_a_generated_client_drives_an_order(shop: Node, tmp_path: Path, monkeypa
     assert (order.number, order.state, order.tracking, order.due) == ("WEB-1", "delivered", "1Z9", date(2027, 1, 4))
     assert (order.total.amount, order.total.currency) == (119.5, "EUR")
     assert call("records.get_timeline", kind="order", key="WEB-1").items[-1].name == "order.delivered"
+
+
+def test_a_client_is_generated_for_a_token_with_one_command(shop: Node, tmp_path: Path) -> None:
+    generate_client(tmp_path, shop.request("GET", "/v1/openapi.json", who="portal").body.decode())
+    assert "body: OrderPlaceCommand," in (tmp_path / "generated/api/messages/send_command.py").read_text()

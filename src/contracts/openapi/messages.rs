@@ -30,6 +30,8 @@ pub(super) fn add_schemas(schemas: &mut NamedParts, catalog: &Catalog) {
         }
         let schema = match choices.len() {
             0 => json!({"type": "object", "description": "No process declares one."}),
+            // openapi-python-client fails on a lone reference, which it takes for a second model of the same name.
+            1 => json!({"oneOf": choices, "anyOf": choices}),
             // Two processes can accept messages of the same name.
             count if count > mapping.len() => json!({"oneOf": choices}),
             _ => json!({"oneOf": choices, "discriminator": {"propertyName": tag, "mapping": mapping}}),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::try_join_all;
+use futures::future::join_all;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::mask::{Mask, MaskedValues, Redactor};
@@ -124,11 +124,12 @@ impl OperationsService {
         let (mut items, mut bytes, mut last) = (Vec::new(), 0, None);
         for part in ids.chunks(READS) {
             let reads: Vec<_> = part.iter().map(|id| self.project_match(lookup, id)).collect();
-            for (id, item) in part.iter().zip(try_join_all(reads).await?) {
-                let Some(item) = item else { continue };
+            for (id, item) in part.iter().zip(join_all(reads).await) {
+                let Some(item) = item.transpose() else { continue };
                 if items.len() == lookup.limit || bytes >= PAGE_BYTES_MAX {
                     return Ok(build_page(items, last));
                 }
+                let item = item?;
                 (bytes, last) = (bytes + item.weight(), Some(id));
                 items.push(item);
             }
