@@ -43,6 +43,7 @@ mod reopen;
 mod revision;
 mod scope;
 mod send;
+mod splice;
 mod substance;
 mod sync;
 mod timers;

@@ -173,6 +173,8 @@ pub struct Field {
     pub by_hand: Option<bool>,
     /// True if people find the entity by its value.
     pub search: bool,
+    /// True for a list whose changes are recorded as differences.
+    pub is_large: bool,
     /// The position of the declaration.
     pub place: Place,
 }

@@ -37,7 +37,7 @@ fn list_changed(ahead: Lookahead<'_>, state: &State, records: &[Record]) -> BTre
     let of_step = |id| state.steps.iter().find(|step| step.effect == id).map(|step| step.name.to_string());
     let changes = records.iter().flat_map(|record| &record.changes);
     let changed = changes.filter_map(|change| match change {
-        Change::Assigned { field, .. } | Change::Written { field, .. } => {
+        Change::Assigned { field, .. } | Change::Spliced { field, .. } | Change::Written { field, .. } => {
             Some(root(field).to_owned()).filter(|field| fields.contains(field))
         }
         Change::Settled { effect, .. } => of_step(*effect).filter(|step| steps.contains(step)),

@@ -174,9 +174,9 @@ impl Draft<'_> {
     /// Returns true if this decision changed anything that the subscription reads, or the system's sync status.
     pub(super) fn is_touched(&self, subscription: &Subscription) -> bool {
         self.changes.iter().any(|change| match change {
-            Change::Assigned { field, .. } | Change::Written { field, .. } => {
-                subscription.looks_at.contains(root(field))
-            }
+            Change::Assigned { field, .. }
+            | Change::Spliced { field, .. }
+            | Change::Written { field, .. } => subscription.looks_at.contains(root(field)),
             Change::Entered { .. } => subscription.looks_at.contains("entity"),
             Change::Synced { system, stand, .. } => {
                 *system == subscription.system && !matches!(stand, SyncStatus::Failed { .. })

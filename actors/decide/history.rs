@@ -94,6 +94,9 @@ impl<'n> Narrator<'n> {
                 Change::Assigned { field, value } | Change::Written { field, value, .. } => {
                     self.state.fields.set_path(field, value.clone());
                 }
+                Change::Spliced { field, at, removed, value } => {
+                    self.state.fields.splice(field, *at, *removed, value);
+                }
                 Change::Migrated { fields, .. } => self.state.fields = fields.clone(),
                 Change::Emitted(effect) | Change::Reissued(effect) => {
                     _ = self.effects.insert(effect.id, effect);

@@ -29,7 +29,7 @@ impl Draft<'_> {
                 let (by, revision) = (self.system(), self.revision.clone());
                 self.change(Change::Written { field: field.clone(), value, by, revision, owned: false });
             } else {
-                self.change(Change::Assigned { field: field.clone(), value });
+                self.assign_unowned(field, value);
             }
             return Ok(());
         };

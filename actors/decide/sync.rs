@@ -58,8 +58,8 @@ pub fn is_respelt(process: &Process, state: &State, system: &str, record: &Value
 }
 
 fn recall<'s>(state: &'s State, name: &str) -> Option<&'s Value> {
-    let stored = state.origins.as_ref()?.revisions.get(&*format!("{name}{MEMORY}"))?;
-    Some(&stored.revision)
+    let mut stored = state.origins.as_ref()?.revisions.iter();
+    stored.find(|(source, _)| source.strip_suffix(MEMORY) == Some(name)).map(|(_, known)| &known.revision)
 }
 
 /// The facts about the sync that last for one decision only.

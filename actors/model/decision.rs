@@ -370,6 +370,18 @@ pub enum Change {
         /// The change.
         change: TriageChange,
     },
+    /// A part of a list was replaced. Only fields that are declared `large` get this change, because nodes of release 87e2d009 cannot
+    /// read it.
+    Spliced {
+        /// The field.
+        field: Arc<str>,
+        /// The position of the part, from 0.
+        at: usize,
+        /// The number of items that it had.
+        removed: usize,
+        /// The list of its new items.
+        value: Value,
+    },
 }
 
 /// A call to an operation of a connector, to be sent through the outbox.

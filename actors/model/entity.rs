@@ -183,6 +183,7 @@ pub fn apply(state: &mut State, change: &Change, seq: u64, at: Timestamp) {
             state.fields = Value::Map(Arc::default());
         }
         Change::Assigned { field, value } => state.fields.set_path(field, value.clone()),
+        Change::Spliced { field, at, removed, value } => state.fields.splice(field, *at, *removed, value),
         Change::Entered { state: status } => {
             state.ending = None;
             state.status = status.clone();

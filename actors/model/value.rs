@@ -153,6 +153,16 @@ impl Value {
         }
     }
 
+    /// Replaces `removed` items from position `at` of the list under `key` by `items`. Does nothing if there is no such list.
+    pub fn splice(&mut self, key: &str, at: usize, removed: usize, items: &Self) {
+        if let Self::Map(map) = self
+            && let Some(Self::List(list)) = Arc::make_mut(map).get_mut(key)
+        {
+            let part = at.min(list.len())..at.saturating_add(removed).min(list.len());
+            Arc::make_mut(list).splice(part, items.as_list().unwrap_or_default().iter().cloned());
+        }
+    }
+
     /// Returns the text, if this is text.
     #[inline]
     pub fn as_text(&self) -> Option<&str> {

@@ -72,11 +72,12 @@ pub static FIELD: KeyTable = KeyTable {
     intro: "In `fields`, by name. Short form: `name: text`.",
     keys: &[
         Key::mandatory("type", "`text`, `number`, `bool`, `date`, `money`, `price`, `list`, `map`, `any`, or another [type](roles.md#types)"),
-        Key::optional("owner", "the system of record of this field ([who owns a field](processes.md#field-ownership))"),
+        Key::optional("owner", "its [system of record](processes.md#field-ownership)"),
         Key::optional("conflict", "if another system writes it: `hold` (default), `reject`, `accept`. Without an owner: `latest` of [two edits](records.md#two-edits-of-one-field) wins"),
         Key::optional("prefer", "without an owner: a list of systems; of two edits, that of the earlier one wins"),
-        Key::optional("mask", "`true` shows only its last four characters; `false` shows a field whose name has the words of a masked one ([masking](processes.md#masking))"),
+        Key::optional("mask", "whether only its [last four characters](processes.md#masking) are shown"),
         Key::optional("search", "`true` if people [find the entity](processes.md#search) by its value"),
+        Key::optional("large", "`true` for a [long list](processes.md#long-lists)"),
         Key::optional("by_hand", "whether people [may correct it](access.md#a-second-person)"),
     ],
 };

@@ -459,6 +459,7 @@ fn parse_field(item: &Item<'_>) -> Field {
         mask: None,
         by_hand: None,
         search: false,
+        is_large: false,
         place: place.clone(),
     };
     if item.node().as_map().is_none() {
@@ -474,8 +475,9 @@ fn parse_field(item: &Item<'_>) -> Field {
     let mut choice = |key| fields.optional(key).and_then(|item| item.boolean()).map(|found| found.value);
     let (mask, by_hand) = (choice("mask"), choice("by_hand"));
     let search = fields.boolean("search", false);
+    let is_large = fields.boolean("large", false);
     fields.finish();
-    Field { ownership, merge, mask, by_hand, search, ..plain(kind) }
+    Field { ownership, merge, mask, by_hand, search, is_large, ..plain(kind) }
 }
 
 fn parse_ownership(owner: &str, fields: &mut Fields<'_>) -> Ownership {

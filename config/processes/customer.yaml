@@ -24,11 +24,11 @@ fields:
   payment_terms: {type: text, owner: erp, conflict: reject}
   again: bool                                               # something was told while it was being read
   ids: {type: map, search: true}                            # what each system calls it
-  overdue: list                                             # the invoices that are not paid in time
-  owed: list                                                # its open invoices: {invoice, amount, currency}
-  ordered: list                                             # its orders without an invoice, if it has a credit limit: {order, amount, currency}
+  overdue: {type: list, large: true}                        # the invoices that are not paid in time
+  owed: {type: list, large: true}                           # its open invoices: {invoice, amount, currency}
+  ordered: {type: list, large: true}                        # its orders without an invoice, if it has a credit limit: {order, amount, currency}
   excess: number                                            # by how much the order that asked last exceeds the credit limit
-  held_orders: list                                         # orders that wait until it pays …
+  held_orders: {type: list, large: true}                    # orders that wait until it pays …
   released_orders: list                                     # … and those that were last told to ask again
   cases: list                                               # escalated tickets: {ticket, subject, open, at}; resolved ones for a week
   escalated: bool                                           # one of them is open, so no reminders are sent
@@ -210,8 +210,9 @@ anywhere:
   customer.owes:
     set:
       released_orders: >-
-        default(customer.owed, []).exists(one, one.invoice == data.invoice && one.amount > default(data.open, 0))
-        || (!data.overdue && data.invoice in default(customer.overdue, [])) ? default(customer.held_orders, []) : []
+        size(default(customer.held_orders, [])) > 0
+        && (default(customer.owed, []).exists(one, one.invoice == data.invoice && one.amount > default(data.open, 0))
+        || (!data.overdue && data.invoice in default(customer.overdue, []))) ? customer.held_orders : []
       held_orders: "default(customer.held_orders, []).filter(one, !(one in customer.released_orders))"
       overdue: "default(customer.overdue, []).filter(one, one != data.invoice) + (data.overdue ? [data.invoice] : [])"
       ordered: "default(customer.ordered, []).filter(one, one.order != default(data.order, ''))"

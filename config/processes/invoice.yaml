@@ -29,8 +29,8 @@ fields:
   reminders: number
   remind_at: text              # the next working day on which it is reminded of
   paid: number
-  payments: list               # {payment, amount}
-  offered_by: list             # all payments that have named it, also those that it did not take or has lost
+  payments: {type: list, large: true}     # {payment, amount}
+  offered_by: {type: list, large: true}   # all payments that have named it, also those that it did not take or has lost
   credited: number             # by credit notes: small differences and what was written off, too
   written_off: number          # of which written off
   open: number                 # total - paid - credited; negative: to be paid back

@@ -256,7 +256,8 @@ impl Draft<'_> {
             paths.for_each(|path| earlier.set_path(path, replica.find_agreed(path)));
             list_changed(&self.map_fields(subscription, &earlier, entity).unwrap_or_default(), &input)
         };
-        let changed = map_agreed(&mut differing.keys(), &replica.entity);
+        let is_agreed = differing.is_empty() && replica.entity.is_empty();
+        let changed = if is_agreed { Vec::new() } else { map_agreed(&mut differing.keys(), &replica.entity) };
         let is_hidden = |path: &&SmolStr| {
             changed.is_empty() || map_agreed(&mut std::iter::once(*path), &Paths::new()).is_empty()
         };

@@ -51,6 +51,10 @@ impl<'p> UndoSearch<'p> {
             let (field, value, writer) = match change {
                 Change::Assigned { field, value } => (field, value, &record.envelope.source),
                 Change::Written { field, value, by, .. } => (field, value, by),
+                Change::Spliced { field, at, removed, value } => {
+                    self.fields.splice(field, *at, *removed, value);
+                    continue;
+                }
                 Change::Migrated { fields, .. } => {
                     (self.fields, self.is_whole) = (fields.clone(), true);
                     continue;

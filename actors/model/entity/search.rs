@@ -109,23 +109,34 @@ impl SearchFields {
         found.into_iter().collect()
     }
 
+    fn is_searched(&self, change: &Change) -> bool {
+        match change {
+            Change::Assigned { field, .. }
+            | Change::Spliced { field, .. }
+            | Change::Written { field, .. } => self.0.contains(root(field)),
+            Change::Began { .. } | Change::Migrated { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Returns the index entries of an entity after `record`, if they differ from those of `state`, the state before it.
     pub fn list_changed(&self, state: &State, record: &Record) -> Option<Vec<IndexEntry>> {
-        if self.1.is_some() {
+        if let Some(derived) = &self.1 {
             let (entity, mut after) = (&record.envelope.subject, state.clone());
             record
                 .changes
                 .iter()
                 .for_each(|change| apply(&mut after, change, record.seq, record.envelope.at));
+            if state.has_begun()
+                && !record.changes.iter().any(|change| self.is_searched(change))
+                && derived.derive(entity, state) == derived.derive(entity, &after)
+            {
+                return None;
+            }
             let entries = self.list_all(entity, &after);
             return (entries != self.list_all(entity, state)).then_some(entries);
         }
-        let is_searched = |change: &&Change| match change {
-            Change::Assigned { field, .. } | Change::Written { field, .. } => self.0.contains(root(field)),
-            Change::Began { .. } | Change::Migrated { .. } => true,
-            _ => false,
-        };
-        let mut changes = record.changes.iter().filter(is_searched).peekable();
+        let mut changes = record.changes.iter().filter(|change| self.is_searched(change)).peekable();
         changes.peek()?;
         let mut after = State { fields: state.fields.clone(), version: state.version, ..State::default() };
         changes.for_each(|change| apply(&mut after, change, record.seq, record.envelope.at));
@@ -159,7 +170,8 @@ fn add_text(text: &str, field: &str, found: &mut BTreeSet<IndexEntry>) {
             return;
         }
         let (before, rest) = words.split_at(at);
-        found.insert(IndexEntry { text: [rest, before].concat().join(" "), field: field.to_owned() });
+        let turned: Vec<&str> = rest.iter().chain(before).map(String::as_str).collect();
+        found.insert(IndexEntry { text: turned.join(" "), field: field.to_owned() });
     }
 }
 

@@ -14,11 +14,27 @@ use crate::process::{FieldKind, Process, Transition, Trigger};
 impl ProcessChecker<'_> {
     pub(super) fn check_owners(&mut self) {
         self.check_ids();
+        self.check_large();
         if !self.process.has_owners {
             return;
         }
         self.check_results();
         self.check_timers();
+    }
+
+    /// Reports `large` on a field whose values are always recorded whole.
+    fn check_large(&mut self) {
+        for (name, field) in &self.process.fields {
+            if field.is_large && (field.kind != FieldKind::List || field.ownership.is_some()) {
+                let message = "only a list without an `owner` can be `large`";
+                self.error(
+                    &field.place,
+                    format!("fields.{name}.large"),
+                    message.to_owned(),
+                    "delete `large: true`",
+                );
+            }
+        }
     }
 
     /// Checks that master data has a field for its ids in other systems, and no effect with a name reserved for subscribers.

@@ -32,6 +32,7 @@ pub(crate) fn find_in_record(mask: &Mask, record: &Record, found: &mut MaskedVal
     for change in &record.changes {
         match change {
             Change::Assigned { field, value }
+            | Change::Spliced { field, value, .. }
             | Change::Written { field, value, .. }
             | Change::Disputed { field, value, .. } => {
                 mask.collect_masked(&Value::map([(&**field, value.clone())]), found);
@@ -193,6 +194,7 @@ fn hide_body(hide: &Redactor<'_>, body: &mut Body) {
 fn hide_change(hide: &Redactor<'_>, change: &mut Change) {
     match change {
         Change::Assigned { field, value }
+        | Change::Spliced { field, value, .. }
         | Change::Written { field, value, .. }
         | Change::Disputed { field, value, .. } => *value = hide.redact_value_at(field, value),
         Change::Emitted(effect) | Change::Reissued(effect) | Change::Parked { effect, .. } => {
@@ -285,6 +287,7 @@ mod tests {
         let by = |name: &str| name.into();
         let changes = [
             Change::Assigned { field: field.into(), value: value() },
+            Change::Spliced { field: field.into(), at: 0, removed: 0, value: Value::list([value()]) },
             Change::Written {
                 field: field.into(),
                 value: value(),

@@ -550,6 +550,10 @@ fn describe_change(change: &Change, names: &EffectNames) -> String {
     match change {
         Change::Began { version } => format!("began on version {version}"),
         Change::Assigned { field, value } => format!("{field} = {}", preview(value)),
+        Change::Spliced { field, removed: 0, value, .. } => format!("{field} += {}", preview(value)),
+        Change::Spliced { field, at, removed, value } => {
+            format!("{field}[{at}..{}] = {}", at + removed, preview(value))
+        }
         Change::Entered { state } => format!("entered {state}"),
         Change::Emitted(effect) => {
             format!("effect {} {}: {}.{}", effect.id, effect.name, effect.connector, effect.operation)

@@ -141,7 +141,9 @@ impl<F: FnMut(DataPart<'_>)> PartWalker<F> {
 
     fn walk_change(&mut self, change: &mut Change) {
         match change {
-            Change::Assigned { field, value } | Change::Disputed { field, value, .. } => {
+            Change::Assigned { field, value }
+            | Change::Spliced { field, value, .. }
+            | Change::Disputed { field, value, .. } => {
                 self.walk_field(field, value);
             }
             Change::Written { field, value, revision, .. } => {

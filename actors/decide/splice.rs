@@ -1,0 +1,148 @@
+//! Records a new value of a `large` list as its differences from the old one.
+
+use std::sync::Arc;
+
+use syncline_model::decision::Change;
+use syncline_model::value::Value;
+
+use super::Draft;
+
+/// A shorter list is recorded whole, which is easier to read in a timeline.
+const LENGTH_MIN: usize = 16;
+
+/// Maximum number of items in one difference after which the lists are still seen to agree again. Keeps the comparison linear.
+const LOOK_AHEAD: usize = 8;
+
+impl Draft<'_> {
+    /// Assigns a field that no system owns.
+    pub(super) fn assign_unowned(&mut self, field: &Arc<str>, value: Value) {
+        let process = self.process;
+        if let Some(new) = value.as_list().filter(|items| items.len() >= LENGTH_MIN)
+            && process.fields.get(&**field).is_some_and(|declared| declared.is_large)
+            && !process.subscribers.iter().any(|known| known.is_sent(field))
+            && let Some(old) = self.state.field(field).and_then(Value::as_list)
+        {
+            for change in list_splices(field, old, new) {
+                self.change(change);
+            }
+        } else {
+            self.change(Change::Assigned { field: field.clone(), value });
+        }
+    }
+}
+
+/// Returns the changes that turn `old` into `new`, in order.
+fn list_splices(field: &Arc<str>, old: &[Value], new: &[Value]) -> Vec<Change> {
+    let tail = old.iter().rev().zip(new.iter().rev()).take_while(|(a, b)| is_identical(a, b)).count();
+    let (mut old, new) = (&old[..old.len() - tail], &new[..new.len() - tail]);
+    let (mut at, mut splices) = (0, Vec::new());
+    loop {
+        let kept = old.iter().zip(&new[at..]).take_while(|(a, b)| is_identical(a, b)).count();
+        (old, at) = (&old[kept..], at + kept);
+        if old.is_empty() && at == new.len() {
+            return splices;
+        }
+        let (removed, added) = find_agreement(old, &new[at..]).unwrap_or((old.len(), new.len() - at));
+        let value = Value::from(new[at..at + added].to_vec());
+        splices.push(Change::Spliced { field: field.clone(), at, removed, value });
+        (old, at) = (&old[removed..], at + added);
+    }
+}
+
+/// Returns the nearest positions at which both lists have the same item.
+fn find_agreement(old: &[Value], new: &[Value]) -> Option<(usize, usize)> {
+    let mut pairs = (1..=LOOK_AHEAD).flat_map(|both| (0..=both).map(move |added| (both - added, added)));
+    pairs.find(|(removed, added)| {
+        old.get(*removed).zip(new.get(*added)).is_some_and(|(a, b)| is_identical(a, b))
+    })
+}
+
+/// Returns true if two values are also written alike: `1.0` equals `1.00`, but must not stand in for it.
+fn is_identical(one: &Value, other: &Value) -> bool {
+    match (one, other) {
+        (Value::Map(a), Value::Map(b)) => {
+            Arc::ptr_eq(a, b)
+                || (a.len() == b.len()
+                    && a.iter().zip(b.iter()).all(|(a, b)| a.0 == b.0 && is_identical(a.1, b.1)))
+        }
+        (Value::List(a), Value::List(b)) => {
+            a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| is_identical(a, b))
+        }
+        (Value::Decimal(a), Value::Decimal(b)) => a.serialize() == b.serialize(),
+        (Value::Digits(a), Value::Digits(b)) => a == b,
+        (Value::Decimal(_), _) | (_, Value::Decimal(_)) => false,
+        _ => one == other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use syncline_model::entity::{State, apply};
+    use syncline_model::time::Timestamp;
+
+    use super::*;
+    use crate::testing::{json, problems};
+
+    fn build_numbers(numbers: impl IntoIterator<Item = i64>) -> Vec<Value> {
+        numbers.into_iter().map(Value::Int).collect()
+    }
+
+    #[test]
+    fn one_changed_item_is_all_that_is_recorded() {
+        let field = Arc::<str>::from("owed");
+        let splice =
+            |at, removed, items| Change::Spliced { field: field.clone(), at, removed, value: json(items) };
+        for (new, expected) in [
+            (build_numbers(0..1000), vec![]),
+            (build_numbers(0..1001), vec![splice(1000, 0, "[1000]")]),
+            (build_numbers(100..1000), vec![splice(0, 100, "[]")]),
+            (build_numbers((0..7).chain([-1]).chain(8..1000)), vec![splice(7, 1, "[-1]")]),
+            (
+                build_numbers((0..7).chain(8..1000).chain([7])),
+                vec![splice(7, 1, "[]"), splice(999, 0, "[7]")],
+            ),
+        ] {
+            assert_eq!(list_splices(&field, &build_numbers(0..1000), &new), expected);
+        }
+    }
+
+    #[test]
+    fn only_a_list_without_an_owner_can_be_large() {
+        for field in ["type: map", "type: list, owner: erp"] {
+            let found = problems(&format!(
+                "{{process: p, version: 1, owner: {{team: t}}, initial: a, fields: {{owed: {{{field}, large: true}}}}, \
+                 messages: {{p.seen: {{is: event, starts: true}}}}, effects: {{}}, states: {{a: {{end: completed}}}}}}"
+            ));
+            assert!(found.contains("fields.owed.large: only a list"), "{found}");
+        }
+    }
+
+    fn generate_list() -> impl Strategy<Value = Vec<Value>> {
+        let items = vec![
+            "1",
+            "1.0",
+            "1.00",
+            "2",
+            "null",
+            r#""1""#,
+            "[1]",
+            "[1.0]",
+            r#"{"a":1}"#,
+            r#"{"a":1.0}"#,
+            r#"{"b":1}"#,
+        ];
+        prop::collection::vec(prop::sample::select(items).prop_map(json), 0..30)
+    }
+
+    proptest! {
+        #[test]
+        fn the_differences_give_the_new_list_digit_for_digit(old in generate_list(), new in generate_list()) {
+            let mut state = State { fields: Value::map([("owed", Value::from(old.clone()))]), ..State::default() };
+            for change in list_splices(&"owed".into(), &old, &new) {
+                apply(&mut state, &change, 1, Timestamp(0));
+            }
+            prop_assert_eq!(state.fields.to_json(), Value::map([("owed", Value::from(new))]).to_json());
+        }
+    }
+}
