@@ -23,7 +23,7 @@ mod budget;
 mod events;
 mod reads;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use syncline_connector::contract::ConnectorDef;
@@ -141,6 +141,8 @@ pub(super) struct Scheduler {
     known: BTreeMap<EffectKey, EffectStage>,
     ready: ReadyQueues,
     parked: BTreeMap<EntityId, Vec<PendingEffect>>,
+    /// Ready letters that the store has shown to be the first for their receiver.
+    first_letters: BTreeSet<EffectKey>,
     /// Number of calls under way.
     running: usize,
     /// Number of calls under way that are not urgent.
@@ -181,6 +183,7 @@ impl Scheduler {
             known: BTreeMap::new(),
             ready: ReadyQueues::default(),
             parked: BTreeMap::new(),
+            first_letters: BTreeSet::new(),
             running: 0,
             patient: 0,
             reads_waiting: 0,
@@ -199,6 +202,7 @@ impl Scheduler {
     /// Begins a round of actions, after events or when the time of [`Self::wake_at`] has come.
     pub(super) fn begin_round(&mut self, now: &SchedulerContext<'_>) {
         if self.refill.begin_round(now.at) {
+            self.first_letters.clear();
             self.unpark_all(now);
         }
         if self.has_batches {
@@ -266,6 +270,7 @@ impl Scheduler {
 
     /// Returns the next action for an effect whose turn has come; `None` if it is forgotten, parked, or added to a batch.
     fn try_start(&mut self, work: PendingEffect, now: &SchedulerContext<'_>) -> Option<WorkerAction> {
+        let is_first = !self.first_letters.is_empty() && self.first_letters.remove(&work.key());
         if !may_start(&work, now) {
             self.forget(&work.key(), work.epoch, now);
             return None;
@@ -281,7 +286,9 @@ impl Scheduler {
                 self.park(work);
                 None
             }
-            EffectStep::Call(kind) if self.contract.ordered || is_event(work.row.effect.id) => {
+            EffectStep::Call(kind)
+                if (self.contract.ordered && !is_first) || is_event(work.row.effect.id) =>
+            {
                 Some(WorkerAction::Read(StoreRead::Earlier(work, kind)))
             }
             EffectStep::Call(kind) => self.start(work, kind, now),
@@ -410,6 +417,13 @@ impl Scheduler {
 
     /// Takes an effect into memory. One that needs no call ends at once, even while no calls may start.
     fn admit(&mut self, mut work: PendingEffect, now: &SchedulerContext<'_>) {
+        if !self.first_letters.is_empty() {
+            // A letter that is issued again may have to go before the later ones of its sender.
+            let later = self.first_letters.range(work.key()..).take_while(|key| key.0 == work.row.entity);
+            for key in later.cloned().collect::<Vec<_>>() {
+                self.first_letters.remove(&key);
+            }
+        }
         begin_watching(&self.contract, &mut work, now.at);
         work.apply_rollbacks(&self.contract, now.shards, now.at);
         let probes = self.contract.must_probe_first(&work);

@@ -2,6 +2,7 @@
 
 use syncline_journal::share::Share;
 use syncline_journal::stream::is_event;
+use syncline_model::builtin::letter::ENTITY;
 use syncline_model::class::Latency;
 use syncline_model::id::Epoch;
 use syncline_model::outbox::OutboxRow;
@@ -11,6 +12,9 @@ use super::{DuePage, EffectStage, NoAnswer, Scheduler, SchedulerContext};
 use crate::daily::DayNotes;
 use crate::ready::QUEUE_MAX;
 use crate::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult, Throttle, must_precede};
+
+/// The number of waiting effects of one sender from which one read serves all its letters.
+const MANY_LETTERS: usize = 8;
 
 impl Scheduler {
     /// Takes an effect that was stored just now.
@@ -124,6 +128,9 @@ impl Scheduler {
             self.forget(&work.key(), work.epoch, now);
             return self.unpark(&work.row.entity, now);
         }
+        if *self.contract.name == *ENTITY && earlier.len() >= MANY_LETTERS {
+            self.note_first_letters(&earlier, &work);
+        }
         earlier.retain(|row| must_precede(row, &work.row));
         let Some(first) = earlier.first().cloned() else {
             let call = self.start(work, kind, now);
@@ -136,6 +143,19 @@ impl Scheduler {
             self.admit(first, now);
         }
         self.park(work);
+    }
+
+    /// Spares the other letters of `work`'s sender their reads, each of which would return all `rows` again.
+    fn note_first_letters(&mut self, rows: &[OutboxRow], work: &PendingEffect) {
+        for row in rows.iter().filter(|row| row.effect.id != work.row.effect.id) {
+            let key = (row.entity.clone(), row.effect.id);
+            if self.known.get(&key) == Some(&EffectStage::Ready)
+                && !self.first_letters.contains(&key)
+                && !rows.iter().any(|earlier| must_precede(earlier, row))
+            {
+                self.first_letters.insert(key);
+            }
+        }
     }
 
     /// Takes the result of a call.

@@ -6,13 +6,15 @@ mod random;
 use std::time::Duration;
 
 use syncline_journal::share::Share;
+use syncline_model::builtin::letter::ENTITY;
 use syncline_model::class::Latency;
 use syncline_model::envelope::OutcomeClass;
 use syncline_model::id::Epoch;
+use syncline_model::value::Value;
 
 use super::super::limits::{BreakerRule, Rate};
 use super::super::status::BreakerState;
-use super::super::work::{CallKind, StepResult, Throttle};
+use super::super::work::{CallKind, PendingEffect, StepResult, Throttle};
 use super::KNOWN_MAX;
 use bench::{Bench, event_key, key};
 
@@ -39,6 +41,25 @@ fn a_backlog_of_one_entity_costs_one_read_for_each_call() {
         bench.succeed(key);
     }
     assert_eq!((bench.order_checks, bench.store.len()), (49, 0));
+}
+
+#[test]
+fn letters_to_many_entities_share_a_read_and_those_to_one_keep_their_order() {
+    let mut bench = Bench::new(|contract| {
+        (contract.name, contract.concurrency, contract.rate) = (ENTITY.into(), 100, None);
+    });
+    for n in 1..=50 {
+        let mut row = bench.store(&key("A", n), "put", Latency::Realtime);
+        row.effect.connector = ENTITY.into();
+        row.effect.input = Value::map([("to", Value::from(format!("order/{}", n % 49)))]);
+        bench.store.insert(key("A", n), row.clone());
+        bench.scheduler.on_hint(PendingEffect::new(row, Epoch(1)), &bench.around.now());
+    }
+    bench.perform_round();
+    assert_eq!((bench.calls.len(), bench.order_checks), (49, 2));
+    assert!(!bench.calls.contains_key(&key("A", 50)));
+    bench.succeed(&key("A", 1));
+    assert!(bench.calls.contains_key(&key("A", 50)));
 }
 
 #[test]
