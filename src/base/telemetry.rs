@@ -7,6 +7,7 @@
 mod archive;
 mod catalog;
 mod count;
+mod disk;
 pub mod exemplars;
 mod gauges;
 pub mod log;
@@ -29,5 +30,6 @@ pub use count::{
     count_wrong_token, record_answer_time, record_effect_attempt, record_effect_end, record_http_request,
     record_journal_call, record_process_end, record_step_duration, register_access,
 };
+pub use disk::record_flush;
 pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, SloGauges};
 pub use recorder::Metrics;

@@ -277,6 +277,26 @@ impl Redb {
         self.finish_read(read.map_err(|_dropped| store_closed_error())?)
     }
 
+    /// Reads the rows of one entity, on the caller's thread while such reads are fast.
+    async fn read_briefly<T: Send + 'static>(
+        &self,
+        work: impl Fn(&StoreView<'_>) -> Result<T, TransactionFailure> + Send + 'static,
+    ) -> Result<T, Error> {
+        let loads = self.loads.clone();
+        let load = move |view: &StoreView<'_>| {
+            let began = Instant::now();
+            let loaded = work(view);
+            loads.note(began.elapsed());
+            loaded
+        };
+        tokio::task::coop::consume_budget().await;
+        let workers = tokio::runtime::Handle::current().metrics().num_workers();
+        match self.loads.try_run(workers, || self.shared.read(&load)) {
+            Some(outcome) => self.finish_read(outcome),
+            None => self.read(load).await,
+        }
+    }
+
     async fn compact_from(
         &self,
         mut cursor: apply::CompactionCursor,
@@ -355,18 +375,8 @@ impl EntityStore for Redb {
     }
 
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {
-        let (entity, loads, is_damaged) = (entity.clone(), self.loads.clone(), self.shared.is_damaged());
-        let load = move |view: &StoreView<'_>| {
-            let began = Instant::now();
-            let loaded = read::load(view, &entity, is_damaged);
-            loads.note(began.elapsed());
-            loaded
-        };
-        let workers = tokio::runtime::Handle::current().metrics().num_workers();
-        match self.loads.try_run(workers, || self.shared.read(&load)) {
-            Some(outcome) => self.finish_read(outcome),
-            None => self.read(load).await,
-        }
+        let (entity, is_damaged) = (entity.clone(), self.shared.is_damaged());
+        self.read_briefly(move |view| read::load(view, &entity, is_damaged)).await
     }
 
     async fn records(&self, entity: &EntityId, from: u64, limit: usize) -> Result<Vec<Bytes>, Error> {
@@ -419,7 +429,7 @@ impl OutboxStore for Redb {
 
     async fn outbox_of(&self, entity: &EntityId) -> Result<Vec<OutboxRow>, Error> {
         let entity = entity.clone();
-        self.read(move |read| read::outbox_of(read, &entity)).await
+        self.read_briefly(move |read| read::outbox_of(read, &entity)).await
     }
 
     async fn save_progress(

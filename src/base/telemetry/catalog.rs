@@ -220,6 +220,12 @@ pub(super) const JOURNAL_DURATION: Metric = Metric::histogram(
     &["call", "outcome"],
     "Duration of a call to the store, by operation and outcome: ok, fenced (another node holds the shard; nothing was written), failed",
 );
+pub(super) const DISK_STALLED: Metric = Metric::histogram(
+    "syncline_disk_stall_seconds",
+    CALL_BUCKETS,
+    &[],
+    "Flushes of the embedded store's log that took 100 ms or more. Every message waits meanwhile",
+);
 pub(super) const FENCED: Metric = Metric::counter(
     "syncline_fenced_total",
     &[],
@@ -368,6 +374,7 @@ pub(super) const METRICS: &[Metric] = &[
     BREAKER,
     DAILY_CALLS,
     JOURNAL_DURATION,
+    DISK_STALLED,
     FENCED,
     SHARDS,
     LEASE_AGE,

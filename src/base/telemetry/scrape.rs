@@ -9,8 +9,9 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::catalog::{
-    BREAKER, CALLS, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS, JOURNAL_DURATION, LATE,
-    MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
+    BREAKER, CALLS, DISK_STALLED, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS,
+    JOURNAL_DURATION, LATE, MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL,
+    SHARDS,
 };
 use super::metric::Metric;
 
@@ -40,6 +41,8 @@ pub struct TopView {
     pub appends: TimingSummary,
     /// Appends that failed or were fenced.
     pub appends_failed_per_second: f64,
+    /// The time that slow flushes of the embedded store took.
+    pub disk_stalled_seconds: f64,
     /// Messages that were refused or cut off because the node was full.
     pub refused_per_second: f64,
     /// Size of the messages in progress.
@@ -253,6 +256,7 @@ impl TopView {
             messages: change.summarize_timing(&MESSAGE_DURATION, &[], seconds),
             appends: change.summarize_timing(&JOURNAL_DURATION, &append, seconds),
             appends_failed_per_second: sum_except(&appends, &["ok"]) / seconds,
+            disk_stalled_seconds: change.sum(&format!("{}_sum", DISK_STALLED.name), &[]).unwrap_or_default(),
             refused_per_second: (count_full("messages") + count_full("arriving")) / seconds,
             in_flight_bytes: change.read_gauge(&IN_FLIGHT_BYTES, &[]),
             in_memory: change.read_gauge(&RESIDENTS, &[]),

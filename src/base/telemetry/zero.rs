@@ -71,6 +71,7 @@ const STATUSES: [&str; 4] = ["200", "202", "500", "503"];
 /// Registers the counters and histograms of everything that `labels` names, at zero.
 pub fn register_counters(labels: &Labels) {
     FENCED.add(&[], 0);
+    super::catalog::DISK_STALLED.register_histogram(&[]);
     super::catalog::ARCHIVE_FAILURES.register(&[], &["read", "write"]);
     REPLAYS.register(&[], &["manual", "bulk", "auto"]);
     FORWARDED.register(&[], &["answered", "elsewhere", "refused"]);

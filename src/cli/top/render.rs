@@ -44,7 +44,9 @@ fn render_summary(view: &TopView, columns: usize) -> Vec<String> {
         format!("{} refused/s", render_rate(view.refused_per_second)),
     ];
     let mut lines = vec![format!("Last {:.1} s{restart}", view.interval_seconds)];
-    for fact in facts {
+    let stalled = view.disk_stalled_seconds;
+    for fact in facts.into_iter().chain((stalled > 0.0).then(|| format!("slow disk: waited {stalled:.1} s")))
+    {
         match lines.last_mut() {
             Some(line) if line.len() + " | ".len() + fact.len() <= columns => {
                 line.push_str(" | ");

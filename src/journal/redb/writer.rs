@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use syncline_base::telemetry::record_flush;
 use syncline_base::telemetry::sample::sampled;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -231,7 +232,9 @@ impl Writer {
             self.switch_region()?;
         }
         let log = self.log.as_mut().expect("switching regions keeps it");
+        let began = Instant::now();
         let last = log.write()?;
+        record_flush(began.elapsed());
         let (used, size) = log.measure_region();
         self.fill.set(used, size);
         self.shared.publish(group, last)
