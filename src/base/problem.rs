@@ -48,12 +48,17 @@ pub struct HttpProblem {
     closes: bool,
     /// True if the request had an unknown access token.
     wrong_token: bool,
+    is_shed: bool,
     more: Map<String, Value>,
 }
 
 /// Marks the answer to an unknown token, which may be a guess. The listener delays and counts these answers.
 #[derive(Debug, Clone, Copy)]
 pub struct WrongToken;
+
+/// Marks the refusal of a request for which the node has no room. The listener slows down senders that try again too early.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ShedRequest;
 
 impl HttpProblem {
     /// Creates a problem. `kind` is the anchor in the documentation and never changes, `title` is a short summary of it, and `detail`
@@ -73,6 +78,7 @@ impl HttpProblem {
             challenge: None,
             closes: false,
             wrong_token: false,
+            is_shed: false,
             more: Map::new(),
         }
     }
@@ -106,6 +112,11 @@ impl HttpProblem {
     /// The node is full or too slow; the client should retry after `seconds`.
     pub fn busy(status: StatusCode, seconds: u64, detail: impl Into<String>) -> Self {
         Self::new(status, "busy", "Too busy", detail).retry_after(seconds)
+    }
+
+    /// The node is full, and the sender has used up its share (429).
+    pub fn shed(seconds: u64, detail: impl Into<String>) -> Self {
+        Self { is_shed: true, ..Self::busy(StatusCode::TOO_MANY_REQUESTS, seconds, detail) }
     }
 
     /// Another node is responsible; the client should retry after `seconds` on a new connection (503).
@@ -189,6 +200,9 @@ impl IntoResponse for HttpProblem {
         let mut response = (self.status, body.to_string()).into_response();
         if self.wrong_token {
             response.extensions_mut().insert(WrongToken);
+        }
+        if self.is_shed {
+            response.extensions_mut().insert(ShedRequest);
         }
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));

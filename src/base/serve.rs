@@ -5,6 +5,7 @@
 //! connections. At shutdown no new connections are accepted, and requests in progress are answered.
 
 mod connection;
+mod floods;
 mod guesses;
 pub mod places;
 mod request;
@@ -18,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
 
@@ -161,6 +163,7 @@ impl HttpListener {
         mut ending: watch::Receiver<ShutdownPhase>,
         drain_for: Duration,
     ) -> bool {
+        let limits = HttpLimits { connections_max: reserve_files(limits.connections_max), ..limits };
         let places = ConnectionSlots::new("connections", limits.connections_max);
         let (stage, watched) = watch::channel(ListenerPhase::Open);
         let connections = Connections::new(router, limits, self.tls);
@@ -187,6 +190,24 @@ impl HttpListener {
         stage.send_replace(ListenerPhase::Over);
         all_ended
     }
+}
+
+/// Raises the limit of open files, which is often 1,024, for `wanted` connections. Returns the number of connections that it allows.
+fn reserve_files(wanted: usize) -> usize {
+    let Rlimit { current: Some(mut files), maximum } = getrlimit(Resource::Nofile) else { return wanted };
+    let raised = (wanted as u64).saturating_mul(2).min(maximum.unwrap_or(u64::MAX));
+    if raised > files && setrlimit(Resource::Nofile, Rlimit { current: Some(raised), maximum }).is_ok() {
+        files = raised;
+    }
+    // The rest is for the store and for calls.
+    let allowed = usize::try_from(files - (files / 4).min(1_024)).unwrap_or(usize::MAX);
+    if allowed < wanted {
+        tracing::warn!(
+            allowed,
+            "fewer connections than http.connections_max are possible; raise `ulimit -Hn`"
+        );
+    }
+    wanted.min(allowed)
 }
 
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {

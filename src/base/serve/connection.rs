@@ -19,15 +19,18 @@ use hyper::body::{Body as _, Incoming};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tower::ServiceExt as _;
 
+use super::floods::FloodBrake;
 use super::places::{Activity, ConnectionSlots};
 use super::tls::HttpCertificate;
 use super::{HttpLimits, request};
+use crate::problem::ShedRequest;
 use crate::telemetry::sample::sampled;
 
 /// A used connection is closed after this time without a request. (HTTP/1.1 connections close after the header timeout.)
@@ -66,6 +69,7 @@ struct SharedConnection {
     http: Builder<TokioExecutor>,
     tls: Option<Arc<HttpCertificate>>,
     header_timeout: Duration,
+    brake: Arc<FloodBrake>,
 }
 
 impl Connections {
@@ -84,7 +88,8 @@ impl Connections {
             .max_concurrent_streams(STREAMS_MAX)
             .max_header_list_size(HEADERS_MAX);
         let router = request::add_limits(router, limits.request_timeout);
-        Self(Arc::new(SharedConnection { router, http, tls, header_timeout: limits.header_timeout }))
+        let brake = Arc::new(FloodBrake::new(limits.connections_max));
+        Self(Arc::new(SharedConnection { router, http, tls, brake, header_timeout: limits.header_timeout }))
     }
 
     /// Serves one connection, which keeps its `place` until it ends.
@@ -96,7 +101,7 @@ impl Connections {
         places: &Arc<ConnectionSlots>,
         place: OwnedSemaphorePermit,
     ) {
-        let (shared, requests) = (self.0.clone(), Arc::new(RequestTracker::default()));
+        let (shared, requests) = (self.0.clone(), Arc::new(RequestTracker::new(self.0.brake.clone())));
         let activity = requests.clone();
         places.spawn(
             place,
@@ -195,10 +200,12 @@ struct RequestTracker {
     accepted: Instant,
     /// Milliseconds from `accepted` to the last activity.
     quiet: AtomicU64,
+    brake: Arc<FloodBrake>,
+    refused_at: Mutex<Option<Instant>>,
 }
 
-impl Default for RequestTracker {
-    fn default() -> Self {
+impl RequestTracker {
+    fn new(brake: Arc<FloodBrake>) -> Self {
         Self {
             open: AtomicUsize::new(0),
             arriving: AtomicUsize::new(0),
@@ -206,11 +213,11 @@ impl Default for RequestTracker {
             is_http2: AtomicBool::new(false),
             accepted: Instant::now(),
             quiet: AtomicU64::new(0),
+            brake,
+            refused_at: Mutex::default(),
         }
     }
-}
 
-impl RequestTracker {
     fn touch(&self) {
         let since = u64::try_from(self.accepted.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.quiet.store(since, Ordering::Relaxed);
@@ -314,6 +321,9 @@ async fn answer(
     request.extensions_mut().insert(ConnectInfo(peer));
     set_host_header(&mut request);
     let mut answered = router.oneshot(request).await;
+    if answered.as_ref().is_ok_and(|response| response.extensions().get::<ShedRequest>().is_some()) {
+        Box::pin(open.0.brake.hold(&open.0.refused_at)).await;
+    }
     if let Ok(response) = &mut answered
         && !is_http2
         && *stage.borrow() != ListenerPhase::Open

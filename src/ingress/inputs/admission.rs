@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::StatusCode;
 use parking_lot::Mutex;
 use syncline_base::problem::HttpProblem;
 use syncline_base::{clock, telemetry};
@@ -72,7 +71,7 @@ impl AdmissionControl {
         telemetry::count_limit_reached("messages");
         let seconds = 1 + clock::seed() % RETRY_SPREAD_SECONDS;
         let detail = "the node is full, and this sender has used up its share of `limits.in_flight_requests`";
-        Err(HttpProblem::busy(StatusCode::TOO_MANY_REQUESTS, seconds, detail))
+        Err(HttpProblem::shed(seconds, detail))
     }
 }
 
