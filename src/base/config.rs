@@ -410,6 +410,8 @@ pub struct LimitSettings {
     pub in_flight_per_entity: NonZeroUsize,
     /// Maximum number of entities in memory.
     pub residents_max: NonZeroUsize,
+    /// Memory for the data of inactive entities, beyond what a small entity takes.
+    pub resident_bytes: ByteSize,
     /// Maximum number of timers and effect outcomes in progress.
     pub inside_in_flight: NonZeroUsize,
 }

@@ -12,6 +12,7 @@ use syncline_base::clock::{Moment, SharedClock};
 use syncline_base::deliver::DeliverError;
 use syncline_base::telemetry::trace::{self, SpanRole};
 use syncline_journal::{self as journal, EntityStore};
+use syncline_model::entity::State;
 use syncline_model::entity::search::SearchFields;
 use syncline_model::id::{EntityId, SHARDS, ShardId};
 use syncline_model::placement::lease;
@@ -31,6 +32,9 @@ const ROOM_PATIENCE: Duration = Duration::from_millis(100);
 /// Maximum number of shards that one request for room visits.
 pub(super) const ASKED_MAX: u16 = 16;
 
+/// The part of each state that [`HostConfig::resident_max`] allows for.
+const SMALL_STATE_BYTES: usize = 2_048;
+
 /// State shared by all actors of a host.
 #[derive(Debug)]
 pub(super) struct Core {
@@ -47,6 +51,8 @@ pub(super) struct Core {
     wanting: Arc<AtomicUsize>,
     /// Number of entities leaving memory.
     leaving: Arc<AtomicUsize>,
+    /// The bytes that count against [`HostConfig::resident_bytes_max`].
+    resting_bytes: Arc<AtomicUsize>,
     /// Number of entities in memory, by shard.
     hot: Vec<AtomicUsize>,
     pub(super) stopping: AtomicBool,
@@ -75,6 +81,7 @@ impl Core {
             room: Arc::new(Semaphore::new(config.resident_max)),
             wanting: Arc::default(),
             leaving: Arc::default(),
+            resting_bytes: Arc::default(),
             hot: (0..SHARDS).map(|_| AtomicUsize::new(0)).collect(),
             stopping: AtomicBool::new(false),
             routes: (0..SHARDS).map(|_| RwLock::new(None)).collect(),
@@ -198,6 +205,17 @@ impl Core {
     /// Counts an entity as leaving memory until the returned guard is dropped.
     pub(super) fn count_leaving(&self) -> CountGuard {
         CountGuard::new(&self.leaving)
+    }
+
+    /// Counts the memory of a state at rest until the returned guard is dropped.
+    pub(super) fn count_resting(&self, state: &State) -> CountGuard {
+        // The nodes of small maps are about half empty.
+        CountGuard::add(&self.resting_bytes, (2 * state.weight()).saturating_sub(SMALL_STATE_BYTES))
+    }
+
+    /// Returns true if the entities at rest take too much memory.
+    pub(super) fn is_short_of_memory(&self) -> bool {
+        self.resting_bytes.load(Ordering::Acquire) > self.config.resident_bytes_max
     }
 
     pub(super) fn set_in_memory(&self, shard: ShardId, hot: usize) {

@@ -84,6 +84,8 @@ pub(super) struct ChildActor {
 pub(super) struct EntityAtRest {
     pub(super) resident: LoadedEntity,
     pub(super) room: OwnedSemaphorePermit,
+    /// Counts its bytes against [`HostConfig::resident_bytes_max`].
+    pub(super) _counted: CountGuard,
 }
 
 /// An entity's state and its place in the chain of its records.
@@ -96,22 +98,28 @@ pub(super) struct LoadedEntity {
     pub(super) epoch: Epoch,
     /// The last record in the stored snapshot.
     pub(super) saved: u64,
+    /// The size of the stored snapshot.
+    pub(super) saved_bytes: usize,
 }
 
 /// Increments a counter until it is dropped.
 #[derive(Debug)]
-pub(super) struct CountGuard(Arc<AtomicUsize>);
+pub(super) struct CountGuard(Arc<AtomicUsize>, usize);
 
 impl CountGuard {
     pub(super) fn new(count: &Arc<AtomicUsize>) -> Self {
-        count.fetch_add(1, Ordering::AcqRel);
-        Self(count.clone())
+        Self::add(count, 1)
+    }
+
+    pub(super) fn add(count: &Arc<AtomicUsize>, amount: usize) -> Self {
+        count.fetch_add(amount, Ordering::AcqRel);
+        Self(count.clone(), amount)
     }
 }
 
 impl Drop for CountGuard {
     fn drop(&mut self) {
-        self.0.fetch_sub(1, Ordering::AcqRel);
+        self.0.fetch_sub(self.1, Ordering::AcqRel);
     }
 }
 

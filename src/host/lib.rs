@@ -73,6 +73,8 @@ pub struct HostConfig {
     pub node: NodeId,
     /// Maximum number of entities in memory; above it the least recently used one is evicted.
     pub resident_max: usize,
+    /// Approximate memory for the states of entities at rest, beyond what a small entity takes. Above it, the longest unused are evicted.
+    pub resident_bytes_max: usize,
     /// Time after which an unused entity leaves memory.
     pub idle: Duration,
     /// Time after which an unused entity gives up its actor, which takes about 7 KB.
@@ -117,6 +119,7 @@ impl HostConfig {
         Self {
             node,
             resident_max: 50_000,
+            resident_bytes_max: 48 << 20,
             idle: Duration::from_mins(1),
             rest_after: Duration::from_secs(3),
             entity_in_flight_max: 64,
@@ -355,6 +358,11 @@ impl Host {
     /// Returns the process definitions, including the built-in ones.
     pub fn catalog(&self) -> &Catalog {
         &self.core.catalog
+    }
+
+    /// Returns the streams of each process.
+    pub fn streams(&self) -> &stream::Streams {
+        &self.core.config.streams
     }
 
     /// Shuts down in order: refuses new messages, answers those in flight, saves snapshots and releases the shards. Returns true if all

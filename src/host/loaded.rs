@@ -19,7 +19,7 @@ use syncline_model::decision::{Answer, BusinessKey, Change, Decision, Rejection,
 use syncline_model::entity::State;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::envelope::{Body, Envelope};
-use syncline_model::id::{EffectId, EntityId, Epoch};
+use syncline_model::id::{EffectId, EntityId, Epoch, LETTER_PREFIX};
 use syncline_model::outbox::RowChanges;
 use syncline_model::record::{Hash, Record};
 use syncline_model::time::Timestamp;
@@ -35,6 +35,12 @@ use super::stream::list_events;
 
 /// Longest business key that is indexed, in bytes. People type these keys.
 const TERM_BYTES_MAX: usize = 256;
+
+/// A large state waits for one record for each this many bytes, so that its snapshots write no more than its records do.
+const SNAPSHOT_BYTES_PER_RECORD: u64 = 512;
+
+/// It waits at most this many times as long as a small one, because its records may be large too.
+const SNAPSHOT_STRETCH_MAX: u64 = 8;
 
 /// The outcome of one attempt to process a message.
 pub(super) enum Attempt {
@@ -73,7 +79,8 @@ impl LoadedEntity {
     pub(super) fn rebuild(entity: &EntityId, loaded: &StoredHistory) -> Result<Self, String> {
         let History { state, hash, epoch } = History::rebuild(entity, loaded)?;
         let saved = loaded.snapshot.as_ref().map_or(0, |snapshot| snapshot.seq);
-        Ok(Self { state, hash, epoch, saved })
+        let saved_bytes = loaded.snapshot.as_ref().map_or(0, |snapshot| snapshot.frame.len());
+        Ok(Self { state, hash, epoch, saved, saved_bytes })
     }
 
     /// Returns the version of its process that handles `message`.
@@ -99,7 +106,7 @@ impl LoadedEntity {
             Some(Ok(decision)) => decision,
             Some(Err(Rejection::Stale)) => return Attempt::Answered(self.answer_stale()),
             // There is no room for it now. Its sender keeps it, and sends it again.
-            Some(Err(Rejection::Limit { .. })) if matches!(message.body, Body::Event(_)) => {
+            Some(Err(Rejection::Limit { .. })) if self.may_come_again(message) => {
                 let retry_after = core.config.retry_after;
                 return Attempt::Refused(DeliverError::Busy { limit: InFlightLimit::Entity, retry_after });
             }
@@ -153,6 +160,17 @@ impl LoadedEntity {
             }
             Some(Err(error)) => Attempt::Refused(to_broken_error(entity, &error)),
             _ => Attempt::Answered(self.answer_stale()),
+        }
+    }
+
+    /// Returns true if a message that met a limit is better sent again than rejected. Another entity would take the rejection of its
+    /// command for the business's answer, so it waits while there is work whose end makes room.
+    fn may_come_again(&self, message: &Envelope) -> bool {
+        let has_work = !self.state.pending.is_empty() || !self.state.deferred.is_empty();
+        match message.body {
+            Body::Event(_) => true,
+            Body::Command(_) => has_work && message.id.starts_with(LETTER_PREFIX),
+            _ => false,
         }
     }
 
@@ -334,7 +352,9 @@ impl LoadedEntity {
     /// records can be deleted later.
     pub(super) fn is_snapshot_due(&self, tail: u64) -> bool {
         let since = self.state.seq - self.saved;
-        since > 0 && (since >= tail || self.state.ending.is_some())
+        let for_size = (self.saved_bytes as u64 / SNAPSHOT_BYTES_PER_RECORD)
+            .min(tail.saturating_mul(SNAPSHOT_STRETCH_MAX));
+        since > 0 && (since >= tail.max(for_size) || self.state.ending.is_some())
     }
 
     /// Saves a snapshot if one is due.
@@ -350,6 +370,7 @@ impl LoadedEntity {
                     is_readable(),
                     "snapshot {seq} of {entity} reads otherwise than it was written"
                 );
+                self.saved_bytes = frame.len();
                 let snapshot = EntitySnapshot { seq, hash: self.hash, frame };
                 let saving = core.journal.save_snapshot(epoch, entity, snapshot);
                 core.call_journal("save_snapshot", saving).await.map_err(|error| error.to_string())

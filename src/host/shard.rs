@@ -176,7 +176,7 @@ impl ShardState {
     ) -> Result<(), ActorProcessingErr> {
         let rested = self.entity_table.lock().take_at_rest(id);
         match rested {
-            Some(EntityAtRest { resident, room }) => {
+            Some(EntityAtRest { resident, room, .. }) => {
                 Box::pin(self.activate(myself, id.clone(), room, Some(resident))).await
             }
             None => Ok(()),
@@ -247,6 +247,18 @@ impl ShardState {
         }
     }
 
+    /// Evicts this shard's longest resting entities while those of all shards take too much memory.
+    fn free_memory(&self) {
+        while self.core.is_short_of_memory() {
+            let mut table = self.entity_table.lock();
+            let Some(id) = table.find_longest_at_rest() else { return };
+            self.evict(&mut table, &id);
+            if table.entries.contains_key(&id) {
+                return; // a message has just come for it
+            }
+        }
+    }
+
     fn remove_from_order(&self, table: &mut TableContent, tick: u64) {
         table.remove_from_order(tick);
         self.core.set_in_memory(self.id, table.count_in_memory());
@@ -305,12 +317,17 @@ impl ShardState {
             && self.draining.is_none()
             && let Some(resident) = left.take().and_then(EntityActorState::take_entity)
         {
-            let awaited =
-                self.entity_table.lock().set_at_rest(&id, EntityAtRest { resident, room: child.room });
+            let rested = EntityAtRest {
+                _counted: self.core.count_resting(&resident.state),
+                resident,
+                room: child.room,
+            };
+            let awaited = self.entity_table.lock().set_at_rest(&id, rested);
             if awaited {
                 return self.reactivate(myself, &id).await;
             }
             self.evict_if_idle(&id);
+            self.free_memory();
             return Ok(());
         }
         self.remove_from_order(&mut self.entity_table.lock(), tick);

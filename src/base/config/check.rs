@@ -205,6 +205,12 @@ impl SettingRules<'_> {
                 "the store would read its file for every message; write at least `1 MiB`".to_owned(),
             );
         }
+        if self.settings.limits.resident_bytes.0 == 0 {
+            self.report(
+                "limits.resident_bytes",
+                "an order would be loaded again after every pause; write e.g. `48 MiB`".to_owned(),
+            );
+        }
         let (body, all) = (self.settings.http.body_max, self.settings.limits.in_flight_bytes);
         if body.0 == 0 {
             self.report("http.body_max", "no message would fit; write e.g. `1 MiB`".to_owned());

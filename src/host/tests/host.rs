@@ -31,6 +31,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 mod definitions;
+mod large;
 mod runs;
 
 mod fixture {

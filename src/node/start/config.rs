@@ -39,6 +39,7 @@ pub(super) fn host_config(settings: &Settings, regions: Arc<Regions>) -> HostCon
     let limits = &settings.limits;
     HostConfig {
         resident_max: limits.residents_max.get(),
+        resident_bytes_max: limits.resident_bytes.bytes(),
         idle: settings.passivation.idle,
         rest_after: settings.passivation.rest,
         entity_in_flight_max: limits.in_flight_per_entity.get(),
