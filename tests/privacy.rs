@@ -28,3 +28,8 @@ fn an_erasure_that_is_killed_continues() {
 fn a_store_is_sealed_moved_to_a_cluster_and_erased_there() {
     run("Erasure.test_sealing_and_cluster");
 }
+
+#[test]
+fn a_receipt_names_the_receivers_of_streams_and_no_replay_uses_erased_data() {
+    run("Erasure.test_streams_and_replays");
+}

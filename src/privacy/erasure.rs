@@ -20,6 +20,7 @@ use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::process::Catalog;
 use syncline_actors::process::personal::{ERASED, ERASURE_EVENT};
+use syncline_actors::stream::Streams;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{ErasureReport, ErasureStatus, PersonItem, PersonItemFate};
@@ -65,6 +66,8 @@ pub struct Eraser {
     pub store: Arc<SealedJournal>,
     /// All processes.
     pub catalog: Catalog,
+    /// The streams of each process.
+    pub streams: Streams,
     /// Reaches the entities on all nodes.
     pub entities: Arc<dyn Deliver>,
     /// The clock.

@@ -208,6 +208,20 @@ class Erasure(Company):
         wait_until(lambda: self.ask("privacy/erasures")["items"][0]["status"] == "done")
         self.assertEqual([self.show(f"invoice/{key}")["fields"]["name"] for key in "12"], ["[erased]", ERIKA["name"]])
 
+    def test_streams_and_replays(self) -> None:
+        config = shutil.copytree(HERE / "config", self.folder / "config")
+        crm = (config / "connectors/crm.yaml").read_text()
+        bus = crm[: crm.index("subscribes:")] + crm[crm.index("operations:") :]
+        (config / "connectors/bus.yaml").write_text(bus.replace("connector: crm", "connector: bus"))
+        (config / "streams").mkdir()
+        (config / "streams/all.yaml").write_text("{stream: all, call: bus.book, processes: {customer: {}}}")
+        self.settings["node.config_dir"] = str(config)
+        self.start()
+        self.send("customer", {"1": ERIKA})
+        wait_until(lambda: bool(self.crm.booked) and not self.show("customer/1")["pending"])
+        self.assertEqual(self.erase("--apply --pass-on")["systems"], {"crm": True, "bus": False})
+        self.assertIn("its personal data was erased", self.cli("whatif --definitions config"))
+
     def test_kills(self) -> None:
         """Kills the node as soon as it has written the remains of one more record, until the erasure is done."""
         self.start()

@@ -61,7 +61,13 @@ impl Startup<'_> {
     /// Returns what erasures need, if the store is encrypted.
     pub(super) fn build_privacy(&self, router: &Router) -> Option<Opaque<PrivacyContext>> {
         let (store, catalog) = (self.directory.as_ref()?.sealed.clone()?, router.host().catalog().clone());
-        let eraser = Eraser { store, catalog, entities: Arc::new(router.clone()), clock: self.clock.clone() };
+        let eraser = Eraser {
+            store,
+            catalog,
+            streams: router.host().streams().clone(),
+            entities: Arc::new(router.clone()),
+            clock: self.clock.clone(),
+        };
         let needs_second_person = self.settings.privacy.second_person;
         Some(Opaque::new(PrivacyContext { eraser, needs_second_person, wake: Notify::new() }))
     }

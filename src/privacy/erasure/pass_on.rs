@@ -42,7 +42,7 @@ impl Eraser {
         Ok(has_asked)
     }
 
-    /// Returns the systems that the entities have called or that subscribe to them, and whether each has confirmed a deletion.
+    /// Returns the systems that the entities have called, or that subscribe to them or their streams, and whether each has confirmed a deletion.
     pub async fn list_systems(&self, own: &[EntityId]) -> Result<BTreeMap<String, bool>, Error> {
         let mut systems = BTreeMap::new();
         for entity in own {
@@ -75,6 +75,10 @@ impl Eraser {
                 Ok(())
             });
             visited.await?;
+            // Events are in no record, and nothing takes them back.
+            for stream in self.streams.get(entity.kind()).into_iter().flatten() {
+                systems.insert(stream.connector.to_string(), false);
+            }
             for system in called.iter().filter(|system| ***system != *ENTITY) {
                 *systems.entry(system.to_string()).or_insert(true) &= deleted.contains(system);
             }
