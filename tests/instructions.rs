@@ -4,12 +4,13 @@
 //! Signed webhooks of about 700 bytes pass through the whole node (HTTP, verification, schema, mapping, the
 //! entity's actor, the embedded journal), one at a time, under callgrind. This uses the test build, so the
 //! numbers show growth, not speed.
+//! A whole order of the shipped integration is counted likewise, by `scripts/order-instructions.py`.
 //!
 //! ```text
 //! INSTRUCTIONS=write scripts/test instructions::     a new baseline, to be explained in the commit
 //! ```
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 
@@ -33,10 +34,6 @@ const GROWTH_MAX: f64 = 0.10;
 /// 300 messages, and varies.
 const FEW: u64 = 40;
 const MANY: u64 = 840;
-
-fn baseline_file() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/instructions.baseline")
-}
 
 /// Counts the instructions of a process that starts a node and sends it `messages`.
 fn count_instructions(messages: u64) -> u64 {
@@ -67,15 +64,33 @@ fn rustc() -> String {
 
 #[test]
 fn a_message_takes_no_more_instructions_than_the_baseline() {
+    compare_with_baseline("a message", "instructions.baseline", || {
+        (count_instructions(MANY) - count_instructions(FEW)) / (MANY - FEW)
+    });
+}
+
+#[test]
+fn an_order_takes_no_more_instructions_than_the_baseline() {
+    compare_with_baseline("an order", "instructions-order.baseline", || {
+        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/order-instructions.py");
+        let output = Command::new(script).arg(env!("CARGO_BIN_EXE_syncline")).output().expect("it starts");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).trim().parse().expect("it prints a number")
+    });
+}
+
+#[expect(clippy::print_stderr, reason = "the count, for whoever started the test")]
+fn compare_with_baseline(what: &str, file: &str, count: fn() -> u64) {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(file);
     if Command::new("valgrind").arg("--version").output().is_err() {
         crate::support::skip_outside_ci("valgrind is not installed, so nobody counts what a message costs");
         return;
     }
-    let each = (count_instructions(MANY) - count_instructions(FEW)) / (MANY - FEW);
+    let each = count();
     if std::env::var("INSTRUCTIONS").is_ok_and(|wish| wish == "write") {
-        std::fs::write(baseline_file(), format!("{each} {}\n", rustc())).expect("it can be written");
+        std::fs::write(&file, format!("{each} {}\n", rustc())).expect("it can be written");
     }
-    let kept = std::fs::read_to_string(baseline_file()).expect("there is a baseline");
+    let kept = std::fs::read_to_string(&file).expect("there is a baseline");
     let (baseline, compiler) = kept.trim().split_once(' ').expect("a number and a compiler");
     if compiler != rustc() {
         crate::support::skip_outside_ci(&format!(
@@ -87,12 +102,12 @@ fn a_message_takes_no_more_instructions_than_the_baseline() {
     let baseline: u64 = baseline.parse().expect("a number");
     #[expect(clippy::cast_precision_loss, reason = "instructions of a message are far below 2^52")]
     let growth = each as f64 / baseline as f64 - 1.0;
-    eprintln!("{each} instructions a message, {:+.1} % of the baseline {baseline}", growth * 100.0);
+    eprintln!("{each} instructions for {what}, {:+.1} % of the baseline {baseline}", growth * 100.0);
     assert!(
         growth <= GROWTH_MAX,
-        "a message takes {each} instructions, {:.1} % more than the {baseline} of {}: find out why, or say why in a new baseline",
+        "{what} takes {each} instructions, {:.1} % more than the {baseline} of {}: find out why, or say why in a new baseline",
         growth * 100.0,
-        baseline_file().display()
+        file.display()
     );
 }
 
