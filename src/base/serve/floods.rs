@@ -9,8 +9,11 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 
-/// A refusal is held back for between this and twice this many milliseconds. With equal times, connections would come back in waves.
-const HOLD_MS: u64 = 200;
+/// A refusal is held back for at least this many milliseconds.
+const HOLD_MS: u64 = 300;
+
+/// Up to this many are added by chance. With equal times, connections would come back in waves.
+const JITTER_MS: u64 = 100;
 
 /// The shortest `Retry-After`. A sender that waits for it is never slowed down.
 const RETRY_AFTER_MIN: Duration = Duration::from_secs(1);
@@ -31,7 +34,7 @@ impl FloodBrake {
         if last.is_some_and(|last| last.elapsed() < RETRY_AFTER_MIN)
             && let Ok(_place) = self.0.try_acquire()
         {
-            sleep(Duration::from_millis(HOLD_MS + crate::clock::seed() % HOLD_MS)).await;
+            sleep(Duration::from_millis(HOLD_MS + crate::clock::seed() % JITTER_MS)).await;
         }
     }
 }
