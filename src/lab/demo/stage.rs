@@ -29,6 +29,9 @@ fn people() -> String {
 /// The times of notices in the shipped integration, and those of the demo, whose day lasts a minute.
 const NOTICE_TIMES: [(&str, &str); 2] = [("wait: 1m", "wait: 1s"), ("remind: 1d", "remind: 10s")];
 
+/// The timeouts of the shipped connectors in seconds, and that of a small demo, which would otherwise mostly wait for lost answers.
+const TIMEOUTS: ([u8; 3], u8) = ([10, 15, 20], 4);
+
 /// Time that a system takes to send a webhook.
 const TELLS_AFTER: Duration = Duration::from_millis(300);
 
@@ -147,6 +150,13 @@ fn integration_files(plan: &DemoPlan) -> Files {
             for (rate, burst) in [(200, 100), (100, 50), (50, 50), (50, 20)] {
                 let declared = format!("rate: {rate}/s, burst: {burst}");
                 *text = text.replace(&declared, "rate: 4000/s, burst: 1000");
+            }
+        }
+    } else {
+        let (shipped, short) = TIMEOUTS;
+        for text in files.values_mut() {
+            for seconds in shipped {
+                *text = text.replace(&format!("\ntimeout: {seconds}s"), &format!("\ntimeout: {short}s"));
             }
         }
     }
