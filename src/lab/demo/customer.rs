@@ -163,10 +163,10 @@ pub(super) async fn play(stage: Arc<DemoStage>, number: u64) -> Result<Vec<Expec
         _ => {
             edit(&customer.account("one"))?;
             ready().await?;
-            edit_shopper(&stage, &customer, &customer.shopper("one", &customer.mail("one"), "9")).await?;
-            stage
-                .wait_for_fields(KIND, &key, |fields| fields.path("phone") == Some(&Value::from("9")))
-                .await?;
+            if number % 20 == 9 {
+                stage.wait_for_fields(KIND, &key, |fields| fields.path("ids.shop").is_some()).await?;
+            }
+            edit_phone(&stage, &customer, "9").await?;
             edit_partner(&stage, &customer).await?;
             edit(&json!({"Phone": "+49 40 10", "ParentId": format!("CU-PARENT-{number}")}))?;
             stage
@@ -194,6 +194,17 @@ async fn propose_mail(
     let phone = account["Phone"].as_str().unwrap_or_default();
     edit_shopper(stage, customer, &customer.shopper("one", mail, phone)).await?;
     stage.settle_conflict(KIND, &customer.key, take).await
+}
+
+/// Reports another telephone number from the shop. Just after our write it may be one that the write has replaced, so a person confirms it.
+async fn edit_phone(stage: &DemoStage, customer: &Customer, phone: &str) -> Result<(), StallError> {
+    edit_shopper(stage, customer, &customer.shopper("one", &customer.mail("one"), phone)).await?;
+    let has_it = |fields: &Value| fields.path("phone") == Some(&Value::from(phone));
+    tokio::select! {
+        taken = stage.wait_for_fields(KIND, &customer.key, has_it) => return taken,
+        settled = stage.settle_conflict(KIND, &customer.key, true) => settled?,
+    }
+    stage.wait_for_fields(KIND, &customer.key, has_it).await
 }
 
 /// Changes the business partner in S/4HANA, which knows the customer only by its own number. A person keeps the CRM's value.
