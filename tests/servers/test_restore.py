@@ -18,13 +18,16 @@ messages:
   account.paid: {is: event, starts: true}
   account.asked: {is: event, starts: true}
   account.promised: {is: event, starts: true}
+  account.closed: {is: event}
 effects:
   report: {call: server.report, with: {key: entity.key, n: account.paid}, failure: exception}
 states:
   open: {waits_for: [account.paid], on: {account.asked: {to: asked}, account.promised: {set: {paid: data.amount}, to: promised}}}
   promised: {after: {3s: {call: [report], to: open}}}
   asked: {after: {8s: {set: {reminded: true}, to: open}}}
+  closed: {end: completed}
 anywhere:
+  account.closed: {to: closed}
   account.paid: {set: {paid: data.amount}, call: [report]}
   report.ok: {}
 """
