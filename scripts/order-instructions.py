@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the instructions that a node takes for a whole order of a known customer. Needs valgrind; tests/instructions.rs runs it."""
+"""Prints the instructions that a node takes for a whole order of a known customer, for tests/instructions.rs. Needs valgrind."""
 
 import re
 import shlex
