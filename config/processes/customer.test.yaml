@@ -277,6 +277,37 @@ cases:
       - {when: case.resolved, from: support, then: {calls: []}}
       - {when: case.resolved, from: support, data: {ticket: "8"}, then: {calls: {hold_dunning: {to: invoice/INV1, data: {escalated: false}}}}}
 
+  - name: invoices learn of an escalation one after the other, also after one that fails
+    steps:
+      - {when: customer.changed}
+      - {run: true}
+      - {when: customer.owes, from: invoice/INV1}
+      - {when: customer.owes, from: invoice/INV2, data: {invoice: INV2}}
+      - {when: customer.owes, from: invoice/INV3, data: {invoice: INV3}}
+      - {when: case.escalated, from: support, then: {calls: [hold_dunning, read_owner], fields: {untold: [INV2, INV3]}}}
+      - {when: hold_dunning.ok, then: {calls: {hold_dunning: {to: invoice/INV2, data: {escalated: true}}}}}
+      - {when: read_owner.ok, result: {}}
+      - {when: tell_owner.ok, result: {}}
+      - {when: hold_dunning.failed, then: {calls: {hold_dunning: {to: invoice/INV3}}, exceptions: [{class: failure}]}}
+      - {when: hold_dunning.ok, then: {calls: []}}
+      - {when: case.resolved, from: support, then: {calls: {hold_dunning: {to: invoice/INV1}}}}
+      - {when: hold_dunning.ok, then: {calls: {hold_dunning: {to: invoice/INV2, data: {escalated: false}}}}}
+
+  - name: held orders ask again one after the other, and none twice for two payments in a row
+    steps:
+      - {when: customer.changed}
+      - {run: true}
+      - {when: customer.owes, from: invoice/INV1, data: {overdue: true}}
+      - {when: customer.wanted, from: order/SO-1, data: {amount: 5, currency: EUR}}
+      - {when: customer.wanted, from: order/SO-2, data: {amount: 5, currency: EUR}}
+      - {when: customer.wanted, from: order/SO-3, data: {amount: 5, currency: EUR}}
+      - {run: true}
+      - {when: customer.owes, from: invoice/INV1, data: {open: 300, overdue: true}, then: {calls: {release_orders: {to: order/SO-1}}}}
+      - {when: customer.owes, from: invoice/INV1, data: {open: 0}, then: {calls: [], fields: {to_release: [order/SO-2, order/SO-3]}}}
+      - {when: release_orders.ok, then: {calls: {release_orders: {to: order/SO-2}}}}
+      - {when: release_orders.failed, then: {calls: {release_orders: {to: order/SO-3}}, exceptions: []}}
+      - {when: release_orders.ok, then: {calls: []}}
+
   - name: an escalation that arrives after its resolution holds nothing
     steps:
       - {when: case.resolved, from: support}

@@ -5,7 +5,7 @@
 # `error`, `entity`, `message`, `now`.
 
 process: customer
-version: 10
+version: 11
 title: Customer
 record: {when: "has(customer.name) && entity.status != 'missing'"}   # nobody is told of one that nobody knows
 owner: {team: master-data, escalate: "#master-data"}
@@ -29,10 +29,12 @@ fields:
   ordered: {type: list, large: true}                        # its orders without an invoice, if it has a credit limit: {order, amount, currency}
   excess: number                                            # by how much the order that asked last exceeds the credit limit
   held_orders: {type: list, large: true}                    # orders that wait until it pays …
-  released_orders: list                                     # … and those that were last told to ask again
+  released_orders: list                                     # … the one that was last told to ask again …
+  to_release: {type: list, large: true}                     # … and those whose turn is still to come
   cases: list                                               # escalated tickets: {ticket, subject, open, at}; resolved ones for a week
   escalated: bool                                           # one of them is open, so no reminders are sent
-  to_tell: list                                             # the invoices that were last told so
+  to_tell: list                                             # the invoice that was last told so …
+  untold: {type: list, large: true}                         # … and those whose turn is still to come
   account_owner: text                                       # the address of the person who looks after it
 
 personal:
@@ -166,8 +168,11 @@ states:
         # An order was cancelled, or let through by a person. It waits behind the order's question, so it cannot overtake it.
         - when: "message.sender != null && default(data.decided, false)"
           set:
-            held_orders: "default(customer.held_orders, []).filter(one, one != message.sender)"
-            released_orders: "default(customer.ordered, []).exists(one, one.order == message.sender && one.amount > data.amount) ? customer.held_orders : []"
+            released_orders: >-
+              size(default(customer.held_orders, [])) > 0
+              && default(customer.ordered, []).exists(one, one.order == message.sender && one.amount > data.amount) ? [customer.held_orders[0]] : []
+            to_release: "default(customer.to_release, []) + (size(customer.released_orders) > 0 ? customer.held_orders.transformList(i, one, i > 0, one) : [])"
+            held_orders: "size(customer.released_orders) > 0 ? [] : default(customer.held_orders, []).filter(one, one != message.sender)"
             ordered: >-
               default(customer.ordered, []).filter(one, one.order != message.sender)
               + (data.amount > 0 ? [{'order': message.sender, 'amount': data.amount, 'currency': data.currency}] : [])
@@ -203,8 +208,9 @@ anywhere:
       credit_limit?: "dec(data.credit_limit)"
       payment_terms?: "data.payment_terms"
       "ids.*": "default(data.ids, {})"
-      released_orders: "has(data.credit_limit) ? default(customer.held_orders, []) : []"
-      held_orders: "default(customer.held_orders, []).filter(one, !(one in customer.released_orders))"
+      released_orders: "has(data.credit_limit) && size(default(customer.held_orders, [])) > 0 ? [customer.held_orders[0]] : []"
+      to_release: "default(customer.to_release, []) + (size(customer.released_orders) > 0 ? customer.held_orders.transformList(i, one, i > 0, one) : [])"
+      held_orders: "size(customer.released_orders) > 0 ? [] : default(customer.held_orders, [])"
     call: [release_orders]
   # Held orders ask again when less is open, or an invoice is no longer overdue.
   customer.owes:
@@ -212,8 +218,9 @@ anywhere:
       released_orders: >-
         size(default(customer.held_orders, [])) > 0
         && (default(customer.owed, []).exists(one, one.invoice == data.invoice && one.amount > default(data.open, 0))
-        || (!data.overdue && data.invoice in default(customer.overdue, []))) ? customer.held_orders : []
-      held_orders: "default(customer.held_orders, []).filter(one, !(one in customer.released_orders))"
+        || (!data.overdue && data.invoice in default(customer.overdue, []))) ? [customer.held_orders[0]] : []
+      to_release: "default(customer.to_release, []) + (size(customer.released_orders) > 0 ? customer.held_orders.transformList(i, one, i > 0, one) : [])"
+      held_orders: "size(customer.released_orders) > 0 ? [] : default(customer.held_orders, [])"
       overdue: "default(customer.overdue, []).filter(one, one != data.invoice) + (data.overdue ? [data.invoice] : [])"
       ordered: "default(customer.ordered, []).filter(one, one.order != default(data.order, ''))"
       owed: >-
@@ -229,7 +236,8 @@ anywhere:
           default(customer.cases, []).filter(one, one.ticket != data.ticket)
           + [{'ticket': data.ticket, 'subject': data.subject, 'open': true, 'at': data.at}]
         escalated: "true"
-        to_tell: "default(customer.owed, []).map(one, one.invoice)"
+        to_tell: "default(customer.owed, []).transformList(i, one, i == 0, one.invoice)"
+        untold: "default(customer.owed, []).transformList(i, one, i > 0, one.invoice)"
       call: [hold_dunning, read_owner]
   case.resolved:
     - when: "default(customer.cases, []).exists(one, one.ticket == data.ticket && one.at > data.at)"
@@ -238,7 +246,26 @@ anywhere:
           default(customer.cases, []).filter(one, one.ticket != data.ticket && (one.open || one.at > date(add_days(now, -7))))
           + [{'ticket': data.ticket, 'open': false, 'at': data.at}]
         escalated: "customer.cases.exists(one, one.open)"
-        to_tell: "customer.escalated ? [] : default(customer.owed, []).map(one, one.invoice)"
+        to_tell: "customer.escalated ? [] : default(customer.owed, []).transformList(i, one, i == 0, one.invoice)"
+        untold: "customer.escalated ? default(customer.untold, []) : default(customer.owed, []).transformList(i, one, i > 0, one.invoice)"
+      call: [hold_dunning]
+  # A customer can have more orders and invoices than calls may wait, so each is told after the one before. `settled` goes on after a failure.
+  release_orders.ok:
+    - when: "size(default(customer.to_release, [])) > 0"
+      set: {released_orders: "[customer.to_release[0]]", to_release: "customer.to_release.transformList(i, one, i > 0, one)"}
+      call: [release_orders]
+    - {}
+  hold_dunning.ok:
+    - when: "size(default(customer.untold, [])) > 0"
+      set: {to_tell: "[customer.untold[0]]", untold: "customer.untold.transformList(i, one, i > 0, one)"}
+      call: [hold_dunning]
+    - {}
+  settled:
+    - when: "size(default(customer.to_release, [])) > 0"
+      set: {released_orders: "[customer.to_release[0]]", to_release: "customer.to_release.transformList(i, one, i > 0, one)"}
+      call: [release_orders]
+    - when: "size(default(customer.untold, [])) > 0"
+      set: {to_tell: "[customer.untold[0]]", untold: "customer.untold.transformList(i, one, i > 0, one)"}
       call: [hold_dunning]
   read_owner.ok:
     - {when: "customer.escalated", call: [tell_owner]}
