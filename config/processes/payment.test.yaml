@@ -155,6 +155,20 @@ cases:
       - {when: payment.refunded, data: {refund: re_9, amount: 150}, then: {state: booking_refund, calls: {book_refund: {external_id: re_9, total: 150}}}}
       - {when: book_refund.ok, then: {state: applied, calls: [tell_returned, tell_returned], fields: {applied: [{invoice: INV1, amount: 150}]}}}
 
+  - name: a refund reaches many invoices in rounds, and then the small difference
+    steps:
+      - {when: payment.received, data: {amount: "60.01", invoices: [I1, I2, I3, I4, I5, I6]}}
+      - {when: invoice.taken, data: {invoice: I1, amount: 10}}
+      - {when: invoice.taken, data: {invoice: I2, amount: 10}}
+      - {when: invoice.taken, data: {invoice: I3, amount: 10}}
+      - {when: invoice.taken, data: {invoice: I4, amount: 10}}
+      - {when: invoice.taken, data: {invoice: I5, amount: 10}}
+      - {when: invoice.taken, data: {invoice: I6, amount: 10}}
+      - {run: true, then: {state: applied}}
+      - {when: payment.refunded, data: {amount: 60.01}}
+      - {when: book_refund.ok, then: {state: telling_invoices, fields: {applied: [{invoice: I1, amount: 10}], untold: 10.01}}}
+      - {run: true, then: {state: applied, exceptions: [], fields: {applied: [], losses: [{invoice: I1, amount: 10}], difference: 0}}}
+
   - name: a chargeback is in the books at once, and final when it is lost
     steps:
       - {when: payment.received}

@@ -6,7 +6,7 @@
 # our bank reverses the transfer (withdrawal.yaml). It comes back if that refund fails, or if the chargeback is won after all.
 
 process: payment
-version: 6
+version: 7
 title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
@@ -531,15 +531,13 @@ states:
       losses: "[]"
       postponed: "payment.untold > 0 ? null : default(payment.postponed, null)"      # an invoice that loses money asks again
     always:
-      - when: "payment.untold >= sum(payment.applied.map(one, one.amount))"
-        set: {losses: "payment.applied", applied: "[]"}
-        call: [tell_returned]
-        to: balancing
       - to: dividing
 
+  # In rounds: one decision enters only so many states, and makes only so many calls.
   dividing:
     always:
-      - when: "payment.untold > 0"
+      - {when: "payment.untold > 0 && size(payment.applied) > 0 && size(payment.losses) == 5", to: telling_invoices}
+      - when: "payment.untold > 0 && size(payment.applied) > 0"
         set:
           losses: "payment.losses + [{'invoice': last(payment.applied).invoice, 'amount': math.least(payment.untold, last(payment.applied).amount)}]"
           untold: "payment.untold - last(payment.losses).amount"
@@ -548,6 +546,11 @@ states:
             ? {'invoice': one.invoice, 'id': one.id, 'amount': one.amount - last(payment.losses).amount} : one).filter(one, one.amount > 0)
         to: dividing
       - {call: [tell_returned], to: balancing}
+
+  telling_invoices:
+    call: [tell_returned]
+    on:
+      settled: {set: {losses: "[]"}, to: dividing}
 
   # The provider has taken the money back already, whoever is right in the end.
   booking_chargeback:
