@@ -23,6 +23,15 @@ cases:
       - {when: ensure_customer.ok, then: {calls: {answer: {to: order/shop-1, data: {id: C1}}, ensure_customer: {currency: USD}}}}
       - {when: ensure_customer.ok, result: {id: C2}, then: {calls: {answer: {to: order/shop-2, data: {id: C2}}}}}
 
+  - name: many answers are delivered before the ERP is asked again
+    steps:
+      - when: debtor.wanted
+      - {when: debtor.wanted, from: order/shop-2}
+      - {when: debtor.wanted, from: order/shop-3, data: {currency: USD}}
+      - {when: ensure_customer.ok, then: {state: answering, calls: [answer, answer]}}
+      - {when: debtor.wanted, from: order/shop-4, data: {currency: USD}, then: {calls: []}}
+      - {run: true, then: {state: known, fields: {answered: [order/shop-3, order/shop-4]}}}
+
   - name: a refusal goes to its order, and the next one is tried with its own data
     steps:
       - when: debtor.wanted

@@ -3,14 +3,14 @@
 # The ERP is asked anew for later orders, because its customers get merged and archived. The key is `debtor_key` of expressions/orders.yaml.
 
 process: debtor
-version: 1
+version: 2
 title: Customer
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: known
 fields:
   name: {type: text, search: true}
-  waiting: [{order: text, customer: party, currency: text}]
+  waiting: {type: [{order: text, customer: party, currency: text}], large: true}
   answered: [text]             # the orders that get the ERP's answer
   id: text
   refusal: text
@@ -51,5 +51,12 @@ states:
   answered:
     set: {waiting: "debtor.waiting.filter(one, !(one.order in debtor.answered))"}
     always:
+      - {when: "size(debtor.waiting) > 0 && size(debtor.answered) > 1", to: answering}
       - {when: "size(debtor.waiting) > 0", to: finding}
       - to: known
+
+  # A quick ERP would pile up more answers than may wait.
+  answering:
+    on:
+      debtor.wanted: {set: {waiting: "debtor.waiting + [merge(data, {'order': message.sender})]"}}
+      settled: {to: finding}
