@@ -186,6 +186,20 @@ cases:
       - {decide: Write a credit note, reason: as a favour, then: {state: writing_credit, calls: {write_credit: {total: 20}}}}
       - {run: true, then: {state: settled, fields: {open: 0, paid: 99, credited: 20}}}
 
+  - name: money that went back counts towards the credit limit before anybody decides
+    steps:
+      - {when: invoice.issued, data: {account: ACC-1}}
+      - {when: invoice.pay}
+      - {run: true}
+      - {when: payment.returned, then: {state: uncovered, calls: {sync_crm: {}, tell_customer: {to: customer/ACC-1, data: {open: 119}}}}}
+
+  - name: a reversal also learns of a payment that named the invoice when it was paid already
+    steps:
+      - {when: invoice.issued}
+      - {when: invoice.pay, from: payment/P-1}
+      - {when: invoice.pay, from: payment/P-2}
+      - {when: invoice.list_payments, from: withdrawal/L-2, then: {calls: {list_payments: {data: {payments: [payment/P-2, payment/P-1]}}}}}
+
   - name: an invoice of an order that is written off has its tax corrected
     steps:
       - {when: invoice.issued, data: {tax_document: SO-1}}

@@ -4,7 +4,7 @@
 # decides how much of a payment it takes, at any time, so two payments never pay the same cent. Its key is its number in the ERP.
 
 process: invoice
-version: 5
+version: 6
 title: Invoice
 record: {when: "has(invoice.total)"}
 owner: {team: accounts-receivable, escalate: "#receivables"}
@@ -145,13 +145,15 @@ effects:
     failure: exception
   list_payments:
     send: {to: {entity: "message.sender"}, event: invoice.payments_listed}
-    with: {payments: "invoice.payments.map(one, one.payment)"}
+    # The last is tried first. One that it has declined may have paid other invoices.
+    with: {payments: "distinct((default(invoice.offered_by, []) + invoice.payments.map(one, one.payment)).reverse()).reverse()"}
     failure: exception
   tell_order:
     send: {to: {entity: "invoice.order"}, event: invoice.settled}
     with: {invoice: "entity.key", status: "invoice.status"}
     failure: exception
   tell_customer:
+    when: "invoice.account != ''"
     send: {to: {process: customer, key: "invoice.account"}, event: customer.owes}
     with: {invoice: "entity.key", order: "invoice.order", overdue: "invoice.late", open: "invoice.open", currency: "invoice.currency", escalated: "invoice.escalated"}
     failure: ignore
@@ -446,7 +448,7 @@ states:
   uncovered:
     set: {status: "'open'"}
     hold:
-      cause: "'Refund without a credit note'"
+      cause: "invoice.reason == 'the bank has reversed the transfer' ? 'Reversed transfer' : 'Refund without a credit note'"
       reason: "show_amount(invoice.back, invoice.currency) + ' for invoice ' + entity.key + ' went back to ' + invoice.customer + ': ' + invoice.reason"
       owner: accounts-receivable
       choices:
@@ -544,6 +546,8 @@ anywhere:
       paid: "invoice.paid - data.amount"
       open: "invoice.open + data.amount"
       payments: "reduce_payment(invoice.payments, message.sender, data.amount)"
+      reported: "invoice.open"
+    call: [tell_customer]
     to: uncovered
 
 milestones:
