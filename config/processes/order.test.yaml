@@ -148,8 +148,8 @@ cases:
       - when: customer.ready
         data: {ids: {erp: C-1}, overdue: [INV1, INV2]}
         then: {state: credit_hold, exceptions: [{class: hold, owner: accounts-receivable, summary: "customer ACC-1 has not paid INV1, INV2"}]}
-      - {wait: 1d, then: {state: customer, calls: [ask_customer, escalate_late]}}
-      - {when: customer.ready, data: {ids: {erp: C-1}, overdue: [INV2]}, then: {state: credit_hold}}
+      - {wait: 1d, then: {state: credit_hold, calls: [check_credit, escalate_late]}}
+      - {when: customer.ready, data: {overdue: [A, B, C, D, E, F, G, H, I, J, K]}, then: {exceptions: [{class: late}, {summary: "I, J and more"}]}}
       - {decide: Ask again, then: {state: customer}}
       - {when: customer.ready, data: {ids: {erp: C-1}, overdue: [INV2]}}
       - {decide: Deliver it all the same, then: {state: availability, calls: [use_credit, reserve_stock]}}
@@ -478,7 +478,7 @@ cases:
       - {when: check_account.ok, then: {calls: {ask_customer: {data: {amount: 150.00, currency: EUR}}}}}
       - {wait: 1h, then: {state: customer_hold}}
       - {when: customer.ready, data: {excess: 0.01}, then: {state: credit_hold, exceptions: [{summary: would exceed its credit limit by 0.01 EUR}]}}
-      - {when: customer.credit_changed, then: {state: customer, calls: [ask_customer], exceptions: []}}
+      - {when: customer.credit_changed, then: {state: credit_hold, calls: [check_credit], exceptions: [{class: hold}]}}
       - {when: customer.ready, data: {excess: 0}, then: {state: availability}}
 
   - name: an order in yen is rounded to whole yen

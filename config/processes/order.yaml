@@ -4,7 +4,7 @@
 # `error` (how an effect failed), `step` (what is being undone), `steps`, `entity`, `message`, `now`.
 
 process: order
-version: 9
+version: 10
 title: Order to cash
 owner: {team: order-management, escalate: "#order-desk"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
@@ -133,6 +133,10 @@ effects:
     send: {to: {process: customer, key: "order.account_id"}, event: customer.wanted}
     with: {reason: "'order ' + entity.key", amount: "order.amount", currency: "order.currency"}
     undo: free_credit
+    failure: ignore
+  check_credit:                # the same question from a hold; the first one's undo frees the credit
+    send: {to: {process: customer, key: "order.account_id"}, event: customer.wanted}
+    with: {reason: "'order ' + entity.key", amount: "order.amount", currency: "order.currency"}
     failure: ignore
   use_credit:                  # what a person lets through counts towards the credit limit too
     send: {to: {process: customer, key: "order.account_id"}, event: customer.wanted}
@@ -431,19 +435,26 @@ states:
     hold:
       cause: "'Credit check failed'"
       reason: >-
-        'customer ' + order.account_id + (size(order.overdue) > 0 ? ' has not paid ' + join(order.overdue, ', ')
+        'customer ' + order.account_id + (size(order.overdue) > 0 ? ' has not paid ' + join(order.overdue.transformList(i, one, i < 10, one), ', ')
+        + (size(order.overdue) > 10 ? ' and more' : '')
         : ' would exceed its credit limit by ' + show_amount(order.excess, order.currency))
-      missing: order.overdue
+      missing: "order.overdue.transformList(i, one, i < 10, one)"
       owner: accounts-receivable
       choices:
         Deliver it all the same: {to: credit_granted}
         Ask again: {retry: true}
         Cancel the order: {command: order.cancel, ask: reason}
     on:
-      customer.credit_changed: {to: customer}
+      # It stays here while it asks, so that the hold keeps its age and assignee.
+      customer.credit_changed: {call: [check_credit]}
+      customer.ready:
+        - {when: "default(data.ids.erp, '') == ''", to: customer_hold}
+        - when: "size(default(data.overdue, [])) > 0 || default(data.excess, 0) > 0"
+          set: {customer_id: "data.ids.erp", overdue: "default(data.overdue, [])", excess: "default(data.excess, 0)"}
+        - {set: {customer_id: "data.ids.erp"}, to: availability}
       retry: {to: customer}
-    after:
-      1d: {to: customer}
+    every:
+      1d: {call: [check_credit]}
 
   credit_granted:
     call: [use_credit]

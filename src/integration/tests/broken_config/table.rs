@@ -8,7 +8,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "processes/order.yaml",
         "\"lines[].tax_class\":",
         "\"line[].tax_class\":",
-        "config/processes/order.yaml:488:9  states.tax_class_missing.hold.fix[\"line[].tax_class\"]: there is no field `line`\n\
+        "config/processes/order.yaml:499:9  states.tax_class_missing.hold.fix[\"line[].tax_class\"]: there is no field `line`\n\
          \x20   fix: did you mean `lines`?",
     ),
     (
@@ -43,113 +43,113 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "processes/order.yaml",
         "call: erp.create_sales_order",
         "call: erp.create_sale_order",
-        "config/processes/order.yaml:182:5  call: erp.create_sale_order: there is no operation of connector `erp` `create_sale_order`\n\
+        "config/processes/order.yaml:186:5  call: erp.create_sale_order: there is no operation of connector `erp` `create_sale_order`\n\
          \x20   fix: did you mean `create_sales_order`?",
     ),
     (
         "processes/order.yaml",
         "call: erp.create_sales_order",
         "call: create_sales_order",
-        "config/processes/order.yaml:182:11  effects.create_sales_order.call: `create_sales_order` names no operation\n\
+        "config/processes/order.yaml:186:11  effects.create_sales_order.call: `create_sales_order` names no operation\n\
          \x20   fix: write `call: connector.operation`",
     ),
     (
         "processes/order.yaml",
         "undo: release_stock",
         "undo: relase_stock",
-        "config/processes/order.yaml:146:5  effects.reserve_stock.undo: there is no effect `relase_stock`\n\
+        "config/processes/order.yaml:150:5  effects.reserve_stock.undo: there is no effect `relase_stock`\n\
          \x20   fix: did you mean `release_stock`?\n\
-         config/processes/order.yaml:155:5  warning: effects.release_stock: effect `release_stock` is never called\n\
+         config/processes/order.yaml:159:5  warning: effects.release_stock: effect `release_stock` is never called\n\
          \x20   fix: call it, or delete it\n\
-         config/processes/order.yaml:155:5  effects.release_stock.with: `step` is not available here\n\
+         config/processes/order.yaml:159:5  effects.release_stock.with: `step` is not available here\n\
          \x20   fix: `step` is what is being undone: it is only there in an effect that another names in `undo`; assign what you need to a field with `set` or `keep` first",
     ),
     (
         "processes/order.yaml",
         "  cancelling:\n    on:",
         "  cancelling:\n    commit: true\n    on:",
-        "config/processes/order.yaml:551:25  states.stopping.on[\"stop_shipment.ok\"]: completed steps are undone, but the next state has `commit: true`, which keeps them\n\
+        "config/processes/order.yaml:562:25  states.stopping.on[\"stop_shipment.ok\"]: completed steps are undone, but the next state has `commit: true`, which keeps them\n\
          \x20   fix: let `to` name a state without `commit: true`\n\
-         config/processes/order.yaml:641:5  anywhere[\"order.cancel\"]: completed steps are undone, but the next state has `commit: true`, which keeps them\n\
+         config/processes/order.yaml:652:5  anywhere[\"order.cancel\"]: completed steps are undone, but the next state has `commit: true`, which keeps them\n\
          \x20   fix: let `to` name a state without `commit: true`",
     ),
     (
         "processes/order.yaml",
         "\"order.customer_id\"",
         "\"order.costumer_id\"",
-        "config/processes/order.yaml:182:5  effects.create_sales_order.with: there is no field `costumer_id`\n\
+        "config/processes/order.yaml:186:5  effects.create_sales_order.with: there is no field `costumer_id`\n\
          \x20   fix: did you mean `customer_id`?",
     ),
     (
         "processes/order.yaml",
         "{to: account_check}\n\n  contract_check",
         "{to: acount_check}\n\n  contract_check",
-        "config/processes/order.yaml:362:14  states.account_hold.on.retry: there is no state `acount_check`\n\
+        "config/processes/order.yaml:366:14  states.account_hold.on.retry: there is no state `acount_check`\n\
          \x20   fix: did you mean `account_check`?",
     ),
     (
         "processes/order.yaml",
         "when: \"!result.active\"\n          to",
         "when: \"result.active = false\"\n          to",
-        "config/processes/order.yaml:325:17  states.account_check.on[\"check_account.ok\"][0].when: `\"result.active = false\"` is not a valid expression: 1:15: Syntax error: token recognition error at: '= '\n\
+        "config/processes/order.yaml:329:17  states.account_check.on[\"check_account.ok\"][0].when: `\"result.active = false\"` is not a valid expression: 1:15: Syntax error: token recognition error at: '= '\n\
          \x20   fix: to compare, write `==`",
     ),
     (
         "processes/order.yaml",
         "        - when: \"!result.active\"\n          to",
         "        - to",
-        "config/processes/order.yaml:326:11  states.account_check.on[\"check_account.ok\"]: this transition is never taken: the one before it has no guard\n\
+        "config/processes/order.yaml:330:11  states.account_check.on[\"check_account.ok\"]: this transition is never taken: the one before it has no guard\n\
          \x20   fix: give the one before it a `when`, or delete this one",
     ),
     (
         "processes/order.yaml",
         "      create_invoice.ok: {to: closing}",
         "      create_invoice.okay: {to: closing}",
-        "config/processes/order.yaml:566:28  states.invoicing.on: there is no message `create_invoice.okay`\n\
+        "config/processes/order.yaml:577:28  states.invoicing.on: there is no message `create_invoice.okay`\n\
          \x20   fix: did you mean `create_invoice.ok`?",
     ),
     (
         "processes/order.yaml",
         "      calculate_tax.failed: {to: tax_hold}\n",
         "",
-        "config/processes/order.yaml:503:5  states.tax: state `tax` does not say what happens when `calculate_tax` fails\n\
+        "config/processes/order.yaml:514:5  states.tax: state `tax` does not say what happens when `calculate_tax` fails\n\
          \x20   fix: add `calculate_tax.failed:` under `on`, or `failure: exception` to the effect\n\
-         config/processes/order.yaml:508:5  states.tax_hold: state `tax_hold` can never be reached\n\
+         config/processes/order.yaml:519:5  states.tax_hold: state `tax_hold` can never be reached\n\
          \x20   fix: lead a transition to it with `to`, or delete it",
     ),
     (
         "processes/order.yaml",
         "with: {reservation_id: \"step.result.reservation_id\"}",
         "with: {reservation_id: \"result.reservation_id\"}",
-        "config/processes/order.yaml:155:5  effects.release_stock.with: `result` is not available here\n\
+        "config/processes/order.yaml:159:5  effects.release_stock.with: `result` is not available here\n\
          \x20   fix: `result` and `error` are an effect's answer: they are only there on its transitions and in `keep`; assign what you need to a field with `set` or `keep` first",
     ),
     (
         "processes/order.yaml",
         "\"dec(data.amount)\"",
         "\"dce(data.amount)\"",
-        "config/processes/order.yaml:313:19  states.received.on[\"order.confirmed\"].set.amount: there is no function dce()\n\
+        "config/processes/order.yaml:317:19  states.received.on[\"order.confirmed\"].set.amount: there is no function dce()\n\
          \x20   fix: did you mean dec()?",
     ),
     (
         "processes/order.yaml",
         "billing: \"data.billing\"",
         "billing: \"data.billing",
-        "config/processes/order.yaml:316:20  states.received.on[\"order.confirmed\"].set.billing: the text in quotes continues in a line that is not indented\n\
+        "config/processes/order.yaml:320:20  states.received.on[\"order.confirmed\"].set.billing: the text in quotes continues in a line that is not indented\n\
          \x20   fix: close the quote, or indent that line",
     ),
     (
         "processes/order.yaml",
         "      4h: {to",
         "      4 h: {to",
-        "config/processes/order.yaml:473:7  states.backorder.after[\"4 h\"]: `4 h` is not a duration\n\
+        "config/processes/order.yaml:484:7  states.backorder.after[\"4 h\"]: `4 h` is not a duration\n\
          \x20   fix: write e.g. `after: {4h: {to: …}}`",
     ),
     (
         "processes/order.yaml",
         "within: 3d",
         "within: 3 days",
-        "config/processes/order.yaml:647:46  milestones.shipped.within: `3 days` is not a duration\n\
+        "config/processes/order.yaml:658:46  milestones.shipped.within: `3 days` is not a duration\n\
          \x20   fix: write a whole number and a unit, e.g. `250ms`, `10s`, `5m`, `4h`, `2d` or `1h30m`\n\
          config/slos/order-shipped.yaml:15:65  spec.indicator.spec.ratioMetric.good.metricSource.spec.milestone: there is no milestone of process `order` `shipped`\n\
          \x20   fix: add it, or use one of: booked",
@@ -158,7 +158,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "processes/order.yaml",
         "  completed: {end: completed}",
         "  completed: {end: done}",
-        "config/processes/order.yaml:622:20  states.completed.end: `done` is not allowed here\n\
+        "config/processes/order.yaml:633:20  states.completed.end: `done` is not allowed here\n\
          \x20   fix: write one of `completed`, `cancelled`, `failed`",
     ),
     (
@@ -172,35 +172,35 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "processes/order.yaml",
         "    keep: {reservation_id: \"result.reservation_id\"}\n",
         "",
-        "config/processes/order.yaml:221:5  warning: effects.request_shipment: field `reservation_id` is read here, but nothing assigns it\n\
+        "config/processes/order.yaml:225:5  warning: effects.request_shipment: field `reservation_id` is read here, but nothing assigns it\n\
          \x20   fix: assign it with `set` or `keep`",
     ),
     (
         "processes/order.yaml",
         "anywhere:",
         "anywere:",
-        "config/processes/order.yaml:357:9  states.account_hold.hold.choices[\"Cancel the order\"]: state `account_hold` does not accept `order.cancel`\n\
+        "config/processes/order.yaml:361:9  states.account_hold.hold.choices[\"Cancel the order\"]: state `account_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:383:9  states.contract_hold.hold.choices[\"Cancel the order\"]: state `contract_hold` does not accept `order.cancel`\n\
+         config/processes/order.yaml:387:9  states.contract_hold.hold.choices[\"Cancel the order\"]: state `contract_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:418:9  states.customer_hold.hold.choices[\"Cancel the order\"]: state `customer_hold` does not accept `order.cancel`\n\
+         config/processes/order.yaml:422:9  states.customer_hold.hold.choices[\"Cancel the order\"]: state `customer_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:441:9  states.credit_hold.hold.choices[\"Cancel the order\"]: state `credit_hold` does not accept `order.cancel`\n\
+         config/processes/order.yaml:446:9  states.credit_hold.hold.choices[\"Cancel the order\"]: state `credit_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:469:9  states.backorder.hold.choices[\"Cancel the order\"]: state `backorder` does not accept `order.cancel`\n\
+         config/processes/order.yaml:480:9  states.backorder.hold.choices[\"Cancel the order\"]: state `backorder` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:495:9  states.tax_class_missing.hold.choices[\"Cancel the order\"]: state `tax_class_missing` does not accept `order.cancel`\n\
+         config/processes/order.yaml:506:9  states.tax_class_missing.hold.choices[\"Cancel the order\"]: state `tax_class_missing` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:520:9  states.tax_hold.hold.choices[\"Cancel the order\"]: state `tax_hold` does not accept `order.cancel`\n\
+         config/processes/order.yaml:531:9  states.tax_hold.hold.choices[\"Cancel the order\"]: state `tax_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
-         config/processes/order.yaml:632:1  anywere: the key `anywere` is unknown\n\
+         config/processes/order.yaml:643:1  anywere: the key `anywere` is unknown\n\
          \x20   fix: did you mean `anywhere`? Known keys: `actions`, `amount`, `anywhere`, `brake`, `class`, `close`, `compare_ids`, `effects`, `fields`, `goal`, `head`, `initial`, `match`, `messages`, `milestones`, `outside_close`, `owner`, `page`, `personal`, `process`, `record`, `states`, `title`, `version`",
     ),
     (
         "processes/order.yaml",
         "milestones:",
         "states: {}\nmilestones:",
-        "config/processes/order.yaml:645:1  states: the key `states` is given again; the first is in line 303\n\
+        "config/processes/order.yaml:656:1  states: the key `states` is given again; the first is in line 307\n\
          \x20   fix: keep one of the two",
     ),
     (
@@ -285,7 +285,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "path: v1/reservations\n",
         "config/connectors/warehouse.yaml:25:11  operations.reserve.path: the path `v1/reservations` has no leading slash\n\
          \x20   fix: write `/v1/reservations`\n\
-         config/processes/order.yaml:146:5  call: warehouse.reserve: there is no operation of connector `warehouse` `reserve`\n\
+         config/processes/order.yaml:150:5  call: warehouse.reserve: there is no operation of connector `warehouse` `reserve`\n\
          \x20   fix: add it, or use one of: put_item, recall, release, ship",
     ),
     (
@@ -320,7 +320,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         "connectors/warehouse.yaml",
         "  release:\n",
         "  relase:\n",
-        "config/processes/order.yaml:155:5  call: warehouse.release: there is no operation of connector `warehouse` `release`\n\
+        "config/processes/order.yaml:159:5  call: warehouse.release: there is no operation of connector `warehouse` `release`\n\
          \x20   fix: did you mean `relase`?",
     ),
     (
