@@ -263,6 +263,15 @@ cases:
       - {when: customer.wanted, from: order/SO-2, data: {amount: 400.01, currency: EUR}}
       - {when: customer.changed, from: erp, data: {revision: 2, credit_limit: "2000"}, then: {calls: [release_orders, sync_crm]}}
 
+  - name: a credit limit that the ERP removes holds no order, and one that it does not mention stays
+    steps:
+      - {when: customer.changed}
+      - {when: customer.changed, from: erp, data: {credit_limit: "100"}}
+      - {run: true}
+      - {when: customer.wanted, from: order/SO-1, data: {amount: 400, currency: EUR}}
+      - {when: customer.changed, from: erp, data: {revision: 2}, then: {calls: [], fields: {credit_limit: 100}}}
+      - {when: customer.changed, from: erp, data: {revision: 3, credit_limit: null}, then: {calls: [release_orders, sync_crm], fields: {credit_limit: null}}}
+
   - name: an escalated case holds the reminders of old and new invoices until the last case is resolved, and the owner is told
     steps:
       - {when: customer.changed}

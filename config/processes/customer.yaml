@@ -115,8 +115,8 @@ states:
           billing?: "data.billing"
           shipping?: "data.shipping"
           legal_entity?: "data.legal_entity"
-          credit_limit?: "dec(data.credit_limit)"
-          payment_terms?: "data.payment_terms"
+          credit_limit??: "data.credit_limit == null ? null : dec(data.credit_limit)"
+          payment_terms??: "data.payment_terms"
           "ids.*": "default(data.ids, {})"
           again: "true"
       read_account.ok:
@@ -150,8 +150,8 @@ states:
           billing?: "data.billing"
           shipping?: "data.shipping"
           legal_entity?: "data.legal_entity"
-          credit_limit?: "dec(data.credit_limit)"
-          payment_terms?: "data.payment_terms"
+          credit_limit??: "data.credit_limit == null ? null : dec(data.credit_limit)"
+          payment_terms??: "data.payment_terms"
           "ids.*": "default(data.ids, {})"
         to: reading
       retry: {to: reading}
@@ -205,10 +205,10 @@ anywhere:
       billing?: "data.billing"
       shipping?: "data.shipping"
       legal_entity?: "data.legal_entity"
-      credit_limit?: "dec(data.credit_limit)"
-      payment_terms?: "data.payment_terms"
+      credit_limit??: "data.credit_limit == null ? null : dec(data.credit_limit)"
+      payment_terms??: "data.payment_terms"
       "ids.*": "default(data.ids, {})"
-      released_orders: "has(data.credit_limit) && size(default(customer.held_orders, [])) > 0 ? [customer.held_orders[0]] : []"
+      released_orders: "'credit_limit' in data && size(default(customer.held_orders, [])) > 0 ? [customer.held_orders[0]] : []"
       to_release: "default(customer.to_release, []) + (size(customer.released_orders) > 0 ? customer.held_orders.transformList(i, one, i > 0, one) : [])"
       held_orders: "size(customer.released_orders) > 0 ? [] : default(customer.held_orders, [])"
     call: [release_orders]

@@ -21,8 +21,8 @@ messages:
         time: "body.timestamp"
         map:
           revision: "body.data.lastModifiedDate"
-          credit_limit?: "dec(body.data.creditLimit)"
-          payment_terms?: "body.data.terms.refName"
+          credit_limit??: "body.data.creditLimit == null ? null : dec(body.data.creditLimit)"
+          payment_terms??: "body.data.terms == null ? null : body.data.terms.refName"
           ids: {erp: "body.data.id"}
 
   # Only which item it is: it is read.
