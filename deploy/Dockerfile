@@ -4,7 +4,7 @@ FROM rust:1.95-slim-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends g++ make pkg-config python3 libssl-dev zlib1g-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-# TUNE=1: a profile-guided build, which takes an hour and saves a quarter of its CPU (scripts/tune).
+# TUNE=1: a profile-guided build, which builds everything twice (scripts/tune).
 ARG TUNE
 # For `syncline --version`: --build-arg SYNCLINE_COMMIT=$(git rev-parse HEAD)
 ARG SYNCLINE_COMMIT
