@@ -25,6 +25,13 @@ fn replace_text(files: &mut Files, file: &str, from: &str, to: &str) {
     *text = text.replacen(from, to, 1);
 }
 
+/// Returns the version of the shipped order, and its text under the next version.
+fn raise_order_version() -> (u32, String) {
+    let text = &default_files()["processes/order.yaml"];
+    let version: u32 = text.lines().find_map(|line| line.strip_prefix("version: ")).unwrap().parse().unwrap();
+    (version, text.replacen(&format!("version: {version}"), &format!("version: {}", version + 1), 1))
+}
+
 #[test]
 fn nothing_changes_between_two_that_are_the_same() {
     assert_eq!(list_changes(|_| {}), []);
@@ -32,19 +39,24 @@ fn nothing_changes_between_two_that_are_the_same() {
 
 #[test]
 fn a_changed_text_under_the_same_version_breaks_and_under_a_new_one_does_not() {
+    let (version, text) = raise_order_version();
+    let next = version + 1;
     let title = |files: &mut Files| {
         replace_text(files, "processes/order.yaml", "title: Order to cash", "title: Order");
     };
     let found = list_changes(title);
-    assert_eq!((found.len(), found[0].0, found[0].1.as_str()), (1, true, "process order 9"), "{found:?}");
-    assert!(found[0].2.contains("give it version 10"), "{found:?}");
+    assert_eq!(
+        (found.len(), found[0].0, found[0].1.as_str()),
+        (1, true, &*format!("process order {version}")),
+        "{found:?}"
+    );
+    assert!(found[0].2.contains(&format!("give it version {next}")), "{found:?}");
     let found = list_changes(|files| {
-        let text = files["processes/order.yaml"].replacen("version: 9", "version: 10", 1);
         let text = text.replace("  cancel_reason: text", "  cancel_reason: text\n  priority: text");
-        files.insert("processes/order.v10.yaml".into(), text);
+        files.insert(format!("processes/order.v{next}.yaml"), text);
     });
     assert_eq!(found.len(), 1, "{found:?}");
-    assert_eq!((found[0].0, found[0].1.as_str()), (false, "process order 10"));
+    assert_eq!((found[0].0, found[0].1.as_str()), (false, &*format!("process order {next}")));
     assert!(found[0].2.contains("fields +priority"), "{found:?}");
 }
 
@@ -100,8 +112,8 @@ fn a_new_version_of_a_schema_comes_with_its_verdict() {
 
 #[test]
 fn a_call_that_live_instances_make_must_not_go() {
+    let (version, text) = raise_order_version();
     let found = list_changes(|files| {
-        let text = files["processes/order.yaml"].replacen("version: 9", "version: 10", 1);
         let text = text.replace("call: support.create_ticket", "call: notify.send");
         let text = text.replace(
             "      external_id: \"entity.key\"\n      requester",
@@ -109,14 +121,17 @@ fn a_call_that_live_instances_make_must_not_go() {
         );
         files.remove("processes/order.yaml");
         files.remove("processes/order.test.yaml");
-        files.insert("processes/order.v10.yaml".into(), text);
+        files.insert(format!("processes/order.v{}.yaml", version + 1), text);
         files.remove("connectors/support.yaml");
         // It asks the support desk for equipment.
         files.retain(|name, _| !name.contains("employee") && name != "sources/hr.yaml");
     });
     let gone = found.iter().find(|(_, name, _)| name == "connector support").expect("it is reported");
     assert!(gone.0 && gone.2.contains("running instances"), "{gone:?}");
-    let old = found.iter().find(|(_, name, _)| name == "process order 9").expect("it is reported");
+    let old = found
+        .iter()
+        .find(|(_, name, _)| *name == format!("process order {version}"))
+        .expect("it is reported");
     assert!(!old.0 && old.2.contains("the definition in the store"), "{old:?}");
 }
 
