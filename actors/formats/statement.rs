@@ -87,6 +87,8 @@ pub(crate) struct BankLine {
     pub(crate) text: String,
     /// The bank's further text about this transfer alone.
     pub(crate) details: String,
+    /// The numbers of invoices or credit notes, each with the amount that the payer states for it.
+    pub(crate) documents: Vec<(String, Decimal)>,
     /// All texts of the transfer and its entry.
     pub(crate) information: String,
 }
@@ -196,6 +198,9 @@ impl BankStatement {
     }
 
     pub(crate) fn write_line(&self, entry: &BankEntry, line: &BankLine, id: &str) -> Value {
+        let documents = line.documents.iter().map(|(number, amount)| {
+            Value::map([("number", Value::from(&**number)), ("amount", Value::Decimal(*amount))])
+        });
         Value::map([
             ("id", Value::from(id)),
             ("account", Value::from(&*self.account)),
@@ -210,6 +215,7 @@ impl BankStatement {
             ("name", Value::from(&*line.name)),
             ("text", Value::from(&*line.text)),
             ("details", Value::from(&*line.details)),
+            ("documents", Value::list(documents)),
             ("information", Value::from(&*line.information)),
         ])
     }
@@ -287,9 +293,11 @@ pub(crate) fn is_reference(text: &str) -> bool {
 }
 
 /// Joins the texts that are not empty, each once.
-pub(crate) fn join_texts<'t>(texts: impl IntoIterator<Item = &'t str>) -> String {
+pub(crate) fn join_texts(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let texts: Vec<_> = texts.into_iter().collect();
     let mut known = HashSet::new();
-    let texts = texts.into_iter().map(str::trim).filter(|text| !text.is_empty() && known.insert(*text));
+    let texts =
+        texts.iter().map(|text| text.as_ref().trim()).filter(|text| !text.is_empty() && known.insert(*text));
     texts.collect::<Vec<_>>().join(" ")
 }
 

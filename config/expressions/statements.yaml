@@ -8,6 +8,12 @@ expressions:
   line_invoices(line): >-
     cel.bind(named, invoice_numbers(line.text + ' ; ' + line.details), size(named) > 0 ? named : invoice_numbers(line.reference))
 
+  # What the payer states for each invoice; null unless each amount is for one invoice, and together they are the line's.
+  line_shares(line): >-
+    line.reversal || line.documents.exists(one, size(invoice_numbers(one.number)) != 1) ? null
+    : cel.bind(shares, line.documents.map(one, {'number': invoice_numbers(one.number)[0], 'amount': one.amount}),
+    shares_fit(shares, money(line.amount, line.currency)) && sum(shares.map(one, one.amount)) == line.amount ? shares : null)
+
   # The cells of a statement as CSV. A spreadsheet writes `TRUE` and `+5.00`, and may change dates, thousands and ids.
   cell_text(cell): "string(cell).trim()"
   cell_is_true(cell): "cell_text(cell).lower() == 'true'"

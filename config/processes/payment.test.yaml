@@ -447,3 +447,14 @@ cases:
       - decide: Leave it applied
       - {run: true, then: {state: applied, fields: {paid_back: 19}}}
       - {when: payment.unapply, data: {invoice: all}, then: {verdict: rejected}}
+
+  - name: a deduction stays on the invoice for which the payer states it, also if another invoice comes late
+    steps:
+      - when: payment.received
+        data: {channel: transfer, shares: [{number: INV771, amount: 19.00}, {number: INV772, amount: 100.00}]}
+        then: {calls: {offer: {to: invoice/INV771, data: {amount: 19.00}}}}
+      - when: offer.ok
+      - {when: invoice.taken, data: {amount: 19.00}, then: {calls: {offer: {to: invoice/INV772, data: {amount: 100.00}}}}}
+      - when: offer.failed
+      - {run: true, then: {state: unapplied}}
+      - {wait: 1h, then: {calls: {offer: {to: invoice/INV772, data: {amount: 100.00}}}}}

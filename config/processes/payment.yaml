@@ -22,7 +22,8 @@ fields:
   date: text
   invoices: list               # the numbers that it names
   next: number                 # which of them is asked next
-  shares: list                 # the most that each of them is offered, if a person has divided it
+  shares: list                 # the most that each of them is offered, if a person or the payer has divided it
+  stated: list                 # {number, amount}: how the payer has divided it
   applied: list                # {invoice, id, amount}: what it pays now
   rest: number                 # not applied
   difference: number           # booked as a small difference
@@ -154,7 +155,7 @@ effects:
   offer:
     send: {to: {process: invoice, key: "payment.invoices[payment.next]"}, command: invoice.pay}
     with:
-      amount: "size(default(payment.shares, [])) == 0 ? payment.rest : payment.shares[payment.next]"
+      amount: "size(default(payment.shares, [])) == 0 ? payment.rest : math.least(payment.rest, payment.shares[payment.next])"
       currency: "payment.currency"
   release:
     send: {to: {process: invoice, key: "last(payment.releasing).invoice"}, command: invoice.release}
@@ -243,7 +244,9 @@ states:
           decimals: "decimals(data.currency)"
           amount: "dec(data.amount)"
           date: "data.date"
-          invoices: "data.invoices"
+          stated?: "data.shares"
+          invoices: "has(payment.stated) ? payment.stated.map(one, one.number) : data.invoices"
+          shares?: "has(payment.stated) ? payment.stated.map(one, one.amount) : null"
           next: "0"
           applied: "[]"
           rest: "payment.amount"
@@ -315,6 +318,7 @@ states:
             released: "default(payment.released, []) + [last(payment.releasing).id]"
             releasing: "payment.releasing.filter(one, one != last(payment.releasing))"
             trouble: "'it was unapplied'"
+            stated: "null"
           to: unapplying
         - to: not_released
       release.failed: {to: not_released}
@@ -384,15 +388,15 @@ states:
     on:
       retry:
         - when: "payment.named != ''"
-          set: {invoices: "typed_numbers(payment.named)", next: "0", named: "''"}
+          set: {invoices: "typed_numbers(payment.named)", stated: "null", next: "0", named: "''"}
           to: allocating
-        - set: {next: "0"}
-          to: allocating
+        - to: repeating
       payment.apply:
         when: "shares_fit(data.shares, money(payment.rest, payment.currency))"
         set:
           invoices: "data.shares.map(one, one.number)"
           shares: "data.shares.map(one, one.amount)"
+          stated: "null"
           next: "0"
           offered_again: "true"
           trouble: "'it is left over'"
@@ -401,8 +405,19 @@ states:
       # It may have overtaken its invoice.
       1h:
         when: "!payment.offered_again && payment.trouble.startsWith('there is no invoice')"
-        set: {offered_again: "true", next: "0"}
+        set: {offered_again: "true"}
+        to: repeating
+
+  # What the payer has stated for one invoice must not fill a deduction on another.
+  repeating:
+    set:
+      next: "0"
+      stated: "cel.bind(paid, payment.applied.map(one, one.invoice), default(payment.stated, []).filter(one, !(one.number in paid)))"
+    always:
+      - when: "size(payment.stated) > 0"
+        set: {invoices: "payment.stated.map(one, one.number)", shares: "payment.stated.map(one, one.amount)"}
         to: allocating
+      - to: allocating
 
   leaving:
     set: {on_account: "payment.rest", rest: "0"}

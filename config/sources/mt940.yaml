@@ -28,6 +28,7 @@ messages:
           amount: "body.amount"
           date: "body.date"
           invoices: "body.reversal ? [] : line_invoices(body)"
+          shares?: line_shares(body)
       - event: payout.received
         to: {process: payout, key: "payout_key(body.text)"}
         when: "is_provider(body.name)"

@@ -3,15 +3,19 @@
 //! The elements are those of the published schemas of versions 01 to 08. Later versions are read if they keep these names, since the
 //! namespace is not compared. Any element may repeat. Each entry is converted when its end is read, so only one is in memory as a tree.
 
+mod remittance;
+
+use std::borrow::Cow;
 use std::collections::HashSet;
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
-use super::{
-    BankBalance, BankEntry, BankLine, BankStatement, StatementKind, is_reference, join_texts, to_id,
+use self::remittance::{
+    read_documents, read_entry_texts, read_reference, read_remittance, read_transfer_texts,
 };
+use super::{BankBalance, BankEntry, BankLine, BankStatement, StatementKind, join_texts, to_id};
 use crate::growth::check_growth;
 use crate::{BodyFormat, FormatError, shorten, xml};
 
@@ -344,7 +348,7 @@ fn read_balances(statement: &Value) -> Result<(Option<BookedBalances>, Vec<&str>
 /// Divides an entry into its transfers if they add up to it. Otherwise it is one line, with the texts of all of them.
 fn read_lines(entry: &Value, transfers: &[&Value], (amount, currency): (Decimal, &str)) -> Vec<BankLine> {
     if let [only] = transfers {
-        return vec![read_line(entry, only, amount, false)];
+        return vec![read_line(entry, only, (amount, currency), false)];
     }
     // Before version 03, a transfer has its amount only among the details, in the payer's currency and in the account's.
     for paths in [
@@ -364,16 +368,24 @@ fn read_lines(entry: &Value, transfers: &[&Value], (amount, currency): (Decimal,
             return transfers
                 .iter()
                 .zip(shares)
-                .map(|(transfer, share)| read_line(entry, transfer, share, true))
+                .map(|(transfer, share)| read_line(entry, transfer, (share, currency), true))
                 .collect();
         }
     }
     let texts =
         transfers.iter().flat_map(|transfer| read_transfer_texts(transfer)).chain(read_entry_texts(entry));
-    vec![BankLine { information: join_texts(texts), ..read_line(entry, &Value::Null, amount, false) }]
+    vec![BankLine {
+        information: join_texts(texts),
+        ..read_line(entry, &Value::Null, (amount, currency), false)
+    }]
 }
 
-fn read_line(entry: &Value, transfer: &Value, amount: Decimal, is_one_of_several: bool) -> BankLine {
+fn read_line(
+    entry: &Value,
+    transfer: &Value,
+    (amount, currency): (Decimal, &str),
+    is_one_of_several: bool,
+) -> BankLine {
     let party = if amount < Decimal::ZERO {
         ["Cdtr/Pty/Nm", "Cdtr/Nm", "Cdtr/Agt/FinInstnId/Nm", "UltmtCdtr/Pty/Nm", "UltmtCdtr/Nm"]
     } else {
@@ -387,7 +399,7 @@ fn read_line(entry: &Value, transfer: &Value, amount: Decimal, is_one_of_several
         find_texts(transfer, &["BkTxCd/Prtry/Cd"]),
         find_texts(entry, &["BkTxCd/Prtry/Cd"]),
     ];
-    let mut details = find_texts(transfer, &["AddtlTxInf"]);
+    let mut details: Vec<_> = find_texts(transfer, &["AddtlTxInf"]).into_iter().map(Cow::from).collect();
     if !is_one_of_several {
         details.extend(read_entry_texts(entry));
     }
@@ -403,50 +415,7 @@ fn read_line(entry: &Value, transfer: &Value, amount: Decimal, is_one_of_several
         name: transfer.get("RltdPties").map_or("", |parties| find_text(parties, &party)).to_owned(),
         text,
         details,
+        documents: read_documents(transfer, currency),
         information: join_texts(read_transfer_texts(transfer).into_iter().chain(read_entry_texts(entry))),
     }
-}
-
-fn read_reference(transfer: &Value) -> &str {
-    Some(find_text(transfer, &["Refs/EndToEndId"])).filter(|id| is_reference(id)).unwrap_or_default()
-}
-
-/// Returns all that the payer wrote: references, numbers of documents and their lines, and free text.
-fn read_remittance(transfer: &Value) -> Vec<&str> {
-    const STRUCTURED: [&str; 9] = [
-        "CdtrRefInf/Ref",
-        "CdtrRefInf/CdtrRef",
-        "RfrdDocInf/Nb",
-        "RfrdDocInf/RfrdDocNb",
-        "RfrdDocInf/LineDtls/Id/Nb",
-        "RfrdDocInf/LineDtls/Desc",
-        "TaxRmt/RefNb",
-        "GrnshmtRmt/RefNb",
-        "AddtlRmtInf",
-    ];
-    let structured =
-        find_all(transfer, "RmtInf/Strd").into_iter().flat_map(|one| find_texts(one, &STRUCTURED));
-    structured.chain(find_texts(transfer, &["RmtInf/Ustrd"])).collect()
-}
-
-fn read_transfer_texts(transfer: &Value) -> Vec<&str> {
-    let mut texts = read_remittance(transfer);
-    texts.extend(find_texts(transfer, &["AddtlTxInf"]));
-    texts.push(read_reference(transfer));
-    let others = [
-        "Refs/ChqNb",
-        "Refs/Prtry/Ref",
-        "RltdRmtInf/RmtId",
-        "Purp/Prtry",
-        "RtrInf/Rsn/Cd",
-        "RtrInf/Rsn/Prtry",
-        "RtrInf/AddtlInf",
-        "RtrInf/AddtlRtrRsnInf",
-    ];
-    texts.extend(find_texts(transfer, &others));
-    texts
-}
-
-fn read_entry_texts(entry: &Value) -> Vec<&str> {
-    find_texts(entry, &["AddtlNtryInf"])
 }

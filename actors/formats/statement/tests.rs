@@ -412,6 +412,44 @@ fn every_text_of_a_transfer_is_read_however_often_it_repeats() {
     }
 }
 
+fn write_remittance(remittance: &str) -> String {
+    let details = format!("<NtryDtls><TxDtls><RmtInf>{remittance}</RmtInf></TxDtls></NtryDtls>");
+    write_document("1", None, &write_entry(2, 5, "R", &details))
+}
+
+#[test]
+fn a_text_that_fills_a_line_is_whole_wherever_it_is_cut() {
+    let text = "INV-1001 INV-1002";
+    let cuts = (0..text.len()).map(|place| text.split_at(place));
+    for (head, tail) in cuts.chain([("INV-1001", "INV-1002")]) {
+        let filler = "ü".repeat(139 - head.len());
+        let file =
+            write_remittance(&format!("<Ustrd>{filler} {head}</Ustrd><Ustrd>{tail}</Ustrd><Ustrd>7</Ustrd>"));
+        assert_eq!(read_column(&file, "text"), [format!("{filler} {text} 7")]);
+    }
+}
+
+#[test]
+fn a_document_has_the_amount_that_is_stated_in_the_currency_of_the_account() {
+    let documents = [
+        ("<RfrdDocInf><Nb>A</Nb></RfrdDocInf><CdtrRefInf><Ref>X</Ref></CdtrRefInf>", "EUR", "4.5"),
+        ("<CdtrRefInf><Ref>B</Ref></CdtrRefInf>", "EUR", "2"),
+        ("<RfrdDocInf><Tp><CdOrPrtry><Cd>CREN</Cd></CdOrPrtry></Tp><Nb>C</Nb></RfrdDocInf>", "EUR", "1.5"),
+        ("<RfrdDocInf><Nb>D</Nb></RfrdDocInf>", "USD", "3"),
+    ];
+    let documents = documents.map(|(number, currency, amount)| {
+        format!(
+            r#"<Strd>{number}<RfrdDocAmt><RmtdAmt Ccy="{currency}">{amount}</RmtdAmt></RfrdDocAmt></Strd>"#
+        )
+    });
+    let statements = read(&write_remittance(&documents.concat())).unwrap();
+    let found = statements[0].entries[0].lines[0]
+        .documents
+        .iter()
+        .map(|(number, amount)| format!("{number} {amount}"));
+    assert_eq!(found.collect::<Vec<_>>(), ["A 4.5", "B 2", "C -1.5"]);
+}
+
 #[test]
 fn a_mistake_in_camt_is_named_with_its_place() {
     let file = write_document("1", Some((0, 5)), &write_entry(2, 5, "R", ""));

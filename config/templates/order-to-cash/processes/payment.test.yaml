@@ -227,3 +227,22 @@ cases:
       - run: true
       - {when: payment.refund_booked, data: {by_bank: true}, then: {state: applied, fields: {applied: {invoice/INV1: 99 EUR}, explained: 0 EUR}}}
       - {when: payment.unapply, data: {invoice: all}, then: {verdict: rejected}}
+
+  - name: a deduction stays on the invoice for which the payer states it
+    steps:
+      - when: payment.received
+        data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}
+        then: {calls: {find_invoices: {numbers: [INV1, INV2]}}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, open: 119 EUR}, {id: 2, number: INV2, open: 100 EUR}]}
+        then: {calls: {offer: {to: invoice/INV1, data: {amount: 19 EUR}}}}
+      - when: offer.ok
+      - {when: invoice.taken, data: {amount: 19 EUR}, then: {calls: {offer: {to: invoice/INV2, data: {amount: 100 EUR}}}}}
+
+  - name: what the payer states for an invoice that comes late does not fill a deduction on another
+    steps:
+      - {when: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}}
+      - when: find_invoices.ok
+      - when: offer.ok
+      - {when: invoice.taken, data: {amount: 19 EUR}, then: {state: unapplied}}
+      - {decide: Apply it, then: {calls: {find_invoices: {numbers: [INV2]}}}}

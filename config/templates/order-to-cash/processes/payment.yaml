@@ -2,7 +2,7 @@
 # order, and each books its share. What fits no invoice waits for a person, and so does money that goes back without a credit note.
 
 process: payment
-version: 1
+version: 2
 title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
@@ -17,7 +17,8 @@ fields:
   invoices: [text]             # the numbers that it may name
   found: [invoice_match]       # the invoices that are still to be asked
   offers: number
-  shares: [{number: text, amount: number}]       # if a person has divided it
+  shares: [{number: text, amount: number}]       # if a person or the payer has divided it
+  stated: [{number: text, amount: number}]       # the payer's shares, until a person decides otherwise
   asked: [text]                # the invoices that have answered an offer
   releasing: [text]            # those that a person is taking it off
   applied: map                 # by invoice, less the refunds that are booked there
@@ -55,7 +56,8 @@ messages:
   payment.received:
     is: event
     starts: true
-    data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match]}
+    data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
+           shares?: [{number: text, amount: number}]}
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
@@ -183,7 +185,9 @@ states:
           text: data.text
           date: data.date
           channel: data.channel
-          invoices: data.invoices
+          shares: "default(data.shares, [])"
+          stated?: data.shares
+          invoices: "size(payment.shares) > 0 ? payment.shares.map(one, one.number) : data.invoices"
           found: "default(data.found, [])"
           order: "data.channel == 'shop' ? message.sender : null"
           rest: data.amount
@@ -196,7 +200,6 @@ states:
           revoked: []
           suggestions: []
           offers: 0
-          shares: []
           asked: []
           releasing: []
           waited: "data.channel != 'provider' || size(data.invoices) > 0"
@@ -287,7 +290,7 @@ states:
   released:
     always:
       - {when: "payment.trouble != ''", to: not_released}
-      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], trouble: "'it was unapplied'", customer_id: null}
+      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], trouble: "'it was unapplied'", customer_id: null}
         to: deciding
 
   not_released:
@@ -345,7 +348,11 @@ states:
     on:
       retry:
         set:
-          invoices: "or_null(payment.named) == null ? payment.invoices : payment.named.split(',').map(number, number.trim() != '', number.trim())"
+          stated: "or_null(payment.named) != null ? [] : default(payment.stated, []).filter(one, !('invoice/' + to_key(one.number) in payment.applied))"
+          shares: payment.stated
+          invoices: >-
+            size(payment.shares) > 0 ? payment.shares.map(one, one.number) : or_null(payment.named) == null ? payment.invoices
+            : payment.named.split(',').map(number, number.trim() != '', number.trim())
           trouble: "or_null(payment.named) == null ? payment.trouble : 'the ERP has no invoice ' + payment.named"
           payouts: "or_null(payment.named) == null ? payment.payouts : null"
           named: "''"
@@ -354,7 +361,7 @@ states:
         to: received
       payment.apply:
         when: "shares_fit(data.shares, payment.loose)"
-        set: {shares: data.shares, invoices: "data.shares.map(one, one.number)", trouble: "'it is left over'", payouts: null, checked: true}
+        set: {shares: data.shares, stated: [], invoices: "data.shares.map(one, one.number)", trouble: "'it is left over'", payouts: null, checked: true}
         to: finding
 
   leaving:

@@ -29,4 +29,5 @@ messages:
           date: body.date
           amount: money(body.amount, body.currency)
           invoices: "body.amount > 0 && body.reversal ? [] : line_invoices(body)"
+          shares?: line_shares(body)
           payout: is_provider(body.name)
