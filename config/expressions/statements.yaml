@@ -8,11 +8,15 @@ expressions:
   line_invoices(line): >-
     cel.bind(named, invoice_numbers(line.text + ' ; ' + line.details), size(named) > 0 ? named : invoice_numbers(line.reference))
 
-  # What the payer states for each invoice; null unless each amount is for one invoice, and together they are the line's.
+  # The most that each invoice is offered; null unless the payer has divided the line. What no invoice takes waits for a person.
   line_shares(line): >-
-    line.reversal || line.documents.exists(one, size(invoice_numbers(one.number)) != 1) ? null
-    : cel.bind(shares, line.documents.map(one, {'number': invoice_numbers(one.number)[0], 'amount': one.amount}),
-    shares_fit(shares, money(line.amount, line.currency)) && sum(shares.map(one, one.amount)) == line.amount ? shares : null)
+    line.reversal || line.amount <= 0 || size(line.documents) < 2 && line.documents.all(one, one.amount == line.amount) ? null
+    : summed_by_number(line.documents.map(one, one.amount > 0 && one.amount == round(one.amount, decimals(line.currency)),
+    {'number': document_number(one.number), 'amount': one.amount}))
+  document_number(text): "cel.bind(named, distinct(invoice_numbers(text)), size(named) == 1 ? named[0] : text == '' ? 'unnumbered' : text.upper())"
+  summed_by_number(shares): >-
+    cel.bind(groups, index_by(shares, 'number'),
+    distinct(shares.map(one, one.number)).map(number, {'number': number, 'amount': sum(groups[number].map(one, one.amount))}))
 
   # The cells of a statement as CSV. A spreadsheet writes `TRUE` and `+5.00`, and may change dates, thousands and ids.
   cell_text(cell): "string(cell).trim()"

@@ -254,7 +254,7 @@ states:
           on_account: "0"
           paid_back: "0"
           customer_id: "''"
-          trouble: "'it names no invoice'"
+          trouble: "has(payment.stated) ? 'it is more than the payer states for invoices' : 'it names no invoice'"
           named: "''"
           offered_again: "false"
           returned: "[]"

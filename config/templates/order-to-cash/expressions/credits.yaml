@@ -85,6 +85,10 @@ expressions:
     size(shares) > 0 && size(distinct(shares.map(one, one.number.upper()))) == size(shares) && sum(shares.map(one, one.amount)) <= most.amount
     && shares.all(one, one.amount > 0 && one.amount == round(one.amount, decimals(most.currency)))
 
+  why_left_over(stated, found): >-
+    cel.bind(unknown, stated.filter(number, !(number.upper() in found)),
+    size(unknown) == 0 ? 'it is more than the payer states for invoices' : 'the ERP has no invoice ' + unknown.join(', '))
+
   describe_shares(shares, currency): "shares.map(one, money(one.amount, currency) + ' to invoice ' + one.number).join(', ')"
 
   # What a payment offers to the next invoice: the share that a person has given it, or else all that is left.

@@ -244,5 +244,5 @@ cases:
       - {when: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}}
       - when: find_invoices.ok
       - when: offer.ok
-      - {when: invoice.taken, data: {amount: 19 EUR}, then: {state: unapplied}}
+      - {when: invoice.taken, data: {amount: 19 EUR}, then: {state: unapplied, fields: {trouble: the ERP has no invoice INV2}}}
       - {decide: Apply it, then: {calls: {find_invoices: {numbers: [INV2]}}}}

@@ -187,7 +187,7 @@ states:
           channel: data.channel
           shares: "default(data.shares, [])"
           stated?: data.shares
-          invoices: "size(payment.shares) > 0 ? payment.shares.map(one, one.number) : data.invoices"
+          invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
           found: "default(data.found, [])"
           order: "data.channel == 'shop' ? message.sender : null"
           rest: data.amount
@@ -223,7 +223,11 @@ states:
   finding:
     call: [find_invoices]
     on:
-      find_invoices.ok: {set: {found: "as_named(result.invoices, payment.invoices)"}, to: checking}
+      find_invoices.ok:
+        set:
+          found: "as_named(result.invoices, payment.invoices)"
+          trouble: "size(default(payment.stated, [])) == 0 ? payment.trouble : why_left_over(payment.invoices, payment.found.map(one, one.number.upper()))"
+        to: checking
 
   # A digit may be mistyped, and a booking on another customer's invoice is hard to undo.
   checking:

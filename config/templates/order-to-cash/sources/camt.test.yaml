@@ -98,18 +98,27 @@ cases:
       </Ntfctn></BkToCstmrDbtCdtNtfctn></Document>
     then:
       - {event: payment.received, data: {payer: Acme, amount: {amount: 10.00, currency: EUR}, invoices: [INV771]}}
-  - name: amounts for each invoice count if they add up to the transfer
+  - name: amounts for each invoice hold beside one that is withheld, repeated or unknown, and beside a credit note
     body: |
       <Document><BkToCstmrDbtCdtNtfctn><Ntfctn><Id>9</Id><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
-        <Ntry><Amt Ccy="EUR">119.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RmtInf>
-          <Strd><RfrdDocInf><Nb>INV1</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">19.00</RmtdAmt></RfrdDocAmt></Strd>
+        <Ntry><Amt Ccy="EUR">124.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RmtInf>
+          <Strd><RfrdDocInf><Nb>INV3</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">0.00</RmtdAmt></RfrdDocAmt></Strd>
+          <Strd><RfrdDocInf><Nb>INV1</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">10.00</RmtdAmt></RfrdDocAmt></Strd>
           <Strd><RfrdDocInf><Nb>INV2</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">100.00</RmtdAmt></RfrdDocAmt></Strd>
+          <Strd><RfrdDocInf><Nb>inv1</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">9.00</RmtdAmt></RfrdDocAmt></Strd>
+          <Strd><RfrdDocInf><Nb>4711</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">5.00</RmtdAmt></RfrdDocAmt></Strd>
         </RmtInf></TxDtls></NtryDtls></Ntry>
         <Ntry><Amt Ccy="EUR">110.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RmtInf>
           <Strd><RfrdDocInf><Nb>INV1</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">19.00</RmtdAmt></RfrdDocAmt></Strd>
+          <Strd><RfrdDocInf><Tp><CdOrPrtry><Cd>CREN</Cd></CdOrPrtry></Tp><Nb>CN1</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">9.00</RmtdAmt></RfrdDocAmt></Strd>
           <Strd><RfrdDocInf><Nb>INV2</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">100.00</RmtdAmt></RfrdDocAmt></Strd>
+        </RmtInf></TxDtls></NtryDtls></Ntry>
+        <Ntry><Amt Ccy="EUR">50.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RmtInf>
+          <Ustrd>INV1 INV2</Ustrd>
+          <Strd><RfrdDocInf><Nb>4711</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">50.00</RmtdAmt></RfrdDocAmt></Strd>
         </RmtInf></TxDtls></NtryDtls></Ntry>
       </Ntfctn></BkToCstmrDbtCdtNtfctn></Document>
     then:
+      - {event: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}, {number: "4711", amount: 5.00}]}}
       - {event: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}}
       - {event: payment.received, data: {invoices: [INV1, INV2], shares: null}}
