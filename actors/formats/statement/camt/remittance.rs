@@ -80,7 +80,7 @@ fn read_free_text(transfer: &Value) -> Vec<Cow<'_, str>> {
             before.ends_with(|char: char| char.is_ascii_digit()) && line.starts_with(char::is_alphabetic);
         match texts.last_mut() {
             Some(text) if before.chars().count() == LINE_CHARS_MAX && !is_wrapped => {
-                text.to_mut().push_str(line)
+                text.to_mut().push_str(line);
             }
             _ => texts.push(line.into()),
         }
