@@ -10,9 +10,10 @@ expressions:
 
   # The most that each invoice is offered; null unless the payer has divided the line. What no invoice takes waits for a person.
   line_shares(line): >-
-    line.reversal || line.amount <= 0 || size(line.documents) < 2 && line.documents.all(one, one.amount == line.amount) ? null
+    line.reversal || line.amount <= 0 || size(line.documents) < 2 && line.documents.all(one, one.amount == line.amount && !named_later(line, one)) ? null
     : summed_by_number(line.documents.map(one, one.amount > 0 && one.amount == round(one.amount, decimals(line.currency)),
     {'number': document_number(one.number), 'amount': one.amount}))
+  named_later(line, document): "cel.bind(named, line_invoices(line), cel.bind(number, document_number(document.number), number in named && named[0] != number))"
   document_number(text): "cel.bind(named, distinct(invoice_numbers(text)), size(named) == 1 ? named[0] : text == '' ? 'unnumbered' : text.upper())"
   summed_by_number(shares): >-
     cel.bind(groups, index_by(shares, 'number'),

@@ -122,3 +122,13 @@ cases:
       - {event: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}, {number: "4711", amount: 5.00}]}}
       - {event: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}}
       - {event: payment.received, data: {invoices: [INV1, INV2], shares: null}}
+  - name: an invoice without an amount does not take what is stated for the next
+    body: |
+      <Document><BkToCstmrDbtCdtNtfctn><Ntfctn><Id>9</Id><Acct><Id><IBAN>DE89370400440532013000</IBAN></Id></Acct>
+        <Ntry><Amt Ccy="EUR">100.00</Amt><CdtDbtInd>CRDT</CdtDbtInd><Sts>BOOK</Sts><BookgDt><Dt>2026-12-23</Dt></BookgDt><NtryDtls><TxDtls><RmtInf>
+          <Strd><RfrdDocInf><Nb>INV1</Nb></RfrdDocInf></Strd>
+          <Strd><RfrdDocInf><Nb>INV2</Nb></RfrdDocInf><RfrdDocAmt><RmtdAmt Ccy="EUR">100.00</RmtdAmt></RfrdDocAmt></Strd>
+        </RmtInf></TxDtls></NtryDtls></Ntry>
+      </Ntfctn></BkToCstmrDbtCdtNtfctn></Document>
+    then:
+      - {event: payment.received, data: {shares: [{number: INV2, amount: 100.00}]}}
