@@ -1,0 +1,1 @@
+"""Code that all Python tests and benchmarks share."""
