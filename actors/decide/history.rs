@@ -1,4 +1,6 @@
 //! Tells an entity's journal in the sentences of its `page`, and collects the calls that wrote documents in other systems.
+//!
+//! The sentences are computed when the history is read. So they cost a message nothing, need no storage, and respect masks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! Records a new value of a `large` list as its differences from the old one.
+//!
+//! The list is still computed whole, so that expressions need no second form. A process must declare the list as `large`, because nodes of
+//! earlier releases cannot read such a change.
 
 use std::sync::Arc;
 

@@ -4,7 +4,8 @@
 //! those ([`merge`]); what then differs is sent, after a reading ([`exchange`]). Deletions and links are in [`life`], merges of two records in
 //! [`twins`].
 //!
-//! This memory is stored as a revision under a name that no source can have, so that the stored format is that of earlier releases.
+//! This memory is stored as a revision under a name that no source can have, so that the stored format is that of earlier releases. Without
+//! it, the echo of our own write could not be told from an edit in the system.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

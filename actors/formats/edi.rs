@@ -3,6 +3,9 @@
 //! An interchange holds one or more documents, each described by a [`Guide`]. A document is `{envelope: …, document: …}`: who sent it to
 //! whom under which numbers, and its content. `divide` makes each document of a body a message of its own, and adds the receipt
 //! (997 or CONTRL) that the sender expects for each group, as data to be sent.
+//!
+//! The parser is our own, because the existing crates only split the text, which is the easy part. Guides are data, so that the differences
+//! between partners stay in files and out of the program.
 
 mod document;
 mod element;

@@ -1,6 +1,7 @@
 //! Money: an exact amount with its ISO 4217 currency.
 //!
-//! As data it is the map `{amount, currency}`, so that it is stored, sent and read like any other value.
+//! As data it is the map `{amount, currency}`, so that it is stored, sent and read like any other value. A kind of value of its own would
+//! change the stored format and the API. The table of currencies is too short to need a crate.
 
 use std::fmt;
 

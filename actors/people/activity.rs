@@ -1,4 +1,6 @@
 //! The audit trail of people's actions: finds them among journaled messages, and computes the terms under which they are indexed.
+//!
+//! Actions are indexed by day and hour in the same append as their record, so the trail is durable without a store of its own.
 
 use std::sync::Arc;
 

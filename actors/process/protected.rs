@@ -2,6 +2,9 @@
 //!
 //! A field is protected if it has `by_hand: false`, and automatically if a second person's approval depends on it, so that the author of a
 //! process cannot forget it.
+//!
+//! Otherwise, correcting the data for one exception could decide another. The people of an approval are identified by a declared list of
+//! names, because one person has a different name in each system.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,6 +1,8 @@
 //! The archive's index: a set of byte strings in sorted runs, as in an LSM tree. Runs of similar size are merged, so that there are few.
 //!
 //! A run is blocks of rows, and a directory with the place and the last row of each block. A look-up reads one block of each run.
+//!
+//! The index is in the archive because an entity's search rows would take more room in the store than its stub.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -8,6 +8,8 @@
 //! | `heads.jsonl` | a [`ChainHead`] in each line |
 //!
 //! A large file has several parts: `entries-2.jsonl`, and so on.
+//!
+//! The heads that nodes sign regularly have the same form as an export, so every export also pins the store's history.
 
 mod key;
 #[cfg(test)]

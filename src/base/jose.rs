@@ -1,4 +1,7 @@
 //! Reads signed JSON Web Tokens (RFC 7515, 7519) and the public keys that verify them (RFC 7517, 7518, 8037). The caller checks the claims.
+//!
+//! The reader is our own and verifies with ring, because the existing crates bring aws-lc, or an RSA library with an open security
+//! advisory.
 
 use std::fmt;
 

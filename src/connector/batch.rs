@@ -1,6 +1,7 @@
 //! Joins calls into the request of a batch, and splits its answer into the answers that they would have got alone.
 //!
-//! An item gets an answer only if it is certain which part is its own.
+//! An item gets an answer only if it is certain which part is its own. Outcomes, probes and steps see ordinary answers, and so need no
+//! second form for batches.
 
 use std::sync::Arc;
 

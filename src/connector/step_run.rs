@@ -1,7 +1,8 @@
 //! Takes steps in their order. Pure: it says which call comes next, and is told the answer.
 //!
 //! A run is not stored. After a crash or a lost answer a new one begins at the first step, and finds in the system what is done; `lint`
-//! refuses a step for which that is not safe.
+//! refuses a step for which that is not safe. A retry and a restore must begin again anyway. So there is only one way to recover, and
+//! `connectors verify` tests it.
 
 use std::sync::Arc;
 

@@ -2,6 +2,8 @@
 //!
 //! Numbers keep all their digits. The bytes may be hostile: a declared length allocates nothing, and the nesting and the size of the JSON are
 //! limited. `docs/formats.md` says how each type is written in JSON.
+//!
+//! Outgoing data stays JSON until just before the call, so the outbox never holds bytes of an outdated schema.
 
 #[cfg(feature = "codecs")]
 mod codecs;

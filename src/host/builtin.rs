@@ -1,5 +1,9 @@
 //! The built-in processes: quarantine, polling, reconciliation, notices, approvals, operations, sign-ins, cross-references, bank statements, the
 //! integration that was applied to all nodes, and what the node reports about itself.
+//!
+//! A cross-reference, such as `xref/s4:customer:1000017`, stands for another system's id of a record, and is linked like one more
+//! subscriber of that record. It is an entity so that messages which arrive before the id is known can wait in it. They are then forwarded
+//! once and in order, like all messages between entities.
 
 use syncline_actors::process::{Catalog, Process, check, parse};
 use syncline_model::document::Reader;

@@ -3,6 +3,8 @@
 //! An entity waits for room, is hot, rests, or leaves; its messages meanwhile wait on the [`EntityTable`]. An entity at rest is in memory without
 //! an actor, because an actor takes several times the memory of most entities' state; its next message starts one. The table keeps each
 //! message until it is answered: if an actor panics, its unanswered messages go to the next one in the same order.
+//!
+//! Only a few of the entities in memory are busy. So in a busy shard, an entity that was just loaded rests as soon as it has answered.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

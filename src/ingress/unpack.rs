@@ -1,7 +1,7 @@
 //! Takes data out of the files that carry them: gzip, ZIP, PGP, a mail, a workbook, the PDF of an electronic invoice.
 //!
 //! All that comes out of one file shares one limit of bytes and one of files, at any depth. Nothing is written to a disk, so the paths in an
-//! archive mean nothing.
+//! archive mean nothing. A file is recognized by its content, because names and media types are often wrong.
 
 mod pdf;
 mod pgp;

@@ -2,6 +2,8 @@
 //!
 //! Of an archived entity, a store keeps only a *stub*: its head, with the place of its [`EntityBundle`]. Lists and counts include stubs.
 //! A call that needs more fails with [`Error::Archived`], so that no caller can take the entity for a new one.
+//!
+//! Thanks to the stubs, creating, listing and counting entities never needs the archive.
 
 use async_trait::async_trait;
 use syncline_model::id::{EntityId, Epoch};

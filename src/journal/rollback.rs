@@ -5,6 +5,8 @@
 //! have repeated everything, each of them may be a call that was made before, in the lost time.
 //!
 //! Rollbacks are notes, under a prefix that earlier releases pass over.
+//!
+//! A rollback changes no stored row. A retry keeps the effect's `due`, so all attempts of a call still have the same key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -7,6 +7,8 @@
 //!
 //! This module has the rules, in whole milliseconds and tokens; [`Shares`] is the state of one connector. `redis/functions.lua` implements
 //! the same rules for Redis, and a test compares the two.
+//!
+//! Nodes lease their parts ahead, so that a call to another system does not wait for the store.
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,9 @@
 //!
 //! The order makes a call safe: build and sign the request, record the attempt if a blind repeat could apply the effect twice, and only
 //! then send. A node that later finds that record asks the system before it tries again.
+//!
+//! Refused credentials are a failure of the connector, not of its calls: the effects wait, and the circuit breaker opens. Otherwise one
+//! expired token would open hundreds of exceptions.
 
 mod batch;
 mod catch_up;

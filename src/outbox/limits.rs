@@ -1,4 +1,7 @@
 //! Rate, throttling and circuit breaker of a connector, as pure rules: the time is an argument.
+//!
+//! The token bucket is our own, because the crate `governor` owns its clock and its state. The scheduler must pass the time in, and read
+//! how many tokens are left without taking one.
 
 use std::time::Duration;
 

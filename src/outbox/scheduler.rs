@@ -17,6 +17,8 @@
 //!   the effect was read.
 //! - Memory is bounded: a part of the effects is ready, the rest waits in the store. [`ReadyQueues`] decides which of them is next, [`RefillSchedule`] when
 //!   the store is read.
+//!
+//! Because the scheduler is pure, ordering, retries, limits and lost shards are tested in milliseconds, also with random events.
 
 mod batches;
 mod budget;

@@ -1,4 +1,6 @@
 //! The shards that this node holds, and since when: only their effects may be sent, and only under the epoch in which they were read.
+//!
+//! The epoch matters because a node may lose a shard and get it back, and another node may have sent or ended the effect meanwhile.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -2,6 +2,8 @@
 //!
 //! Each write belongs to one side for good. One that was decided before its record was handed over is the present integration's, and is never
 //! sent without a person's word, however the file changes later: its row is marked at the first look.
+//!
+//! The handover follows from a time and a share in the file, so all nodes give a write to the same side, also after a restart.
 
 use std::fmt;
 use std::time::Duration;

@@ -2,6 +2,9 @@
 //!
 //! The keys are the leaves of a binary tree in which each node is a hash of its parent (a GGM tree). At first only the root is kept.
 //! Destroying a leaf replaces its ancestor by the siblings along the path, which give every other leaf and not that one.
+//!
+//! Each record has a key of its own, so that one entry of a shared entity can be erased. The keys are derived, so no message waits for its
+//! key to be stored.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -1,6 +1,7 @@
 //! Receipts: tell the sender which documents were accepted, and where the others have mistakes. 997 for X12, CONTRL for EDIFACT.
 //!
-//! A receipt is the content of such a document, ready to be sent: the guides `997` and `contrl` describe it.
+//! A receipt is the content of such a document, ready to be sent: the guides `997` and `contrl` describe it. A process sends it through the
+//! outbox like any call, so it is numbered, durable, and retried until the partner has it.
 
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;

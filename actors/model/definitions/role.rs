@@ -1,4 +1,6 @@
 //! Roles: the contracts that processes call and connectors fill.
+//!
+//! A role is resolved when the files are compiled. An effect therefore names a plain connector, and the outbox knows nothing of roles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -9,7 +9,8 @@
 //! | `event:shop` | somebody with a token, as an event, under a name of their choice |
 //!
 //! One rule covers every entry point: a name with a colon means that the message was sent with a token, so its data counts as entered by a person.
-//! Systems have no colon in their names. The name stays with the message while it waits in quarantine, in an entity or in a cross-reference.
+//! Systems have no colon in their names. The name stays with the message while it waits in quarantine, in an entity or in a
+//! cross-reference. So nobody can pose as a system to avoid the approval of a second person.
 
 /// The prefix of senders of commands.
 pub const API: &str = "api";

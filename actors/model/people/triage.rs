@@ -1,4 +1,6 @@
 //! Triage of exceptions: who works on a problem, until when it can wait, its tags and comments.
+//!
+//! Assignments and snoozes are records of the exception's entity. So they are durable, appear in its history, and survive a failed retry.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -2,6 +2,8 @@
 //!
 //! Records are linked only by a value that no system has twice, and only if nothing speaks against it. All other evidence is a doubt for a
 //! person. Only records that share a value or a block of their names are compared, so the work grows with their number.
+//!
+//! The rule is strict because a wrong link overwrites a customer's data, while a doubt costs a person one click.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};

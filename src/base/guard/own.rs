@@ -2,6 +2,8 @@
 //!
 //! The command line of the same user finds it by the node's port, through a note in `~/.cache/syncline` with the token's path. The token
 //! itself is only in the data directory, and only this user can read it.
+//!
+//! Without this token a node would be open by default, and so open to the world as soon as it is behind a proxy.
 
 use std::fs;
 use std::io::{self, Write as _};

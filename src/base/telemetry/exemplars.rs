@@ -1,4 +1,6 @@
 //! Exemplars: for each bucket of a histogram, the latest trace whose duration fell into it. Only the `OpenMetrics` format can carry them.
+//!
+//! They are added to the rendered text, because the library for metrics supports neither exemplars nor that format.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

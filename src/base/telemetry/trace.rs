@@ -5,6 +5,12 @@
 //! tracing is off or the message is not sampled, and has then neither allocated memory nor read a clock.
 //!
 //! Attributes hold only what logs may hold: names from the integration and ids, never a payload or a secret.
+//!
+//! Since a trace begins after authentication, a stranger can neither force sampling nor fill the queue. Since the envelope is its only
+//! carrier, it survives restarts and moves of shards without a stored format of its own.
+//!
+//! Spans are a small type of our own, and only the exporter uses the `OpenTelemetry` libraries. So a request's span can be dated back, and
+//! no other crate waits for those libraries in a build.
 
 mod context;
 mod entry;

@@ -1,4 +1,7 @@
 //! The calls that protocols take, and the form in which connectors read their answers.
+//!
+//! Calls and logins are typed. Only answers are mapped to `status` and `body`, in one function, so that connector files judge the answers
+//! of every protocol by the same rules.
 
 use std::fmt;
 

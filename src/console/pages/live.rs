@@ -1,4 +1,6 @@
 //! Keeps open pages up to date by server-sent events. The page's own handler renders each update, so session and rights are checked every time.
+//!
+//! There is thus only one way to render a page, and changes show on every node without a message bus.
 
 use std::convert::Infallible;
 use std::time::Duration;

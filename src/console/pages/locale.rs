@@ -1,4 +1,7 @@
 //! Numbers, money and days as a visitor writes them, by the language of their browser. The conventions are those of the GNU C Library.
+//!
+//! The tables come from `pure-rust-locales`, which needs no other crate. Amounts are read by code of our own, because `ICU4X` formats
+//! numbers, but neither reads them nor refuses ambiguous ones.
 
 mod reading;
 

@@ -1,6 +1,8 @@
 //! The routes of a node. `tests/described.rs` compares them with the routers, and `scripts/contracts` with a running node.
 //!
 //! Generated clients name their functions after the ids and tags, so neither may change.
+//!
+//! The routes are listed apart from their handlers, so that the description needs no node and the handlers need no macros.
 
 use schemars::JsonSchema;
 use serde_json::json;

@@ -7,6 +7,9 @@
 //!
 //! While the cores are full, more requests in progress only lengthen the runtime's queues, in which all senders wait. So the limit is then
 //! lowered for the senders that cause the overload. It stays high if requests wait for the store, where it decides the throughput.
+//!
+//! The number of requests in progress rises whenever the node falls behind, whereas a limit on their rate would have to be set for each
+//! source and machine. Reading fewer sockets at a time would only move the queue into the kernel, where admission cannot see it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

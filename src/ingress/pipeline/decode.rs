@@ -1,5 +1,7 @@
 //! Converts messages in Avro or Protobuf to JSON before anything else looks at them. One that cannot be converted goes to quarantine with its
 //! original bytes, and is converted when it is retried.
+//!
+//! These two are not among the pure formats, because they may need a schema from the network.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,4 +1,7 @@
 //! Requests with documents of X12 or EDIFACT: each is a message of its own, and so is the receipt that its sender expects.
+//!
+//! Each document is stored as an interchange of its own. So a bad one does not affect the others, and can be read again like a new message
+//! once its guide is corrected.
 
 use std::sync::Arc;
 

@@ -5,6 +5,9 @@
 //! ```
 //! A day's record is durable before its lines are sent, and known lines are sent again under their known ids. So after a crash at any
 //! point, the same file or any other with those lines completes the work.
+//!
+//! Banks split, number and word the same entry differently in each download and format, so no hash of a single file can identify a line.
+//! Its id comes from the entries that are already known for its account and day.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Finds the XML of an electronic invoice in a PDF: `ZUGFeRD`, Factur-X, `XRechnung` or Order-X.
 //!
 //! An attached file is a stream, and streams are never within other objects. So one pass over the keywords finds them all, without the
-//! cross-reference table. The XML is recognized by its root element, since its name differs between versions.
+//! cross-reference table. The XML is recognized by its root element, since its name differs between versions. A PDF library would parse far
+//! more of a stranger's file than is needed.
 
 use std::collections::BTreeMap;
 use std::io::Read as _;

@@ -1,4 +1,6 @@
 //! Opens messages in PGP with the program `gpg`, so that the node holds no private key and has no cryptography of its own for them.
+//!
+//! The crates for PGP would bring either an RSA library with an open security advisory, or the LGPL.
 
 use std::io::{Read, Write as _};
 use std::path::Path;

@@ -2,6 +2,8 @@
 //!
 //! A verifier makes no calls: it says which key it lacks ([`KeyAddress`]), and is given the answer. Strangers can make it ask for keys that
 //! do not exist, so only allowed addresses are asked, a number of times a minute, and failures are remembered too.
+//!
+//! Since the verifier leaves the calls to others, every kind of signature can be tested without a network.
 
 use std::num::NonZeroUsize;
 use std::sync::Arc;

@@ -13,6 +13,10 @@
 //! ```
 //! A *segment* is what one transaction adds to a run. The runs are valid after every transaction, so a merge continues after a restart, and
 //! deletes the blocks of its sources as it goes.
+//!
+//! Inside redb, runs need no files, recovery or backup of their own. A separate engine such as fjall would bring all three, and its merges
+//! cannot be paced. Since the B-tree stays below the runs, a store of an earlier release, a backup and a salvaged store need no migration.
+//! Tables that are queues have no runs, because a search for due rows would have to step over every removed one.
 
 use ::redb::{ReadableTable, TableDefinition, WriteTransaction};
 

@@ -1,4 +1,7 @@
 //! A connection to a server. It is reopened when it breaks, and used only after the server passed its checks.
+//!
+//! The library's cluster client is not used, because the journal must control its connections: each new one checks the server first, `WAIT`
+//! must run on the connection that wrote, and the shards of a server that has changed must be verified.
 
 use std::fmt;
 use std::net::IpAddr;

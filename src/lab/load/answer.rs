@@ -1,4 +1,7 @@
 //! Parses as much of an HTTP/1.1 answer as the generator needs: its status, whether it asks for a retry, and where it ends.
+//!
+//! The generator writes requests and parses answers itself, because it shares the cores with the node that it measures. The client of hyper
+//! needs a second task and a channel for each connection.
 
 use super::tally::{SendFailure, SendOutcome};
 

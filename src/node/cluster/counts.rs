@@ -1,4 +1,6 @@
 //! The counts of this node's instances, which other nodes ask for.
+//!
+//! Running instances are counted by scanning their states. That needs no writes, and is right after any restart or move of shards.
 
 use std::sync::Arc;
 

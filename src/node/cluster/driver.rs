@@ -6,6 +6,9 @@
 //! operators' overrides ─┘          └─► releases ─► Host::hand_over ─► "take it" to the next holder ─► table
 //! ```
 //! A plan may be based on old data and be wrong, but the store grants a shard to one node only.
+//!
+//! A node whose leases have expired gets no shards, even if gossip says that it is up, because it may be unable to reach the store. Once
+//! its leases are taken over, the store shows no sign of that trouble, so a node that cannot reach the store also announces the weight 0.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -2,6 +2,9 @@
 //!
 //! A message whose shard has no holder waits a while, because a shard that moves is available again within milliseconds. Repeating a
 //! message is always safe, as its receiver knows its id; so it is sent again if the answer is lost.
+//!
+//! A forwarded message is never forwarded again: two nodes that each take the other for the holder would pass it back and forth forever. A
+//! node that does not hold the shard says so instead, and names the holder if it can.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

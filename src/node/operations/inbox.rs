@@ -1,4 +1,6 @@
 //! The inbox of the operations API: exceptions grouped by cause, and their triage.
+//!
+//! Amounts come from the rules of the month-end close, so that the inbox and the close cannot disagree.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,7 @@
 //! Reads the history of an entity for the audit trail and for evidence, with the substance of each action of a person.
+//!
+//! Old values and amounts are found by replaying the records when the trail is read. So no append pays for them, and actions that an
+//! earlier release has stored have them too.
 
 use std::cell::LazyCell;
 use std::ops::Range;

@@ -1,4 +1,7 @@
 //! Reads entities, and erases them: their remains take the place of the records whose keys are destroyed.
+//!
+//! The remains are written at the time of the erasure, beside the keys. So they also apply to every backup, and a field can be declared
+//! personal after its records were written.
 
 use std::collections::BTreeMap;
 

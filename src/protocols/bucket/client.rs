@@ -1,6 +1,7 @@
 //! The client for buckets.
 //!
-//! An object appears whole, and can be replaced at any moment. So every read and every deletion names the version that it means, by its `ETag`.
+//! An object appears whole, and can be replaced at any moment. So every read and every deletion names the version that it means, by its
+//! `ETag`. Deletions are requests of our own, because `object_store` cannot delete only the version that was read.
 
 mod address;
 mod transport;

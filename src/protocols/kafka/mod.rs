@@ -1,4 +1,6 @@
 //! Kafka.
+//!
+//! The client is behind the cargo feature `kafka`, because it is a C library that needs OpenSSL and takes minutes to build.
 
 #[cfg(feature = "kafka")]
 mod client;

@@ -4,7 +4,8 @@
 //! and no decimal passes through a float.
 //!
 //! A pooler such as `PgBouncer` may give each transaction another connection to the server, which other clients use too. So every query runs in a
-//! transaction, settings are `SET LOCAL`, and statements have no names: sqlx numbers them alike on all connections, and would run another client's.
+//! transaction, settings are `SET LOCAL`, and statements have no names: sqlx numbers them alike on all connections, and would run another
+//! client's. This costs one round trip for each statement. It is done on every connection, because a pooler cannot be detected reliably.
 
 mod binary;
 mod changes;

@@ -1,5 +1,8 @@
 //! The parts that the queues of cloud providers share, which are reached by HTTP APIs. Every call is signed like any other call of
 //! its connector.
+//!
+//! The few requests to SQS, SNS and Pub/Sub are our own. The providers' SDKs would bring many crates, and their own sign-in, renewal and
+//! handling of addresses instead of those that all connectors share.
 
 pub(crate) mod reader;
 #[cfg(test)]

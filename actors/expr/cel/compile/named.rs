@@ -1,4 +1,6 @@
 //! Compiles what the integration defines: named expressions, which are copied into their callers, and `has_role()`.
+//!
+//! Both are resolved during compilation, so they cost nothing in an expression that does not use them.
 
 use cel::common::ast::IdedExpr;
 use syncline_model::definitions::NamedExpression;

@@ -3,6 +3,8 @@
 //! A *pass* reads all records that have changed since a time, page by page. That time only advances to one up to which every change was
 //! read, provided that the system shows a change at most `overlap` after the time that it stamps on it. It is computed from the system's
 //! own stamps and from durations on our clock, so the two clocks need not agree.
+//!
+//! The engine computes the cursor, because equal stamps, moving pages and late commits are easy to get wrong in an integration's files.
 
 use std::time::Duration;
 

@@ -1,4 +1,7 @@
 //! Checks the position that a source of a topic or stream is asked to go back to.
+//!
+//! A rewind only goes back, so that a mistyped offset skips nothing. It stays in the entity `poll/<source>` until the broker knows the
+//! position, so it is repeated after a crash or a takeover.
 
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;

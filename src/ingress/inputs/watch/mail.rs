@@ -1,4 +1,7 @@
 //! Watched mailboxes: stores a mail as one message, or its attachments like the files of a folder.
+//!
+//! A mailbox is watched like a folder, so the cursor, pauses and crash recovery are shared. A mail is identified by its content, because
+//! its UID changes when the server renumbers its mails, and its `Message-ID` is whatever the sender chose.
 
 use std::collections::BTreeMap;
 

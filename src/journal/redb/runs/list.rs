@@ -1,4 +1,7 @@
 //! The list of a table's runs, and the choice of those to merge. No I/O.
+//!
+//! Large runs of message ids and of heads are merged early (leveled), because every append asks each of them. All other runs are merged by
+//! size: records are most of the bytes, and only the loading of an entity reads them.
 
 use std::ops::Range;
 

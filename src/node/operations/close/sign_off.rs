@@ -1,4 +1,6 @@
 //! Stores and loads the sign-off of a month.
+//!
+//! A sign-off is an entity that holds its figures, so that they outlast the records from which they were computed.
 
 use std::collections::HashSet;
 

@@ -6,6 +6,8 @@
 //!                             └─ deployment_review/<id> ─► approvals ─► release ─┘
 //! ```
 //! An approval covers the stored files, as successors of the files that were in force. Any other deployment ends it.
+//!
+//! A deployment waits in an entity of its own kind because, unlike an `approval`, it can need several people.
 
 use std::cmp::Reverse;
 use std::sync::Arc;

@@ -3,6 +3,8 @@
 //!
 //! An agent is not a person: whoever instructs it could otherwise be both of the two that a rule asks for. Under such a rule, the first
 //! approver takes the proposal over, and it waits again.
+//!
+//! An agent's role is below that of operators, so every route that changes anything refuses it, including one that is added later.
 
 use std::sync::Arc;
 

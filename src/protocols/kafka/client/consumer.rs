@@ -2,6 +2,8 @@
 //!
 //! The consumer commits its offsets to a group, but does not join it: the node's lease decides who reads. So a takeover waits for no
 //! session to time out, and no rebalance interrupts the reading.
+//!
+//! As for every kind of queue, the reader is the node that holds `poll/<source>`. The price is that one node maps all messages of a topic.
 
 use std::collections::BTreeMap;
 use std::fmt;

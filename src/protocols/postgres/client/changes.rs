@@ -3,6 +3,8 @@
 //! A task works in rounds: it peeks at the next transactions, which leaves them in the slot, passes their changes on in small batches, and advances
 //! the slot once all of them are settled. A transaction is never split between rounds. The server keeps a large one on its disk and sends it as fast
 //! as it is read, so memory here stays bounded. After a crash the round is read again, and its changes have the same ids.
+//!
+//! The slot is read with SQL functions, so no client for the replication protocol is needed.
 
 mod lost;
 mod pgoutput;

@@ -2,6 +2,9 @@
 //!
 //! The cursor that comes with each call says how far the file was read. It is journaled after the rows, so a file is archived or deleted only when
 //! all of it is stored, and a repeated call does no harm.
+//!
+//! A folder is read in the order of its files' times, so that a backlog gives the same result as reading each file on arrival. A bucket is
+//! read in the order of names, because an object's version contains no time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

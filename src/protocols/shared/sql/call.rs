@@ -2,6 +2,12 @@
 //!
 //! A call owns its connection and gives it back only after its transaction has ended. If the call is cancelled or fails, the connection is
 //! closed, and the server rolls back. The caller limits the number of concurrent calls, and so that of connections.
+//!
+//! The pool of sqlx is not used: a cancelled call must leave no transaction open, and each new connection must check the address and take
+//! the current password.
+//!
+//! With `calls_table`, a write records its idempotency key and its answer in the same transaction. The database then decides whether the
+//! call was applied, even while an earlier attempt is still committing.
 
 use std::collections::BTreeMap;
 use std::fmt;
