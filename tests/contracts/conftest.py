@@ -11,7 +11,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kit import PROGRAM, ROOT, Node, find_address, run, run_node, serve, wait_until
+from kit import Node, run, run_node, serve
+
+from tests.kit.node import ENVIRONMENT, PROGRAM, ROOT, Server, find_port, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -50,15 +52,16 @@ def shop(tmp_path_factory: pytest.TempPathFactory, published: list[tuple[str, An
 @pytest.fixture(scope="module")
 def shipped(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
     """A node with the shipped processes and simulated systems. Order SO-1 is invoiced, and SO-2 is on hold."""
-    folder, config, address, sandbox = tmp_path_factory.mktemp("shipped"), ROOT / "config", find_address(), find_address()
+    folder, config, port, sandbox_port = tmp_path_factory.mktemp("shipped"), ROOT / "config", find_port(), find_port()
+    sandbox = f"127.0.0.1:{sandbox_port}"
     secret = base64.b64encode(secrets.token_bytes(24)).decode()
     sources = "".join(file.read_text() for file in config.glob("sources/*.yaml"))
     env = dict.fromkeys(re.findall(r'"env:(\w+_SECRET)"', sources), f"whsec_{secret}")
     env |= {f"SYNCLINE_{file.stem.upper()}_URL": f"http://{sandbox}/{file.stem}" for file in config.glob("connectors/*.yaml")}
-    arguments = ["sandbox", f"--listen={sandbox}", f"--target=http://{address}"]
+    command = [PROGRAM, "sandbox", f"--listen={sandbox}", f"--target=http://127.0.0.1:{port}"]
     with (
-        serve(folder, arguments, env, lambda: Node(f"http://{sandbox}", {}).request("GET", "/", who=None)),
-        run_node(folder, config, tokens={"agent": {"role": "agent"}}, env=env, address=address) as node,
+        serve(Server(command, folder / "sandbox.log", sandbox_port, ENVIRONMENT | env, cwd=folder)),
+        run_node(folder, config, tokens={"agent": {"role": "agent"}}, env=env, port=port) as node,
     ):
         for number in ("SO-1", "SO-2"):
             message = json.loads((config / "examples/opportunity.confirmed.json").read_text())

@@ -14,9 +14,10 @@ from typing import Any
 import jsonschema
 import pytest
 from anyio.from_thread import BlockingPortal, start_blocking_portal
-from kit import ENVIRONMENT, PROGRAM, Answer, Node, find_address, run_node, wait_until
+from kit import Node, run_node
 
 from mcp import Client, StdioServerParameters
+from tests.kit.node import ENVIRONMENT, PROGRAM, Answer, find_port, wait_until
 
 CREDITS = Path(__file__).parent / "credits"
 IBAN = "DE89370400440532013000"
@@ -67,8 +68,8 @@ class Agent:
 
 
 def start(folder: Path, integration: Path = CREDITS) -> AbstractContextManager[Node]:
-    address = find_address()
-    return run_node(folder, integration, tokens=TOKENS, env={"BANK_URL": f"http://{address}"}, address=address)
+    port = find_port()
+    return run_node(folder, integration, tokens=TOKENS, env={"BANK_URL": f"http://127.0.0.1:{port}"}, port=port)
 
 
 @contextmanager

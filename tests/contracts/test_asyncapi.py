@@ -6,7 +6,9 @@ from pathlib import Path
 from typing import Any
 
 from jsonschema_rs import Draft7Validator
-from kit import PROGRAM, ROOT, Node, run, wait_until
+from kit import Node, run
+
+from tests.kit.node import PROGRAM, ROOT, wait_until
 
 HERE = Path(__file__).parent
 # Integrations, each with one of its messages: the node's action, the address and the name.

@@ -7,7 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kit import PROGRAM, Node, run
+from kit import Node, run
+
+from tests.kit.node import PROGRAM
 
 
 def generate_client(folder: Path, description: str) -> None:

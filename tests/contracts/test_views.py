@@ -6,6 +6,7 @@ import re
 import secrets
 import shutil
 import subprocess
+import tempfile
 import threading
 import urllib.error
 import urllib.request
@@ -19,7 +20,9 @@ from typing import Any
 from urllib.parse import urlencode
 
 import pytest
-from kit import ENVIRONMENT, OPENER, PROGRAM, ROOT, Node, find_address, run, run_node, wait_until
+from kit import Node, find_address, run, run_node
+
+from tests.kit.node import ENVIRONMENT, OPENER, PROGRAM, ROOT, Server, wait_until
 
 ORDER = """
 process: order
@@ -162,12 +165,9 @@ def find(node: Node, who: str = "portal", **query: object) -> list[dict[str, Any
 @contextmanager
 def run_server(command: list[str], folder: Path, ready: str) -> Iterator[None]:
     """Runs a server, which has started once it prints `ready`."""
-    with subprocess.Popen(command, cwd=folder, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            assert any(ready in line for line in process.stdout or []), command
-            yield
-        finally:
-            process.kill()
+    with tempfile.NamedTemporaryFile(suffix=".log") as log, Server(command, Path(log.name), cwd=folder) as server:
+        server.wait_for(lambda: ready in server.read_log(), ready)
+        yield
 
 
 def test_an_order_is_found_by_whole_keys_and_shown_within_masks_and_rights(node: Node) -> None:
@@ -377,4 +377,4 @@ def test_programs_sign_in_with_a_certified_provider_across_an_outage_and_new_key
             node.tokens["renewed"] = fetch_token(issuer, "portal-app")
             wait_until(lambda: get_status(node, view, "renewed") == 200, "the new key", 10)
             assert get_status(node, view, "portal") == 401
-    assert node.tokens["portal"] not in (tmp_path / "run.log").read_text()
+    assert node.tokens["portal"] not in node.read_log()

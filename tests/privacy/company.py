@@ -6,39 +6,18 @@ import json
 import os
 import re
 import secrets
-import socket
 import subprocess
 import tempfile
 import threading
-import time
 import unittest
-import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from tests.kit.node import PROGRAM, Node, Server, find_port
+
 HERE = Path(__file__).resolve().parent
-PROGRAM = Path(os.environ.get("SYNCLINE", HERE / "../../target/debug/syncline")).resolve()
 ROLES = {"ada": "admin", "ada-laptop": "admin", "ben": "admin", "otto": "operator"}
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 Json = dict[str, Any]
-
-
-def find_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
-
-
-def wait_until(condition: Callable[[], object], pause: float = 0.05) -> None:
-    end = time.monotonic() + 60
-    while True:
-        try:
-            if condition():
-                return
-        except OSError:
-            pass
-        assert time.monotonic() < end, "waited for a minute"
-        time.sleep(pause)
 
 
 class Crm(http.server.ThreadingHTTPServer):
@@ -92,22 +71,18 @@ class Company(unittest.TestCase):
         self.tokens = {name: secrets.token_hex(16) for name in ROLES}
         self.env |= {name.replace("-", "_"): token for name, token in self.tokens.items()}
         self.ports = {name: (find_port(), find_port()) for name in "ab"}
-        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.nodes: dict[str, Node] = {}
         self.settings: Json = {"privacy.key": "env:KEY", "privacy.keys_dir": str(self.folder / "keys")}
         self.settings["log.level"] = "error"  # A warning may have the id of a message, which here is an email address.
 
-    def spawn(self, log: str, *command: str | Path) -> subprocess.Popen[bytes]:
-        with (self.folder / f"{log}.log").open("a") as output:
-            process = subprocess.Popen(command, cwd=self.folder, env=self.env, stdout=output, stderr=output)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+    def spawn(self, log: str, *command: str | Path) -> Server:
+        return self.enterContext(Server(command, self.folder / f"{log}.log", env=self.env, cwd=self.folder))
 
     def start_redis(self) -> None:
         port = find_port()
         durable = "--appendonly yes --appendfsync always --rdbcompression no"
-        self.spawn("redis", *f"redis-server --bind 127.0.0.1 --port {port} {durable}".split())
-        wait_until(lambda: "Ready to accept" in (self.folder / "redis.log").read_text())
+        redis = self.spawn("redis", *f"redis-server --bind 127.0.0.1 --port {port} {durable}".split())
+        redis.wait_for(lambda: "Ready to accept" in redis.read_log())
         self.settings["journal.redis.urls"] = [f"redis://127.0.0.1:{port}"]
 
     def write_settings(self, name: str = "a") -> str:
@@ -125,24 +100,20 @@ class Company(unittest.TestCase):
         return f"--config={name}.toml"
 
     def start(self, name: str = "a") -> None:
-        node = self.nodes[name] = self.spawn(name, PROGRAM, "run", self.write_settings(name))
-        wait_until(lambda: node.poll() is not None or self.request("/readyz", node=name) is not None)
-        assert node.poll() is None, (self.folder / f"{name}.log").read_text()
+        self.write_settings(name)
+        node = Node(self.folder, name=name, env=self.env, port=self.ports[name][0], data=name, settings_file=f"{name}.toml")
+        self.nodes[name] = self.enterContext(node)
 
     def stop(self) -> None:
         while self.nodes:
-            name, node = self.nodes.popitem()
-            node.terminate()
-            node.wait()
-            assert not re.search("panicked|unreadable", log := (self.folder / f"{name}.log").read_text()), log
+            _, node = self.nodes.popitem()
+            node.stop()
+            assert not re.search("panicked|unreadable", log := node.read_log()), log
 
     def request(self, path: str, body: Json | None = None, node: str = "a") -> bytes:
         token = self.env["SHOP_SECRET"] if path.startswith("/hooks") else self.tokens["ada"]
-        headers = {"authorization": f"Bearer {token}", "content-type": "application/json"}
-        headers["idempotency-key"] = secrets.token_hex(8)
-        data = None if body is None else json.dumps(body).encode()
-        with OPENER.open(urllib.request.Request(f"http://127.0.0.1:{self.ports[node][0]}{path}", data, headers)) as answer:
-            return bytes(answer.read())
+        headers = {"authorization": f"Bearer {token}", "idempotency-key": secrets.token_hex(8)}
+        return self.nodes[node].fetch("GET" if body is None else "POST", path, body, headers).raise_for_status().body
 
     def ask(self, path: str, body: Json | None = None, node: str = "a") -> Any:
         return json.loads(self.request(f"/v1/{path}", body, node))

@@ -4,12 +4,18 @@ import base64
 import json
 import shutil
 import subprocess
+import sys
 import time
 import unittest
 import zipfile
+from pathlib import Path
 
-from company import HERE, PROGRAM, Company, Json, wait_until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from company import HERE, Company, Json
 from forensics import Keys, read_all
+
+from tests.kit.node import PROGRAM, wait_until
 
 ERIKA: Json = {
     "name": "Erika Zwölfgrün",
@@ -240,11 +246,10 @@ class Erasure(Company):
             return count_remains() > reached
 
         while reached < total:
-            wait_until(has_advanced, pause=0.001)
+            wait_until(has_advanced, pause_max=0.001)
             self.nodes["a"].kill()
-            self.nodes["a"].wait()
             kills, reached = kills + 1, count_remains()
-            self.nodes["a"] = self.spawn("a", PROGRAM, "run", self.write_settings())
+            self.nodes["a"].spawn()
         wait_until(lambda: self.ask("privacy/erasures")["items"][0]["status"] == "done")
         self.assertEqual(len(self.ask("privacy/erasures")["items"][0]["items"]), total)
         self.check_erased()

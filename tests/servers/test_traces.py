@@ -243,7 +243,7 @@ def test_prometheus_reads_every_series_and_stores_the_exemplars(folder, config, 
     assert node.metric("syncline_http_request_duration_seconds_count", route="/hooks/{source}", status="503") == 0
 
     port = free_port()
-    job = {"job_name": "syncline", "scrape_interval": "1s", "static_configs": [{"targets": [f"127.0.0.1:{node.http_port}"]}]}
+    job = {"job_name": "syncline", "scrape_interval": "1s", "static_configs": [{"targets": [f"127.0.0.1:{node.port}"]}]}
     write_files(folder, {"prometheus.yaml": {"scrape_configs": [job]}})
     options = [f"--config.file={folder}/prometheus.yaml", f"--storage.tsdb.path={folder}/tsdb", f"--web.listen-address=127.0.0.1:{port}"]
     with Server([program, *options, "--enable-feature=exemplar-storage"], folder / "prometheus.log", port) as prometheus:

@@ -8,55 +8,28 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from .processes import ROOT, Server, find_program, free_port, make_folder, run
+from tests.kit import node as base
 
-SYNCLINE = Path(os.environ.get("SYNCLINE") or ROOT / "target/debug/syncline").resolve()
+from .processes import Server, find_program, free_port, make_folder, run
 
-_http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+SYNCLINE = base.PROGRAM
 
 
-class Node(Server):
+class Node(base.Node, Server):
     """A node that runs the integration in `config`. `settings` are like {"log.level": "debug"}.
 
     Requests raise OSError if there is no answer or it is an error, so `wait_for` repeats them.
     """
 
     def __init__(self, folder, config, env=None, settings=None, name="node"):
-        self.config, self.data = config, make_folder(folder / f"{name}-data")
-        self.http_port = free_port()
-        self.url = f"http://127.0.0.1:{self.http_port}"
-        settings = {
-            "node.name": name,
-            "node.config_dir": config,
-            "node.data_dir": self.data,
-            "http.listen": f"127.0.0.1:{self.http_port}",
-            "auth.open": True,
-            **(settings or {}),
-        }
-        command = [SYNCLINE, "run"]
-        for key, value in settings.items():
-            command += ["--set", f"{key}={value if isinstance(value, (str, Path)) else json.dumps(value)}"]
-        super().__init__(command, folder / f"{name}.log", env={"NO_COLOR": "1", **(env or {})})
-
-    def start(self):
-        """Starts the node and waits until it is ready."""
-        super().start()
-        self.wait_for(self.is_ready, "readiness")
-        return self
-
-    def is_ready(self):
-        try:
-            self.request("/readyz")
-        except OSError:
-            return False
-        return True
+        settings = {"node.name": name, "node.config_dir": config, "auth.open": True, **(settings or {})}
+        super().__init__(folder, settings, name=name, env={"NO_COLOR": "1", **(env or {})})
+        self.config = config
+        make_folder(self.data)
 
     def request(self, path, body=None, headers=None):
         """Returns the text of the answer. With a body (bytes, or a value for JSON), the request is a POST."""
-        data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-        request = urllib.request.Request(self.url + path, data, {"content-type": "application/json", **(headers or {})})
-        with _http.open(request, timeout=30) as answer:
-            return answer.read().decode()
+        return self.fetch("GET" if body is None else "POST", path, body, headers, timeout=30).raise_for_status().text
 
     def get(self, path):
         return json.loads(self.request(path))

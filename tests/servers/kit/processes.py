@@ -1,4 +1,4 @@
-"""Programs in process groups of their own, free ports, and waiting for conditions."""
+"""Finds programs, and runs them in process groups of their own."""
 
 import atexit
 import contextlib
@@ -6,56 +6,24 @@ import glob
 import importlib
 import os
 import pwd
-import random
 import shutil
 import signal
 import socket
 import subprocess
-import time
 from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parents[3]
-
-# The timeout in seconds for anything that must happen eventually.
-PATIENCE = float(os.environ.get("PATIENCE", 120))
+from tests.kit import node
+from tests.kit.node import PATIENCE, ROOT
+from tests.kit.node import find_port as free_port
+from tests.kit.node import wait_until as wait_for
 
 _running = set()
-_port_locks = []
-
-
-def wait_for(condition, what="a condition", timeout=PATIENCE, ignore=(OSError,)):
-    """Returns the first true result of `condition()`. Exceptions in `ignore` count as "not yet"."""
-    deadline, pause = time.monotonic() + timeout, 0.01
-    while True:
-        try:
-            if last := condition():
-                return last
-        except ignore as error:
-            last = error
-        assert time.monotonic() < deadline, f"waited {timeout:.0f} s for {what}; last result: {last!r}"
-        time.sleep(pause)
-        pause = min(pause * 1.5, 0.2)
 
 
 def wait_for_port(port):
     wait_for(lambda: socket.create_connection(("127.0.0.1", port), 1).close() is None, f"port {port}")
-
-
-def free_port(count=1):
-    """Returns the first of `count` consecutive ports, which stay free while their server restarts.
-
-    They are below the range of outgoing connections, and an abstract socket reserves each against other test runs.
-    """
-    while True:
-        first = random.SystemRandom().randrange(12_000, 30_000)
-        with contextlib.suppress(OSError):
-            for port in range(first, first + count):
-                _port_locks.append(socket.socket(socket.AF_UNIX))
-                _port_locks[-1].bind(f"\0syncline-test-port-{port}")
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
 
 
 def report_missing(what):
@@ -136,38 +104,21 @@ def _has_ended(pid):
         return True
 
 
-class Server:
+class Server(node.Server):
     """A program and its descendants, across restarts. Its output is appended to `log`.
 
-    `start` waits for `port`, if there is one. With `unprivileged`, root runs the program as `nobody`.
+    `env` is added to the test's environment. With `unprivileged`, root runs the program as `nobody`.
     """
 
-    def __init__(self, command, log, port=None, env=None, unprivileged=False):
-        self.command, self.log, self.port = list(map(str, command)), Path(log), port
-        self.env, self.unprivileged = dict(env or {}), unprivileged
-        self.process = None
+    def __init__(self, command, log, port=None, env=None, unprivileged=False, **options):
+        super().__init__(command, log, port, env or {}, **options)
+        self.unprivileged = unprivileged
 
-    def start(self):
-        assert self.process is None, f"{self.log.stem} is running already"
-        with self.log.open("ab") as log:
-            # Without `restore_signals`, SIGXFSZ stays ignored, so a limit on file sizes looks like a full disk.
-            self.process = subprocess.Popen(
-                self.command, env={**os.environ, **self.env}, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True, restore_signals=False, **_choose_user(self.unprivileged),
-            )  # fmt: skip
+    def spawn(self):
+        # Without `restore_signals`, SIGXFSZ stays ignored, so a limit on file sizes looks like a full disk.
+        super().spawn(env={**os.environ, **self.env}, start_new_session=True, restore_signals=False, **_choose_user(self.unprivileged))
         _running.add(self)
-        if self.port:
-            self.wait_for(lambda: socket.create_connection(("127.0.0.1", self.port), 1).close() is None, "its port")
         return self
-
-    def wait_for(self, condition, what="a condition", **options):
-        """Like `wait_for`, but fails at once if the program has ended."""
-
-        def check():
-            assert self.process.poll() is None, f"{self.log.stem} has ended:\n{self.read_log()[-3000:]}"
-            return condition()
-
-        return wait_for(check, f"{what} ({self.log.stem})", **options)
 
     def kill(self):
         """Sends SIGKILL to all of its processes, and waits until they have ended."""
@@ -181,17 +132,6 @@ class Server:
         wait_for(lambda: all(map(_has_ended, family)), f"the end of {self.log.stem}")
         self.process = None
         _running.discard(self)
-
-    def stop(self):
-        """Sends SIGTERM, and returns the exit code."""
-        self.process.terminate()
-        code = self.process.wait(PATIENCE)
-        self.kill()
-        return code
-
-    def restart(self):
-        self.kill()
-        return self.start()
 
     @contextlib.contextmanager
     def freeze(self):
@@ -210,15 +150,6 @@ class Server:
             with contextlib.suppress(OSError):
                 ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]))
         return ticks / os.sysconf("SC_CLK_TCK")
-
-    def read_log(self):
-        return self.log.read_text(errors="replace")
-
-    def __enter__(self):
-        return self.start()
-
-    def __exit__(self, *_):
-        self.kill()
 
 
 def list_running():

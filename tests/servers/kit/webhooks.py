@@ -36,7 +36,7 @@ def time_webhooks(node, messages, connections=64):
     with selectors.DefaultSelector() as selector:
         for lane in filter(None, lanes):
             lane.reverse()
-            connection = socket.create_connection(("127.0.0.1", node.http_port), PATIENCE)
+            connection = socket.create_connection(("127.0.0.1", node.port), PATIENCE)
             connection.sendall(lane[-1])
             selector.register(connection, selectors.EVENT_READ, lane)
         while selector.get_map():

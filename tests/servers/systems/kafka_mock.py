@@ -16,7 +16,7 @@ class Kafka(System):
         super().__init__(folder)
         require_module("confluent_kafka")
         self.kafka = require_module("kafka")
-        self.server = Server([sys.executable, ROOT / "scripts/kafka", folder / "address", "inbox", "reports"], folder / "kafka.log")
+        self.server = Server([sys.executable, ROOT / "tests/servers/brokers/kafka", folder / "address", "inbox", "reports"], folder / "kafka.log")
         self.address = self.client_options = self.producer = None
         self.output, self.reader = [], None
 

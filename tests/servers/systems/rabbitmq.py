@@ -1,4 +1,4 @@
-"""RabbitMQ with the queues of scripts/rabbitmq, through the client pika."""
+"""RabbitMQ with the queues of tests/servers/brokers/rabbitmq, through the client pika."""
 
 import contextlib
 import itertools
@@ -17,7 +17,7 @@ class RabbitMq(System):
         find_program("rabbitmq-server")
         self.pika = require_module("pika")
         self.port = free_port(3)
-        self.server = Server([ROOT / "scripts/rabbitmq", folder / "rabbitmq", self.port], folder / "rabbitmq.log", self.port)
+        self.server = Server([ROOT / "tests/servers/brokers/rabbitmq", folder / "rabbitmq", self.port], folder / "rabbitmq.log", self.port)
         self.env = {"RABBITMQ_PASSWORD": "guest"}
 
     def connector(self):

@@ -7,10 +7,8 @@ import contextlib
 import json
 import os
 import re
-import socket
 import subprocess
 import threading
-import time
 import traceback
 import urllib.error
 import urllib.parse
@@ -21,8 +19,9 @@ from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-PROGRAM = Path(os.environ.get("SYNCLINE", ROOT / "target/debug/syncline")).absolute()
+from tests.kit import node as base
+from tests.kit.node import PROGRAM
+
 # The address of every system that a test does not name. Nothing listens there.
 NOWHERE = "http://127.0.0.1:1"
 
@@ -40,26 +39,6 @@ def to_json(value):
 
 def money(amount, currency="EUR"):
     return {"amount": Decimal(amount), "currency": currency}
-
-
-def wait_until(condition, what, seconds=60):
-    """Returns the first true value of `condition`. `what` is a text, or a function that returns one."""
-    end = time.monotonic() + seconds
-    while not (value := condition()):
-        assert time.monotonic() < end, f"waited {seconds} s for {what() if callable(what) else what}"
-        time.sleep(0.1)
-    return value
-
-
-def bind_port(bind):
-    """Calls `bind` with a free port: any, or one of $SYSTEMS_PORTS, such as 21000-21019."""
-    first, _, last = os.environ.get("SYSTEMS_PORTS", "0-0").partition("-")
-    for port in range(int(first), int(last) + 1):
-        try:
-            return bind(port)
-        except OSError as error:
-            refusal = error
-    raise refusal
 
 
 @dataclass
@@ -108,7 +87,7 @@ class Server:
             def log_message(self, *_):
                 pass
 
-        self.server = bind_port(lambda port: ThreadingHTTPServer(("127.0.0.1", port), Handler))
+        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server.server_port}"
 
     def __enter__(self):
@@ -213,56 +192,21 @@ class Integration:
         return output.get("answer", output)["result"]
 
 
-class Node:
+class Node(base.Node):
     """A node that runs an integration during a `with`. Settings are written as for `run --set`."""
 
     def __init__(self, integration, *settings):
-        self.integration, self.settings = integration, settings
-        with bind_port(lambda port: socket.create_server(("127.0.0.1", port))) as free:
-            self.address = f"127.0.0.1:{free.getsockname()[1]}"
-        self.url = f"http://{self.address}"
-        self.data = integration.folder.parent / f"node-{uuid.uuid4().hex[:8]}"
-        self.log = self.data.with_suffix(".log")
-
-    def __enter__(self):
-        settings = [f"node.config_dir={self.integration.folder}", f"node.data_dir={self.data}", f"http.listen={self.address}"]
-        env = {**self.integration.env, "SYNCLINE_CONNECT_URL": f"{self.url}/connect/callback"}
-        with self.log.open("ab") as log:
-            command = [PROGRAM, "run", *(f"--set={one}" for one in [*settings, *self.settings])]
-            self.process = subprocess.Popen(
-                command, env=env, cwd=self.data.parent, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
-        try:
-            wait_until(self.is_ready, "the node")
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
-
-    def is_ready(self):
-        assert self.process.poll() is None, self.log.read_text()
-        try:
-            return self.request("GET", "/readyz").status == 200
-        except OSError:
-            return False
+        self.integration = integration
+        settings = [f"node.config_dir={integration.folder}", *settings]
+        super().__init__(integration.folder.parent, settings, name=f"node-{uuid.uuid4().hex[:8]}", env=integration.env)
+        self.env["SYNCLINE_CONNECT_URL"] = f"{self.url}/connect/callback"
 
     def request(self, method, path, body=None, headers=None):
         """Returns the node's `Answer`. Bytes are sent as they are, anything else as JSON."""
-        headers = {"content-type": "application/json", **(headers or {})}
-        if path.startswith("/v1/"):
-            headers["authorization"] = f"Bearer {(self.data / 'token').read_text().strip()}"
+        anonymous = {} if path.startswith("/v1/") else {"authorization": ""}
         data = body if body is None or isinstance(body, bytes) else to_json(body).encode()
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            answer = opener.open(urllib.request.Request(self.url + path, data, headers, method=method), timeout=30)
-        except urllib.error.HTTPError as error:
-            answer = error
-        with answer:
-            text = answer.read().decode()
+        answer = self.fetch(method, path, data, anonymous | (headers or {}))
+        text = answer.text
         return Answer(answer.status, parse_json(text) if text.startswith(("{", "[")) else text, dict(answer.headers))
 
     def run_program(self, *arguments):
@@ -300,7 +244,7 @@ class Node:
 
     def wait_until(self, condition, what, seconds=60):
         """Like `wait_until`, and shows the open exceptions if it waits in vain."""
-        return wait_until(condition, lambda: f"{what}; exceptions: {self.list_exceptions()}", seconds)
+        return base.wait_until(condition, lambda: f"{what}; exceptions: {self.list_exceptions()}", seconds)
 
     def wait_for_state(self, entity, *states):
         self.wait_until(lambda: (self.read_entity(entity) or {}).get("status") in states, f"{entity} to be in {states}")

@@ -8,7 +8,9 @@ import tempfile
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from kit import ROOT, Integration, to_json
+from kit import Integration, to_json
+
+from tests.kit.node import ROOT
 
 # The tests replace the start that `init` writes, so that they do not depend on the time of day.
 NOW = datetime.now(UTC).replace(microsecond=0)

@@ -6,7 +6,7 @@ import socketserver
 import threading
 
 import pytest
-from kit import Integration, Refused, bind_port
+from kit import Integration, Refused
 
 
 class Session(socketserver.StreamRequestHandler):
@@ -25,7 +25,7 @@ class Session(socketserver.StreamRequestHandler):
 
 @pytest.fixture
 def server():
-    with bind_port(lambda port: socketserver.ThreadingTCPServer(("127.0.0.1", port), Session)) as server:
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Session) as server:
         server.mails, server.recipients, server.daemon_threads = [], [], True
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         yield server

@@ -8,7 +8,9 @@ import pytest
 import stripe
 import yaml
 from fake_stripe import ENV, Stripe, convert, refuse
-from kit import ROOT, Answer, Integration, Refused, Server, money
+from kit import Answer, Integration, Refused, Server, money
+
+from tests.kit.node import ROOT
 
 FILES = ROOT / "config/systems/stripe"
 

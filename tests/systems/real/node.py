@@ -1,27 +1,20 @@
 """Writes the integration, and runs the program on it as a user would."""
 
 import json
-import os
 import re
 import subprocess
-import urllib.request
 from pathlib import Path
 from typing import Any
 
-from .common import OPENER, Failure, wait_for_server
+from tests.kit import node as base
+from tests.kit.node import ENVIRONMENT, Failure
 
 
-class Node:
+class Node(base.Node):
     def __init__(self, program: str, work: Path, port: int, variables: dict[str, str]) -> None:
-        self.program, self.work, self.port = program, work, port
-        self.integration = work / "integration"
-        self.token = work / "data" / "token"
-        self.url = f"http://127.0.0.1:{port}"
-        self.variables = variables
-        # The user's own settings and proxies must not redirect the node.
-        inherited = {name: value for name, value in os.environ.items() if not re.match("SYNCLINE_|.*_PROXY$", name.upper())}
-        self.env = inherited | variables
-        self.process: subprocess.Popen[bytes] | None = None
+        self.program, self.work, self.integration = program, work, work / "integration"
+        super().__init__(work, {"node.config_dir": self.integration}, program=program, env=ENVIRONMENT | variables, port=port)
+        self.token_file = self.data / "token"
         self.kills = 0
 
     def run(self, *arguments: str | Path) -> str:
@@ -39,7 +32,7 @@ class Node:
 
     def tell(self, *arguments: str | Path) -> str:
         """Runs a command that talks to the running node."""
-        return self.run(*arguments, "--node", self.url, "--token", f"file:{self.token}")
+        return self.run(*arguments, "--node", self.url, "--token", f"file:{self.token_file}")
 
     def poll(self, source: str) -> None:
         """Starts a poll, unless the schedule has just done so."""
@@ -57,40 +50,15 @@ class Node:
             raise Failure(f"{path} has no `{pattern}`")
         path.write_text(text)
 
-    def start(self) -> None:
-        settings = [
-            f"node.config_dir={self.integration}",
-            f"node.data_dir={self.token.parent}",
-            f"http.listen=127.0.0.1:{self.port}",
-        ]
-        log = self.work / "node.log"
-        with log.open("ab") as out:
-            command = [self.program, "run", *(f"--set={setting}" for setting in settings)]
-            self.process = subprocess.Popen(
-                command, env=self.env, cwd=self.work, stdin=subprocess.DEVNULL, stdout=out, stderr=out
-            )
-        wait_for_server("the node", self.process, f"{self.url}/readyz", log)
-
-    def stop(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            self.process = None
-
     def kill_and_restart(self) -> None:
-        self.stop()
         self.kills += 1
-        self.start()
+        self.restart()
 
     def read(self, path: str) -> Any:
-        request = urllib.request.Request(
-            f"{self.url}/v1/{path}", headers={"authorization": f"Bearer {self.token.read_text().strip()}"}
-        )
         try:
-            with OPENER.open(request, timeout=120) as answer:
-                return json.load(answer, parse_float=str)
+            return json.loads(self.fetch("GET", f"/v1/{path}").raise_for_status().body, parse_float=str)
         except OSError as error:
-            raise Failure(f"the node did not answer GET /v1/{path}: {error}; see {self.work / 'node.log'}") from None
+            raise Failure(f"the node did not answer GET /v1/{path}: {error}; see {self.log}") from None
 
     def list_exceptions(self) -> list[dict[str, Any]]:
         return list(self.read("exceptions?limit=500")["items"])

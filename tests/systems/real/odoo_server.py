@@ -8,10 +8,11 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+
+from tests.kit import node
 
 REQUIREMENTS = Path(__file__).with_name("odoo_requirements.txt")
 DATABASE = "erp"
@@ -44,7 +45,7 @@ def find_postgres() -> Path:
 class Server:
     def __init__(self, home: Path, work: Path) -> None:
         self.home, self.work = home, work
-        self.process: subprocess.Popen[bytes] | None = None
+        self.odoo: node.Server | None = None
         self.cluster: Path | None = None
         self.nowhere: socket.socket | None = None
 
@@ -69,24 +70,12 @@ class Server:
 
     def start(self, port: int) -> None:
         self._start_postgres(self.home / "prepared")
-        log = self.work / "odoo.log"
-        with log.open("wb") as output:
-            command = self._command("server", f"--http-port={port}")
-            self.process = subprocess.Popen(command, env=self._variables(), stdout=output, stderr=output)
-        deadline = time.monotonic() + 300
-        while self.process.poll() is None and time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", port)) == 0:
-                    return
-            time.sleep(0.3)
-        self.stop()
-        raise RuntimeError(f"Odoo did not start:\n{log.read_text()[-3000:]}")
+        self.odoo = node.Server(self._command("server", f"--http-port={port}"), self.work / "odoo.log", port, self._variables())
+        self.odoo.start(timeout=300)
 
     def stop(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            self.process = None
+        if self.odoo:
+            self.odoo.kill()
         if self.cluster:
             self._stop_postgres()
             shutil.rmtree(self.cluster)

@@ -6,8 +6,10 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any
 
+from tests.kit.node import Failure
+
 from .books import Outside, compute_net
-from .common import Failure, from_cents, say
+from .common import from_cents, say
 from .forms import Order
 from .node import Node
 from .proxy import Proxy

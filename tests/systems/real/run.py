@@ -24,8 +24,10 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
+from tests.kit.node import Failure
+
 from . import books
-from .common import Failure, find_ports, from_cents, say
+from .common import find_ports, from_cents, say
 from .forms import FORMS, KNOWN_BUYER, plan_orders
 from .node import Node
 from .play import Play
@@ -48,6 +50,7 @@ def parse_arguments() -> argparse.Namespace:
     extra.add_argument("--plant-fault", action="store_true", help="map no shipping, so that the run must fail")
     extra.add_argument("--short", action="store_true", help="each form once, then one order with that fault")
     extra.add_argument("--serve", action="store_true", help="only start shop and ERP, with two orders, for a node of yours")
+    extra.add_argument("--install-only", action="store_true", help="only install shop and ERP, which needs no program")
     parser.add_argument("--keep", action="store_true", help="keep shop, ERP and node running until Ctrl-C")
     arguments = parser.parse_args()
     if arguments.short and arguments.keep:
@@ -77,17 +80,28 @@ def make_folder(path: Path) -> Path:
     return path
 
 
+def create_systems(erp: str, home: Path, work: Path) -> tuple[Shop, Any]:
+    """Returns the shop and the ERP, neither installed nor started."""
+    module, kind = ERPS[erp]
+    create_erp = getattr(importlib.import_module(f"{__package__}.{module}"), kind)
+    shop = Shop(make_folder(home / "vendure"), make_folder(work / "vendure"))
+    return shop, create_erp(make_folder(home / module), make_folder(work / module))
+
+
+def install_systems(shop: Shop, erp: Any) -> None:
+    say(f"installing Vendure and {erp.system}")
+    shop.install(find_ports(1))
+    erp.install()
+    say("both are installed")
+
+
 class Run:
     def __init__(self, arguments: argparse.Namespace, home: Path, work: Path, stack: ExitStack) -> None:
         """Starts the systems, which `stack` stops."""
         self.arguments, self.chance = arguments, random.Random(arguments.seed)
         program, port = find_program(), find_ports(10)
-        module, kind = ERPS[arguments.erp]
-        self.connector = module
-        self.shop = Shop(make_folder(home / "vendure"), make_folder(work / "vendure"))
-        self.erp = getattr(importlib.import_module(f"{__package__}.{module}"), kind)(
-            make_folder(home / module), make_folder(work / module)
-        )
+        self.connector = ERPS[arguments.erp][0]
+        self.shop, self.erp = create_systems(arguments.erp, home, work)
         self.erp_url = f"http://127.0.0.1:{port + 5}"
         stack.callback(self.shop.stop)
         stack.callback(self.erp.stop)
@@ -99,7 +113,7 @@ class Run:
         self.proxy = Proxy(port + 2, port + 5, arguments.seed)
         stack.callback(self.proxy.stop)
         self.node = Node(program, work, port, self.shop.environment() | self.erp.environment(self.proxy.url))
-        stack.callback(self.node.stop)
+        stack.callback(self.node.kill)
 
     def carry_out(self) -> bool:
         """Does what the arguments ask for. Returns true if all went well."""
@@ -162,7 +176,7 @@ class Run:
             self.game.run()
         except Failure as failure:
             problems += str(failure).splitlines()
-            self.node.stop()  # The books must not change while they are read.
+            self.node.kill()  # The books must not change while they are read.
         self.proxy.share = 0
         say("reading the books")
         rows, invoices, after = self.compare()
@@ -188,7 +202,7 @@ class Run:
 
     def is_fault_noticed(self) -> bool:
         """Plays one more order with the planted fault. Returns true if the node holds it and the comparison fails."""
-        self.node.stop()
+        self.node.kill()
         self.plant_fault()
         (order,) = plan_orders(1, self.chance)
         self.game.orders.append(order)
@@ -216,7 +230,7 @@ class Run:
             self.node.start()
         print(f"\nnode          {self.node.url}  (`syncline sign-in` prints a link)")
         print(f"integration   {self.node.integration}", end="")
-        self.wait_for_user({"SYNCLINE_NODE": self.node.url, "SYNCLINE_TOKEN": self.node.token.read_text().strip()})
+        self.wait_for_user({"SYNCLINE_NODE": self.node.url, "SYNCLINE_TOKEN": self.node.token_file.read_text().strip()})
 
     def wait_for_user(self, variables: dict[str, str]) -> None:
         variables = self.shop.environment() | self.erp.environment(self.erp_url) | variables
@@ -240,9 +254,12 @@ def main() -> int:
     work.chmod(0o711)
     passed = False
     try:
-        with ExitStack() as stack:
-            run = Run(arguments, home, work, stack)
-            passed = run.carry_out()
+        if arguments.install_only:
+            install_systems(*create_systems(arguments.erp, home, work))
+            passed = True
+        else:
+            with ExitStack() as stack:
+                passed = Run(arguments, home, work, stack).carry_out()
     except (Failure, RuntimeError) as failure:
         say(f"FAILED: {failure}")
     except KeyboardInterrupt:

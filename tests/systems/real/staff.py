@@ -6,8 +6,9 @@ import urllib.request
 from decimal import Decimal
 from typing import Any
 
+from tests.kit.node import OPENER, Failure
+
 from . import odoo, tryton, vendure
-from .common import OPENER, Failure
 
 # A customer has name, email, phone, city and archived; an item has name, sku, price and archived. None is empty.
 Row = dict[str, Any]

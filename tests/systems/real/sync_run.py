@@ -14,8 +14,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
+from tests.kit.node import Failure
+
 from . import odoo, tryton
-from .common import Failure, find_ports, say
+from .common import find_ports, say
 from .node import Node
 from .proxy import Proxy
 from .run import ROOT, find_program, make_folder
@@ -54,7 +56,7 @@ def start_systems(system: str, home: Path, work: Path, stack: ExitStack) -> Scen
         proxy.share = CUT_SHARE
         stack.callback(proxy.stop)
     node = Node(program, work, port, shop.environment() | {"VENDURE_URL": proxies[1].url} | erp.environment(proxies[0].url))
-    stack.callback(node.stop)
+    stack.callback(node.kill)
     return Scenes(node, clerk, seller, proxies)
 
 

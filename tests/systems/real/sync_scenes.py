@@ -6,7 +6,9 @@ from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
 
-from .common import Failure, say
+from tests.kit.node import Failure
+
+from .common import say
 from .node import Node
 from .proxy import Proxy
 from .staff import OdooStaff, Row, TrytonStaff, VendureStaff
@@ -174,7 +176,7 @@ class Scenes:
         """Odoo copies the stored key too. The copy must not be taken for the customer when that is created again."""
         say("copy a customer")
         original, key = self.find(erp, "Otter"), self.find_entity("Otter").partition("/")[2]
-        self.node.stop()
+        self.node.kill()
         copy = erp.copy_customer(original)
         erp.delete_customer(original)
         for proxy in self.proxies:

@@ -8,12 +8,12 @@ import os
 import re
 import secrets
 import shutil
-import socket
 import subprocess
 import sys
-import time
 from pathlib import Path
 from typing import Any
+
+from tests.kit.node import Server
 
 HERE = Path(__file__).parent
 REQUIREMENTS = HERE / "tryton_requirements.txt"
@@ -42,7 +42,7 @@ class Erp:
     def __init__(self, home: Path, work: Path) -> None:
         self.home, self.work = home.resolve(), work.resolve()
         self.python = self.home / "venv/bin/python"
-        self.server: subprocess.Popen[bytes] | None = None
+        self.server: Server | None = None
         self.port = 0
 
     def install(self) -> None:
@@ -82,26 +82,13 @@ class Erp:
         self.work.mkdir(parents=True, exist_ok=True)
         self._remove_database(self.work)
         self._copy_database(self.home / f"{DATABASE}.sqlite", self.work / f"{DATABASE}.sqlite")
-        log = self.work / "tryton.log"
         variables = self._variables(self.work) | {"TRYTOND_DATABASE_NAMES": DATABASE}
-        with log.open("wb") as output:
-            self.server = subprocess.Popen(
-                [self.python, "-P", "-c", SERVER, str(port)], env=variables, stdout=output, stderr=output
-            )
-        deadline = time.monotonic() + 300
-        while self.server.poll() is None and time.monotonic() < deadline:
-            with socket.socket() as probe:
-                if probe.connect_ex(("127.0.0.1", port)) == 0:
-                    return
-            time.sleep(0.3)
-        self.stop()
-        raise RuntimeError(f"Tryton did not start:\n{log.read_text()[-3000:]}")
+        self.server = Server([self.python, "-P", "-c", SERVER, port], self.work / "tryton.log", port, variables)
+        self.server.start(timeout=300)
 
     def stop(self) -> None:
         if self.server:
-            self.server.terminate()
-            self.server.wait()
-            self.server = None
+            self.server.kill()
 
     def environment(self, url: str) -> dict[str, str]:
         key, password = (self.home / "secrets").read_text().split()

@@ -364,7 +364,6 @@ def test_the_pages_divide_and_unapply_a_payment_and_cancel_an_order(books: Books
         assert node.request("POST", f"/actions/{entity}", body + b"&confirmed=yes", headers).status == 200
 
     with Node(books.integration, "auth.open=true") as node:
-        (node.data / "token").write_text("an open node needs none")
         invoices = []
         for order in ("order/shop-1", "order/shop-2"):
             node.send(order, "order.reported", {"changed_at": f"{TODAY}T00:00:00Z", "order": make_simple_order()})

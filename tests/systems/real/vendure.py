@@ -11,8 +11,9 @@ import urllib.request
 from pathlib import Path
 from typing import Any
 
+from tests.kit.node import OPENER, Failure, Server
+
 from . import vendure_catalog
-from .common import OPENER, Failure, wait_for_server
 
 FILES = Path(__file__).with_name("vendure_shop")
 ERROR = "... on ErrorResult { errorCode message }"
@@ -69,7 +70,7 @@ class Shop:
         self.home, self.work = home, work
         version = hash_files(FILES / "package-lock.json", FILES / "server.js", Path(vendure_catalog.__file__))
         self.prepared = home / f"prepared-{version}"
-        self.process: subprocess.Popen[bytes] | None = None
+        self.server: Server | None = None
         self.accounts: dict[str, Session] = {}
 
     def install(self, port: int) -> None:
@@ -113,20 +114,14 @@ class Shop:
         self.url = f"http://127.0.0.1:{port}"
         env = {"SHOP_PORT": str(port), "SHOP_DATABASE": str(database), "SHOP_PASSWORD": password, "TZ": "UTC"}
         env |= {"SHOP_CREATE": str(create).lower(), "NODE_ENV": "production", "PATH": os.environ["PATH"]}
-        log = self.work / "vendure.log"
-        with log.open("ab") as out:
-            self.process = subprocess.Popen(
-                ["node", "server.js"], cwd=self.home, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out
-            )
-        wait_for_server("Vendure", self.process, f"{self.url}/health", log)
+        self.server = Server(["node", "server.js"], self.work / "vendure.log", port, env, cwd=self.home, ready_path="/health")
+        self.server.start(timeout=600)
         self.admin = Session(f"{self.url}/admin-api")
         self.admin.ask(f'mutation($it: String!) {{ login(username: "admin", password: $it) {{ {ERROR} }} }}', {"it": password})
 
     def stop(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            self.process = None
+        if self.server:
+            self.server.kill()
 
     def environment(self) -> dict[str, str]:
         return {"VENDURE_URL": self.url, "VENDURE_API_KEY": self.facts["api_key"]}

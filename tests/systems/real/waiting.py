@@ -5,7 +5,9 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from typing import Any
 
-from .common import Failure, say
+from tests.kit.node import Failure
+
+from .common import say
 from .node import Node
 from .proxy import Proxy
 
