@@ -5,7 +5,6 @@ import collections
 import contextlib
 import hmac
 import html
-import http.client
 import itertools
 import json
 import math
@@ -22,16 +21,13 @@ import tempfile
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+from tests.kit import node as kit
+from tests.kit.node import ROOT, Failure, find_port
+
 KEY = os.urandom(32)
 SECRET = "whsec_" + base64.b64encode(KEY).decode()
 RUNS = itertools.count(1)
-PORTS = set()
 MIB = 1 << 20
-
-
-class Failure(Exception):
-    """Something could not be measured."""
 
 
 def say(text):
@@ -74,28 +70,9 @@ def run_git(*arguments):
 # ---- servers ----
 
 
-def find_port():
-    """Returns a free port below the range from which the system takes those of outgoing connections."""
-    while True:
-        port = 20000 + int.from_bytes(os.urandom(2), "big") % 10000
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            if port not in PORTS:
-                PORTS.add(port)
-                return port
-
-
 def wait_until(condition, what, seconds=60):
-    """Waits until `condition` is true. A server that does not answer yet counts as false."""
-    end, last = time.monotonic() + seconds, ""
-    while time.monotonic() < end:
-        try:
-            if condition():
-                return
-        except (OSError, http.client.HTTPException) as error:
-            last = f": {error}"
-        time.sleep(0.02)
-    raise Failure(f"waited {seconds} s in vain until {what}{last}")
+    """Waits until `condition` is true, and asks often enough to time it."""
+    kit.wait_until(condition, what, seconds, pause_max=0.02)
 
 
 class Place(contextlib.ExitStack):
@@ -110,76 +87,28 @@ class Place(contextlib.ExitStack):
         self.callback(shutil.rmtree, self.folder, ignore_errors=True)
 
 
-class Server:
-    """A process that answers on a port."""
+class Measured(kit.Server):
+    """A server that runs in a place, and whose costs can be read."""
 
-    def __init__(self, place, port, command, variables=None, name=None):
-        self.place, self.port, self.command = place, port, [str(word) for word in command]
-        self.log = place.folder / f"{name or port}.log"
-        self.variables = {**os.environ, "SYNCLINE_LOAD_SECRET": SECRET, **(variables or {})}
-        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
-        self.start()
-        place.callback(self.stop)
+    def spawn_in(self, place, variables):
+        self.place = place
+        self.env |= {"SYNCLINE_LOAD_SECRET": SECRET, **(variables or {})}
+        self.spawn()
+        place.callback(self.close)
 
-    def start(self):
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                self.command, cwd=self.place.folder, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
-
-    def stop(self):
-        self.connection.close()
-        self.process.terminate()  # A program that records a profile writes it when it ends by itself.
-        try:
-            self.process.wait(10)
-        except subprocess.TimeoutExpired:
-            self.kill()
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
-        self.connection.close()
-
-    def fail(self, reason):
-        raise Failure(f"{self.command[0]} {reason}; the end of its log:\n{self.log.read_text(errors='replace')[-4000:]}")
-
-    def check_running(self):
-        if self.process.poll() is not None:
-            self.fail(f"ended with code {self.process.returncode}")
-
-    def wait_until_ready(self, path=None):
-        def answers():
-            self.check_running()
-            if path:
-                return self.request(path)[0] == 200
-            socket.create_connection(("127.0.0.1", self.port)).close()
-            return True
-
-        wait_until(answers, f"{self.command[0]} is ready", 120)
-        return self
+    def close(self):
+        if self.process:
+            with contextlib.suppress(Failure):
+                self.stop(10)  # A program that records a profile writes it when it ends by itself.
 
     def build_url(self, path=""):
-        return f"http://127.0.0.1:{self.port}{path}"
-
-    def build_headers(self):
-        return {}
-
-    def request(self, path):
-        """Returns the status and body of a GET. Tries twice, because servers close idle connections. For one thread at a time."""
-        for is_last in (False, True):
-            try:
-                self.connection.request("GET", path, headers=self.build_headers())
-                answer = self.connection.getresponse()
-                return answer.status, answer.read().decode()
-            except (OSError, http.client.HTTPException):
-                self.connection.close()
-                if is_last:
-                    raise
+        return self.url + path
 
     def ask(self, path, may_be_missing=False):
         """Returns the body of a GET, or None if it may be missing and is. Waits while the server is busy."""
         for _ in range(100):
-            status, body = self.request(path)
+            answer = self.fetch("GET", path, headers={"content-type": ""})
+            status, body = answer.status, answer.text
             if status not in (429, 503):
                 break
             time.sleep(0.2)
@@ -209,21 +138,22 @@ class Server:
         return size
 
 
-class Node(Server):
-    """A node with an empty data directory."""
+class Server(Measured):
+    """A process that answers on a port. It starts at once."""
 
-    def __init__(self, place, program, settings=(), config=ROOT / "benches/load", variables=None, port=None, name=None):
+    def __init__(self, place, port, command, variables=None, ready_path=None):
+        super().__init__(command, place.folder / f"{Path(command[0]).name}-{port}.log", port, cwd=place.folder, ready_path=ready_path)
+        self.spawn_in(place, variables)
+
+
+class Node(kit.Node, Measured):
+    """A node with an empty data directory. It starts at once."""
+
+    def __init__(self, place, program, settings=(), config=ROOT / "benches/load", variables=None, port=None, name=None, prefix=()):
         port = port or find_port()
-        self.data = place.folder / f"data-{port}"
-        settings = [f"node.config_dir={config}", f"node.data_dir={self.data}", f"http.listen=127.0.0.1:{port}", *settings]
-        super().__init__(place, port, [program, "run", *(word for one in settings for word in ("--set", one))], variables, name)
-
-    def wait_until_ready(self, path="/readyz"):
-        return super().wait_until_ready(path)
-
-    def build_headers(self):
-        token = self.data / "token"
-        return {"authorization": f"Bearer {token.read_text().strip()}"} if token.exists() else {}
+        super().__init__(place.folder, [f"node.config_dir={config}", *settings], name=name or f"node-{port}", program=program,
+                         prefix=prefix, port=port, data=f"data-{port}")
+        self.spawn_in(place, variables)
 
     def read_metric(self, name, label=""):
         """Returns the sum of the series of `name` that have `label`."""

@@ -20,9 +20,9 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any, TypedDict
 
-import restate_peer
+from . import restate_peer
 
-harness: Any = import_module("harness")  # It has no types.
+harness: Any = import_module("benches.measuring.harness")  # It has no types.
 
 CONFIG: Path = harness.ROOT / "config"
 ORDER = json.loads((CONFIG / "examples/opportunity.confirmed.json").read_text())
@@ -99,14 +99,14 @@ def export_config(commit: str, folder: Path) -> Path:
 class Run:
     """The simulated systems, and the servers that are measured against them."""
 
-    def __init__(self, place: Any, simulator: Path) -> None:
+    def __init__(self, place: Any, simulator: Path, *options: str) -> None:
         self.place, self.webhook_port, port = place, harness.find_port(), harness.find_port()
         command = [simulator, "sandbox", "--listen", f"127.0.0.1:{port}", "--target", f"http://127.0.0.1:{self.webhook_port}"]
-        self.sandbox = harness.Server(place, port, command, SECRETS).wait_until_ready()
+        self.sandbox = harness.Server(place, port, [*command, *options], SECRETS).wait_until_ready()
         self.node: Any = None
         self.servers: list[Any] = []
 
-    def start_node(self, program: Path, config: Path = CONFIG) -> None:
+    def start_node(self, program: Path, config: Path = CONFIG, **options: Any) -> None:
         config = shutil.copytree(config, self.place.folder / "config")
         for file in config.glob("connectors/*.yaml"):
             text = re.sub(r"rate: \d+/s, burst: \d+", "rate: 10000/s, burst: 1000", file.read_text())
@@ -115,7 +115,7 @@ class Run:
             if count != 1:
                 raise harness.Failure(f"{file.name} does not call the simulated systems")
             file.write_text(text)
-        self.node = harness.Node(self.place, program, config=config, variables=SECRETS, port=self.webhook_port)
+        self.node = harness.Node(self.place, program, config=config, variables=SECRETS, port=self.webhook_port, **options)
         self.servers = [self.node.wait_until_ready()]
 
     def read_summary(self) -> Any:
@@ -125,11 +125,7 @@ class Run:
         return json.loads(self.node.ask(f"/v1/entities/{name}"))
 
     def switch_connector(self, name: str, action: str) -> None:
-        headers = self.node.build_headers() | {"content-type": "application/json"}
-        with closing(http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=60)) as connection:
-            connection.request("POST", f"/v1/connectors/{name}/{action}", '{"reason": "benchmark"}', headers)
-            if (answer := connection.getresponse()).status != 200:
-                raise harness.Failure(f"cannot {action} {name}: {answer.read().decode()}")
+        self.node.fetch("POST", f"/v1/connectors/{name}/{action}", {"reason": "benchmark"}).raise_for_status()
 
     def read_counters(self) -> tuple[float, float, float]:
         """Returns the servers' CPU seconds and bytes written so far, and the time."""

@@ -14,11 +14,12 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-harness: Any = import_module("harness")  # It has no types.
+from tests.kit.node import OPENER
+
+harness: Any = import_module("benches.measuring.harness")  # It has no types.
 
 SOURCE: Path = harness.ROOT / "benches/restate"
 HOME: Path = harness.ROOT / "target/restate"
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 @functools.cache
@@ -49,7 +50,7 @@ def post_until_answered(url: str, body: object = None) -> None:
     request = urllib.request.Request(url, method="POST")
     if body:
         request = urllib.request.Request(url, json.dumps(body).encode(), {"content-type": "application/json"})
-    harness.wait_until(lambda: HTTP.open(request, timeout=30).read(), f"Restate answers {url}")
+    harness.wait_until(lambda: OPENER.open(request, timeout=30).read(), f"Restate answers {url}")
 
 
 def start_server(place: Any, service: Any) -> Any:
@@ -64,7 +65,7 @@ def start_server(place: Any, service: Any) -> Any:
         "RESTATE_DISABLE_TELEMETRY": "true",
         "RESTATE_LOG_FILTER": "warn",
     }
-    server = harness.Server(place, ingress, [install_server()], variables).wait_until_ready("/restate/health")
+    server = harness.Server(place, ingress, [install_server()], variables, "/restate/health").wait_until_ready()
     post_until_answered(f"http://127.0.0.1:{admin}/deployments", {"uri": service.build_url()})
     return server
 

@@ -1,0 +1,1 @@
+"""Benchmarks, their integrations and their results."""

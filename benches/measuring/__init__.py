@@ -1,0 +1,1 @@
+"""Measurements of whole nodes. The commands in scripts/ start them."""

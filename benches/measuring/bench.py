@@ -1,0 +1,835 @@
+"""Measures on this machine, and rewrites the marked sections of docs/performance.md. Keep the machine idle meanwhile:
+about four hours, two of them for the soak. Needs redis-server, and npm for Restate.
+
+Each part saves its results when it ends, and the page is written from all that are saved. So parts can run one at a time, or again.
+The part headline takes about five minutes, needs only the program, and publishes medians of three runs. The others run once.
+The part takeover fails if a takeover takes 10 s or more.
+
+  PARTS='headline orders floor few million effects redis upkeep backlog cluster takeover overload spike restate soak'
+                             `none` only writes the page; upkeep and spike take their rate from the results of few
+  HEADLINE_ORDERS=1000       orders of each run of the part headline
+  TAKEOVERS=10               kills of a node in the part takeover, and as many freezes
+  ORDERS=5000                orders of as many customers, and of one; both are compared with a tenth as many
+  MANY_ORDERS=50000          orders of the largest run; 0 skips it
+  PAYMENTS=1000 CHANGES=10000   payments of one invoice, and waiting changes of one customer; each is compared with a tenth
+  RESTATE_ORDERS=1000        orders on Restate and on a node; 0 skips them
+  BASELINE=FILE              a program of commit 87e2d009: it and ours run a tenth of ORDERS on that commit's config/
+  SUSTAINED=60               seconds at the highest rate, and in overload
+  STEADY=600                 seconds at half of it
+  SHORT=30                   seconds of each other load
+  WARM_UP=60                 the most seconds to wait for the first region of the log to move to the tables
+  SPIKE=60 SOAK=7200         seconds of scripts/spike and scripts/soak
+  SPIKE_RATE=N               the rate before and after the spike; by default a fifth of the highest
+  ENTITIES=1000000 BACKLOG=1000000   entities of the part million, and waiting effects of the part backlog
+  SYNCLINE=FILE FLOOR=FILE   measure these programs instead of building them, e.g. those of scripts/tune
+  BUILD='a release build'    what the page calls them
+  OUT=docs RESULTS=benches/results   the folders of the page and of the results
+"""
+
+import base64
+import contextlib
+import datetime
+import functools
+import hashlib
+import itertools
+import json
+import os
+import platform
+import random
+import re
+import resource
+import shutil
+import signal
+import statistics
+import subprocess
+import sys
+import threading
+import time
+import traceback
+from pathlib import Path
+
+from . import restate_peer
+from . import whole_orders
+from .flush_probe import STALL_MS, FlushProbe
+from .harness import (ROOT, TOO_SHORT, Failure, Load, Node, Place, Server, build_production, find_port, list_p99, read_setting, read_ticks,
+                     run_git, run_load, say, send, wait_until)
+
+
+def read_count(name, default):
+    return int(read_setting(name, str(default)).removesuffix("s"))
+
+
+SUSTAINED_MIN, MILLION = 60, 1_000_000
+SUSTAINED, STEADY = read_count("SUSTAINED", SUSTAINED_MIN), read_count("STEADY", 600)
+HEADLINE_ORDERS, TAKEOVERS = read_count("HEADLINE_ORDERS", 1000), read_count("TAKEOVERS", 10)
+SHORT, WARM_UP = read_count("SHORT", 30), read_count("WARM_UP", 60)
+SPIKE, SOAK = read_count("SPIKE", 60), read_count("SOAK", 7200)
+ENTITIES, BACKLOG = read_count("ENTITIES", MILLION), read_count("BACKLOG", MILLION)
+ORDERS, MANY_ORDERS, RESTATE_ORDERS = read_count("ORDERS", 5000), read_count("MANY_ORDERS", 50_000), read_count("RESTATE_ORDERS", 1000)
+PAYMENTS, CHANGES = read_count("PAYMENTS", 1000), read_count("CHANGES", 10_000)
+BASELINE, BASELINE_COMMIT = read_setting("BASELINE"), "87e2d009"
+OUT = Path(os.environ.get("OUT", ROOT / "docs")).resolve()
+RESULTS = Path(os.environ.get("RESULTS", ROOT / "benches/results")).resolve()
+SYNCLINE = Path(os.environ.get("SYNCLINE", ROOT / "target/production/syncline")).resolve()
+FLOOR = Path(os.environ.get("FLOOR", ROOT / "target/production/floor")).resolve()
+
+# The store is weighed at this many messages an entity.
+MESSAGES_PER_ENTITY = 2.4
+# Waiting effects of one entity in the part backlog. Well below the most that it may have (`PENDING_MAX` in actors/decide.rs).
+EFFECTS_PER_ENTITY = 100
+OVERLOAD_CONNECTIONS, QUIET_RATE = 2000, 100
+HEADLINE_RUNS = 3
+TAKEOVER_SECONDS_MAX = 10
+
+
+# ---- servers ----
+
+
+def start_floor(place):
+    port = find_port()
+    return Server(place, port, [FLOOR, f"127.0.0.1:{port}"], ready_path="/sunk").wait_until_ready()
+
+
+def start_redis(place):
+    """Returns the settings of a node whose store is a new Redis."""
+    port = find_port()
+    options = "--bind 127.0.0.1 --appendonly yes --appendfsync always --aof-load-truncated no --maxmemory 16gb".split()
+    Server(place, port, ["redis-server", "--port", port, "--save", "", "--appenddirname", port, *options]).wait_until_ready()
+    return ["journal.store=redis", f'journal.redis.urls=["redis://127.0.0.1:{port}"]']
+
+
+def copy_config(place, *layers):
+    config = place.folder / "config"
+    for layer in layers:
+        shutil.copytree(ROOT / "benches" / layer, config, dirs_exist_ok=True)
+    return config
+
+
+def start_node_with_sink(place, config):
+    sink = start_floor(place)
+    return Node(place, SYNCLINE, config=config, variables={"SYNCLINE_SINK_URL": sink.build_url()}).wait_until_ready(), sink
+
+
+# ---- loads ----
+
+
+def measure(servers, seconds, sink=None, **load):
+    """Runs a load and returns its figures. With a sink, a message counts when its effect has arrived there.
+
+    A load with a rate measures latency, so a flush probe runs beside it.
+    """
+
+    def read_costs():
+        return sum(one.read_cpu() for one in servers), sum(one.read_number("io", "write_bytes") for one in servers)
+
+    def count_effects():
+        return int(sink.ask("/sunk"))
+
+    before, ticks, effects = read_costs(), read_ticks(), sink and count_effects()
+    with FlushProbe(servers[0].place.folder) if "rate" in load else contextlib.nullcontext() as probe:
+        reports = run_load(SYNCLINE, servers, seconds, options=["--series"], **load)
+    acked, ended = sum(report["acked"] for report in reports), time.monotonic()
+    if acked == 0:
+        raise Failure(f"nothing was accepted: {reports}")
+    if sink:
+        wait_until(lambda: count_effects() >= effects + acked, "the sink has all effects", 60 + 3 * seconds)
+    elapsed = max(report["elapsed_s"] for report in reports) + time.monotonic() - ended
+    cpu, written = (after - first for after, first in zip(read_costs(), before))
+    stolen, passed = (after - first for after, first in zip(read_ticks(), ticks))
+    figures = {
+        "seconds": seconds,
+        "steal": stolen / passed,
+        "rate": acked / elapsed,
+        "acked": acked,
+        "not_accepted": sum(report["intended"] for report in reports) - acked,
+        "cpu_us": cpu * 1e6 / acked,
+        "written_bytes": written / acked,
+        **{name: max(report["latency"][f"{name}_us"] for report in reports) / 1000 for name in ("p50", "p99", "p99_9")},
+    }
+    figures["median_p99"] = statistics.median(p99 / 1000 for report in reports for p99 in list_p99(report["series"]))
+    if probe:
+        calm = probe.list_calm_seconds(reports[0])
+        figures |= {"slowest_flush": probe.slowest_ms, "stalled_seconds": len(reports[0]["series"]) - len(calm)}
+        if p99s := list_p99(calm):
+            figures |= {"calm_median_p99": statistics.median(p99s) / 1000, "calm_worst_p99": max(p99s) / 1000}
+    say("  " + ", ".join(f"{name} {value:.6g}" for name, value in figures.items()))
+    return figures | {"warnings": sorted({warning for report in reports for warning in report["warnings"]})}
+
+
+def warm_up(node, sink=None, **load):
+    """Loads an embedded store until a region of its log has moved to the tables. Returns false if none did in time.
+
+    A region is written a second time only after it has moved, and its first group names its generation (src/journal/redb/log.rs).
+    """
+    generations, end = set(), time.monotonic() + WARM_UP
+    while len(generations) < 2 and time.monotonic() < end:
+        measure([node], min(3, WARM_UP), sink, **load)
+        for file in node.data.glob("*.log"):
+            with file.open("rb") as log:
+                header = log.read(12)
+            generations |= {header} if header.startswith(b"SLOG") else set()
+    if len(generations) < 2:
+        say("  no region of the log was seen to move: the rates will not count as sustained")
+    return len(generations) > 1
+
+
+def measure_rates(node, is_warm, sink=None, **load):
+    """Measures the highest sustained rate, and then the latency at half of it."""
+    highest = measure([node], SUSTAINED, sink, **load)
+    return {"is_warm": is_warm, "highest": highest, "half": measure([node], STEADY, sink, rate=highest["rate"] / 2, **load)}
+
+
+def read_results(part):
+    file = RESULTS / f"{part}.json"
+    return json.loads(file.read_text()) if file.exists() else None
+
+
+def read_few():
+    few = read_results("few")
+    if not few:
+        raise Failure("it takes its rate from the part `few`: run that first")
+    return few
+
+
+# ---- parts ----
+
+
+def measure_headline(_):
+    """The README's figures. Each run has a new node, and the two workloads take turns."""
+    results = {"orders": [], "webhooks": []}
+    for _ in range(HEADLINE_RUNS):
+        os.sync()
+        results["orders"].append(whole_orders.measure_orders(SYNCLINE, HEADLINE_ORDERS, HEADLINE_ORDERS))
+        say(f"  orders: {', '.join(whole_orders.format_costs(results['orders'][-1]))}")
+        os.sync()
+        with Place() as place:
+            node = Node(place, SYNCLINE).wait_until_ready()
+            results["webhooks"].append({"is_warm": warm_up(node), "highest": measure([node], SUSTAINED)})
+            node.check_applied()
+    say("\n\n".join(render_headline(results)))
+    return results
+
+
+def measure_orders(place):
+    results = {}
+
+    def run(name, workload, *arguments):
+        os.sync()
+        results[name] = workload(*arguments)
+        say(f"  {name}: {', '.join(whole_orders.format_costs(results[name]))}")
+        return results[name]
+
+    # The comparisons come first: they depend on other programs, and should fail before the long runs.
+    tenth = ORDERS // 10
+    if RESTATE_ORDERS:
+        results["restate_version"] = restate_peer.read_version()
+        same = SYNCLINE, RESTATE_ORDERS, RESTATE_ORDERS
+        theirs = run("restate", whole_orders.measure_restate, *same)
+        whole_orders.check_same_calls(run("beside_restate", whole_orders.measure_orders, *same), theirs)
+    if BASELINE:
+        baseline = Path(BASELINE).resolve()
+        results["baseline_program"] = hash_program(baseline)
+        same = tenth, tenth, whole_orders.export_config(BASELINE_COMMIT, place.folder), baseline
+        theirs = run("baseline", whole_orders.measure_orders, baseline, *same)
+        whole_orders.check_same_calls(run("beside_baseline", whole_orders.measure_orders, SYNCLINE, *same), theirs)
+    for name, workload, count in (("payments", whole_orders.measure_payments, PAYMENTS), ("changes", whole_orders.measure_changes, CHANGES)):
+        run(f"few_{name}", workload, SYNCLINE, count // 10)
+        run(name, workload, SYNCLINE, count)
+    run("few_orders", whole_orders.measure_orders, SYNCLINE, tenth, tenth)
+    run("orders", whole_orders.measure_orders, SYNCLINE, ORDERS, ORDERS)
+    run("one_customer", whole_orders.measure_orders, SYNCLINE, ORDERS, 1)
+    if MANY_ORDERS:
+        run("many_orders", whole_orders.measure_orders, SYNCLINE, MANY_ORDERS, MANY_ORDERS)
+    return results
+
+
+def measure_floor(place):
+    floor = start_floor(place)
+    measure([floor], 1)
+    return {"highest": measure([floor], SHORT), "slow": measure([floor], SHORT, rate=2000)}
+
+
+def measure_few(place):
+    node = Node(place, SYNCLINE).wait_until_ready()
+    results = measure_rates(node, warm_up(node))
+    results["slow"] = measure([node], SHORT, rate=2000)
+    results["hot"] = measure([node], SUSTAINED, entities=1, connections=64)  # As many as `limits.in_flight_per_entity`.
+    node.check_applied()
+    return results
+
+
+def measure_million(place):
+    node = Node(place, SYNCLINE, ["limits.residents_max=50000"]).wait_until_ready()
+    is_warm = warm_up(node, entities=min(1000, ENTITIES))
+    results = {"entities": ENTITIES, "is_warm": is_warm, "resident": measure([node], SHORT, entities=min(1000, ENTITIES))}
+
+    def count_missing():
+        return round(ENTITIES * MESSAGES_PER_ENTITY - node.read_metric("syncline_messages_total", 'process="touch"'))
+
+    def weigh_store():
+        results["store"] = {"bytes": node.measure_store(), "messages": node.read_metric("syncline_messages_total", 'process="touch"')}
+
+    say(f"  making {ENTITIES} entities")
+    send(node, "/hooks/load", random.sample(range(ENTITIES), ENTITIES))
+    results["highest"] = measure([node], SUSTAINED, entities=ENTITIES)
+    half = results["highest"]["rate"] / 2
+    weighing = threading.Timer(max(0, count_missing()) / half, weigh_store)
+    weighing.daemon = True
+    weighing.start()
+    results["half"] = measure([node], STEADY, rate=half, entities=ENTITIES)
+    weighing.cancel()
+    weighing.join()
+    if "store" not in results:
+        send(node, "/hooks/load", (random.randrange(ENTITIES) for _ in range(count_missing())))
+        weigh_store()
+    results["rss_bytes"] = node.read_memory("VmHWM")
+    node.check_applied()
+
+    node.kill()
+    began = time.monotonic()
+    node.start()
+    send(node, "/hooks/load", [0])
+    return results | {"restart_ms": (time.monotonic() - began) * 1000}
+
+
+def measure_effects(place):
+    node, sink = start_node_with_sink(place, copy_config(place, "load", "effect"))
+    results = measure_rates(node, warm_up(node, sink), sink)
+    node.check_applied()
+    return results
+
+
+def measure_redis(place):
+    node = Node(place, SYNCLINE, start_redis(place)).wait_until_ready()
+    measure([node], min(5, WARM_UP))
+    results = measure_rates(node, True)
+    node.check_applied()
+    return results
+
+
+def measure_upkeep(place):
+    """The load of `few`, while snapshots are saved, expired ids are deleted (once a minute) and a backup is made."""
+    few, config = read_few(), copy_config(place, "load")
+    with (config / "sources/load.yaml").open("a") as source:
+        source.write("\nretry_span: 10s\nretention: 10s\n")
+    node = Node(place, SYNCLINE, ["passivation.snapshot_after=16", "log.format=json"], config).wait_until_ready()
+    results = {"is_warm": warm_up(node) and few["is_warm"], "highest": few["highest"]}
+
+    def count_upkeep():
+        snapshots = node.read_metric("syncline_journal_duration_seconds_count", 'call="save_snapshot"')
+        return round(snapshots), node.log.read_text().count("expired data deleted")
+
+    def back_up():
+        began = time.monotonic()
+        command = [SYNCLINE, "store", "backup", place.folder / "backup.redb", "--node", node.build_url()]
+        if subprocess.run([*command, "--token", f"file:{node.data}/token"], stdout=sys.stderr).returncode == 0:
+            results["backup_seconds"] = time.monotonic() - began
+
+    before, backup = count_upkeep(), threading.Timer(STEADY / 4, back_up)
+    backup.daemon = True
+    backup.start()
+    results["half"] = measure([node], STEADY, rate=few["highest"]["rate"] / 2)
+    results["snapshots"], results["compactions"] = (after - first for after, first in zip(count_upkeep(), before))
+    backup.join()
+    node.check_applied()
+    return results
+
+
+def measure_backlog(place):
+    """The cost of a message with an effect, before and after the effects of another process pile up for a system that is down.
+
+    The effects belong to few entities, so that all entities fit in memory afterwards too.
+    """
+    config = copy_config(place, "load", "effect")
+    for file, changes in {
+        "sources/load.yaml": {"touch": "down", "source: load": "source: down"},
+        "processes/touch.yaml": {"touch": "down", r"sink\.tell": "down.tell"},
+        "connectors/sink.yaml": {"connector: sink": "connector: down", "base_url: .*": 'base_url: "http://127.0.0.1:9"'},
+    }.items():
+        text = (config / file).read_text()
+        for old, new in changes.items():
+            text = re.sub(old, new, text)
+        (config / file).with_name("down.yaml").write_text(text)
+    node, sink = start_node_with_sink(place, config)
+    warm_up(node, sink)
+    before = measure([node], SHORT, sink)
+    say(f"  making {BACKLOG} effects wait")
+    entities = max(10_000, BACKLOG // EFFECTS_PER_ENTITY)
+    send(node, "/hooks/down", (number % entities for number in range(BACKLOG)))
+    measure([node], min(3, WARM_UP), sink)  # Makes the entities of the load active again.
+    after = measure([node], SHORT, sink)
+    waiting = node.read_metric("syncline_queue_depth", 'connector="down"')
+    return {"before": before, "after": after, "sent": BACKLOG, "entities": min(entities, BACKLOG), "waiting": waiting}
+
+
+def count_shards(nodes):
+    return [node.read_metric("syncline_shards_owned") for node in nodes]
+
+
+def wait_until_spread(nodes):
+    def is_spread():
+        owned = count_shards(nodes)
+        return sum(owned) == 256 and max(owned) - min(owned) <= 1
+
+    wait_until(is_spread, "every node has its share")
+
+
+def start_cluster(place, count):
+    key = place.folder / "gossip.key"
+    key.touch(0o600)
+    key.write_bytes(base64.b64encode(os.urandom(32)))
+    addresses = [f"127.0.0.1:{find_port()}" for _ in range(count)]
+    shared = [*start_redis(place), f"cluster.seeds={json.dumps(addresses)}", f"cluster.keys=file:{key}"]
+    nodes = [Node(place, SYNCLINE, [*shared, f"node.name=n{n}", f"cluster.listen={at}"]) for n, at in enumerate(addresses)]
+    for node in nodes:
+        node.wait_until_ready()
+    wait_until_spread(nodes)
+    return nodes
+
+
+def measure_nodes(place, count):
+    nodes = start_cluster(place, count)
+    load = {"connections": 96 // count, "entities": 100_000}
+    measure(nodes, min(3, WARM_UP), **load)
+    return measure(nodes, SHORT, **load)
+
+
+def measure_cluster(_):
+    results = {}
+    for name, count in {"one": 1, "three": 3}.items():
+        with Place() as place:
+            results[name] = measure_nodes(place, count)
+    return results
+
+
+def measure_takeover(place):
+    """Seconds from a fault of one of three nodes until the others own all shards and acknowledge messages, under a light load.
+
+    A frozen node leaves its connections open and silent, as one behind a cut network does.
+    """
+    nodes, results = start_cluster(place, 3), {"killed": [], "frozen": []}
+    Load(SYNCLINE, nodes[0], "light", "load", "--duration", "24h", "--rate", 20, "--entities", 1000)
+    for turn in range(TAKEOVERS):
+        for fault, number in {"killed": signal.SIGKILL, "frozen": signal.SIGSTOP}.items():
+            victim = nodes[1 + turn % 2]
+            others = [node for node in nodes if node is not victim]
+            began = time.monotonic()
+            victim.process.send_signal(number)
+            wait_until(lambda: sum(count_shards(others)) == 256, "the other nodes own all shards")
+            for node in others:
+                send(node, "/hooks/load", range(64))
+            results[fault].append(time.monotonic() - began)
+            say(f"  {fault}: {results[fault][-1]:.1f} s")
+            victim.restart()
+            wait_until_spread(nodes)
+    if (slowest := max(map(max, results.values()))) >= TAKEOVER_SECONDS_MAX:
+        results["failure"] = f"a takeover took {slowest:.1f} s; the limit is {TAKEOVER_SECONDS_MAX} s"
+    return results
+
+
+def measure_overload(place):
+    """A closed loop with more connections than a node takes by default, beside a quiet source with entities of its own."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    config = copy_config(place, "load")
+    source = (config / "sources/load.yaml").read_text()
+    (config / "sources/quiet.yaml").write_text(source.replace("source: load", "source: quiet").replace('key: "', "key: \"'QUIET-' + "))
+    node = Node(place, SYNCLINE, config=config).wait_until_ready()
+    results = {"is_warm": warm_up(node), "highest": measure([node], SUSTAINED)}
+    timeout = ["--timeout", "15s"]  # Above the node's own.
+    quiet = Load(SYNCLINE, node, "quiet", "quiet", "--duration", f"{SUSTAINED}s", "--rate", QUIET_RATE, "--entities", 200,
+                 "--connections", 4, *timeout)
+    [loud] = run_load(SYNCLINE, [node], SUSTAINED, connections=OVERLOAD_CONNECTIONS, options=timeout)
+    for name, report in {"loud": loud, "quiet": quiet.read_report(120)}.items():
+        results[name] = {
+            "seconds": SUSTAINED,
+            "rate": report["acked"] / report["elapsed_s"],
+            "p99": report["latency_all"]["p99_us"] / 1000,
+            "unanswered": report["intended"] - sum(report["statuses"].values()),
+            **{key: report[key] for key in ("intended", "acked", "statuses", "failures")},
+        }
+        say(f"  {name}: {results[name]}")
+    node.check_applied()
+    return results
+
+
+def run_script(name, seconds, **variables):
+    """Runs a script that prints Markdown, and fails after printing it if a goal is missed. `is_met` is None if that is not known."""
+    variables = {"SYNCLINE": str(SYNCLINE), "DURATION": f"{seconds}s", "OUT": str(OUT / f"pictures/{name}.svg"), **variables}
+    ours = ("RATE", "ENTITIES", "WARM_UP", "SPIKE", "SOAK")
+    inherited = {key: value for key, value in os.environ.items() if key not in ours}
+    done = subprocess.run([ROOT / "scripts" / name], env=inherited | variables, stdout=subprocess.PIPE, text=True)
+    if "|" not in done.stdout:
+        raise Failure(f"scripts/{name} printed no table, and ended with {done.returncode}")
+    is_met = None if done.returncode == 0 and TOO_SHORT in done.stdout else done.returncode == 0
+    return {"seconds": seconds, "is_met": is_met, "markdown": done.stdout.strip()}
+
+
+def measure_spike(_):
+    rate = read_count("SPIKE_RATE", 0) or round(read_few()["highest"]["rate"] / 5)  # The spike is twice what the node can take.
+    return run_script("spike", SPIKE, RATE=str(rate))
+
+
+def measure_soak(_):
+    """The script measures the highest rate itself: its node also takes snapshots and deletes records, so it is slower than that of `few`."""
+    return run_script("soak", SOAK)
+
+
+def start_restate(place):
+    """Returns Restate with its default settings, the service of benches/restate, and Restate's version."""
+    restate_peer.install_server()
+    port, command = find_port(), ["node", restate_peer.HOME / "service.mjs"]
+    service = Server(place, port, command, {"PORT": str(port), "RESTATE_LOGGING": "WARN"}).wait_until_ready()
+    restate = restate_peer.start_server(place, service)
+    restate_peer.post_until_answered(restate.build_url("/touch/LOAD-0000000/count"))
+    return restate, service, restate_peer.read_version()
+
+
+def measure_peer(servers, path, seconds, rate=None):
+    """Like `measure`, with a sender that can name the entity in the address. The first server gets the messages."""
+    before, began = [one.read_cpu() for one in servers], time.monotonic()
+    latencies = send(servers[0], path, (random.randrange(10_000) for _ in itertools.count()), seconds, rate)
+    elapsed, count = time.monotonic() - began, len(latencies)
+    cpu = [(one.read_cpu() - first) * 1e6 / count for one, first in zip(servers, before)]
+    latencies.sort()
+    figures = {"seconds": seconds, "rate": count / elapsed, "cpu_us": cpu[0], "service_cpu_us": sum(cpu[1:])}
+    figures |= {name: latencies[int(count * share)] * 1000 for name, share in {"p50": 0.5, "p99": 0.99, "p99_9": 0.999}.items()}
+    say("  " + ", ".join(f"{name} {value:.6g}" for name, value in figures.items()))
+    return figures
+
+
+def measure_restate(place):
+    with Place() as other:
+        *servers, version = start_restate(other)
+        path = "/touch/{key}/confirm"
+        measure_peer(servers, path, min(10, WARM_UP))
+        highest = measure_peer(servers, path, SUSTAINED)
+        rate = highest["rate"] / 2
+        restate = {"highest": highest, "steady": measure_peer(servers, path, SHORT, rate)}
+    node = Node(place, SYNCLINE).wait_until_ready()
+    is_warm = warm_up(node)
+    ours = {"highest": measure_peer([node], "/hooks/load", SUSTAINED), "steady": measure_peer([node], "/hooks/load", SHORT, rate)}
+    node.check_applied()
+    return {"version": version, "rate": rate, "is_warm": is_warm, "restate": restate, "syncline": ours}
+
+
+PARTS = {
+    "headline": measure_headline,
+    "orders": measure_orders,
+    "floor": measure_floor,
+    "few": measure_few,
+    "million": measure_million,
+    "effects": measure_effects,
+    "redis": measure_redis,
+    "upkeep": measure_upkeep,
+    "backlog": measure_backlog,
+    "cluster": measure_cluster,
+    "takeover": measure_takeover,
+    "overload": measure_overload,
+    "spike": measure_spike,
+    "restate": measure_restate,
+    "soak": measure_soak,
+}
+
+
+# ---- the page ----
+
+
+def format_number(value):
+    return f"{value:.2f}" if value < 10 else f"{value:.1f}" if value < 100 else f"{value:,.0f}"
+
+
+def format_table(head, rows):
+    rows = [head, ["---"] * len(head), *(row + [""] * (len(head) - len(row)) for row in rows)]
+    return "\n".join("| " + " | ".join(row) + " |" for row in rows)
+
+
+def add_notes(text, *notes):
+    return "; ".join(filter(None, [text, *notes]))
+
+
+def note_size(size):
+    return size < MILLION and f"with only {size:,}"
+
+
+def note_rate(part):
+    is_sustained = part["is_warm"] and part["highest"]["seconds"] >= SUSTAINED_MIN
+    return not is_sustained and "the highest rate is not a sustained one"
+
+
+def render_headline(part):
+    if not part:
+        yield "No medians are recorded in `benches/results`. The command above measures them."
+        return
+    orders, webhooks = part["orders"], [run["highest"] for run in part["webhooks"]]
+    rate = add_notes(f"webhooks to 10,000 entities, for {webhooks[0]['seconds']} s", *set(map(note_rate, part["webhooks"])))
+    figures = [
+        (f"CPU for each of {orders[0]['count']:,} whole orders", [run["cpu_ms"] for run in orders], " ms"),
+        ("written to disk for each of them", [run["written_bytes"] / 1000 for run in orders], " KB"),
+        (rate, [run["rate"] for run in webhooks], "/s"),
+    ]
+    rows = [[title, format_number(statistics.median(runs)) + unit, "; ".join(map(format_number, runs))] for title, runs, unit in figures]
+    yield format_table(["", f"median of {len(orders)} runs", "each run"], rows)
+
+
+def render_takeover(part):
+    if part:
+        rows = [[fault, str(len(part[fault])), *(f"{pick(part[fault]):.1f} s" for pick in (statistics.median, max))] for fault in ("killed", "frozen")]
+        yield format_table(["the node is", "times", "median", "slowest"], rows)
+
+
+def render_orders(part):
+    if not part:
+        return
+    titles = {
+        "few_orders": "{} orders",
+        "orders": "{} orders",
+        "many_orders": "{} orders",
+        "one_customer": "{} orders of one customer",
+        "few_payments": "{} payments of one invoice, in batches",
+        "payments": "{} payments of one invoice, in batches",
+        "few_changes": "{} waiting changes of one customer",
+        "changes": "{} waiting changes of one customer",
+        "restate": f"{{}} orders on Restate {part.get('restate_version')}, server and service",
+        "beside_restate": "the same on Syncline",
+    }
+    if BASELINE:
+        titles |= {"baseline": f"{{}} orders on commit {BASELINE_COMMIT}", "beside_baseline": "the same steps on this program"}
+    rows = [[title.format(f"{part[name]['count']:,}"), *whole_orders.format_costs(part[name])] for name, title in titles.items() if name in part]
+    yield format_table(["single runs", "CPU each", "written each", "peak memory"], rows)
+    calls = sum(part["orders"]["calls"].values()) / part["orders"]["count"]
+    yield f"Unless a row says otherwise, each order has a new customer and makes {calls:.0f} HTTP calls."
+
+
+def render_latencies(results):
+    rows = []
+    for name, title in {
+        "few": "10,000 entities",
+        "million": "a million entities",
+        "effects": "each message with an HTTP effect",
+        "redis": "on Redis, `appendfsync always`",
+        "upkeep": "through snapshots, a compaction and a backup",
+    }.items():
+        part = results[name]
+        if not part:
+            continue
+        highest, half = part["highest"], part["half"]
+        notes = [note_rate(part), note_size(part.get("entities", MILLION))]
+        if name == "upkeep":
+            events = {"snapshots": "snapshot", "compactions": "compaction", "backup_seconds": "backup"}
+            notes += [f"without a {word}" for key, word in events.items() if not part.get(key)]
+        rows.append([
+            add_notes(title, *notes),
+            "as in the first row" if name == "upkeep" else f"{highest['rate']:,.0f}/s for {highest['seconds']} s",
+            f"{highest['rate'] / 2:,.0f}/s for {half['seconds']} s",
+            *(f"{format_number(half[key])} ms" for key in ("p50", "p99", "p99_9")),
+            f"{format_number(half['slowest_flush'])} ms; {half['stalled_seconds']}" if "slowest_flush" in half else "",
+            ", ".join(f"{format_number(half[key])} ms" for key in ("calm_median_p99", "calm_worst_p99") if key in half),
+            f"{half['not_accepted']:,}",
+            f"{100 * half['steal']:.0f} %",
+        ])
+    head = ["single runs", "highest sustained rate", "half of it", "p50", "p99", "p99.9", "slowest flush; stalled seconds",
+            "p99 of the other seconds: median, worst", "not accepted", "steal"]
+    if rows:
+        yield format_table(head, rows)
+        yield (f"A probe flushes 4 KiB to the store's disk every few milliseconds. A second is *stalled* if it overlaps or closely follows "
+               f"a flush of over {STALL_MS} ms, whatever the cause. The first three percentiles include those seconds.")
+    if floor := results["floor"]:
+        p50, p99, p99_9 = (format_number(floor["slow"][key]) for key in ("p50", "p99", "p99_9"))
+        yield f"For comparison, the bare endpoint at 2,000/s: p50 {p50} ms, p99 {p99} ms, p99.9 {p99_9} ms."
+    if upkeep := results["upkeep"]:
+        backup = f"took {upkeep['backup_seconds']:.0f} s" if "backup_seconds" in upkeep else "failed"
+        yield (
+            f"In the table's last row, ids expire after 10 s. Snapshots (one every 16 journal entries): {upkeep['snapshots']:,}. Rounds of compaction: {upkeep['compactions']}.\n"
+            f"The backup began after a quarter of the run and {backup}, with its check."
+        )
+
+
+def list_sizes(results):
+    """Yields title and unit of each row, and its value, origin and reservation if it was measured."""
+    floor, few, million, backlog, cluster = (results[name] for name in ("floor", "few", "million", "backlog", "cluster"))
+
+    def divide(one, other, key="cpu_us", unit=" µs"):
+        origin = " against ".join(f"{format_number(run[key])}{unit} ({run['seconds']} s)" for run in (one, other))
+        return one[key] / other[key] if other[key] else float("inf"), origin
+
+    small = million and note_size(million["entities"])
+    store = million and million["store"]
+    weight = million and f"{store['bytes'] / 2**20:,.0f} MiB after {store['messages']:,.0f} messages to {million['entities']:,} entities"
+    unsustained = few and note_rate(few)
+    yield "CPU a message: a million entities, most not in memory, against 1,000 in memory", "x", million and (
+        *divide(million["highest"], million["resident"]), small)
+    yield "CPU a message: a million effects waiting, against none", "x", backlog and (
+        divide(backlog["after"], backlog["before"])[0],
+        f"{divide(backlog['after'], backlog['before'])[1]}; {backlog['waiting']:,.0f} in the queue, of {backlog['entities']:,} other "
+        "entities, whose messages also make the store larger", note_size(backlog["sent"]))
+    yield "RSS with a million entities, 50,000 in memory", " MiB", million and (
+        million["rss_bytes"] / 2**20, "the highest of the whole part", small)
+    yield "store per message", " B", million and (store["bytes"] / store["messages"], weight, small)
+    yield "store per entity", " B", million and (store["bytes"] / million["entities"], "the same", small)
+    for title, part, note in (("10,000", few, unsustained), ("a million", million, small)):
+        yield f"written to disk per message, {title} entities", " B", part and part["highest"]["written_bytes"] and (
+            part["highest"]["written_bytes"], f"`/proc/PID/io` at the highest rate ({part['highest']['seconds']} s)", note)
+    yield "CPU a message at 2,000/s, against the highest rate", "x", few and (*divide(few["slow"], few["highest"]), unsustained)
+    yield "the same for the bare endpoint", "x", floor and (*divide(floor["slow"], floor["highest"]), None)
+    yield "one hot entity", "/s", few and (few["hot"]["rate"], f"64 connections ({few['hot']['seconds']} s)", unsustained)
+    yield "CPU a message: three nodes against one, on Redis", "x", cluster and (*divide(cluster["three"], cluster["one"]), None)
+    yield "CPU a message against the bare endpoint", "x", few and floor and (*divide(few["highest"], floor["highest"]), unsustained)
+    yield "throughput against the bare endpoint", "x", few and floor and (
+        *divide(few["highest"], floor["highest"], "rate", "/s"), unsustained)
+    yield "from `kill -9` to the first acknowledgement", " ms", million and (
+        million["restart_ms"], f"{million['entities']:,} entities", None)
+    if overload := results["overload"]:
+        loud, quiet, note = overload["loud"], overload["quiet"], note_rate(overload)
+        share, origin = divide(loud, overload["highest"], "rate", "/s")
+        yield f"overload: accepted with {OVERLOAD_CONNECTIONS:,} connections, against 256", " %", (100 * share, origin, note)
+        yield "overload: requests without an answer", "", (
+            loud["unanswered"] + quiet["unanswered"], f"of {loud['intended'] + quiet['intended']:,}", note)
+        missing = quiet["intended"] - quiet["acked"]
+        yield "overload: p99 of a quiet source", " ms", (
+            quiet["p99"], f"{QUIET_RATE}/s", f"{missing:,} were not accepted" if missing else note)
+
+
+def render_sizes(results):
+    rows = []
+    for title, unit, measured in list_sizes(results):
+        if measured:
+            value, origin, note = measured
+            rows.append([title, format_number(value) + unit if unit else f"{value:,}", add_notes(origin, note)])
+    if rows:
+        yield format_table(["single runs", "measured", "from"], rows)
+
+
+def render_script(part, title, name):
+    if not part:
+        return
+    yield f"This is a single run of `scripts/{name}`, for {part['seconds']:,} s."
+    yield re.sub(r"(?m)^(\|[^|]*\|[^|]*\|).*", r"\1", part["markdown"])  # Without the script's goals and verdicts.
+    if (OUT / f"pictures/{name}.svg").exists():
+        yield f"![{title}](pictures/{name}.svg)"
+
+
+def render_restate(part):
+    if not part:
+        return
+    ours, theirs = part["syncline"], part["restate"]
+    steady = f"at {part['rate']:,.0f}/s, half of Restate's highest rate ({ours['steady']['seconds']} s)"
+    note = note_rate({"is_warm": part["is_warm"], **ours})
+    rows = [
+        (f"highest rate, 256 connections ({ours['highest']['seconds']} s){f'; {note}' if note else ''}", "highest", "rate", "/s"),
+        ("CPU a message there, the server", "highest", "cpu_us", " µs"),
+        ("CPU a message there, the service", "highest", "service_cpu_us", " µs"),
+        (f"p50 {steady}", "steady", "p50", " ms"),
+        ("p99 there", "steady", "p99", " ms"),
+        ("p99.9 there", "steady", "p99_9", " ms"),
+    ]
+    cells = [[title, *(format_number(one[run][key]) + unit if one[run][key] else "none" for one in (ours, theirs))] for title, run, key, unit in rows]
+    yield format_table(["single runs", "Syncline", f"Restate {part['version']}"], cells)
+
+
+def render_runs(results):
+    programs, warnings = {}, {}
+    for name, part in results.items():
+        if not part:
+            continue
+        programs.setdefault((part["program"], part["build"], part["machine"]), {})[name] = part
+        runs = [run for key, run in part.items() if isinstance(run, dict) and (name, key) != ("upkeep", "highest")]
+        for text in {text for run in runs for text in run.get("warnings", [])}:
+            warnings.setdefault(text.split(";")[0], []).append(name)
+    rows = []
+    for (program, build, machine), parts in programs.items():
+        last = max(parts.values(), key=lambda part: part["date"])
+        rows.append([last["date"], f"`{program}`", ", ".join(parts), build, machine, last["commit"]])
+    head = ["last run (UTC)", "program (SHA-256)", "parts", "build", "machine", "commit checked out"]
+    yield format_table(head, sorted(rows, reverse=True))
+    for text, names in sorted(warnings.items()):
+        yield f"The generator warned in {', '.join(names)}: {text}."
+
+
+def write_page():
+    """Replaces the text between each `<!-- bench: NAME -->` and `<!-- /bench -->`, and keeps the prose around it."""
+    results = {name: read_results(name) for name in PARTS}
+    sections = {
+        "headline": render_headline(results["headline"]),
+        "takeover": render_takeover(results["takeover"]),
+        "runs": render_runs(results),
+        "orders": render_orders(results["orders"]),
+        "latency": render_latencies(results),
+        "sizes": render_sizes(results),
+        "spike": render_script(results["spike"], "A spike of ten times the rate", "spike"),
+        "soak": render_script(results["soak"], "A long run at half load", "soak"),
+        "restate": render_restate(results["restate"]),
+    }
+    page = (ROOT / "docs/performance.md").read_text()
+    for name, blocks in sections.items():
+        blocks = list(blocks)
+        begin, end = f"<!-- bench: {name} -->", "<!-- /bench -->"
+        before, _, rest = page.partition(begin)
+        _, found, after = rest.partition(end)
+        if not found and not blocks:
+            continue
+        if not found:
+            raise Failure(f"docs/performance.md has no section from {begin} to {end}")
+        page = before + "\n\n".join([begin, *blocks, end]) + after
+    (OUT / "performance.md").write_text(page)
+
+
+# ---- the run ----
+
+
+def hash_program(file):
+    return hashlib.sha256(file.read_bytes()).hexdigest()[:8]
+
+
+@functools.cache
+def prepare_programs():
+    """Builds the programs unless they are given, and describes them and the machine."""
+    build = os.environ.get("BUILD", "a build of a kind that was not stated")
+    if "SYNCLINE" not in os.environ:
+        build_production("syncline", "floor")
+        build = "a production build without a profile (PGO)"
+    (ROOT / "target").mkdir(exist_ok=True)
+    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    disk = subprocess.check_output(["df", "--output=fstype", ROOT / "target"], text=True).split()[-1]
+    cores = f"{len(os.sched_getaffinity(0))} cores" + (f" ({model[1]})" if model else "")
+    is_changed = run_git("status", "--porcelain", "--", "src", "actors", "Cargo.toml", "Cargo.lock")
+    return {
+        "commit": (run_git("rev-parse", "--short", "HEAD") or "none") + (", changed" if is_changed else ""),
+        "build": build,
+        "program": hash_program(SYNCLINE),
+        "machine": f"{platform.system()} {platform.machine()}, {cores}, {disk}",
+    }
+
+
+def main():
+    names = [name for name in os.environ.get("PARTS", " ".join(PARTS)).split() if name != "none"]
+    if sys.argv[1:] or set(names) - set(PARTS):
+        sys.exit(__doc__)
+    for folder in (OUT, RESULTS):
+        folder.mkdir(parents=True, exist_ok=True)
+    failed = []
+    for name in names:
+        about = prepare_programs()
+        say(f"=== {name}")
+        os.sync()  # What the part before has written must not slow this one.
+        began, date = time.monotonic(), datetime.datetime.now(datetime.timezone.utc).strftime("%F %H:%M")
+        try:
+            with Place() as place:
+                results = PARTS[name](place)
+                results = {"date": date, **about, "took_seconds": round(time.monotonic() - began), **results}
+                (RESULTS / f"{name}.json").write_text(json.dumps(results, indent=2) + "\n")
+            write_page()
+            if "failure" in results:
+                raise Failure(results["failure"])
+        except Exception:  # Whatever it was, the other parts can still be measured.
+            traceback.print_exc()
+            failed.append(name)
+        say(f"--- {name}: {'FAILED' if name in failed else 'done'} after {time.monotonic() - began:.0f} s")
+    write_page()
+    say(f"wrote {OUT / 'performance.md'}")
+    if failed:
+        sys.exit(f"failed; a part that did not finish keeps its earlier results: {' '.join(failed)}")
+
+
+if __name__ == "__main__":
+    main()
