@@ -4,10 +4,10 @@
 //! Signed webhooks of about 700 bytes pass through the whole node (HTTP, verification, schema, mapping, the
 //! entity's actor, the embedded journal), one at a time, under callgrind. This uses the test build, so the
 //! numbers show growth, not speed.
-//! A whole order of the shipped integration is counted likewise, by `scripts/order-instructions.py`.
+//! A whole order of the shipped integration is counted likewise, by `tests/instructions/order.py`.
 //!
 //! ```text
-//! INSTRUCTIONS=write scripts/test instructions::     a new baseline, to be explained in the commit
+//! INSTRUCTIONS=write scripts/test full instructions   a new baseline, to be explained in the commit
 //! ```
 
 use std::path::Path;
@@ -63,6 +63,7 @@ fn rustc() -> String {
 }
 
 #[test]
+#[ignore = "full: instructions"]
 fn a_message_takes_no_more_instructions_than_the_baseline() {
     compare_with_baseline("a message", "instructions.baseline", || {
         (count_instructions(MANY) - count_instructions(FEW)) / (MANY - FEW)
@@ -70,10 +71,14 @@ fn a_message_takes_no_more_instructions_than_the_baseline() {
 }
 
 #[test]
+#[ignore = "full: instructions"]
 fn an_order_takes_no_more_instructions_than_the_baseline() {
     compare_with_baseline("an order", "instructions-order.baseline", || {
-        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts/order-instructions.py");
-        let output = Command::new(script).arg(env!("CARGO_BIN_EXE_syncline")).output().expect("it starts");
+        let output = Command::new("python3")
+            .args(["-B", "-m", "tests.instructions.order", env!("CARGO_BIN_EXE_syncline")])
+            .current_dir(env!("CARGO_MANIFEST_DIR"))
+            .output()
+            .expect("Python starts");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8_lossy(&output.stdout).trim().parse().expect("it prints a number")
     });
@@ -82,23 +87,14 @@ fn an_order_takes_no_more_instructions_than_the_baseline() {
 #[expect(clippy::print_stderr, reason = "the count, for whoever started the test")]
 fn compare_with_baseline(what: &str, file: &str, count: fn() -> u64) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(file);
-    if Command::new("valgrind").arg("--version").output().is_err() {
-        crate::support::skip_outside_ci("valgrind is not installed, so nobody counts what a message costs");
-        return;
-    }
+    Command::new("valgrind").arg("--version").output().expect("valgrind must be installed");
     let each = count();
     if std::env::var("INSTRUCTIONS").is_ok_and(|wish| wish == "write") {
         std::fs::write(&file, format!("{each} {}\n", rustc())).expect("it can be written");
     }
     let kept = std::fs::read_to_string(&file).expect("there is a baseline");
     let (baseline, compiler) = kept.trim().split_once(' ').expect("a number and a compiler");
-    if compiler != rustc() {
-        crate::support::skip_outside_ci(&format!(
-            "the baseline is of {compiler}, this is {}: INSTRUCTIONS=write makes a new one",
-            rustc()
-        ));
-        return;
-    }
+    assert_eq!(compiler, rustc(), "the baseline is of another compiler: INSTRUCTIONS=write makes a new one");
     let baseline: u64 = baseline.parse().expect("a number");
     #[expect(clippy::cast_precision_loss, reason = "instructions of a message are far below 2^52")]
     let growth = each as f64 / baseline as f64 - 1.0;
