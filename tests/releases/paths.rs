@@ -1,9 +1,9 @@
-//! The public paths of release 87e2d009. This module only has to compile.
+//! The public paths of the releases. This module only has to compile.
 //!
-//! If a path is missing, programs that use the release as a library no longer build: keep the path with `pub use`.
+//! If a path is missing, programs that use a release as a library no longer build: keep the path with `pub use`.
 #![expect(unused_imports, reason = "naming a path is the test")]
 
-// One block for each module, since names repeat between modules.
+// Release 87e2d009. One block for each module, since names repeat between modules.
 #[rustfmt::skip]
 const _: () = {
     { use syncline::api::{AcceptLossRequest, ActiveOverride, ActivityList, ActivityQuery, AppliedIntegration, Approval,
@@ -231,4 +231,181 @@ const _: () = {
     { use syncline_actors::triage::{Comment, Snooze, Triage, TriageChange}; }
     { use syncline_actors::value::{DEPTH_MAX, Entries, JsonError, Oddity, ParsedBody, SmolStr, Value}; }
     { use syncline_actors::whatif::{DifferenceGroup, ReplayDifference, SkipReason, WhatIfSummary, run}; }
+};
+
+// The paths that release 9902ab9d added.
+#[rustfmt::skip]
+const _: () = {
+    { use syncline::api::{AGENT_RULE, AffectedRecords, AgentProposal, Agreement, AllocationQuery, AllocationScreen, AuditStatus,
+        BusinessEffect, ChangedFile, ChangedValue, CloseBreakdown, CloseChange, CloseCoverage, CloseFigure, CloseShare,
+        CloseTotal, ColumnValue, CommandProposal, ConsoleStatus, Contracts, CorrectionProposal, Counterpart, DailyBudgetInfo,
+        DecisionKind, DecisionPreview, DecisionProposal, DecisionResult, DeploymentAct, DeploymentFindings, DeploymentReview,
+        DeploymentStatus, DifferingField, EVIDENCE_BYTES_MAX, ErasureReport, ErasureRequest, ErasureStatus, ErasureStep,
+        EvidenceCheck, EvidenceEntry, EvidenceFile, EvidenceManifest, EvidenceRecord, EvidenceScope, FailedCall, FirstSync,
+        HeadInfo, HistoryLine, IdComparison, NearbyException, OpenItems, OperateAgents, OperateDeployments, OperatePrivacy,
+        OperateSync, PersonItem, PersonItemFate, PersonSelection, PlannedSystem, RecordCard, RecordColumns, RecordDocument,
+        RequestedChange, ResolutionProposal, RestoreConfirmation, RestoreInfo, ResultFormInfo, ResultInput, SYNC_COUNT_MAX,
+        SearchAnswer, SignOff, SignOffRequest, SignedFigures, SyncDecisions, SyncPlan, SyncRow, SyncRowRecord, SyncStep,
+        UndoRequest, UndoneValue, WaitExplanation, WatchGroup, WatchReport, WatchedRecord, WatchedSystem, WriteShareInfo,
+        render_sync_csv}; }
+    { use syncline::api::csv::{write_row}; }
+    { use syncline::api::patterns::{ENTITY, EXCEPTION, KEY, KIND, NOT_BLANK, PRINTABLE}; }
+    { use syncline::clock::{Backoff}; }
+    { use syncline::config::{ArchiveSettings, ArchivedProcess, AuditSettings, CallerSettings, PrivacySettings, ProgramClient,
+        ProgramSettings, RequestRate, is_loopback}; }
+    { use syncline::console::{ConsoleOptions, render_evidence_report, router_with}; }
+    { use syncline::guard::{CallerLimits, CallerScope, Principal, Privileges, ScopedCaller}; }
+    { use syncline::guard::programs::{KeyPublisher, ProgramVerifier}; }
+    { use syncline::host::{DEPLOYMENT_REVIEW, WATCH_FINDING, parse_stored}; }
+    { use syncline::ingress::cursor::{hide_notes}; }
+    { use syncline::ingress::keys::{CONSUME, HANDSHAKE, MESSAGE_TYPE, POLL, PRESET, SEND, SOURCE, VERIFY, WATCH}; }
+    { use syncline::ingress::poll::changes::{ChangeOrder, ChangeRule}; }
+    { use syncline::ingress::poll::cursor::{PageLoopDetector, advance, fit, goes_back, hide_notes, resolve_requested}; }
+    { use syncline::ingress::source::handshake::{AnswerBody, ConfirmRule, HandshakeAnswer, HandshakeMethod, HandshakeQuestion,
+        HandshakeRule, Signedness}; }
+    { use syncline::ingress::source::preset::{AckResponse, Preset, Presets}; }
+    { use syncline::ingress::source::versions::{EvolutionRules, Upcast}; }
+    { use syncline::ingress::unpack::{DataFile, NamedFile, OpenedFile, UNPACKED_MAX, Unpacker, UnreadFile, WantedData,
+        must_open}; }
+    { use syncline::ingress::verify::sign::{Error, SignatureParts, Signer, identity_headers}; }
+    { use syncline::integration::{EnvSetting, MergedCopy, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES, ShippedSystem,
+        TemplateError, UNDATED, compile_schema_file, find_roles, list_settings, list_systems, list_templates, load_in, merge_copy,
+        read_in, read_with, sync_system_files, system_files, template_files}; }
+    { use syncline::integration::environment_keys::{ENVIRONMENT}; }
+    { use syncline::integration::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError}; }
+    { use syncline::integration::review::{CallChecker, compare_texts, find_scope, list_changed_files, may_change_calls}; }
+    { use syncline::integration::stream_keys::{STREAM}; }
+    { use syncline::integration::suite::{SuiteSummary, TestFileResult, check_files, run_files, summarize}; }
+    { use syncline::integration::suite::keys::{SOURCE_TESTS, STREAM_TESTS, VIEW_TESTS}; }
+    { use syncline::integration::view_keys::{VIEW}; }
+    { use syncline::journal::{StoreMemory}; }
+    { use syncline::journal::archive::{ArchivingStore, BUNDLE_BYTES_MAX, BlockPlace, EntityBundle, ScanPart, build_term_prefix,
+        decode_index_row, encode_index_row, push_item, read_term_owner, split_items}; }
+    { use syncline::journal::redb::{RewriteRows, StoreFile, set_aside}; }
+    { use syncline::journal::rollback::{BACKUP_MARK, CLOSED_MARK, FILLED_MARK, Rollback, RollbackDoubt, RollbackLog}; }
+    { use syncline::node::{StoreTransfer, list_trusted_keys, move_store, open_archive, restore_store, seal_store}; }
+    { use syncline::node::integration::{EnvSetting, MergedCopy, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES, ShippedSystem,
+        TemplateError, UNDATED, compile_schema_file, find_roles, list_settings, list_systems, list_templates, load_in, merge_copy,
+        read_in, read_with, sync_system_files, system_files, template_files}; }
+    { use syncline::node::integration::environment_keys::{ENVIRONMENT}; }
+    { use syncline::node::integration::import::{ApiDescription, ApiOperation, ConnectorNames, ImportError}; }
+    { use syncline::node::integration::review::{CallChecker, compare_texts, find_scope, list_changed_files, may_change_calls}; }
+    { use syncline::node::integration::stream_keys::{STREAM}; }
+    { use syncline::node::integration::suite::{SuiteSummary, TestFileResult, check_files, run_files, summarize}; }
+    { use syncline::node::integration::suite::keys::{SOURCE_TESTS, STREAM_TESTS, VIEW_TESTS}; }
+    { use syncline::node::integration::view_keys::{VIEW}; }
+    { use syncline::outbox::{CallLedger, DailyStatus, DirectReadError, LOST_TIME, RollbackLog, WatchFinding, WatchSink,
+        WatchVerdict}; }
+    { use syncline::outbox::blobs::{store_answer}; }
+    { use syncline::outbox::contract::{BatchDef, DailyLimit, FolderTemplate, ItemAnswerTemplate, RelativeRequest, RepeatGuard,
+        RoleKit, RouteTemplate, SqlTemplate, StepDef, StepList, StepTarget, UNCLEAR_MAX, WATCH_WITHIN_DEFAULT, WatchMode,
+        WebIdentity, WriteShare, merge_extensions, parse_kit, parse_with, read_with}; }
+    { use syncline::outbox::contract::keys::{AUTH, BATCH, CONNECTOR, EXTENSION, KIT, MAIL, OPERATION, OUTCOME, RECONCILE, REQUEST,
+        SECRET, STEP, TOKEN_REQUEST}; }
+    { use syncline::outbox::queue::{QueueGap}; }
+    { use syncline::outbox::registry::{SchemaRegistries}; }
+    { use syncline::outbox::trial::{TrialSession, VerifiedStep}; }
+    { use syncline::outbox::wire::{SystemWire}; }
+    { use syncline::problem::{Refusal}; }
+    { use syncline::telemetry::{count_archive_failures, count_archived, count_batch, record_flush}; }
+    { use syncline_actors::activity::{DEPLOY, SIGN_IN, is_field_named}; }
+    { use syncline_actors::budget::{BudgetGuard, BudgetOverrun, find_overrun, take_bytes, take_steps}; }
+    { use syncline_actors::cases::keys::{EXPECTATION, STEP, TEST_FILE}; }
+    { use syncline_actors::class::keys::{CLASS}; }
+    { use syncline_actors::close::{CLOSE_SIGN_OFF, PeriodGroup}; }
+    { use syncline_actors::decide::{ActionSubstance, ChoicePreview, DocumentCall, EnteredChoice, HistorySentence, ReplacedValue,
+        SecondPersonRequest, ToldHistory, UndoSearch, ValueChange, ViewedEntity, build_action_command, capture_whole_basis,
+        find_changed_for_action, find_request, is_echo_of, is_respelt, is_sync_memory, list_actions, list_head, preview_choice,
+        tell_history}; }
+    { use syncline_actors::document::{InnerKeys, Key, KeyPresence, KeyTable, MapCount, path_of_key}; }
+    { use syncline_actors::document::rows::{FilePosition, ROW_MAX, Row, RowFormat, RowSplitter, TableStart, UnclosedQuote, count,
+        parse_delimiter}; }
+    { use syncline_actors::document::table::{BYTES_MAX, RowLookup, RowMatch, Table, Tables}; }
+    { use syncline_actors::entity::amount::{Amount, AmountFields, Amounts, ExactDecimal, add_amount}; }
+    { use syncline_actors::entity::search::{DeriveTexts, ENTRIES_MAX, IndexEntry, SearchFields, SearchQuery}; }
+    { use syncline_actors::expr::keys::{MAPPING, OWNER, SUBSCRIPTION}; }
+    { use syncline_actors::expr::mapping::{Mapping, MappingError}; }
+    { use syncline_actors::expr::reading::{compile_expr, compile_guard, compile_mapping, parse_owner, refuse, report_lints,
+        to_value}; }
+    { use syncline_actors::expr::reads::{MemberReads}; }
+    { use syncline_actors::expr::rule::{describe_breach, read_rules}; }
+    { use syncline_actors::expr::subscription::{CHANGED, DeletionPolicy, EFFECT, IDS, OperationShape, REVISION, Subscription,
+        cross_reference, parse}; }
+    { use syncline_actors::expr::text_template::{TextTemplate}; }
+    { use syncline_actors::format::{shorten}; }
+    { use syncline_actors::format::content::{BEGINNING, ContentKind, decode_text, is_empty, is_ndjson, trim_start}; }
+    { use syncline_actors::format::edi::guide_keys::{GUIDE, SEGMENT}; }
+    { use syncline_actors::format::keys::{FORMAT}; }
+    { use syncline_actors::format::rows::{is_totals, simplify_name}; }
+    { use syncline_actors::format::schema::{BreakingChange, Compatibility, Finding, MODES, Range, Schema, SchemaRules, Type,
+        UnsupportedPart, VersionPair, check_compatibility, compare, compare_versions, parse, sort_versions}; }
+    { use syncline_actors::format::statement::{BankStatement, BookingDay, DayOutcome, DayPart, DayRecord, STATEMENT_BYTES_MAX}; }
+    { use syncline_actors::inbox::{find_amount_at_stake}; }
+    { use syncline_actors::mask::{REPLACED}; }
+    { use syncline_actors::matching::{MatchMember, MatchProfile, MatchRules, RECORD_LIST, RECORD_SYNC, list_ids, to_text}; }
+    { use syncline_actors::matching::group::{CommonValue, MatchGroup, MatchResult, SHARED_MAX, group}; }
+    { use syncline_actors::matching::index::{build_creating_text, build_doubtful_text, build_id_text, build_waiting_text,
+        split_alias}; }
+    { use syncline_actors::matching::plan::{FieldSides, MemberChoice, OWN, PlanAction, PlanRow, PlannedRows, choose_values,
+        find_double, flatten, list_lacking, list_targets, list_unequal, plan}; }
+    { use syncline_actors::migration::keys::{MIGRATION}; }
+    { use syncline_actors::money::{MoneyAmount, MoneyError, find_decimals}; }
+    { use syncline_actors::notice::keys::{DECIDE, DELIVERY, NOTICES, TEAM}; }
+    { use syncline_actors::outbox::{FIRST_EVENT}; }
+    { use syncline_actors::outbox::cause::{CAUSE_KEY, ExceptionContext, cause_key}; }
+    { use syncline_actors::people::activity::{DEPLOY, OPERATED, OPERATION, PersonAction, SIGN_IN, VERBS, day_term,
+        find_person_action, hour_term, is_field_named, list_terms}; }
+    { use syncline_actors::people::inbox::{Amount, AmountFields, Amounts, CAUSE_KEY, CauseTotals, ExactDecimal, ExceptionContext,
+        GroupKey, InboxOverview, OverviewQuery, RowSortKey, ViewCounts, add_context, cause_key, find_amount_at_stake}; }
+    { use syncline_actors::people::notice::{AnswerCall, ButtonClick, ButtonRules, DecisionRules, LastNotice, Notice, NoticeChoice,
+        NoticeDecision, NoticeDecisions, NoticeKind, NoticeLine, Notices, OpenException}; }
+    { use syncline_actors::people::notice::keys::{DECIDE, DELIVERY, NOTICES, TEAM}; }
+    { use syncline_actors::people::rights::{ActionKind, ActionRequest, CANCEL, Caller, ChangeScope, Denial, DeploymentFacts,
+        NamedAction, NeededApproval, PolicyVerdict, Rights, SecondPerson, Sight, check_cases, name_choice, run_cases}; }
+    { use syncline_actors::people::rights::keys::{DEPLOYMENT_RULE, RIGHTS, RULE, TEST_FILE}; }
+    { use syncline_actors::placement::lease::{Holder, Lease, is_certain}; }
+    { use syncline_actors::process::{CalledRole}; }
+    { use syncline_actors::process::field_path::{FieldPath, PathError}; }
+    { use syncline_actors::process::form::{Confirmation, HeadLine, PageAction}; }
+    { use syncline_actors::process::keys::{CHOICE, CLOSE, EFFECT, FIELD, HOLD, INPUT, MATCH_RULE, MESSAGE, MILESTONE, PAGE,
+        PROCESS, STATE, TRANSITION}; }
+    { use syncline_actors::process::matching::{MatchMember, MatchProfile, MatchRules, RECORD_LIST, RECORD_SYNC, list_ids,
+        to_text}; }
+    { use syncline_actors::process::matching::group::{CommonValue, MatchGroup, MatchResult, SHARED_MAX, group}; }
+    { use syncline_actors::process::matching::index::{build_creating_text, build_doubtful_text, build_id_text, build_waiting_text,
+        split_alias}; }
+    { use syncline_actors::process::matching::plan::{FieldSides, MemberChoice, OWN, PlanAction, PlanRow, PlannedRows,
+        choose_values, find_double, flatten, list_lacking, list_targets, list_unequal, plan}; }
+    { use syncline_actors::process::migration::{Instance, MigrationObstacle, MigrationPlan, check, parse}; }
+    { use syncline_actors::process::migration::keys::{MIGRATION}; }
+    { use syncline_actors::process::page::{AllocationDef, CounterpartDef, PageDef, SHARES}; }
+    { use syncline_actors::process::personal::{ERASED, ERASURE_EVENT, PersonalRules, is_erased, mark_erased}; }
+    { use syncline_actors::process::record::{BrakeRule, DELETE, EditPolicy, LETTERS, LINK, LINKED, MERGE, MERGED, MISSING,
+        RECORD_BRAKE, RECREATE, RESTORE, SEEN, UNLINK}; }
+    { use syncline_actors::process::result_form::{ResultForm, ResultMember}; }
+    { use syncline_actors::rehearse::cases::{CaseFailure, CaseResult, Coverage, add_differences, check, find_uncovered,
+        read_subject, run}; }
+    { use syncline_actors::rehearse::cases::keys::{EXPECTATION, STEP, TEST_FILE}; }
+    { use syncline_actors::rehearse::whatif::{DifferenceGroup, ReplayDifference, SkipReason, WhatIfSummary, run, run_against}; }
+    { use syncline_actors::reports::close::{CLOSE_SIGN_OFF, CloseEntry, CloseGroup, CloseRules, CloseSheet, CloseTotals,
+        PeriodGroup, UnsettledRecord}; }
+    { use syncline_actors::reports::figures::{DurationBucket, DurationHistogram, Fact, Figures, MilestoneArrival, MilestoneCounts,
+        MilestoneFigures, Period, PeriodComparison, ProblemFigures, UnknownPeriod, day_of, list_counters}; }
+    { use syncline_actors::reports::slo::{CountsByProcess, ProcessCounts, Score, Slo, StateCount, WINDOW, has_milestone, parse}; }
+    { use syncline_actors::reports::slo::keys::{INDICATOR, OBJECTIVE}; }
+    { use syncline_actors::rights::{ChangeScope, DeploymentFacts, NeededApproval, PolicyVerdict}; }
+    { use syncline_actors::rights::keys::{DEPLOYMENT_RULE, RIGHTS, RULE, TEST_FILE}; }
+    { use syncline_actors::search::{DeriveTexts}; }
+    { use syncline_actors::slo::keys::{INDICATOR, OBJECTIVE}; }
+    { use syncline_actors::stream::{ProcessStream, Streams, list_events}; }
+    { use syncline_actors::subscription::{CHANGED, DeletionPolicy, OperationShape, REVISION}; }
+    { use syncline_actors::table::{RowLookup}; }
+    { use syncline_actors::time::clocks::{APART_MAX, ClockMismatch, ClockReadings, PAUSE_MAX, compare}; }
+    { use syncline_actors::time::keys::{SCHEDULE}; }
+    { use syncline_actors::time::retry::{RetryDecision, RetryPolicy, parse_retry_time}; }
+    { use syncline_actors::time::schedule::{LEAST, Schedule}; }
+    { use syncline_actors::value::mask::{MASKED, Mask, MaskedValues, REPLACED, Redactor, mask_text}; }
+    { use syncline_actors::view::{CallSource, ENTITY_MEMBERS, KEY, RecordSource, ViewData, ViewDef, ViewError, ViewField,
+        ViewSource, Views, apply_mask, is_found_by}; }
+    { use syncline_actors::whatif::{run_against}; }
 };
