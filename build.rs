@@ -1,9 +1,11 @@
-//! Finds the commit that `syncline --version` names.
+//! Finds the commit that `syncline --version` names, and watches the shipped files.
 
 use std::path::Path;
 use std::process::Command;
 
 fn main() {
+    // `include_dir` notices neither a new file nor a deleted one.
+    println!("cargo::rerun-if-changed=config");
     println!("cargo::rerun-if-env-changed=SYNCLINE_COMMIT");
     let named = std::env::var("SYNCLINE_COMMIT").ok().filter(|commit| !commit.is_empty());
     let commit = named.or_else(read_from_package).or_else(read_from_git);

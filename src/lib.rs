@@ -4,6 +4,8 @@
 //! uses which.
 
 pub mod cli;
+pub mod demo;
+mod shipped;
 mod with_protocols;
 
 pub use syncline_api as api;
@@ -13,5 +15,5 @@ pub use syncline_console as console;
 pub use syncline_host::{self as host, timer};
 pub use syncline_ingress as ingress;
 pub use syncline_journal as journal;
-pub use syncline_lab::{demo, load, sandbox};
+pub use syncline_lab::{load, sandbox};
 pub use with_protocols::{integration, node, outbox};

@@ -8,6 +8,8 @@ pub mod integration {
     pub use syncline_integration::*;
     use syncline_protocols::PROTOCOLS;
 
+    pub use crate::shipped::*;
+
     /// The value of `--environment`, which applies to every integration that a command reads.
     pub(crate) static ENVIRONMENT: OnceLock<String> = OnceLock::new();
 

@@ -6,18 +6,24 @@ use serde_json::json;
 use syncline_actors::document::suggest;
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_integration::{self as integration, Files, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES};
 
 use super::output::{Printer, note};
 use super::{CliError, config_dir, init};
+use crate::integration::{self, Files, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES};
 
 pub(super) mod update;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline connectors add                   list the systems, and how each was tested
-  syncline connectors add stripe xero       write config/connectors/stripe.yaml and xero.yaml
-  syncline connectors add bank_mollie       write config/connectors/bank.yaml; delete the template first
+  # list the systems, and how each was tested
+  syncline connectors add
+
+  # write config/connectors/stripe.yaml and xero.yaml
+  syncline connectors add stripe xero
+
+  # write config/connectors/bank.yaml; delete the template first
+  syncline connectors add bank_mollie
+
 They call the real systems. docs/shipped.md leads from the credentials to the first record.";
 
 #[derive(Debug, clap::Args)]

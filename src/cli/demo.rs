@@ -9,11 +9,12 @@ use std::sync::Arc;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_lab::demo::{Books, DemoPlan, DemoProgress, DemoStage, EntityCounts, ProgressCallback, play};
+use syncline_lab::demo::{Books, DemoPlan, DemoProgress, DemoStage, EntityCounts, ProgressCallback};
 
 use super::CliError;
 use super::output::{Printer, note};
 use super::run::wait_for_stop;
+use crate::demo::play;
 
 /// Maximum number of places listed for a failed check.
 const NAMED_MAX: usize = 5;

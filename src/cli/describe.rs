@@ -11,7 +11,7 @@ use syncline_actors::process::{EffectDef, FailurePath, LetterContent, Process, S
 use syncline_actors::view::ViewSource;
 use syncline_connector::contract::{ConnectorDef, Idempotency, OperationDef};
 use syncline_ingress::source::SourceDef;
-use syncline_integration::{Integration, list_systems};
+use syncline_integration::Integration;
 use syncline_model::definitions::DataType;
 
 use super::add::update::is_edited;
@@ -135,7 +135,7 @@ fn group(pairs: impl Iterator<Item = (impl ToString, impl ToString)>) -> NameGro
 }
 
 fn assess_connector(connector: &ConnectorDef, directory: &Path) -> AssessedPart {
-    let shipped = list_systems().into_iter().find_map(|one| {
+    let shipped = crate::shipped::list_systems().into_iter().find_map(|one| {
         let note = if is_edited(directory, &one.system, &connector.name)? { ", edited since" } else { "" };
         Some(format!("{}{note}", one.proof))
     });

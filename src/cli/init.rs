@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use serde_json::json;
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_integration::{self as integration, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES};
 
 use super::output::{Printer, note};
 use super::{CliError, config_dir, schema};
+use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -159,10 +159,11 @@ mod tests {
     use syncline_connector::protocol::ProtocolList;
 
     use super::*;
-    use crate::{LoadOutcome, read_in, starter_files};
+    use crate::{LoadOutcome, read_files, read_in};
 
     fn read_live(overlay: &str, environment: Option<&str>) -> LoadOutcome {
-        let mut files = starter_files();
+        let mut files =
+            read_files(concat!(env!("CARGO_MANIFEST_DIR"), "/../../config/examples/start").as_ref()).unwrap();
         files.insert("environments/live.yaml".to_owned(), format!("environment: live\n{overlay}\n"));
         files.insert("tables/accounts.csv".to_owned(), "code\nT1\n".to_owned());
         files.insert("tables/live/accounts.csv".to_owned(), "code\nL1\n".to_owned());

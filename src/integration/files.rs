@@ -34,7 +34,7 @@ pub enum Error {
 }
 
 /// The subdirectories of an integration.
-pub(crate) const PARTS: [&str; 17] = [
+pub const PARTS: [&str; 17] = [
     "processes",
     "sources",
     "connectors",

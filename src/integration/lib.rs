@@ -47,20 +47,14 @@ mod loader;
 pub mod package;
 pub mod review;
 mod saved;
-mod shipped;
 pub mod suite;
 
 pub use difference::{IntegrationChange, IntegrationDiff, compare_integrations};
 pub use environment::keys as environment_keys;
-pub use files::{Error, Files, hash_files, read_files};
+pub use files::{Error, Files, PARTS, hash_files, read_files};
 pub use loader::streams::keys as stream_keys;
 pub use loader::views::keys as view_keys;
 pub use loader::{compile_schema_file, find_incompatibilities};
-pub use shipped::{
-    EnvSetting, MergedCopy, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES, ShippedSystem, TemplateError,
-    UNDATED, customer_files, default_files, find_connector_name, find_roles, list_settings, list_systems,
-    list_templates, merge_copy, starter_files, sync_system_files, system_files, template_files, vendor_files,
-};
 
 /// A checked integration.
 #[derive(Debug)]

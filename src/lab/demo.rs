@@ -294,10 +294,14 @@ pub fn kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().map(|kind| kind.name)
 }
 
-/// Plays the whole demo. Node and sandbox keep running until the stage is stopped or dropped.
-pub async fn play(plan: &DemoPlan, tell: ProgressCallback) -> Result<(DemoStage, Books), Error> {
+/// Plays the whole demo on the files of the shipped integration. Node and sandbox keep running until the stage is stopped or dropped.
+pub async fn play_with(
+    shipped: syncline_integration::Files,
+    plan: &DemoPlan,
+    tell: ProgressCallback,
+) -> Result<(DemoStage, Books), Error> {
     let began = tokio::time::Instant::now();
-    let stage = Arc::new(DemoStage::open(plan).await?);
+    let stage = Arc::new(DemoStage::open(shipped, plan).await?);
     let all = plan.instances();
     let scene = |text: String| tell(DemoProgress::Scene(text));
     scene(format!(

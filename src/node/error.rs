@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use syncline_base::serve;
 use syncline_host as host;
 use syncline_outbox as outbox;
-
-use crate::cluster;
+use syncline_routing as cluster;
 
 /// An error in starting a node. Nothing was acknowledged.
 #[derive(Debug, thiserror::Error)]
@@ -77,6 +76,15 @@ pub enum Error {
         #[source]
         error: std::io::Error,
     },
+}
+
+impl From<syncline_tasks::Error> for Error {
+    fn from(error: syncline_tasks::Error) -> Self {
+        match error {
+            syncline_tasks::Error::Journal(error) => Self::Journal(error),
+            syncline_tasks::Error::Setting { key, why } => Self::Setting { key, why },
+        }
+    }
 }
 
 impl Error {

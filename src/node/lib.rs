@@ -5,8 +5,8 @@
 //! outbox, timers ─► host                   console reads router, journal, outbox
 //!              └─► host of another node    cluster: gossip, transport, placement ─► host
 //! ```
-//! `cluster` finds the node that holds an entity, `tasks` is the work in the background, `operations` implements the operations API, and
-//! `start` creates and connects them. Each uses only those before it.
+//! The crate `routing` finds the node that holds an entity, `tasks` is the work in the background, and `operations` implements the
+//! operations API. The module `start` creates and connects them.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -18,32 +18,29 @@ use syncline_base::guard::own;
 use syncline_base::serve::ShutdownPhase;
 use syncline_host::Host;
 use syncline_journal::SharedJournal;
+use syncline_operations::OperationsService;
 use syncline_outbox::Dispatcher;
+use syncline_routing::shards::ShardAcquisition;
+use syncline_tasks::TaskSet;
+use syncline_tasks::deployment::DeploymentFollower;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
 
-pub mod cluster;
 mod decoders;
 mod error;
-mod operations;
-mod queues;
 pub mod senders;
 mod start;
-mod tasks;
 mod traces;
 
-use cluster::shards::ShardAcquisition;
 pub use error::Error;
-use operations::OperationsService;
 pub use start::archive::{list_trusted_keys, open_archive};
 pub use start::{
     DataDirectory, Machine, NodeDeps, ReferenceResolver, SavedSignIns, StoreTransfer, move_store,
     restore_store, seal_store,
 };
 pub use syncline_integration as integration;
-use tasks::TaskSet;
-pub use tasks::deployment::Deployment;
-use tasks::deployment::DeploymentFollower;
+pub use syncline_routing as cluster;
+pub use syncline_tasks::deployment::Deployment;
 pub use traces::TraceExporter;
 
 /// A running node.

@@ -24,26 +24,25 @@ use syncline_ingress::source::SourceDef;
 use syncline_ingress::{self as ingress, Ingress};
 use syncline_integration::{Files, Integration};
 use syncline_journal::SharedJournal;
+use syncline_operations::{
+    ApprovalService, ChatClickHandler, DeploymentContext, OperationsService, RightsChecker, SystemCatalog,
+};
 use syncline_outbox::{self as outbox, Dispatcher, DispatcherDeps};
+use syncline_routing::counts::BoardCounts;
+use syncline_routing::shards::ShardAcquisition;
+use syncline_routing::{self as cluster, Router, blobs};
+use syncline_tasks::indexer::Indexer;
+use syncline_tasks::links::DecisionLinks;
+use syncline_tasks::maintenance::Maintenance;
+use syncline_tasks::memory::MemoryWatch;
+use syncline_tasks::notices::NoticePlan;
+use syncline_tasks::overrides::OverrideStore;
+use syncline_tasks::witness::{self, WitnessedBeat};
+use syncline_tasks::{TaskSet, rollbacks};
 use tokio::sync::Semaphore;
 
-use crate::cluster::counts::BoardCounts;
-use crate::cluster::shards::ShardAcquisition;
-use crate::cluster::{self, Router, blobs};
 use crate::decoders::SourceDecoders;
-use crate::operations::{
-    self, ApprovalService, ChatClickHandler, DeploymentContext, OperationsService, RightsChecker,
-    SystemCatalog,
-};
 use crate::senders::SenderClient;
-use crate::tasks::indexer::Indexer;
-use crate::tasks::links::DecisionLinks;
-use crate::tasks::maintenance::Maintenance;
-use crate::tasks::memory::MemoryWatch;
-use crate::tasks::notices::NoticePlan;
-use crate::tasks::overrides::OverrideStore;
-use crate::tasks::witness::{self, WitnessedBeat};
-use crate::tasks::{TaskSet, rollbacks};
 use crate::{Error, Node};
 
 mod access;
@@ -397,13 +396,13 @@ impl Startup<'_> {
             protocols: edges.protocols,
             board_counts: entities.board_counts.clone(),
             indexer: Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone())),
-            notary: Arc::new(operations::Notary::new(settings)),
+            notary: Arc::new(syncline_operations::Notary::new(settings)),
             privacy: self.build_privacy(router),
             systems: edges.systems,
             views: Arc::new(edges.views),
             exceptions: entities.hints.exceptions.clone(),
             close_cache: Arc::default(),
-            readers: Arc::new(Semaphore::new(operations::READERS)),
+            readers: Arc::new(Semaphore::new(syncline_operations::READERS)),
             leaving: Arc::new(AtomicBool::new(false)),
             viewer: None,
         });

@@ -302,6 +302,18 @@ impl Mask {
 pub struct MaskedValues(BTreeSet<String>);
 
 impl MaskedValues {
+    /// Collects the masked values in an entity's state.
+    pub fn of_state(mask: &Mask, state: &State) -> Self {
+        let mut found = Self::of_replaced(state);
+        let effects = state.pending.values().chain(state.parked.values()).map(|effect| &effect.input);
+        let steps = state.steps.iter().flat_map(|step| [&step.input, &step.result]);
+        let waiting = state.deferred.iter().filter_map(|waiting| waiting.body.data());
+        let exceptions = state.exceptions.values().map(|exception| &exception.detail);
+        let all = effects.chain(steps).chain(waiting).chain(exceptions).chain([&state.fields]);
+        all.for_each(|value| mask.collect_masked(value, &mut found));
+        found
+    }
+
     /// Returns the former values of an entity that its texts repeated when they were replaced.
     pub fn of_replaced(state: &State) -> Self {
         let stored =

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_integration::review::compare_texts;
-use syncline_integration::{Files, UNDATED, list_systems, merge_copy, read_files};
+use syncline_integration::{Files, read_files};
 
 use super::collect_files;
 use crate::cli::config::review::render_diff;
 use crate::cli::output::{Printer, note};
 use crate::cli::{CliError, config_dir, init};
+use crate::shipped::{UNDATED, list_systems, merge_copy};
 
 /// The folder that keeps the files of each system as they were shipped, by which edits are told from updates.
 const ORIGINALS: &str = ".shipped";

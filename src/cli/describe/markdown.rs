@@ -1,8 +1,7 @@
 //! Renders an assessment as Markdown, with pictures in Mermaid.
 
-use syncline_integration::PROOF_LEVELS;
-
 use super::{AssessedPart, Assessment, NameGroups, ProcessAssessment};
+use crate::shipped::PROOF_LEVELS;
 
 const PERSONAL_DATA: &str = "Personal data are the declared and the masked fields, and those whose name or type suggests it. Only direct uses are traced: check free text, \
     copies in other fields, and data that a message passes straight to a call.";

@@ -55,8 +55,8 @@ impl fmt::Debug for DemoStage {
 }
 
 impl DemoStage {
-    pub(super) async fn open(plan: &DemoPlan) -> Result<Self, Error> {
-        let files = integration_files(plan);
+    pub(super) async fn open(shipped: Files, plan: &DemoPlan) -> Result<Self, Error> {
+        let files = adapt_files(shipped, plan);
         let secrets = load_integration(&files)?
             .sources
             .keys()
@@ -137,9 +137,8 @@ impl DemoStage {
     }
 }
 
-/// Returns the files of the shipped integration. A large demo raises the rate limits, which would otherwise dominate the result.
-fn integration_files(plan: &DemoPlan) -> Files {
-    let mut files = integration::default_files();
+/// Adapts the shipped integration to the demo. A large demo raises the rate limits, which would otherwise dominate the result.
+fn adapt_files(mut files: Files, plan: &DemoPlan) -> Files {
     files.insert("people/people.yaml".to_owned(), people());
     files.extend(stocktake::FILES.map(|(name, text)| (name.to_owned(), text.to_owned())));
     if let Some(notices) = files.get_mut("notices/notices.yaml") {

@@ -21,11 +21,11 @@ use syncline_connector::read_reference;
 use syncline_integration::Integration;
 use syncline_journal::archive::EntityBundle;
 use syncline_journal::rollback::Rollback;
+use syncline_operations::{Notary, OperationsService};
+use syncline_tasks::archiver::{Archiver, UNLINKED};
 
 use super::Startup;
 use crate::Error;
-use crate::operations::{Notary, OperationsService};
-use crate::tasks::archiver::{Archiver, UNLINKED};
 
 /// The note with the time of the last restore after which the store was compared with its archive.
 const RELINKED: &str = "archive/relinked";

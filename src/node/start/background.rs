@@ -7,17 +7,16 @@ use syncline_base::clock::SharedClock;
 use syncline_ingress::Ingress;
 use syncline_integration::Integration;
 use syncline_journal::{Error, SharedJournal};
-
-use crate::cluster::Router;
-use crate::cluster::acks::AckCounts;
-use crate::queues::QueueConsumers;
-use crate::tasks::TaskSet;
-use crate::tasks::balance::BalanceChecker;
-use crate::tasks::findings::FindingRecorder;
-use crate::tasks::polls::{PollScheduler, PollSource};
-use crate::tasks::reconcile::{ReconcilePlan, Reconciler};
-use crate::tasks::results::ResultRouter;
-use crate::tasks::sync::{SyncedProcess, Syncer};
+use syncline_routing::Router;
+use syncline_routing::acks::AckCounts;
+use syncline_tasks::TaskSet;
+use syncline_tasks::balance::BalanceChecker;
+use syncline_tasks::findings::FindingRecorder;
+use syncline_tasks::polls::{PollScheduler, PollSource};
+use syncline_tasks::queues::QueueConsumers;
+use syncline_tasks::reconcile::{ReconcilePlan, Reconciler};
+use syncline_tasks::results::ResultRouter;
+use syncline_tasks::sync::{SyncedProcess, Syncer};
 
 /// The background components. Created before ingress and outbox, and started after them.
 #[derive(Debug)]

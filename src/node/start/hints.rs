@@ -10,8 +10,7 @@ use syncline_actors::outbox::{ExceptionRow, OutboxRow, TimerRow};
 use syncline_host::WorkHints;
 use syncline_host::timer;
 use syncline_outbox::Dispatcher;
-
-use crate::cluster::{self, inbox};
+use syncline_routing::{self as cluster, inbox};
 
 /// The longest time a shard's hand-over waits for calls in flight. The next holder probes those that take longer.
 const CALLS_END_WITHIN: Duration = Duration::from_secs(2);

@@ -14,13 +14,13 @@ use syncline_cluster::gossip::{GossipKey, KeyRing, Seed, Udp};
 use syncline_cluster::transport::{Tcp, TlsFiles};
 use syncline_host::Host;
 use syncline_journal::SharedJournal;
+use syncline_routing::shards::{self, ShardAcquisition};
+use syncline_routing::{ClusterDeps, ClusterMembership, HandOverHook, MembershipConfig, ShardsGainedHook};
+use syncline_tasks::TaskSet;
 use tokio::sync::watch;
 
 use super::store::DataDirectory;
 use crate::Error;
-use crate::cluster::shards::{self, ShardAcquisition};
-use crate::cluster::{ClusterDeps, ClusterMembership, HandOverHook, MembershipConfig, ShardsGainedHook};
-use crate::tasks::TaskSet;
 
 /// The dependencies for joining a cluster.
 pub(crate) struct JoinDeps<'a> {
@@ -32,8 +32,8 @@ pub(crate) struct JoinDeps<'a> {
     pub(crate) leaving: HandOverHook,
     pub(crate) overrides: watch::Receiver<Arc<planner::PlacementOverrides>>,
     pub(crate) regions: Arc<Regions>,
-    pub(crate) board_counts: Arc<crate::cluster::counts::BoardCounts>,
-    pub(crate) exceptions: Arc<crate::cluster::inbox::ExceptionCache>,
+    pub(crate) board_counts: Arc<syncline_routing::counts::BoardCounts>,
+    pub(crate) exceptions: Arc<syncline_routing::inbox::ExceptionCache>,
     pub(crate) seed: u64,
 }
 

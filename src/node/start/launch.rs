@@ -7,17 +7,17 @@ use syncline_base::secret::renew::{Renewal, keep_fresh};
 use syncline_base::serve::{HttpListener, ShutdownPhase};
 use syncline_console as console;
 use syncline_host::timer::{self, TimerDriver};
+use syncline_operations::OperationsService;
+use syncline_tasks::deployment::DeploymentFollower;
+use syncline_tasks::monitor::Monitor;
+use syncline_tasks::notices::{NoticePlan, Notifier};
+use syncline_tasks::queues::QueueConsumers;
+use syncline_tasks::rollbacks;
+use syncline_tasks::witness::Witness;
 use tokio::sync::{Notify, watch};
 
 use super::{BackgroundTasks, DataDirectory, EntityRuntime, Entrance, Startup, access, config, join};
 use crate::Node;
-use crate::operations::OperationsService;
-use crate::queues::QueueConsumers;
-use crate::tasks::deployment::DeploymentFollower;
-use crate::tasks::monitor::Monitor;
-use crate::tasks::notices::{NoticePlan, Notifier};
-use crate::tasks::rollbacks;
-use crate::tasks::witness::Witness;
 
 impl Startup<'_> {
     /// Starts the background tasks and the server. Nothing can fail any more.

@@ -10,11 +10,11 @@ use syncline_connector::http::wire::{SystemWire, Wire};
 use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use syncline_outbox as outbox;
+use syncline_tasks::deployment::{self, Deployment};
 
 use super::sign_ins::SavedSignIns;
 use super::store::{self, DataDirectory};
 use crate::Error;
-use crate::tasks::deployment::{self, Deployment};
 
 /// The dependencies of a node besides its settings. Tests and the demo pass their own.
 #[derive(Debug)]

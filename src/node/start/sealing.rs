@@ -8,14 +8,14 @@ use syncline_base::config::{Settings, StoreKind};
 use syncline_base::opaque::Opaque;
 use syncline_base::secret::SecretRef;
 use syncline_journal::{SharedJournal, redb};
+use syncline_operations::PrivacyContext;
 use syncline_privacy::{Eraser, KeyFolder, SEALED_MARK, SealedJournal, seal_file};
+use syncline_routing::Router;
 use tokio::sync::Notify;
 
 use super::transfer::{self, StoreTransfer};
 use super::{DataDirectory, Startup};
 use crate::Error;
-use crate::cluster::Router;
-use crate::operations::PrivacyContext;
 
 /// Minimum length of `privacy.key`, in characters. It is used as it is, so it must be random and no password.
 const KEY_MIN: usize = 32;

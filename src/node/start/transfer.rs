@@ -12,10 +12,10 @@ use syncline_journal::redb::{self, BackupFile, Redb, RedbOptions, StoreFile};
 use syncline_journal::redis::Redis;
 use syncline_journal::rollback::{BACKUP_MARK, CLOSED_MARK, FILLED_MARK, Rollback};
 use syncline_journal::{self as journal, EntityStore as _, OperationsStore as _};
+use syncline_tasks::witness;
 
 use super::store::{DataDirectory, redis_options};
 use crate::Error;
-use crate::tasks::witness;
 
 const UNFINISHED: &str = "it is half filled: run `syncline store restore` or `syncline store move` again";
 const MOVED_TO_REDIS: &str =

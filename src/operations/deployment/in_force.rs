@@ -1,0 +1,194 @@
+//! The rules by which deployments are judged: those of the files in the store, whatever this node was started with.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use syncline_actors::entity::State;
+use syncline_actors::process::Catalog;
+use syncline_actors::rights::{ActionKind, ActionRequest, Caller, Rights};
+use syncline_api::{Principal, Refusal};
+use syncline_base::config::Role;
+use syncline_connector::protocol::ProtocolList;
+use syncline_integration::{self as integration, Files, Integration, package};
+use syncline_tasks::deployment::{DeploymentFollower, may_have_policy, read_notes};
+use syncline_tasks::upkeep;
+
+use super::checks::CheckQueue;
+use super::{Replacement, WHAT, run_blocking, text};
+use crate::contracts::ContractCache;
+use crate::{OperationsService, store_refusal, to_refusal};
+
+/// The pause before the node tries again to store or report its own files.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// The parts of an integration by which its successor is judged.
+#[derive(Debug)]
+pub(super) struct RulesInForce {
+    pub(super) files: Arc<Files>,
+    pub(super) rights: Rights,
+    pub(super) catalog: Catalog,
+}
+
+impl RulesInForce {
+    fn of(integration: &Integration) -> Self {
+        let Integration { files, rights, catalog, .. } = integration;
+        Self { files: files.clone(), rights: rights.clone(), catalog: catalog.clone() }
+    }
+
+    /// Returns true for an admin whom no rule forbids to manage the integration.
+    pub(super) fn may_deploy(&self, who: &Caller<'_>) -> bool {
+        let kind = ActionKind::Manage;
+        let request =
+            ActionRequest { kind, what: WHAT, entity: None, state: "", exception: None, records: &[] };
+        who.role == "admin" && self.rights.check(who, &request).is_ok()
+    }
+}
+
+/// A node's state for checking deployments.
+#[derive(Debug)]
+pub struct DeploymentContext {
+    own: Arc<RulesInForce>,
+    pub(super) environment: Option<String>,
+    pub(super) checks: CheckQueue,
+    /// The descriptions of the node's own integration.
+    pub(crate) contracts: Arc<ContractCache>,
+    /// True if the node was told to ignore files with a policy.
+    pub(super) is_overriding: AtomicBool,
+}
+
+impl DeploymentContext {
+    pub fn new(own: &Integration) -> Arc<Self> {
+        let (checks, is_overriding) = Default::default();
+        Arc::new(Self {
+            own: Arc::new(RulesInForce::of(own)),
+            environment: own.environment.clone(),
+            contracts: ContractCache::new(own),
+            checks,
+            is_overriding,
+        })
+    }
+
+    /// Returns true if the node's files have a policy, or those that it ignores.
+    pub(super) fn has_policy(&self) -> bool {
+        self.own.rights.has_deployment_policy() || self.is_overriding.load(Ordering::Relaxed)
+    }
+}
+
+/// Reads integrations as this node would run them.
+pub(super) struct PackageReader {
+    protocols: ProtocolList,
+    environment: Option<String>,
+}
+
+impl PackageReader {
+    /// Returns the integration and its number of warnings, or its mistakes.
+    fn read(&self, files: &Files) -> Result<(Integration, usize), String> {
+        let read = integration::read_in(files, "", self.protocols, self.environment.as_deref());
+        let integration = read.integration.ok_or_else(|| read.problems.render(&read.texts))?;
+        integration.check_environment()?;
+        Ok((integration, read.problems.len()))
+    }
+
+    /// Reads the packed files of a request. Returns the integration and its number of warnings.
+    pub(super) fn read_new(&self, packed: &str) -> Result<(Integration, usize), Refusal> {
+        let read = self.read(&package::unpack(packed).map_err(Refusal::Malformed)?);
+        read.map_err(|why| Refusal::Malformed(format!("the integration has mistakes:\n\n{why}")))
+    }
+
+    pub(super) fn read_in_force(&self, files: &Files) -> Result<Integration, Refusal> {
+        let refuse = |why| Refusal::Conflict(format!("this node cannot read the files in force:\n\n{why}"));
+        Ok(self.read(files).map_err(refuse)?.0)
+    }
+}
+
+impl OperationsService {
+    pub(super) fn to_reader(&self) -> PackageReader {
+        PackageReader { protocols: self.protocols, environment: self.deployments.environment.clone() }
+    }
+
+    /// Returns the rules in force, given the state of `deployment/integration`. Without a policy in the store, the node's own count.
+    pub(super) async fn load_rules(&self, state: &State) -> Result<Arc<RulesInForce>, Refusal> {
+        let (own, reader) = (self.deployments.own.clone(), self.to_reader());
+        let Some(packed) = text(state, "files") else { return Ok(own) };
+        run_blocking(move || {
+            let files = package::unpack(&packed).map_err(Refusal::Broken)?;
+            if !may_have_policy(&files) || files == *own.files {
+                return Ok(own);
+            }
+            Ok(Arc::new(RulesInForce::of(&reader.read_in_force(&files)?)))
+        })
+        .await
+    }
+
+    /// Sees to it that a restart cannot replace files with a policy unseen. For a node that runs the files of its directory;
+    /// `is_forced` if it does so whatever was applied.
+    pub async fn guard_own_files(self: Arc<Self>, follower: Arc<DeploymentFollower>, is_forced: bool) {
+        if !is_forced && !self.deployments.own.rights.has_deployment_policy() {
+            return;
+        }
+        let key = format!("files:{}:{}", self.config_hash, self.clock.now());
+        while let Err(error) = self.try_guard(&follower, is_forced, &key).await {
+            tracing::debug!(%error, "own files not compared with the store yet");
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    async fn try_guard(
+        &self,
+        follower: &DeploymentFollower,
+        is_forced: bool,
+        key: &str,
+    ) -> Result<(), Refusal> {
+        let state = self.load_deployment().await?;
+        let (node, own) = (self.host().node(), &self.config_hash);
+        let who = Principal(format!("node {node}"), Role::Admin.into());
+        let problem = match text(&state, "hash") {
+            Some(applied) if is_forced && self.overrides_policy(&state).await => {
+                self.deployments.is_overriding.store(true, Ordering::Relaxed);
+                format!(
+                    "node {node} was started with --own-files, and runs `{own}` instead of `{applied}`, past the policy for deployments: find out why, and restart it without that option"
+                )
+            }
+            None if self.deployments.own.rights.has_deployment_policy() => match package::pack(&self.files) {
+                Ok(files) => return self.adopt(follower, (&who, &state), files).await,
+                Err(why) => {
+                    format!("a restart can replace the files, despite their policy for deployments: {why}")
+                }
+            },
+            _ => return Ok(()),
+        };
+        let reported = upkeep::report(&self.router, key, Some(&problem), self.clock.now()).await;
+        reported.map_err(|error| to_refusal(&error))?;
+        tracing::error!(alarm = true, problem, "files not under the policy");
+        self.audit_action(&who, ("order", &format!("started with the files `{own}`")), WHAT, &problem).await;
+        Ok(())
+    }
+
+    /// Returns true if the store has other files than this node, and these have a policy or cannot be read.
+    async fn overrides_policy(&self, state: &State) -> bool {
+        let Ok(rules) = self.load_rules(state).await else { return true };
+        rules.files != self.files && rules.rights.has_deployment_policy()
+    }
+
+    /// Applies the node's own files, as soon as all nodes run them, so that they override the directory from now on.
+    async fn adopt(
+        &self,
+        follower: &DeploymentFollower,
+        (who, state): (&Principal, &State),
+        files: String,
+    ) -> Result<(), Refusal> {
+        let hash = self.config_hash.clone();
+        if let Some(cluster) = &self.cluster {
+            follower.record_running(0).await.map_err(|error| store_refusal(&error))?;
+            let running = read_notes(&self.journal.notes().await.map_err(|error| store_refusal(&error))?);
+            let runs_them = |node: String| running.get(&node).is_some_and(|running| running.hash == hash);
+            if !cluster.members().iter().all(|member| runs_them(member.card.node.to_string())) {
+                return Err(Refusal::Conflict("some nodes run other files".to_owned()));
+            }
+        }
+        let same = Replacement { former_hash: hash.clone(), former_files: files.clone(), hash, files };
+        self.record_deployment(state, (&who.0, "the files have a policy for deployments", None), Some(same))
+            .await
+    }
+}

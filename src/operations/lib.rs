@@ -1,0 +1,1055 @@
+//! Implements the operations API on top of host, journal and outbox.
+#![expect(
+    missing_docs,
+    reason = "many fields and constructors are public only so that `node` can connect them"
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::value::RawValue;
+use syncline_actors::approval::ProposedChange;
+use syncline_actors::blob::BlobRef;
+use syncline_actors::decide::{decide, decide_rejection as refusal_of};
+use syncline_actors::decision::{Rejection, Verdict};
+use syncline_actors::entity::State;
+use syncline_actors::envelope::{self, Action, Body, Command, Envelope};
+use syncline_actors::hash::Hash;
+use syncline_actors::id::{EntityId, NodeId, ShardId};
+use syncline_actors::mask::{Mask, MaskedValues, Redactor};
+use syncline_actors::outbox::ExceptionRow;
+use syncline_actors::process::Process;
+use syncline_actors::rights::ActionKind;
+use syncline_actors::time::Timestamp;
+use syncline_actors::value::Value;
+use syncline_api::Operate as _;
+use syncline_api::{self as api, MessageOutcome, OverrideRequest, Page, Principal, Refusal};
+use syncline_base::blobs::{BlobStore, BlobStream};
+use syncline_base::clock::SharedClock;
+use syncline_base::codec;
+use syncline_base::deliver::{Deliver as _, Priority, Reply};
+use syncline_base::guard::Guard;
+use syncline_base::telemetry::{self, ConnectorGauges, GaugeSnapshot, Metrics};
+use syncline_connector::protocol::ProtocolList;
+use syncline_host::{Host, POLL, QUARANTINE, RECONCILE};
+use syncline_ingress::Ingress;
+use syncline_integration::Files;
+use syncline_journal::{ExceptionFilter, SharedJournal};
+use syncline_outbox::{BreakerState, Dispatcher};
+use syncline_routing::counts::BoardCounts;
+use syncline_routing::inbox::ExceptionCache;
+use syncline_routing::{ClusterMembership, Router};
+use syncline_tasks::balance::BalanceChecker;
+use syncline_tasks::clocks::ConfirmDateError;
+use syncline_tasks::indexer::Indexer;
+use syncline_tasks::links::DecisionLinks;
+use syncline_tasks::maintenance::Maintenance;
+use syncline_tasks::memory::MemoryWatch;
+use syncline_tasks::overrides::{self, Override, OverrideKey, OverrideStore};
+use syncline_tasks::polls;
+use syncline_tasks::queues;
+use syncline_tasks::reconcile::{Reconciler, to_api_reconciliation};
+use syncline_tasks::refusal::{store_refusal, to_refusal};
+use tokio::sync::Semaphore;
+
+mod actions;
+mod activity;
+mod agents;
+mod allocation;
+mod approvals;
+mod causes;
+mod chain;
+mod choice;
+mod close;
+mod columns;
+mod confirmation;
+mod contracts;
+mod counterparts;
+mod deployment;
+mod differences;
+mod document;
+mod evidence;
+mod figures;
+mod files;
+mod inbox;
+mod linked;
+mod list;
+pub(crate) mod masking;
+mod overview;
+mod paging;
+mod pause;
+mod permission;
+mod privacy;
+mod projections;
+mod proposals;
+mod query_checks;
+mod retry;
+mod rights;
+mod search;
+mod sight;
+mod sign_in;
+mod store;
+mod substance;
+mod sync;
+mod systems;
+mod trail;
+mod undo;
+mod view;
+mod view_trial;
+mod waiting;
+mod watch;
+
+pub use deployment::DeploymentContext;
+pub use evidence::Notary;
+pub use linked::ChatClickHandler;
+use pause::PauseChange;
+pub use privacy::PrivacyContext;
+pub use proposals::ApprovalService;
+use proposals::ChangeRequest;
+pub use rights::RightsChecker;
+pub use systems::SystemCatalog;
+use view::{board, forms};
+
+/// Maximum size of a value that a person may set, in bytes of JSON.
+const BY_HAND_MAX: usize = 1 << 20;
+
+/// Maximum number of times that the rights for a retry or a resolution are checked, while other messages keep coming before it. Many
+/// exceptions of one entity may be retried at once.
+const CHECKS_MAX: usize = 100;
+
+/// Maximum number of concurrent list requests. Each may hold some megabytes; others wait.
+pub const READERS: usize = 8;
+
+/// The operations API of a node.
+#[derive(Debug, Clone)]
+pub struct OperationsService {
+    pub router: Router,
+    pub cluster: Option<Arc<ClusterMembership>>,
+    pub journal: SharedJournal,
+    pub blobs: BlobStore,
+    pub maintenance: Arc<Maintenance>,
+    pub memory: Arc<MemoryWatch>,
+    pub overrides: Arc<OverrideStore>,
+    pub dispatcher: Arc<Dispatcher>,
+    pub ingress: Arc<Ingress>,
+    pub reconciler: Arc<Reconciler>,
+    pub syncer: Arc<syncline_tasks::sync::Syncer>,
+    pub balance: Arc<BalanceChecker>,
+    pub rights: RightsChecker,
+    pub approvals: ApprovalService,
+    /// Looks up the rights of people who decide from notices.
+    pub guard: Guard,
+    pub links: DecisionLinks,
+    pub clock: SharedClock,
+    pub metrics: Arc<Metrics>,
+    pub config_hash: String,
+    pub deployments: Arc<DeploymentContext>,
+    /// The files of the integration that this node runs.
+    pub files: Arc<Files>,
+    /// The protocols that other integrations may use.
+    pub protocols: ProtocolList,
+    pub board_counts: Arc<BoardCounts>,
+    pub indexer: Arc<Indexer>,
+    pub notary: Arc<Notary>,
+    /// Set if the store is encrypted.
+    pub privacy: Option<syncline_base::opaque::Opaque<PrivacyContext>>,
+    pub systems: Arc<SystemCatalog>,
+    pub views: Arc<syncline_actors::view::Views>,
+    pub exceptions: Arc<ExceptionCache>,
+    pub close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
+    /// Limits concurrent list requests.
+    pub readers: Arc<Semaphore>,
+    /// True while the node is stopping.
+    pub leaving: Arc<AtomicBool>,
+    /// The caller, if the rights hide records from them.
+    pub viewer: Option<Arc<sight::LimitedViewer>>,
+}
+
+#[syncline_macros::async_impl]
+impl api::Operate for OperationsService {
+    fn as_seen_by(&self, who: Option<&Principal>) -> Option<Arc<dyn api::Operate>> {
+        Some(Arc::new(self.limit_to(who)?))
+    }
+
+    async fn entity(&self, id: &EntityId) -> Result<api::EntityInfo, Refusal> {
+        let state = self.load_state(id).await?;
+        let outbox = self.journal.outbox_of(id).await.map_err(|error| store_refusal(&error))?;
+        let mask = self.mask();
+        let hide = Redactor::new(&mask, &self.find_masked(&mask, id, &state).await);
+        let (process, now) =
+            (self.host().catalog().find_governing(id.kind(), state.version), self.clock.now());
+        let process = process.map(|process| &**process);
+        let forms =
+            process.map(|process| forms::build_forms(process, id, &state, &hide, now)).unwrap_or_default();
+        let (state, outbox) = (masking::mask_state(&hide, state), masking::mask_outbox(&hide, outbox));
+        let mut entity = view::to_api_entity(id, &state, process, (&outbox, forms), now);
+        for (shown, effect) in entity.pending.iter_mut().zip(state.pending.values()) {
+            shown.idempotency_key = self.overrides.rollbacks.make_key(id, effect);
+        }
+        Ok(entity)
+    }
+
+    async fn open_file(&self, id: &EntityId, hash: &str) -> Result<(BlobRef, BlobStream), Refusal> {
+        self.stream_file(id, hash).await
+    }
+
+    async fn overview(&self, id: &EntityId) -> Result<api::RecordOverview, Refusal> {
+        self.show_overview(id).await
+    }
+
+    async fn timeline(
+        &self,
+        id: &EntityId,
+        from: u64,
+        limit: usize,
+    ) -> Result<Page<api::TimelineEntry>, Refusal> {
+        let _turn = self.readers.acquire().await;
+        let part = paging::read_frames(&*self.journal, id, from, limit)
+            .await
+            .map_err(|error| store_refusal(&error))?;
+        if part.frames.is_empty() && from <= 1 {
+            return Err(not_found(id));
+        }
+        let records =
+            part.frames.iter().map(|frame| codec::decode_record(frame)).collect::<Result<Vec<_>, _>>();
+        let records = records.map_err(|error| Refusal::Broken(format!("{id}: {error}")))?;
+        let (state, mask) = (self.load_state(id).await?, self.mask());
+        let names = view::collect_effect_names(&state, &records);
+        let mut found = self.find_masked(&mask, id, &state).await;
+        for record in &records {
+            masking::find_in_record(&mask, record, &mut found);
+        }
+        let hide = Redactor::new(&mask, &found);
+        Ok(Page {
+            items: records
+                .iter()
+                .map(|record| view::to_api_entry(&masking::mask_record(&hide, record), &names))
+                .collect(),
+            next: part.next.map(|next| next.to_string()),
+        })
+    }
+
+    async fn records(&self, id: &EntityId, from: u64, limit: usize) -> Result<Page<String>, Refusal> {
+        self.check_sees(id).await?;
+        let _turn = self.readers.acquire().await;
+        let part = paging::read_frames(&*self.journal, id, from, limit)
+            .await
+            .map_err(|error| store_refusal(&error))?;
+        Ok(Page {
+            items: part.frames.iter().map(|frame| STANDARD.encode(frame)).collect(),
+            next: part.next.map(|next| next.to_string()),
+        })
+    }
+
+    async fn entities(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<api::EntitySummary>, Refusal> {
+        query_checks::check_process(kind, self.host().catalog())
+            .map_err(|unknown| Refusal::NotFound(unknown.to_string()))?;
+        let heads = self.read_visible_heads(kind, after, limit).await?;
+        let next = (heads.len() == limit).then(|| heads.last().map(|last| last.entity.key().to_owned()));
+        Ok(Page { items: heads.iter().map(view::to_api_head).collect(), next: next.flatten() })
+    }
+
+    async fn list(&self, query: &api::RecordQuery) -> Result<api::RecordList, Refusal> {
+        self.list_records(query).await
+    }
+
+    async fn search(&self, text: &str, limit: usize) -> Result<api::SearchResults, Refusal> {
+        self.find_records(text, limit).await
+    }
+
+    async fn read_view(
+        &self,
+        who: &Principal,
+        view: (&str, u32),
+        parameters: BTreeMap<String, String>,
+    ) -> Result<Value, Refusal> {
+        self.answer_view(who, view, parameters).await
+    }
+
+    async fn search_ids(&self, text: &str, limit: usize) -> Result<Page<String>, Refusal> {
+        Ok(Page { items: self.find_ids(text, limit).await?, next: None })
+    }
+
+    async fn exceptions(&self, query: &api::ExceptionQuery) -> Result<Page<api::ExceptionInfo>, Refusal> {
+        let filter =
+            ExceptionFilter { bytes: Some(paging::PART_BYTES), ..self.to_filter(query, self.clock.now())? };
+        let _turn = self.readers.acquire().await;
+        let (rows, next) = self.read_visible_exceptions(&filter).await?;
+        if rows.is_empty() {
+            query_checks::check_names(query, self.host().catalog(), self.ingress.sources())?;
+        }
+        Ok(Page { items: self.show_exceptions(&rows).await, next })
+    }
+
+    async fn decide(&self, who: &Principal, ask: api::DecideRequest) -> Result<MessageOutcome, Refusal> {
+        self.take_choice(who, ask).await
+    }
+
+    async fn list_actions(&self, who: &Principal, id: &EntityId) -> Result<api::DecisionForm, Refusal> {
+        self.show_actions(who, id).await
+    }
+
+    async fn take_action(&self, who: &Principal, ask: api::DecideRequest) -> Result<MessageOutcome, Refusal> {
+        Box::pin(self.send_action_command(who, &ask)).await
+    }
+
+    async fn preview(
+        &self,
+        by: &str,
+        kind: api::DecisionKind,
+        ask: &api::DecideRequest,
+    ) -> Result<Option<api::DecisionPreview>, Refusal> {
+        self.preview_decision(by, kind, ask).await
+    }
+
+    async fn load_document(&self, id: &EntityId) -> Result<Option<api::RecordDocument>, Refusal> {
+        Box::pin(self.build_document(id)).await
+    }
+
+    async fn load_allocation(
+        &self,
+        id: &EntityId,
+        query: &api::AllocationQuery,
+    ) -> Result<api::AllocationScreen, Refusal> {
+        Box::pin(self.build_allocation(id, query)).await
+    }
+
+    async fn follow_decision(&self, id: &EntityId, seq: u64) -> Result<api::DecisionResult, Refusal> {
+        self.collect_result(id, seq).await
+    }
+
+    async fn retry(&self, who: &Principal, ask: api::InterventionRequest) -> Result<MessageOutcome, Refusal> {
+        if ask.result.is_some() || ask.to.is_some() || ask.cancel {
+            let why = "`result`, `to` and `cancel` are for resolve; a retry takes `set`";
+            return Err(Refusal::Malformed(why.to_owned()));
+        }
+        let (entity, exception) = parse_exception_id(&ask.id)?;
+        let retry = Action::Retry { exception, set: parse_argument("set", ask.set.as_deref())? };
+        Box::pin(self.act_on_exception(who, &entity, &ask, &retry)).await
+    }
+
+    async fn resolve(
+        &self,
+        who: &Principal,
+        ask: api::InterventionRequest,
+    ) -> Result<MessageOutcome, Refusal> {
+        if ask.set.is_some() {
+            let why = "`set` is for retry; resolve takes `result`, `to` or `cancel`";
+            return Err(Refusal::Malformed(why.to_owned()));
+        }
+        if [ask.result.is_some(), ask.to.is_some(), ask.cancel].iter().filter(|said| **said).count() > 1 {
+            let why = "choose one of `result`, `to` and `cancel`";
+            return Err(Refusal::Malformed(why.to_owned()));
+        }
+        let (entity, exception) = parse_exception_id(&ask.id)?;
+        let action = match &ask.to {
+            Some(to) => Action::SendOn { exception, to: to.as_str().into() },
+            None if ask.cancel => Action::Cancel { exception },
+            None => Action::Resolve { exception, result: parse_argument("result", ask.result.as_deref())? },
+        };
+        Box::pin(self.act_on_exception(who, &entity, &ask, &action)).await
+    }
+
+    async fn migrate(&self, who: &Principal, ask: api::MigrationRequest) -> Result<MessageOutcome, Refusal> {
+        let entity = EntityId::parse(&ask.entity).map_err(|error| Refusal::Malformed(error.to_string()))?;
+        let state = self.load_state(&entity).await?;
+        let catalog = self.host().catalog();
+        let Some(process) = catalog.version(entity.kind(), ask.to) else {
+            let kind = entity.kind();
+            return Err(Refusal::Conflict(format!(
+                "this node has no version {} of process `{kind}`",
+                ask.to
+            )));
+        };
+        let fields = parse_argument("fields", Some(&*ask.fields))?;
+        let fields = masking::restore(&self.mask(), &state, &fields).ok_or_else(|| {
+            let why = "a field is computed from a masked one, of which only the last characters are known here: copy it under its own name";
+            Refusal::Conflict(why.to_owned())
+        })?;
+        let migration = envelope::Migration {
+            from: ask.from,
+            to: ask.to,
+            at: ask.at,
+            state: ask.state.into(),
+            fields,
+            enter: ask.enter,
+            restart_timers: ask.restart_timers,
+            with_pending: ask.with_pending,
+        };
+        if ask.dry_run {
+            return Ok(dry_run_migration(process, &entity, &state, &who.0, migration, self.clock.now()));
+        }
+        let migration = Action::Migrate(migration);
+        if let Some(proposed) = self.admit(who, (&entity, &state), &ask.reason, &migration).await? {
+            return Ok(proposed);
+        }
+        self.intervene(who, &entity, &state, &ask.reason, migration).await
+    }
+
+    async fn check_permission(
+        &self,
+        who: &Principal,
+        ask: &api::PermissionRequest,
+    ) -> Result<api::Permission, Refusal> {
+        self.explain_permission(who, ask).await
+    }
+
+    async fn hide_forbidden_choices(&self, who: &Principal, exceptions: &mut [api::ExceptionInfo]) {
+        self.hide_forbidden(who, exceptions).await;
+        self.mark_own_requests(who, exceptions);
+    }
+
+    async fn build_watch_report(&self, limit: usize) -> Result<api::WatchReport, Refusal> {
+        self.collect_findings(limit).await
+    }
+
+    async fn drift(&self) -> Result<api::DriftReport, Refusal> {
+        let mut report = view::drift::DriftReportBuilder::of(&self.ingress.drift());
+        let held = paging::for_each_exception(&*self.journal, Some(QUARANTINE), |row| report.add(row));
+        held.await.map_err(|error| store_refusal(&error))?;
+        let mut items = report.into_items();
+        items.retain(|drift| self.sees_source(&drift.source));
+        Ok(api::DriftReport { node: self.host().node().to_string(), items })
+    }
+
+    async fn sources(&self) -> Result<Page<api::SourceDetails>, Refusal> {
+        let mut items = Vec::new();
+        for source in self.ingress.sources() {
+            let is_read = source.is_polled() || source.consume.is_some();
+            let poll = EntityId::new(POLL, &source.name).ok().filter(|_| is_read);
+            let state = match &poll {
+                Some(poll) => self.router.state(poll).await.map_err(|error| to_refusal(&error))?,
+                None => None,
+            };
+            let mut shown =
+                view::to_api_source(source, state.as_ref(), self.ingress.count_ignored(&source.name));
+            if let Some(poll) = shown.poll.as_mut().filter(|_| !self.sees_source(&source.name)) {
+                // A cursor or an error may quote a record.
+                poll.fields.clear();
+            }
+            items.push(shown);
+        }
+        Ok(Page { items, next: None })
+    }
+
+    async fn balance(&self) -> Result<Page<api::SourceBalance>, Refusal> {
+        let sheet = self.balance.load_balances().await.map_err(|error| store_refusal(&error))?;
+        let line = |(source, line): (String, api::SourceBalance)| api::SourceBalance { source, ..line };
+        Ok(Page { items: sheet.into_iter().map(line).collect(), next: None })
+    }
+
+    async fn reconcile(&self, who: &Principal, ask: api::ReconcileRequest) -> Result<Page<String>, Refusal> {
+        let (system, process) = (ask.system.as_deref(), ask.process.as_deref());
+        self.rights.check(who, ActionKind::Reconcile, system.unwrap_or_default())?;
+        if self.viewer.is_some() {
+            let why = "you may not see all records; name the process to compare";
+            self.check_sees_process(process.ok_or_else(|| Refusal::Forbidden(why.to_owned()))?)?;
+        }
+        let begun = self.reconciler.start_runs(system, process, ask.dry_run, &who.0).await;
+        let runs = begun.map_err(|error| to_refusal(&error))?;
+        if runs.is_empty() {
+            let offered = self.reconciler.describe_plans().join(", ");
+            let offered = if offered.is_empty() { "none".to_owned() } else { offered };
+            let what = format!(
+                "no connector defines this reconciliation (`reconcile:` in its file); there are: {offered}"
+            );
+            return Err(Refusal::NotFound(what));
+        }
+        let about = [process, system].into_iter().flatten().collect::<Vec<_>>().join(" in ");
+        let about = if about.is_empty() { "all systems" } else { &about };
+        self.audit_operation(who, ("reconcile", about), "").await;
+        Ok(Page { items: runs.iter().map(ToString::to_string).collect(), next: None })
+    }
+
+    async fn reconciliations(&self, limit: usize) -> Result<Page<api::Reconciliation>, Refusal> {
+        let _turn = self.readers.acquire().await;
+        let runs = self.reconciler.list_runs(limit).await.map_err(|error| store_refusal(&error))?;
+        let (mut items, mut bytes) = (Vec::new(), 0);
+        for run in runs {
+            let Some(state) = self.load_visible(&run).await? else {
+                continue;
+            };
+            let mut shown = to_api_reconciliation(&run, &state);
+            bytes += shown.drift.get().len();
+            if bytes > paging::PART_BYTES {
+                shown.drift = api::to_raw_json(&Value::list([]));
+            }
+            items.push(shown);
+        }
+        Ok(Page { items, next: None })
+    }
+
+    async fn reconciliation(&self, run: &str) -> Result<api::Reconciliation, Refusal> {
+        let run = EntityId::new(RECONCILE, run).map_err(|error| Refusal::Malformed(error.to_string()))?;
+        Ok(to_api_reconciliation(&run, &self.load_state(&run).await?))
+    }
+
+    async fn connectors(&self) -> Result<Page<api::ConnectorInfo>, Refusal> {
+        let (overrides, now) = (self.overrides.current(), self.clock.now());
+        let mut items = Vec::new();
+        for status in &self.dispatcher.status().await {
+            let sign_in = self.read_sign_in(status).await;
+            items.push(api::ConnectorInfo { sign_in, ..view::to_api_connector(status, &overrides, now) });
+        }
+        Ok(Page { items, next: None })
+    }
+
+    async fn begin_sign_in(&self, who: &Principal, connector: &str) -> Result<api::SignInPage, Refusal> {
+        self.rights.check(who, ActionKind::Connect, connector)?;
+        self.make_sign_in_page(who, connector)
+    }
+
+    async fn finish_sign_in(&self, answer: &BTreeMap<String, String>) -> Result<String, Refusal> {
+        self.complete_sign_in(answer).await
+    }
+
+    async fn pause(
+        &self,
+        who: &Principal,
+        name: &str,
+        ask: &api::PauseRequest,
+    ) -> Result<api::ConnectorInfo, Refusal> {
+        let now = self.clock.now();
+        let until = ask.until.as_deref().map(|text| pause::parse_pause_end(text, now)).transpose()?;
+        let until = until.map(|until| until.to_string());
+        self.change_pause(who, name, PauseChange { paused: true, until: until.as_deref() }, &ask.reason).await
+    }
+
+    async fn resume(&self, who: &Principal, name: &str, reason: &str) -> Result<api::ConnectorInfo, Refusal> {
+        self.change_pause(who, name, PauseChange { paused: false, until: None }, reason).await
+    }
+
+    async fn revoke_session(&self, id: &str, until: Timestamp) -> Result<(), Refusal> {
+        self.overrides.revoke_session(id, until).await.map_err(|error| store_refusal(&error))
+    }
+
+    async fn board(&self) -> Result<api::Board, Refusal> {
+        let (board, as_of, silent) = self.router.collect_board(self.board_counts.read()).await;
+        let as_of = as_of.map(|at| at.to_string());
+        let mut shown =
+            board::to_api_board(&board, self.board_counts.slos(), self.host().catalog(), self.clock.now());
+        shown.processes.retain(|counted| self.sees_process(&counted.process));
+        shown.slos.retain(|slo| self.sees_process(&slo.process));
+        Ok(api::Board { as_of, silent, ..shown })
+    }
+
+    async fn cluster(&self) -> Result<api::ClusterInfo, Refusal> {
+        let holdings = self.journal.holdings().await.map_err(|error| store_refusal(&error))?;
+        let not_ready = self.ready().await.err();
+        let members = self.cluster.iter().flat_map(|cluster| {
+            let members = cluster.members();
+            members.iter().map(view::to_api_member).collect::<Vec<_>>()
+        });
+        let shown = view::to_api_cluster(
+            self.host().node().to_string(),
+            not_ready,
+            members.collect(),
+            &holdings,
+            &self.overrides.current(),
+        );
+        let Some(cluster) = &self.cluster else { return Ok(shown) };
+        let mut unplaced = BTreeMap::new();
+        for why in cluster.list_unplaced().values() {
+            *unplaced.entry(why.to_string()).or_default() += 1;
+        }
+        Ok(api::ClusterInfo { unplaced, moving: cluster.count_moving() as u64, ..shown })
+    }
+
+    async fn set_override(
+        &self,
+        who: &Principal,
+        order: OverrideRequest,
+    ) -> Result<api::ClusterInfo, Refusal> {
+        self.rights.check(who, ActionKind::Manage, "cluster")?;
+        let Some(cluster) = &self.cluster else {
+            return Err(Refusal::Conflict(
+                "this node is not part of a cluster; set `cluster.listen`".to_owned(),
+            ));
+        };
+        let member = |name: &str| {
+            let members = cluster.members();
+            let found = members.get(&NodeId(name.into())).map(|member| member.boot);
+            found.ok_or_else(|| {
+                Refusal::NotFound(format!("no node `{name}` is up; see `syncline cluster status`"))
+            })
+        };
+        let within = |shard: u16| {
+            let all = ShardId::all().any(|one| one.0 == shard);
+            if all {
+                Ok(ShardId(shard))
+            } else {
+                Err(Refusal::Malformed(format!("there is no shard {shard}: 0 to 255")))
+            }
+        };
+        let given = overrides::new_override(&who.0, order.reason(), self.clock.now());
+        let given_to = |node: &str, boot| Override { node: Some(node.to_owned()), boot, ..given.clone() };
+        let (about, kept) = match &order {
+            OverrideRequest::Drain { node, .. } => {
+                let boot = member(node)?;
+                (OverrideKey::Node(node), Some(given_to(node, Some(boot))))
+            }
+            OverrideRequest::Undrain { node, .. } => (OverrideKey::Node(node), None),
+            OverrideRequest::Move { shard, node, .. } => {
+                member(node)?;
+                (OverrideKey::Shard(within(*shard)?), Some(given_to(node, None)))
+            }
+            OverrideRequest::Unpin { shard, .. } => (OverrideKey::Shard(within(*shard)?), None),
+            OverrideRequest::Pause { .. } => (OverrideKey::Placement, Some(given.clone())),
+            OverrideRequest::Resume { .. } => (OverrideKey::Placement, None),
+        };
+        tracing::warn!(who = who.0, ?order, "cluster order received");
+        self.overrides.set_override(about, kept.as_ref()).await.map_err(|error| store_refusal(&error))?;
+        self.audit_operation(who, ("order", "the cluster"), order.reason()).await;
+        self.cluster().await
+    }
+
+    async fn accept_data_loss(
+        &self,
+        who: &Principal,
+        acceptance: api::AcceptLossRequest,
+    ) -> Result<api::ClusterInfo, Refusal> {
+        self.accept_loss(who, acceptance).await?;
+        self.cluster().await
+    }
+
+    async fn store(&self) -> Result<api::StoreInfo, Refusal> {
+        self.maintenance.status().await.map_err(|error| store_refusal(&error))
+    }
+
+    async fn confirm_clock(
+        &self,
+        who: &Principal,
+        ask: api::ClockConfirmation,
+    ) -> Result<api::StoreInfo, Refusal> {
+        self.rights.check(who, ActionKind::Manage, "store")?;
+        self.maintenance.confirm_date(&ask.today).await.map_err(|error| match error {
+            ConfirmDateError::Wrong(why) => Refusal::Conflict(why),
+            ConfirmDateError::Store(error) => store_refusal(&error),
+        })?;
+        tracing::warn!(
+            who = who.0,
+            reason = ask.reason,
+            today = ask.today,
+            "clock confirmed; deletion of old data resumes"
+        );
+        self.audit_operation(who, ("confirm", "the date"), &ask.reason).await;
+        self.store().await
+    }
+
+    async fn confirm_restore(
+        &self,
+        who: &Principal,
+        ask: api::RestoreConfirmation,
+    ) -> Result<api::StoreInfo, Refusal> {
+        self.end_restore(who, ask).await?;
+        self.store().await
+    }
+
+    async fn backup(&self, who: &Principal) -> Result<api::Backup, Refusal> {
+        self.stream_backup(who).await
+    }
+
+    fn privacy(&self) -> Option<&dyn api::OperatePrivacy> {
+        self.privacy.is_some().then_some(self)
+    }
+
+    fn deployments(&self) -> Option<&dyn api::OperateDeployments> {
+        Some(self)
+    }
+
+    fn agents(&self) -> Option<&dyn api::OperateAgents> {
+        Some(self)
+    }
+
+    async fn load_contracts(&self) -> Result<Arc<api::Contracts>, Refusal> {
+        self.deployments.contracts.clone().load().await
+    }
+
+    async fn integration(&self) -> Result<api::RunningIntegration, Refusal> {
+        self.show_integration().await
+    }
+
+    async fn integration_files(&self, who: &Principal) -> Result<api::PackedFiles, Refusal> {
+        self.pack_files(who)
+    }
+
+    async fn deploy(
+        &self,
+        who: &Principal,
+        ask: api::DeployRequest,
+    ) -> Result<api::RunningIntegration, Refusal> {
+        self.apply_integration(who, ask).await
+    }
+
+    async fn ready(&self) -> Result<(), String> {
+        if self.leaving.load(Ordering::Acquire) {
+            return Err("the node is stopping".to_owned());
+        }
+        let Some(cluster) = &self.cluster else {
+            return self.host().check_ready().map_err(|error| error.to_string());
+        };
+        self.host().check_leases().map_err(|error| error.to_string())?;
+        cluster.check_ready()
+    }
+
+    async fn metrics(&self) -> String {
+        self.metrics.render(&self.take_snapshot().await)
+    }
+}
+
+impl OperationsService {
+    /// Makes the node report that it is not ready.
+    pub fn leave(&self) {
+        self.leaving.store(true, Ordering::Release);
+    }
+
+    fn host(&self) -> &Host {
+        self.router.host()
+    }
+
+    /// Returns the canonical name under which `people/` lists a person, or else `name` itself.
+    fn to_person(&self, name: &str) -> String {
+        self.host().catalog().people().find(name).map_or(name, |person| person).to_owned()
+    }
+
+    fn to_filter(&self, query: &api::ExceptionQuery, now: Timestamp) -> Result<ExceptionFilter, Refusal> {
+        let filter = query_checks::build_filter(query, now)?;
+        Ok(ExceptionFilter {
+            assignee: filter.assignee.as_deref().map(|name| self.to_person(name)),
+            ..filter
+        })
+    }
+
+    /// Returns the mask for fields that must not be shown.
+    fn mask(&self) -> Mask {
+        self.host().catalog().mask()
+    }
+
+    /// Collects the masked values of an entity, which its texts may repeat.
+    async fn find_masked(&self, mask: &Mask, id: &EntityId, state: &State) -> MaskedValues {
+        let mut found = MaskedValues::of_state(mask, state);
+        // The content of a quarantined message was masked when it was stored. Only its evidence has the values.
+        if id.kind() == QUARANTINE
+            && !mask.is_empty()
+            && let Some(name) = state.field("source").and_then(Value::as_text)
+            && let Some(source) = self.ingress.sources().find(|source| *source.name == *name)
+            && let Ok(Some(evidence)) = self.load_first(id).await.map(|first| first.evidence)
+            && let Ok(evidence) = self.blobs.load_evidence(id.region(), &evidence).await
+            && let (format, _) = source.evidence_format(&evidence)
+            && let Ok(read) =
+                format.read(&evidence.body.0, evidence.body.0.len(), evidence.content_type.as_deref())
+        {
+            source.mask.collect_masked(&read.value, &mut found);
+        }
+        found
+    }
+
+    /// Masks exceptions for display. Their texts may repeat masked values that only their entity has.
+    async fn show_exceptions(&self, rows: &[ExceptionRow]) -> Vec<api::ExceptionInfo> {
+        let mask = self.mask();
+        let masked: BTreeSet<&str> = self
+            .host()
+            .catalog()
+            .iter()
+            .filter(|process| !process.mask.is_empty())
+            .map(|p| &*p.name)
+            .collect();
+        let mut shown = Vec::with_capacity(rows.len());
+        let mut known = None::<(&EntityId, MaskedValues)>;
+        for row in rows {
+            if !masked.contains(row.entity.kind()) {
+                shown.push(view::to_api_exception(&masking::mask_row(&mask, MaskedValues::default(), row)));
+                continue;
+            }
+            let found = match known.take().filter(|(entity, _)| **entity == row.entity) {
+                Some((_, found)) => found,
+                // If its state cannot be read now, the exception's own data is still masked.
+                None => match self.router.state(&row.entity).await {
+                    Ok(Some(state)) => MaskedValues::of_state(&mask, &state),
+                    _ => MaskedValues::default(),
+                },
+            };
+            shown.push(view::to_api_exception(&masking::mask_row(&mask, found.clone(), row)));
+            known = Some((&row.entity, found));
+        }
+        shown
+    }
+
+    async fn load_state(&self, id: &EntityId) -> Result<State, Refusal> {
+        self.load_visible(id).await?.ok_or_else(|| not_found(id))
+    }
+
+    /// Checks that `who` may take an action, and proposes it if a rule asks for a second person. Returns `None` if it is to be taken at once.
+    async fn admit(
+        &self,
+        who: &Principal,
+        about: (&EntityId, &State),
+        reason: &str,
+        action: &Action,
+    ) -> Result<Option<MessageOutcome>, Refusal> {
+        if self.rights.is_empty() {
+            return Ok(None);
+        }
+        let Some(change) = ProposedChange::of(action) else { return Ok(None) };
+        let request = ChangeRequest { who, reason, key: None, shown: None };
+        self.approvals.admit_change(request, about, &change).await
+    }
+
+    /// Retries or resolves an exception. The rights are checked again if another message has come before the action.
+    async fn act_on_exception(
+        &self,
+        who: &Principal,
+        entity: &EntityId,
+        ask: &api::InterventionRequest,
+        action: &Action,
+    ) -> Result<MessageOutcome, Refusal> {
+        let is_retry = matches!(action, Action::Retry { .. });
+        for _ in 0..CHECKS_MAX {
+            let state = self.load_state(entity).await?;
+            if let Some(proposed) = self.admit(who, (entity, &state), &ask.reason, action).await? {
+                return Ok(proposed);
+            }
+            if entity.kind() == QUARANTINE {
+                if is_retry {
+                    return self.release_quarantined(who, entity, &state, ask).await;
+                }
+                if ask.to.is_some() {
+                    let why = "a quarantined message can only be retried or discarded; leave out the state";
+                    return Err(Refusal::Malformed(why.to_owned()));
+                }
+                return self.send_command(who, entity, &state, "discard", &ask.reason).await;
+            }
+            let reply = self.send_action(who, entity, &state, &ask.reason, action.clone()).await?;
+            if is_stale(&reply) {
+                continue;
+            }
+            let outcome = reply.to_outcome(entity);
+            if is_retry {
+                telemetry::count_replays("manual", 1);
+                if outcome.verdict != "rejected" {
+                    return Ok(self.follow_retry(entity, &state, outcome).await);
+                }
+            }
+            return Ok(outcome);
+        }
+        Err(refuse_as_busy(entity))
+    }
+
+    async fn intervene(
+        &self,
+        who: &Principal,
+        entity: &EntityId,
+        state: &State,
+        reason: &str,
+        action: Action,
+    ) -> Result<MessageOutcome, Refusal> {
+        self.send_action(who, entity, state, reason, action).await.map(|reply| reply.to_outcome(entity))
+    }
+
+    async fn send_action(
+        &self,
+        who: &Principal,
+        entity: &EntityId,
+        state: &State,
+        reason: &str,
+        action: Action,
+    ) -> Result<Reply, Refusal> {
+        let id = match &action {
+            Action::Retry { exception, set: Value::Null } => format!("retry#{exception}"),
+            Action::Resolve { exception, result: Value::Null } => format!("resolve#{exception}"),
+            // Of two people who give values at once, the second must not get the answer of the first: their values were not taken.
+            Action::Retry { exception, .. } => format!("retry#{exception}-{}", who.0),
+            Action::Resolve { exception, .. } => format!("resolve#{exception}-{}", who.0),
+            Action::Migrate(migration) => format!("migrate#{}-{}", migration.from, migration.to),
+            Action::SendOn { exception, to } => format!("send#{exception}-{to}"),
+            Action::Cancel { exception } => format!("cancel#{exception}"),
+            // Two people may decide about the same state, and each gets an answer.
+            Action::Decide(taken) => format!("decide#{}-{}-{}", taken.exception, taken.choice, who.0),
+            Action::Agreed(_) => "agreed".to_owned(), // only an approval sends it, by a letter
+            Action::Triage { exception, change } => {
+                let digest = Hash::of(format!("{}{change:?}", who.0).as_bytes()).to_string();
+                format!("triage#{exception}-{}", &digest[..16])
+            }
+        };
+        let body = Body::Intervention(envelope::Intervention {
+            by: who.0.as_str().into(),
+            reason: reason.into(),
+            action,
+        });
+        self.deliver(entity, state, &id, body).await
+    }
+
+    async fn send_command(
+        &self,
+        who: &Principal,
+        entity: &EntityId,
+        state: &State,
+        name: &str,
+        reason: &str,
+    ) -> Result<MessageOutcome, Refusal> {
+        let data = Value::map([("by", Value::from(&*who.0)), ("reason", Value::from(reason))]);
+        let command = Body::Command(Command { name: name.into(), data });
+        self.deliver(entity, state, name, command).await.map(|reply| reply.to_outcome(entity))
+    }
+
+    /// Delivers a person's message. Its id contains the number of the state that the person saw, so that
+    /// the same decision made twice counts once, and none is applied to another state (see [`Envelope::is_outdated`]).
+    async fn deliver(
+        &self,
+        entity: &EntityId,
+        state: &State,
+        what: &str,
+        body: Body,
+    ) -> Result<Reply, Refusal> {
+        let envelope =
+            self.build_envelope((entity, state), ("operator", &format!("{what}@{}", state.seq)), body);
+        self.router.deliver(envelope, Priority::OUTSIDE).await.map_err(|error| to_refusal(&error))
+    }
+
+    fn build_envelope(
+        &self,
+        (entity, state): (&EntityId, &State),
+        (source, id): (&str, &str),
+        body: Body,
+    ) -> Envelope {
+        Envelope {
+            id: id.into(),
+            source: source.into(),
+            subject: entity.clone(),
+            correlation_id: state.correlation_id.clone(),
+            causation_id: None,
+            traceparent: None,
+            time: None,
+            at: self.clock.now(),
+            remember_ms: None,
+            body,
+            evidence: None,
+        }
+    }
+
+    async fn take_snapshot(&self) -> GaugeSnapshot {
+        let stats = self.host().stats();
+        let now = self.clock.now();
+        let mut exceptions: BTreeMap<(String, String), u64> = BTreeMap::new();
+        let mut exception_ages: BTreeMap<(String, String), Duration> = BTreeMap::new();
+        let count = |row: &ExceptionRow| {
+            let of = (row.entity.kind().to_owned(), row.class().word().to_owned());
+            let age = exception_ages.entry(of.clone()).or_default();
+            *age = now.since(row.opened_at).max(*age);
+            *exceptions.entry(of).or_default() += 1;
+        };
+        // If the store does not answer, the next scrape counts again.
+        let _ = paging::for_each_exception(&*self.journal, None, count).await;
+        let gauges = |status: &syncline_outbox::ConnectorStatus| ConnectorGauges {
+            waiting: status.waiting.unwrap_or_default(),
+            patient: status.patient.unwrap_or_default(),
+            late: status.is_late(now),
+            oldest: status.oldest.map_or(Duration::ZERO, |oldest| now.since(oldest)),
+            in_flight: status.in_flight as u64,
+            paused: status.paused,
+            breaker_open: status.breaker != BreakerState::Closed,
+            daily: status.daily.map(|daily| [daily.calls, daily.reserve, daily.used, daily.left]),
+        };
+        let connectors = self.dispatcher.status().await;
+        let (mut polls, mut files, mut queues) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        for source in self.ingress.sources().filter(|source| source.is_polled() || source.consume.is_some()) {
+            // Each poll is reported by the node that holds it.
+            let Ok(poll) = EntityId::new(POLL, &source.name) else { continue };
+            if let Ok(Some(state)) = self.host().state(&poll).await {
+                polls.insert(source.name.to_string(), polls::is_late(&state));
+                let waiting = self.ingress.files_waiting(&source.name);
+                files.extend(waiting.map(|waiting| (source.name.to_string(), waiting)));
+                queues
+                    .extend(queues::count_waiting(&state).map(|waiting| (source.name.to_string(), waiting)));
+            }
+        }
+        let (is_deletion_paused, damage) = self.maintenance.gauges();
+        let mut snapshot = GaugeSnapshot {
+            is_deletion_paused,
+            damage,
+            store_memory: self.memory.gauges(),
+            polls,
+            files,
+            queues,
+            balance: self.balance.load_gauges().await.unwrap_or_default(),
+            instances: self.journal.census().await.unwrap_or_default(),
+            exceptions,
+            exception_ages,
+            connectors: connectors.iter().map(|status| (status.name.to_string(), gauges(status))).collect(),
+            shards: stats.shards as u64,
+            cluster: self.cluster.as_ref().map(|cluster| view::to_cluster_gauges(cluster)),
+            lease_age: self.host().lease_age(),
+            lease_margin: self.host().lease_margin(),
+            highest_epoch: self.host().highest_epoch().0,
+            residents: stats.resident as u64,
+            in_flight_bytes: stats.bytes_in_flight as u64,
+            config_hash: self.config_hash.clone(),
+            ..GaugeSnapshot::default()
+        };
+        board::add_gauges(&self.board_counts.read().board, self.board_counts.slos(), now, &mut snapshot);
+        snapshot
+    }
+}
+
+/// Returns an entity's answer to a migration without storing anything.
+fn dry_run_migration(
+    process: &Process,
+    entity: &EntityId,
+    state: &State,
+    who: &str,
+    migration: envelope::Migration,
+    at: Timestamp,
+) -> MessageOutcome {
+    let intervention =
+        envelope::Intervention { by: who.into(), reason: "a try".into(), action: Action::Migrate(migration) };
+    let envelope = Envelope {
+        id: "a try".into(),
+        source: "operator".into(),
+        subject: entity.clone(),
+        correlation_id: state.correlation_id.clone(),
+        causation_id: None,
+        traceparent: None,
+        time: None,
+        at,
+        remember_ms: None,
+        body: Body::Intervention(intervention),
+        evidence: None,
+    };
+    let decision = decide(process, state, &envelope).unwrap_or_else(|rejection| refusal_of(state, rejection));
+    Reply { answer: decision.answer, duplicate: false }.to_outcome(entity)
+}
+
+fn parse_exception_id(text: &str) -> Result<(EntityId, u64), Refusal> {
+    let wrong = || Refusal::Malformed(format!("`{text}` is not an exception id: write `kind/key#number`"));
+    let (entity, number) = text.rsplit_once('#').ok_or_else(wrong)?;
+    Ok((EntityId::parse(entity).map_err(|_odd| wrong())?, number.parse().map_err(|_odd| wrong())?))
+}
+
+fn parse_argument(what: &str, given: Option<&RawValue>) -> Result<Value, Refusal> {
+    let Some(given) = given else { return Ok(Value::Null) };
+    Value::from_json(given.get().as_bytes(), BY_HAND_MAX)
+        .map_err(|error| Refusal::Malformed(format!("`{what}`: {error}")))
+}
+
+/// Returns true if another message came before a person's action, so that nothing was done.
+fn is_stale(reply: &Reply) -> bool {
+    matches!(reply.answer.verdict, Verdict::Rejected(Rejection::Stale))
+}
+
+fn refuse_as_busy(entity: &EntityId) -> Refusal {
+    let what = format!("{entity} receives messages all the time; nothing was decided");
+    Refusal::Busy { what, retry_after: 1 }
+}
+
+fn not_found(id: &EntityId) -> Refusal {
+    Refusal::NotFound(format!("there is no {id}"))
+}

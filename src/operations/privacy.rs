@@ -1,0 +1,325 @@
+//! The erasure of a person: who may ask for it and approve it, and the task that continues it.
+
+mod export;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use syncline_actors::id::{EntityId, ShardId};
+use syncline_actors::rights::ActionKind;
+use syncline_api::{
+    ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, EvidenceFile, OperatePrivacy, Page,
+    PersonItemFate, PersonSelection, Principal, Refusal,
+};
+use syncline_host::UPKEEP;
+use syncline_journal::Error;
+use syncline_privacy::{Eraser, ErasureCase};
+use syncline_tasks::upkeep;
+use tokio::sync::Notify;
+
+use super::{OperationsService, store_refusal};
+
+/// Time between two looks for erasures that are due, and for keys that other nodes have destroyed.
+const LOOK_EVERY: Duration = Duration::from_mins(1);
+
+/// Time between two searches for new records of erased people.
+const CHECK_EVERY: Duration = Duration::from_hours(24);
+
+/// The first and the longest pause after a failure.
+const RETRY_MIN: Duration = Duration::from_secs(1);
+const RETRY_MAX: Duration = Duration::from_hours(1);
+
+/// Pause between two tries to get the turn, while another erasure runs.
+const TURN_PAUSE: Duration = Duration::from_millis(100);
+
+/// The erasures of a node with a sealed store.
+#[derive(Debug)]
+pub struct PrivacyContext {
+    pub eraser: Eraser,
+    pub needs_second_person: bool,
+    /// Wakes the task that continues erasures.
+    pub wake: Notify,
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it stands in `map_err`")]
+fn to_refusal(error: Error) -> Refusal {
+    store_refusal(&error)
+}
+
+fn refuse_unknown(person: &str) -> Refusal {
+    Refusal::NotFound(format!(
+        "there is no record {person}, and none belongs to it; find the person with `syncline search`"
+    ))
+}
+
+/// Returns the records that a request names, the person's own first.
+fn parse_records(eraser: &Eraser, person: &str, with: &[String]) -> Result<Vec<EntityId>, Refusal> {
+    let parse = |id: &str| {
+        let entity = EntityId::parse(id).map_err(|error| Refusal::Malformed(error.to_string()))?;
+        let why =
+            format!("no process `{}` declares personal data; add `personal` to its file", entity.kind());
+        eraser.find_rules(entity.kind()).map(|_| entity).ok_or(Refusal::Malformed(why))
+    };
+    std::iter::once(person).chain(with.iter().map(String::as_str)).map(parse).collect()
+}
+
+/// Returns the erasure of a person that was asked for and is not carried out yet.
+async fn find_open(eraser: &Eraser, person: &str) -> Result<Option<ErasureCase>, Refusal> {
+    let mut cases = eraser.list_cases().await.map_err(to_refusal)?.into_iter();
+    Ok(cases.find(|ErasureCase { report, .. }| {
+        report.person == person && report.erased_at.is_none() && report.status != ErasureStatus::Withdrawn
+    }))
+}
+
+#[syncline_macros::async_impl]
+impl OperatePrivacy for OperationsService {
+    async fn erase(&self, who: &Principal, request: ErasureRequest) -> Result<ErasureReport, Refusal> {
+        let context = self.open_privacy(who)?;
+        let (eraser, step) = (&context.eraser, request.step);
+        let asked = self.draft_case(context, who, request)?;
+        if step == ErasureStep::Preview {
+            return Box::pin(preview(eraser, asked)).await;
+        }
+        let _turn = loop {
+            match eraser.try_lock().await.map_err(to_refusal)? {
+                Some(turn) => break turn,
+                None => tokio::time::sleep(TURN_PAUSE).await,
+            }
+        };
+        let (reason, open) = (asked.report.reason.clone(), find_open(eraser, &asked.report.person).await?);
+        let (mut case, words) = match (step, open) {
+            (ErasureStep::Apply, open) => {
+                (self.request_erasure(context, asked, open).await?, "asked for an erasure")
+            }
+            (ErasureStep::Approve, Some(open)) => (self.approve_erasure(who, open)?, "approved an erasure"),
+            (_, Some(open)) => (withdraw(open)?, "withdrew an erasure"),
+            (_, None) => {
+                return Err(Refusal::NotFound(format!("no erasure of {} is open", asked.report.person)));
+            }
+        };
+        self.audit_action(who, ("erase", words), &case.report.person, &reason).await;
+        eraser.save(&case).await.map_err(to_refusal)?;
+        context.wake.notify_one();
+        self.continue_erasure(eraser, &mut case).await.map_err(|error| Refusal::Busy {
+            what: format!("the erasure is not finished, and continues by itself: {error}"),
+            retry_after: 5,
+        })?;
+        Ok(case.report)
+    }
+
+    async fn list_erasures(&self, who: &Principal) -> Result<Page<ErasureReport>, Refusal> {
+        let cases = self.open_privacy(who)?.eraser.list_cases().await.map_err(to_refusal)?;
+        Ok(Page { items: cases.into_iter().map(|case| case.report).collect(), next: None })
+    }
+
+    async fn sign_receipt(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal> {
+        Box::pin(self.build_receipt(who, &person.person)).await
+    }
+
+    async fn export_person(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal> {
+        Box::pin(self.build_person_export(who, &person)).await
+    }
+}
+
+/// Surveys a person. If an erasure waits for its second person, that one is shown.
+async fn preview(eraser: &Eraser, mut asked: ErasureCase) -> Result<ErasureReport, Refusal> {
+    asked.report.status = ErasureStatus::Preview;
+    let proposed = find_open(eraser, &asked.report.person)
+        .await?
+        .filter(|open| open.report.status == ErasureStatus::Proposed);
+    let ErasureCase { mut report, entities, .. } = proposed.unwrap_or(asked);
+    let survey = eraser.survey(entities, true, &report.without).await.map_err(to_refusal)?;
+    if survey.own.is_empty() {
+        return Err(refuse_unknown(&report.person));
+    }
+    report.systems = eraser.list_systems(&survey.own).await.map_err(to_refusal)?;
+    report.items = survey.items.into_values().collect();
+    report.items.sort_by_key(|item| item.fate);
+    Ok(report)
+}
+
+fn withdraw(mut case: ErasureCase) -> Result<ErasureCase, Refusal> {
+    let has_begun = case.report.items.iter().any(|item| item.fate == PersonItemFate::Cleaned);
+    if has_begun || case.report.status == ErasureStatus::Running {
+        return Err(Refusal::Conflict("the erasure has begun, and cannot be withdrawn".to_owned()));
+    }
+    (case.report.status, case.report.items, case.due) = (ErasureStatus::Withdrawn, Vec::new(), None);
+    Ok(case)
+}
+
+impl OperationsService {
+    fn open_privacy(&self, who: &Principal) -> Result<&PrivacyContext, Refusal> {
+        self.rights.check(who, ActionKind::Manage, "store")?;
+        if self.viewer.is_some() {
+            return Err(Refusal::Forbidden(
+                "a person's data can be in any record, and the rights hide some from you".to_owned(),
+            ));
+        }
+        self.privacy.as_deref().ok_or_else(|| Refusal::Conflict("the store is not encrypted".to_owned()))
+    }
+
+    fn draft_case(
+        &self,
+        context: &PrivacyContext,
+        who: &Principal,
+        request: ErasureRequest,
+    ) -> Result<ErasureCase, Refusal> {
+        let ErasureRequest { person, with, without, reason, pass_on, .. } = request;
+        let (entities, now) = (parse_records(&context.eraser, &person, &with)?, self.clock.now());
+        let (status, due) = if context.needs_second_person {
+            (ErasureStatus::Proposed, None)
+        } else {
+            (ErasureStatus::Waiting, Some(now))
+        };
+        let (requested_by, requested_at) = (who.0.clone(), now.to_string());
+        let report = ErasureReport {
+            person,
+            with,
+            without,
+            status,
+            requested_by,
+            requested_at,
+            reason,
+            pass_on,
+            ..ErasureReport::default()
+        };
+        Ok(ErasureCase { report, entities, due, store: String::new() })
+    }
+
+    /// Returns the erasure to go on with: the open one if it asks for the same, or else the new one.
+    async fn request_erasure(
+        &self,
+        context: &PrivacyContext,
+        mut asked: ErasureCase,
+        open: Option<ErasureCase>,
+    ) -> Result<ErasureCase, Refusal> {
+        let ErasureReport { person, with, without, pass_on, requested_by, .. } = &asked.report;
+        if let Some(open) = open {
+            if (*pass_on && !open.report.pass_on)
+                || !with.iter().all(|id| open.report.with.contains(id))
+                || !without.iter().all(|id| open.report.without.contains(id))
+            {
+                return Err(Refusal::Conflict(format!(
+                    "a different erasure of {person} is open; withdraw it first"
+                )));
+            }
+            return Ok(ErasureCase { due: open.due.map(|_| self.clock.now()), ..open });
+        }
+        if context.needs_second_person {
+            self.identify_admin(requested_by)?;
+        }
+        for entity in &asked.entities {
+            if !context.eraser.has_records(entity).await.map_err(to_refusal)? {
+                return Err(refuse_unknown(&entity.to_string()));
+            }
+        }
+        // A record that was erased before may have lost its link to the person.
+        let earlier = context.eraser.list_cases().await.map_err(to_refusal)?.into_iter();
+        let mut earlier =
+            earlier.filter(|case| case.report.person == *person && case.report.erased_at.is_some());
+        for entity in earlier.next().map(|case| case.entities).unwrap_or_default() {
+            if !asked.entities.contains(&entity) {
+                asked.entities.push(entity);
+            }
+        }
+        Ok(asked)
+    }
+
+    fn identify_admin(&self, name: &str) -> Result<&Arc<str>, Refusal> {
+        let why = || {
+            format!("an erasure needs two people, and `{name}` is not listed in the integration's people/")
+        };
+        self.host().catalog().people().find(name).ok_or_else(|| Refusal::Forbidden(why()))
+    }
+
+    fn approve_erasure(&self, who: &Principal, mut case: ErasureCase) -> Result<ErasureCase, Refusal> {
+        if case.report.status != ErasureStatus::Proposed {
+            return Err(Refusal::Conflict("this erasure needs no further approval".to_owned()));
+        }
+        if self.identify_admin(&who.0)? == self.identify_admin(&case.report.requested_by)? {
+            return Err(Refusal::Forbidden(
+                "you asked for this erasure, so another admin must approve it".to_owned(),
+            ));
+        }
+        (case.report.status, case.report.approved_by) = (ErasureStatus::Waiting, Some(who.0.clone()));
+        case.due = Some(self.clock.now());
+        Ok(case)
+    }
+
+    /// Advances an erasure if it is approved, and keeps an exception open for as long as it is not carried out.
+    async fn continue_erasure(&self, eraser: &Eraser, case: &mut ErasureCase) -> Result<(), Error> {
+        let key = format!("erasure:{}", case.report.erased_at.as_ref().unwrap_or(&case.report.requested_at));
+        let person = &case.report.person;
+        let problem = format!(
+            "The erasure of {person} is not finished. `syncline erase {person}` shows what it waits for"
+        );
+        let report = |problem| upkeep::report(&self.router, &key, problem, self.clock.now());
+        let advanced = if case.due.is_some() { Box::pin(eraser.advance(case)).await } else { Ok(()) };
+        let is_open = advanced.is_err()
+            || matches!(case.report.status, ErasureStatus::Proposed | ErasureStatus::Waiting);
+        let is_reported = async {
+            let Ok(exception) = EntityId::new(UPKEEP, &key) else { return false };
+            !matches!(self.router.state(&exception).await, Ok(None))
+        };
+        if (is_open || is_reported.await)
+            && let Err(error) = report(is_open.then_some(problem.as_str())).await
+        {
+            tracing::warn!(%error, "exception about an erasure not updated");
+        }
+        advanced
+    }
+
+    /// Continues the erasures that were interrupted, that wait, or whose retention has ended.
+    pub async fn keep_erasing(self: Arc<Self>) {
+        let Some(context) = &self.privacy else { return };
+        let (mut retry, mut next_check) = (RETRY_MIN, self.clock.now());
+        loop {
+            // One node checks for all.
+            if next_check <= self.clock.now() && self.host().epoch(ShardId(0)).is_some() {
+                match Box::pin(self.report_returned(&context.eraser)).await {
+                    Ok(()) => next_check = self.clock.now().plus(CHECK_EVERY),
+                    Err(error) => tracing::warn!(%error, "new records of erased people not looked for"),
+                }
+            }
+            let pause = match Box::pin(self.continue_due_erasures(&context.eraser)).await {
+                Ok(pause) => {
+                    retry = RETRY_MIN;
+                    pause
+                }
+                Err(error) => {
+                    tracing::warn!(alarm = !error.is_transient(), %error, "erasures not continued; trying again");
+                    retry = (retry * 2).min(RETRY_MAX);
+                    retry
+                }
+            };
+            let _ = tokio::time::timeout(pause, context.wake.notified()).await;
+        }
+    }
+
+    /// Opens an exception for each erased person who has a readable record again.
+    async fn report_returned(&self, eraser: &Eraser) -> Result<(), Error> {
+        for (ErasureReport { person, requested_at, .. }, entity) in eraser.list_returned().await? {
+            let problem =
+                format!("{person} was erased, and has new data in {entity}. See `syncline erase {person}`");
+            let key = format!("returned:{requested_at}");
+            let reported = upkeep::report(&self.router, &key, Some(problem.as_str()), self.clock.now()).await;
+            reported.map_err(|error| Error::Unavailable(error.to_string()))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the time until the next look.
+    async fn continue_due_erasures(&self, eraser: &Eraser) -> Result<Duration, Error> {
+        eraser.store.refresh_keys().await?;
+        let Some(_turn) = eraser.try_lock().await? else { return Ok(RETRY_MIN) };
+        let mut result = Ok(LOOK_EVERY);
+        for mut case in eraser.list_due().await? {
+            // A wrong clock must not end a legal retention.
+            if self.maintenance.check_clocks(false).await?.is_none() {
+                break;
+            }
+            result = self.continue_erasure(eraser, &mut case).await.and(result);
+        }
+        result
+    }
+}

@@ -1,0 +1,183 @@
+//! Finds records by a number, a name, an id or an exception.
+
+use std::collections::BTreeSet;
+
+use futures::StreamExt as _;
+use futures::future::try_join_all;
+use futures::stream::FuturesOrdered;
+use syncline_actors::entity::State;
+use syncline_actors::id::EntityId;
+use syncline_actors::mask::{Mask, MaskedValues, Redactor};
+use syncline_actors::search::SearchQuery;
+use syncline_actors::value::Value;
+use syncline_api::{FoundRecord, Refusal, SearchResults};
+use syncline_journal::{self as journal, IndexRow};
+
+use super::{OperationsService, parse_exception_id, store_refusal, to_refusal};
+
+/// Number of rows of the index read at once.
+const PAGE: usize = 200;
+
+/// Maximum number of rows of the index read for one search.
+const ROWS_MAX: usize = 5_000;
+
+/// Number of states read at the same time.
+const READS: usize = 8;
+
+/// Maximum number of characters of a value in a result.
+const VALUE_MAX: usize = 80;
+
+/// A record that may be a result.
+struct SearchCandidate {
+    id: EntityId,
+    /// The field by which the index found it.
+    field: Option<String>,
+    exception: Option<u64>,
+}
+
+impl OperationsService {
+    /// Returns up to `limit` records: first those with exactly this id or number, then those with words that begin like it.
+    pub(super) async fn find_records(&self, text: &str, limit: usize) -> Result<SearchResults, Refusal> {
+        let text = text.trim();
+        if text.is_empty() {
+            return Err(Refusal::Malformed("the search is empty; write a number or a name".to_owned()));
+        }
+        let (query, mask) = (SearchQuery::parse(text), self.mask());
+        let mut candidates = self.find_exact(text, limit).await?;
+        if let Some(query) = &query {
+            self.find_in_index(query, &mask, limit, &mut candidates).await?;
+        }
+        let mut items = Vec::new();
+        for part in candidates.chunks(READS) {
+            let mut reads = FuturesOrdered::new();
+            for candidate in part {
+                reads.push_back(self.show_found(candidate, query.as_ref(), &mask));
+            }
+            while let Some(found) = reads.next().await {
+                items.extend(found?);
+            }
+            if items.len() > limit {
+                break;
+            }
+        }
+        let more = items.len() > limit;
+        items.truncate(limit);
+        Ok(SearchResults { items, more, incomplete: self.indexer.list_incomplete() })
+    }
+
+    /// Returns up to `limit` ids of the records with exactly this id or number, in the order of the ids.
+    pub(super) async fn find_ids(&self, text: &str, limit: usize) -> Result<Vec<String>, Refusal> {
+        let (mask, mut ids) = (self.mask(), Vec::new());
+        for part in self.find_exact(text, limit).await?.chunks(READS) {
+            let reads = part.iter().map(|candidate| self.show_found(candidate, None, &mask));
+            ids.extend(try_join_all(reads).await?.into_iter().flatten().map(|record| record.id));
+        }
+        ids.truncate(limit);
+        Ok(ids)
+    }
+
+    /// Finds the entities with this correlation id, business key, id in another system, id or key, and the one with this exception.
+    async fn find_exact(&self, text: &str, limit: usize) -> Result<Vec<SearchCandidate>, Refusal> {
+        let mut found = BTreeSet::new();
+        for kind in [journal::FLOW, journal::KEY] {
+            let more = self.journal.find(&format!("{kind}{text}"), limit + 1).await;
+            found.extend(more.map_err(|error| store_refusal(&error))?);
+        }
+        // An entity is also found by its id and by its key.
+        let own = EntityId::parse(text).ok().into_iter();
+        let keyed =
+            self.host().catalog().iter().filter_map(|process| EntityId::new(&process.name, text).ok());
+        found.extend(own.chain(keyed));
+        let exception = parse_exception_id(text).ok();
+        let exception = exception.into_iter().map(|(id, number)| (id, Some(number)));
+        let candidates = exception.chain(found.into_iter().map(|id| (id, None)));
+        Ok(candidates.map(|(id, exception)| SearchCandidate { id, field: None, exception }).collect())
+    }
+
+    /// Adds the entities that the search index finds: one more than `limit`, so that the rest is noticed.
+    async fn find_in_index(
+        &self,
+        query: &SearchQuery,
+        mask: &Mask,
+        limit: usize,
+        found: &mut Vec<SearchCandidate>,
+    ) -> Result<(), Refusal> {
+        let mut known: BTreeSet<EntityId> = found.iter().map(|candidate| candidate.id.clone()).collect();
+        let enough = found.len() + limit + 1;
+        for prefix in query.prefixes() {
+            let (mut after, mut read) = (None::<IndexRow>, 0);
+            while found.len() < enough && read < ROWS_MAX {
+                let rows = self.journal.search(&prefix, after.as_ref(), PAGE).await;
+                let rows = rows.map_err(|error| store_refusal(&error))?;
+                read += rows.len();
+                after = rows.last().filter(|_| rows.len() == PAGE).cloned();
+                for row in rows {
+                    let is_shown = query.matches(&row.text) && !mask.covers(&row.field);
+                    if is_shown && known.insert(row.entity.clone()) && self.sees(&row.entity).await? {
+                        found.push(SearchCandidate {
+                            id: row.entity,
+                            field: Some(row.field),
+                            exception: None,
+                        });
+                    }
+                }
+                if after.is_none() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Converts a candidate to a search result; `None` if it does not exist or no longer matches.
+    async fn show_found(
+        &self,
+        candidate: &SearchCandidate,
+        query: Option<&SearchQuery>,
+        mask: &Mask,
+    ) -> Result<Option<FoundRecord>, Refusal> {
+        let SearchCandidate { id, field, exception } = candidate;
+        let state = match self.router.state(id).await {
+            Ok(Some(state)) => state,
+            Ok(None) => return Ok(None),
+            // A key that was only tried, e.g. one of a region that is not served.
+            Err(error) if !error.is_transient() && field.is_none() => return Ok(None),
+            Err(error) => return Err(to_refusal(&error)),
+        };
+        if !self.sees_state(id, &state).await? {
+            return Ok(None);
+        }
+        let is_over = exception.is_some_and(|number| !state.exceptions.contains_key(&number));
+        if is_over || field.as_ref().is_some_and(|field| !self.still_has(id, &state, field, query)) {
+            return Ok(None);
+        }
+        let process = self.host().catalog().find_governing(id.kind(), state.version);
+        let field = field.as_deref().filter(|field| !field.is_empty());
+        let hide = Redactor::new(mask, &MaskedValues::of_state(mask, &state));
+        let value = field.and_then(|field| Some(show_value(&hide, field, state.field(field)?)));
+        Ok(Some(FoundRecord {
+            id: id.to_string(),
+            title: process.map_or_else(|| id.kind().to_owned(), |process| process.title.clone()),
+            status: state.status.to_string(),
+            ending: state.ending.map(|ending| ending.word().to_owned()),
+            field: field.map(str::to_owned),
+            value,
+            exception: exception.map(|number| format!("{id}#{number}")),
+        }))
+    }
+
+    /// Returns true if an entity has a text in `field` that the query finds. The index may be a moment behind its state.
+    fn still_has(&self, id: &EntityId, state: &State, field: &str, query: Option<&SearchQuery>) -> bool {
+        let entries = self.host().catalog().search_fields(id.kind()).list_entries(id, &state.fields);
+        entries
+            .iter()
+            .any(|entry| entry.field == field && query.is_some_and(|query| query.matches(&entry.text)))
+    }
+}
+
+fn show_value(hide: &Redactor<'_>, field: &str, value: &Value) -> String {
+    let texts = |items: &[Value]| items.iter().map(Value::to_plain_text).collect::<Vec<_>>().join(", ");
+    let shown = hide.redact_value_at(field, value);
+    let text = shown.as_list().map_or_else(|| shown.to_plain_text(), texts);
+    text.chars().take(VALUE_MAX).collect()
+}

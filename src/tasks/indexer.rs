@@ -1,0 +1,188 @@
+//! Builds the search index of entities that were stored before their fields could be searched, in the background.
+//!
+//! Every append keeps the entries of its own entity right. Missing are those of older entities: after `search: true` was added to a field, and
+//! in a store that was salvaged. A note in the store says for which fields the index of a process is complete.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use syncline_actors::hash::Hash;
+use syncline_actors::id::EntityId;
+use syncline_actors::process::Catalog;
+use syncline_actors::search::SearchFields;
+use syncline_base::clock::SharedClock;
+use syncline_base::deliver::DeliverError;
+use syncline_journal::{Error, INDEX, SharedJournal};
+use syncline_routing::Router;
+use tokio::time::Instant;
+
+/// Part of the hash in a note. Increase it when texts are split into words in another way, so that every index is built again.
+const RULES: u32 = 1;
+
+/// Number of heads read from the store at once.
+const PAGE: usize = 256;
+
+/// The pause after each page is this many times as long as the page took, so that building uses a fifth of a core.
+const REST: u32 = 4;
+
+/// Longest pause after a page.
+const REST_MAX: Duration = Duration::from_secs(2);
+
+/// Pause before another try, if store or nodes do not answer.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// Pause before an entity is read again that changed meanwhile.
+const CHANGED_PAUSE: Duration = Duration::from_millis(20);
+
+/// Builds the search index of all processes once, after the start of the node.
+#[derive(Debug)]
+pub struct Indexer {
+    router: Router,
+    journal: SharedJournal,
+    clock: SharedClock,
+    /// The processes whose index is not complete.
+    incomplete: Mutex<BTreeSet<String>>,
+}
+
+/// The stored status of a process's search index.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct IndexStatus {
+    /// Hash of the fields for which it was built.
+    fields: String,
+    /// The start of the last complete pass, in milliseconds since 1970; none while the first one runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    since: Option<i64>,
+}
+
+/// The reason why building an index was interrupted.
+#[derive(Debug, thiserror::Error)]
+enum IndexInterruption {
+    #[error(transparent)]
+    Store(#[from] Error),
+    #[error(transparent)]
+    Entity(#[from] DeliverError),
+}
+
+impl Indexer {
+    /// Creates the task. [`Self::run`] starts it.
+    pub fn new(router: Router, journal: SharedJournal, clock: SharedClock) -> Self {
+        Self { router, journal, clock, incomplete: Mutex::default() }
+    }
+
+    /// Returns the processes of which records may be missing in a search, because their index is being built.
+    pub fn list_incomplete(&self) -> Vec<String> {
+        self.incomplete.lock().iter().cloned().collect()
+    }
+
+    fn set_incomplete(&self, kind: &str, is_incomplete: bool) {
+        let mut incomplete = self.incomplete.lock();
+        if is_incomplete {
+            incomplete.insert(kind.to_owned());
+        } else {
+            incomplete.remove(kind);
+        }
+    }
+
+    /// Builds the missing indexes, then returns. If it is cancelled, the next start of a node continues.
+    pub async fn run(self: Arc<Self>) {
+        let catalog = self.router.host().catalog();
+        let kinds = catalog.names().into_iter().map(str::to_owned).collect::<Vec<_>>();
+        for kind in kinds {
+            while let Err(error) = self.build(catalog, &kind).await {
+                tracing::warn!(process = kind, %error, "search index not built; trying again");
+                tokio::time::sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+
+    /// Builds the index of one process, unless it is complete.
+    async fn build(&self, catalog: &Catalog, kind: &str) -> Result<(), IndexInterruption> {
+        let (fields, note) = (catalog.search_fields(kind), format!("{INDEX}{kind}"));
+        let wanted = hash(&fields);
+        let known = self.journal.notes().await?.remove(&note);
+        if fields.is_empty() && known.is_none() {
+            return Ok(());
+        }
+        let known = known.and_then(|text| serde_json::from_str::<IndexStatus>(&text).ok());
+        let complete = known.filter(|known| known.fields == wanted).and_then(|known| known.since);
+        // Records that a node with the former definitions changes after this are indexed again at their next change. Reading all records here would
+        // make every start of a node as expensive as scanning its shards, just when they move.
+        if complete.is_some() {
+            return Ok(());
+        }
+        self.set_incomplete(kind, true);
+        self.write_note(&note, &IndexStatus { fields: wanted.clone(), since: None }).await?;
+        let began = self.clock.now();
+        let indexed = self.index_all(kind, &fields).await?;
+        if fields.is_empty() {
+            self.journal.set_note(&note, None).await?;
+        } else {
+            self.write_note(&note, &IndexStatus { fields: wanted, since: Some(began.0) }).await?;
+        }
+        self.set_incomplete(kind, false);
+        if indexed > 0 {
+            tracing::info!(process = kind, entities = indexed, "search index complete");
+        }
+        Ok(())
+    }
+
+    async fn write_note(&self, key: &str, built: &IndexStatus) -> Result<(), Error> {
+        let text = serde_json::to_string(built).expect("text and numbers are written as JSON");
+        self.journal.set_note(key, Some(&text)).await
+    }
+
+    /// Indexes the entities of a process. Returns their number.
+    async fn index_all(&self, kind: &str, fields: &SearchFields) -> Result<u64, IndexInterruption> {
+        let (mut after, mut indexed) = (None::<String>, 0);
+        loop {
+            let began = Instant::now();
+            let heads = self.journal.heads(kind, after.as_deref(), PAGE).await?;
+            for head in &heads {
+                self.index(&head.entity, fields).await?;
+                indexed += 1;
+            }
+            let Some(last) = heads.last().filter(|_| heads.len() == PAGE) else { return Ok(indexed) };
+            after = Some(last.entity.key().to_owned());
+            tokio::time::sleep((began.elapsed() * REST).min(REST_MAX)).await;
+        }
+    }
+
+    /// Writes the entries of an entity as it is now. Skips one that cannot be read until a person acts.
+    async fn index(&self, entity: &EntityId, fields: &SearchFields) -> Result<(), IndexInterruption> {
+        loop {
+            let state = match self.router.state(entity).await {
+                Ok(Some(state)) => state,
+                Ok(None) => return Ok(()),
+                Err(error) if error.is_transient() => return Err(error.into()),
+                Err(error) => {
+                    tracing::debug!(%entity, %error, "entity not in the search index");
+                    return Ok(());
+                }
+            };
+            if self.journal.index(entity, state.seq, &fields.list_all(entity, &state)).await? {
+                return Ok(());
+            }
+            tokio::time::sleep(CHANGED_PAUSE).await;
+        }
+    }
+}
+
+/// Returns true if the index of a process is complete, whichever node has built it.
+pub(crate) async fn is_complete(
+    journal: &SharedJournal,
+    catalog: &Catalog,
+    kind: &str,
+) -> Result<bool, Error> {
+    let known = journal.notes().await?.remove(&format!("{INDEX}{kind}"));
+    let known = known.and_then(|text| serde_json::from_str::<IndexStatus>(&text).ok());
+    Ok(known.is_some_and(|known| known.since.is_some() && known.fields == hash(&catalog.search_fields(kind))))
+}
+
+fn hash(fields: &SearchFields) -> String {
+    let derived = fields.describe_derived();
+    let names = fields.names().chain(derived.as_deref()).collect::<Vec<_>>().join(" ");
+    Hash::of(format!("{RULES} {names}").as_bytes()).to_string()
+}

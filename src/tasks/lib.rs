@@ -1,0 +1,32 @@
+//! The work that a node does in the background. A [`TaskSet`] owns every task.
+#![expect(
+    missing_docs,
+    reason = "many fields and constructors are public only so that `node` can connect them"
+)]
+
+pub mod archiver;
+pub mod balance;
+pub mod clocks;
+pub mod deployment;
+mod error;
+pub mod findings;
+pub mod indexer;
+pub mod links;
+pub mod maintenance;
+pub mod memory;
+pub mod monitor;
+pub mod notices;
+pub mod overrides;
+pub mod polls;
+pub mod queues;
+pub mod reconcile;
+pub mod refusal;
+pub mod results;
+pub mod rollbacks;
+mod set;
+pub mod sync;
+pub mod upkeep;
+pub mod witness;
+
+pub use error::Error;
+pub use set::TaskSet;

@@ -1,0 +1,56 @@
+//! Passes the results of polls to ingress, those of reconciliation to the reconciler, and lists of records to the syncer.
+
+use std::sync::{Arc, OnceLock};
+
+use syncline_actors::matching::RECORD_LIST;
+use syncline_actors::outbox::OutboxRow;
+use syncline_actors::value::Value;
+use syncline_host::{POLL, RECONCILE};
+use syncline_ingress::Ingress;
+use syncline_ingress::poll::PollError;
+use syncline_outbox::WatchSink;
+use syncline_outbox::results::{ResultSink, StoredResult};
+
+use super::findings::FindingRecorder;
+use super::reconcile::Reconciler;
+use super::sync::Syncer;
+
+/// Routes call results to their users, which are set later during start-up.
+#[derive(Debug, Default)]
+pub struct ResultRouter {
+    pub findings: OnceLock<FindingRecorder>,
+    pub ingress: OnceLock<Arc<Ingress>>,
+    pub reconciler: OnceLock<Arc<Reconciler>>,
+    pub syncer: OnceLock<Arc<Syncer>>,
+}
+
+#[syncline_macros::async_impl]
+impl ResultSink for ResultRouter {
+    fn is_for(&self, row: &OutboxRow) -> bool {
+        matches!(row.entity.kind(), POLL | RECONCILE | RECORD_LIST)
+    }
+
+    fn as_watch_sink(&self) -> Option<&dyn WatchSink> {
+        Some(self.findings.get()?)
+    }
+
+    async fn store(&self, row: &OutboxRow, result: &Value) -> StoredResult {
+        let (Some(ingress), Some(reconciler), Some(syncer)) =
+            (self.ingress.get(), self.reconciler.get(), self.syncer.get())
+        else {
+            return StoredResult::Later("the node has just begun".to_owned());
+        };
+        if row.entity.kind() == RECONCILE {
+            return Box::pin(reconciler.store(&row.entity, &row.effect, result)).await;
+        }
+        if row.entity.kind() == RECORD_LIST {
+            return Box::pin(syncer.store_page(&row.entity, result)).await;
+        }
+        let cursor = row.effect.input.get("cursor").cloned().unwrap_or_default();
+        match Box::pin(ingress.store_page_asked_at(row.entity.key(), row.since, &cursor, result)).await {
+            Ok(told) => StoredResult::Replaced(told),
+            Err(PollError::Unusable(why)) => StoredResult::Unusable(why),
+            Err(PollError::Later(why)) => StoredResult::Later(why),
+        }
+    }
+}
