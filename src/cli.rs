@@ -32,6 +32,7 @@ mod diff;
 mod differ;
 mod failure;
 mod figures;
+mod help;
 mod import;
 mod inbox;
 mod init;
@@ -67,7 +68,7 @@ mod whatif;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand, ValueEnum};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand, ValueEnum};
 use syncline_lab::load;
 
 use failure::{CliError, Explanation};
@@ -76,7 +77,7 @@ use progress::ProgressLine;
 
 /// Keeps business processes in step across SaaS and ERP systems.
 #[derive(Debug, Parser)]
-#[command(name = "syncline", version, long_version = LONG_VERSION, propagate_version = true, after_help = EXAMPLES)]
+#[command(name = "syncline", version, long_version = LONG_VERSION, propagate_version = true, after_help = help::EXAMPLES, max_term_width = 80)]
 pub struct Cli {
     /// Output format: a table for people, JSON for programs, or CSV for spreadsheets (lists of records, exceptions and acts, and search results).
     #[arg(short, long, global = true, value_enum, default_value_t = OutputFormat::Table)]
@@ -94,15 +95,6 @@ pub struct Cli {
 /// For `--version`; `-V` prints the version alone.
 const LONG_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (commit ", env!("SYNCLINE_BUILT_FROM"), ")");
 
-const EXAMPLES: &str = "\
-Examples:
-  syncline demo                       see it work: a node, twenty-one simulated systems, thirteen processes, and faults
-  syncline lint config                check an integration: every mistake with its place and the fix
-  syncline test config                run its test cases, without network or real time
-  syncline run                        run a node with the default settings
-  syncline entity timeline order/SO-1 what happened to an order
-  syncline exceptions list            what needs a decision";
-
 /// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum OutputFormat {
@@ -118,24 +110,26 @@ enum CliCommand {
     Run(run::Args),
     /// Print a one-time link that signs you in to the web console.
     SignIn(sign_in::Args),
-    /// Write a small integration to begin with.
+    /// Write a small integration, or one from a --template.
     Init(init::Args),
-    /// Write schemas of the integration files, with which editors complete keys and show their meaning.
+    /// Write schemas of the integration files, for editors.
+    ///
+    /// Editors then complete keys and show their meaning.
     Schema(schema::Args),
     /// Check an integration and print every mistake.
     Lint(lint::Args),
-    /// Run the test cases of an integration, without network or real time.
+    /// Run an integration's test cases, without network or real time.
     Test(test::Args),
     /// Run the simulated systems.
     Sandbox(sandbox::Args),
-    /// See it work: run a node with simulated systems, orders, suppliers and faults, then check the results.
+    /// See it work: simulated systems, faults, and a check of the books.
     Demo(demo::Args),
-    /// Load-test a node: send signed webhooks at a steady rate and measure the answers.
+    /// Send signed webhooks at a steady rate, and measure the answers.
     Load(load::Args),
-    /// Show orders, suppliers, customers and other records, with their history.
+    /// Show orders, customers and other records, with their history.
     #[command(subcommand)]
     Entity(ask::EntityCommand),
-    /// Send a command to a record, e.g. to approve a change or to cancel an order.
+    /// Send a command to a record, e.g. to cancel an order.
     #[command(name = "command")]
     Send(ask::SendCommand),
     /// Find records by any number, name or id.
@@ -143,10 +137,10 @@ enum CliCommand {
     /// List what needs a decision, retry it, or mark it as done.
     #[command(subcommand)]
     Exceptions(Box<ask::ExceptionsCommand>),
-    /// Change the integration that the nodes run, without starting a process again.
+    /// Change the integration that the nodes run, without a restart.
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// List changes that need a second person, and approve or reject them.
+    /// List, approve and reject changes that need a second person.
     #[command(subcommand)]
     Approvals(approvals::ApprovalCommand),
     /// List who did what, when and why.
@@ -159,44 +153,48 @@ enum CliCommand {
     /// Export the data of one person, and get receipts of erasures.
     #[command(subcommand)]
     Person(privacy::PersonCommand),
-    /// Compare two versions of an integration, and mark breaking changes.
+    /// Compare two versions of an integration; mark breaking changes.
     Diff(diff::Args),
-    /// Assess an integration by process: systems, owners, personal data and gaps.
+    /// Assess each process: systems, owners, personal data and gaps.
     Describe(describe::Args),
-    /// Print the description of the API or of the messages, for other teams.
+    /// Describe the API or the messages for other teams.
     Contracts(contracts::Args),
-    /// Replay past instances under a changed integration; sends nothing.
+    /// Replay past records under a changed integration; sends nothing.
     Whatif(whatif::Args),
-    /// Move running instances to another process version (dry run unless --apply).
+    /// Move running records to another version (dry run unless --apply).
     Migrate(migrate::Args),
     /// Show messages that differ from their schema.
     Drift(ask::DriftArgs),
-    /// List sources, check that no message is missing, and control polling.
+    /// List sources, check that no message is missing, control polling.
     #[command(subcommand)]
     Source(source::SourceCommand),
     /// Import a CSV or NDJSON file.
     Batch(batch::Args),
-    /// Compare the records in other systems with Syncline's, and repair or report differences.
+    /// Compare records with other systems; repair or report differences.
     Reconcile(reconcile::Args),
-    /// Link the records that systems have already, create the others, and find deleted ones.
+    /// Link existing records, create the others, and find deleted ones.
     #[command(subcommand)]
     Sync(sync::SyncCommand),
-    /// Add connectors for known systems or from API descriptions, try calls, and list, pause and resume connectors.
+    /// Add, try, list, pause and resume connectors.
+    ///
+    /// A connector can be added for a known system, or from the description of an API.
     #[command(subcommand, alias = "connector")]
     Connectors(ask::ConnectorsCommand),
-    /// Sign in to a system that needs a person, e.g. an accounting service.
+    /// Sign in to a system that needs a person, e.g. for accounting.
     Connect(connect::Args),
     /// Say whether somebody may do something, and which rule forbids it.
     May(may::Args),
     /// Let an AI agent read records and propose changes (MCP server).
     Mcp(mcp::Args),
-    /// Show what is running, late and completed in each process; with --month or --week, its figures against the period before.
+    /// Show what is running, late and completed in each process.
+    ///
+    /// With --month or --week, it shows the figures against the period before.
     Processes(figures::ProcessesArgs),
-    /// Show or sign off the close of a month; exit code 1 if items are open.
+    /// Show or sign off a month's close; exit code 1 if items are open.
     Close(close::Args),
     /// Show the remaining error budgets; exit code 1 if one is spent.
     Slo(ask::BoardArgs),
-    /// Show what a node does right now: messages, latency, calls and queues, refreshed until Ctrl-C.
+    /// Watch the messages, latency, calls and queues of a node.
     Top(top::Args),
     /// Show and manage the nodes that share a store.
     #[command(subcommand)]
@@ -207,7 +205,7 @@ enum CliCommand {
     /// Sign, verify and send test webhooks as a source would.
     #[command(subcommand)]
     Webhook(webhook::WebhookCommand),
-    /// Print a script that completes commands and options in your shell.
+    /// Print a script that completes commands in your shell.
     Completions(completions::Args),
     /// Write a man page for each command.
     Man(man::Args),
@@ -238,7 +236,8 @@ impl CliCommand {
 impl Cli {
     /// Reads the command line. On wrong usage, or if only help was wanted, prints that and returns the exit code.
     pub fn read() -> Result<Self, ExitCode> {
-        Self::try_parse().map_err(|error| {
+        let matches = help::group_commands(Self::command()).try_get_matches();
+        matches.and_then(|matches| Self::from_arg_matches(&matches)).map_err(|error| {
             if error.use_stderr()
                 && wants_json(std::env::args_os().map(|word| word.to_string_lossy().into_owned()))
             {

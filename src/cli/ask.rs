@@ -18,7 +18,8 @@ Examples:
   syncline entity get order/SO-1001
   syncline entity timeline order/SO-1001 --json
   syncline entity send supplier/4711 supplier.approve_bank_change
-  syncline entity send order/SO-1001 order.cancel --data '{\"reason\": \"the customer withdrew\"}'";
+  syncline entity send order/SO-1001 order.cancel --data \\
+      '{\"reason\": \"the customer withdrew\"}'";
 
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = ENTITY_EXAMPLES)]
@@ -146,12 +147,18 @@ Examples:
   syncline exceptions snooze 'order/SO-1001#80' --for 2d
   syncline exceptions show 'supplier/4711#272'
   syncline exceptions decide 'supplier/4711#272' Approve --seen 17
-  syncline exceptions decide 'order/SO-1001#80' 'Save and continue' --set 'lines[0].tax_class=P0000000'
-  syncline exceptions decide --cause 7d0c2b1f9a3e --choice 'Save and continue' --set 'lines[].tax_class=P0000000'
-  syncline exceptions retry 'order/SO-1001#32' --reason 'account corrected' --set account_id=ACC-2
-  syncline exceptions retry --class quarantine --source crm --dry-run --reason 'mapping fixed'
-  syncline exceptions resolve 'order/SO-1001#96' --reason 'booked by hand' --result '{\"id\": \"901\"}'
-  syncline exceptions resolve 'order/SO-1001#96' --reason 'nobody wants it' --cancel
+  syncline exceptions decide 'order/SO-1001#80' 'Save and continue' \\
+      --set 'lines[0].tax_class=P0000000'
+  syncline exceptions decide --cause 7d0c2b1f9a3e \\
+      --choice 'Save and continue' --set 'lines[].tax_class=P0000000'
+  syncline exceptions retry 'order/SO-1001#32' --reason 'account corrected' \\
+      --set account_id=ACC-2
+  syncline exceptions retry --class quarantine --source crm --dry-run \\
+      --reason 'mapping fixed'
+  syncline exceptions resolve 'order/SO-1001#96' --reason 'booked by hand' \\
+      --result '{\"id\": \"901\"}'
+  syncline exceptions resolve 'order/SO-1001#96' --reason 'nobody wants it' \\
+      --cancel
 The exit code of `retry` and `decide` is 1 if it was refused, or if the same trouble or another came back within two seconds.";
 
 #[derive(Debug, clap::Subcommand)]

@@ -26,9 +26,14 @@ const READ: usize = 64 * 1024;
 const EXAMPLES: &str = "\
 Examples:
   syncline batch orders.csv --source shop
+
   syncline batch orders.xlsx --source shop
+
   syncline batch orders.ndjson --source crm --message opportunity.confirmed
-  syncline batch orders.csv --source shop --delimiter ';' --from-line 120001   resume after an interruption
+
+  # resume after an interruption
+  syncline batch orders.csv --source shop --delimiter ';' --from-line 120001
+
 Importing a file twice is harmless: known rows are counted as duplicates.";
 
 #[derive(Debug, clap::Args)]

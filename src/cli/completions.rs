@@ -8,7 +8,8 @@ use super::{Cli, CliError};
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline completions bash > ~/.local/share/bash-completion/completions/syncline
+  syncline completions bash \\
+      > ~/.local/share/bash-completion/completions/syncline
   syncline completions zsh > \"${fpath[1]}/_syncline\"
   syncline completions fish > ~/.config/fish/completions/syncline.fish
 Then open a new shell.";

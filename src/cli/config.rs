@@ -32,10 +32,18 @@ const COUNTED_MAX: u64 = 10_000;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline config apply                                  show what would change, and how many running instances it touches
-  syncline config apply --yes --reason 'new tax classes' apply the files in config/ to all nodes, one after the other
-  syncline config undo --reason 'too many exceptions'    go back to the files before
-  syncline config show 3f2a9c01b7de-1                    a deployment that waits for approval, with its effect
+  # show what would change, and how many running instances it touches
+  syncline config apply
+
+  # apply the files in config/ to all nodes, one after the other
+  syncline config apply --yes --reason 'new tax classes'
+
+  # go back to the files before
+  syncline config undo --reason 'too many exceptions'
+
+  # a deployment that waits for approval, with its effect
+  syncline config show 3f2a9c01b7de-1
+
   syncline config status";
 
 #[derive(Debug, clap::Subcommand)]

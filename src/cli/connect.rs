@@ -14,7 +14,8 @@ use super::progress::ProgressLine;
 const EXAMPLES: &str = "\
 Examples:
   syncline connect quickbooks
-  syncline connect quickbooks --answer 'http://127.0.0.1:7171/connect/callback?code=…&state=…'
+  syncline connect quickbooks \\
+      --answer 'http://127.0.0.1:7171/connect/callback?code=…&state=…'
 If your browser cannot reach the node, it ends at an address that does not open. Pass that address with --answer.";
 
 /// Interval for polling whether the person has signed in.

@@ -19,8 +19,12 @@ const IDS_MAX: usize = 3;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline diff config new/config                           show changes; exit code 1 if one is breaking
-  syncline diff config new/config --live                    also count the affected instances of a running node
+  # show changes; exit code 1 if one is breaking
+  syncline diff config new/config
+
+  # also count the affected instances of a running node
+  syncline diff config new/config --live
+
   syncline diff config new/config --live --store ./data --json";
 
 #[derive(Debug, clap::Args)]

@@ -11,10 +11,17 @@ use super::{CliError, show};
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline processes                           what is running, and what has waited longest
-  syncline processes --month                   this month against the same days of the last one
-  syncline processes --month 2026-11 -o csv    a whole month against the one before, for a spreadsheet
-  syncline processes --week --process order    this week against the same days of the last one";
+  # what is running, and what has waited longest
+  syncline processes
+
+  # this month against the same days of the last one
+  syncline processes --month
+
+  # a whole month against the one before, for a spreadsheet
+  syncline processes --month 2026-11 -o csv
+
+  # this week against the same days of the last one
+  syncline processes --week --process order";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

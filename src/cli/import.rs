@@ -10,10 +10,16 @@ use super::output::{Printer, note};
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline connectors import openapi.yaml                                  list its operations
+  # list its operations
+  syncline connectors import openapi.yaml
+
   syncline connectors import openapi.yaml --find invoice
-  syncline connectors import accounting.wsdl                               of a SOAP service
-  syncline connectors import openapi.yaml --name books --operations createInvoice,getInvoice > config/connectors/books.yaml";
+
+  # of a SOAP service
+  syncline connectors import accounting.wsdl
+
+  syncline connectors import openapi.yaml --name books \\
+      --operations createInvoice,getInvoice > config/connectors/books.yaml";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

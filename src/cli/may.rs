@@ -11,7 +11,8 @@ Examples:
   syncline may anna see employee/E-17
   syncline may ops pause erp
   syncline may anna decide 'supplier/4711#272' --what Approve
-  syncline may boris@acme.example decide supplier/4711 --what supplier.approve_bank_change --group treasury
+  syncline may boris@acme.example decide supplier/4711 \\
+      --what supplier.approve_bank_change --group treasury
 The exit code is 1 if it is not allowed.";
 
 #[derive(Debug, clap::Args)]

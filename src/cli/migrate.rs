@@ -35,8 +35,11 @@ const AGAIN_MAX: u32 = 3;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline migrate order.1-2                      show which instances would move, and why others stay
-  syncline migrate order.1-2 --apply --reason 'version 2 has the credit check' --rate 50";
+  # show which instances would move, and why others stay
+  syncline migrate order.1-2
+
+  syncline migrate order.1-2 --apply \\
+      --reason 'version 2 has the credit check' --rate 50";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]

@@ -21,11 +21,20 @@ const LISTED: &str = "30";
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline reconcile --dry-run                      compare everything, repair nothing
+  # compare everything, repair nothing
+  syncline reconcile --dry-run
+
   syncline reconcile --process order --system erp
-  syncline reconcile --list                         show the results of earlier runs
-  syncline reconcile --differences                  show what still differs; with -o csv as a file
-  syncline reconcile --take ours --process order --system crm --key SO-1001 --reason 'changed by mistake'
+
+  # show the results of earlier runs
+  syncline reconcile --list
+
+  # show what still differs; with -o csv as a file
+  syncline reconcile --differences
+
+  syncline reconcile --take ours --process order --system crm --key SO-1001 \\
+      --reason 'changed by mistake'
+
 The exit code is 1 if a difference was not repaired.";
 
 #[derive(Debug, clap::Args)]

@@ -19,9 +19,13 @@ The first signal (SIGTERM, Ctrl-C) drains the node, a second one stops it at onc
 Replaced secret and certificate files take effect within 10 s, or at once after SIGHUP.
 
 Examples:
-  syncline run --print-defaults                       show every setting with its default and an explanation
+  # show every setting with its default and an explanation
+  syncline run --print-defaults
+
+  # while you write an integration: follows your changes
+  syncline run --dev
+
   syncline run --config /etc/syncline.toml
-  syncline run --dev                                  while you write an integration: follows your changes
   syncline run --set http.listen=127.0.0.1:8080 --set log.format=json";
 
 #[derive(Debug, clap::Args)]

@@ -19,7 +19,9 @@ pub(super) const DIRECTORY: &str = ".schema";
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline schema             write config/.schema/process.json, source.json and connector.json
+  # write config/.schema/process.json, source.json and connector.json
+  syncline schema
+
 Then begin a file with a line such as this one, which most editors know (VS Code: with the extension YAML):
   # yaml-language-server: $schema=../.schema/process.json";
 

@@ -12,7 +12,8 @@ Examples:
   syncline source poll accounts
   syncline source rewind webshop --to 2026-11-01T08:00:00Z
   syncline source rewind accounts --cursor '2026-11-01T00:00:00Z'
-  syncline source rewind accounts --cursor '{\"since\": \"2026-11-01T00:00:00Z\"}'";
+  syncline source rewind accounts --cursor \\
+      '{\"since\": \"2026-11-01T00:00:00Z\"}'";
 
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = EXAMPLES)]

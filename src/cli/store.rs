@@ -23,12 +23,22 @@ use super::progress::ProgressLine;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline store status                                  results of the checks, and whether old data is deleted
-  syncline store backup /backup/journal-2026-12-17.redb  works while the node runs
-  syncline store restore /backup/journal-2026-12-17.redb --config /etc/syncline.toml
+  # results of the checks, and whether old data is deleted
+  syncline store status
+
+  # works while the node runs
+  syncline store backup /backup/journal-2026-12-17.redb
+
+  syncline store restore /backup/journal-2026-12-17.redb \\
+      --config /etc/syncline.toml
+
   syncline store move --to redis --config /etc/syncline.toml
-  syncline store verify /var/lib/syncline                for a stopped node, or a backup
-  syncline store salvage /var/lib/syncline --to /var/lib/syncline/good.redb --reason 'disk failure on node a'";
+
+  # for a stopped node, or a backup
+  syncline store verify /var/lib/syncline
+
+  syncline store salvage /var/lib/syncline --to /var/lib/syncline/good.redb \\
+      --reason 'disk failure on node a'";
 
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = EXAMPLES)]

@@ -28,7 +28,10 @@ use crate::integration;
 const EXAMPLES: &str = "\
 Examples:
   syncline connectors try erp get_item '{\"sku\": \"SKU-100\"}'
-  syncline connectors try erp create_invoice '{…}' --dry-run      show the request, send nothing
+
+  # show the request, send nothing
+  syncline connectors try erp create_invoice '{…}' --dry-run
+
 The call is real, and goes to the address in the connector's file. Secrets are read from where the file says.";
 
 /// Maximum number of characters shown of a body.

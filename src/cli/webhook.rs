@@ -27,10 +27,15 @@ use crate::integration;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline webhook send --source crm --body order.json --id msg_1 --count 2     the second one is a duplicate
+  # the second one is a duplicate
+  syncline webhook send --source crm --body order.json --id msg_1 --count 2
+
   syncline webhook sign --source crm --body order.json > headers.txt
+
   curl -H @headers.txt --data-binary @order.json http://127.0.0.1:7171/hooks/crm
-  syncline webhook verify --source crm --headers headers.txt --body order.json  show why it is refused
+  # show why it is refused
+  syncline webhook verify --source crm --headers headers.txt --body order.json
+
 Secrets are read from where config/sources/*.yaml says, e.g. SYNCLINE_CRM_SECRET.";
 
 #[derive(Debug, clap::Subcommand)]

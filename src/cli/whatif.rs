@@ -18,8 +18,11 @@ use crate::integration;
 
 const EXAMPLES: &str = "\
 Examples:
-  syncline whatif --definitions new/config                        replay the instances of a running node
-  syncline whatif --definitions new/config --process order --store ./data --limit 5000 --json";
+  # replay the instances of a running node
+  syncline whatif --definitions new/config
+
+  syncline whatif --definitions new/config --process order --store ./data \\
+      --limit 5000 --json";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
