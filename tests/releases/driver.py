@@ -1,38 +1,40 @@
 """Runs a Syncline program in a temporary folder: its commands, a node, the other systems and Redis, all on loopback."""
 
+import atexit
 import base64
 import contextlib
+import functools
 import hmac
-import http.client
 import json
 import lzma
 import os
 import re
 import shutil
-import socket
 import subprocess
-import tarfile
 import tempfile
+import threading
 import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from tests.kit.node import PATIENCE, Failure, Node, Server, find_port
 from tests.releases.systems import Systems
 
 # Every process sees this date, so that no result depends on the day of the run. It is far from midnight and from the month's end.
 START = datetime(2026, 12, 15, 10, tzinfo=UTC)
 # After a recording has ended, and before any of its timers is due.
 SOON = timedelta(minutes=10)
-PATIENCE_SECONDS = 60
 WEBHOOK_KEY = b"the key that signs test webhooks"
 TOKEN = "9f2c7be41a60d835c4e7f01b92a6d358"
-
-
-class Failure(AssertionError):
-    """The program did not do what was expected of it."""
+# The settings that a recorded store needs, by its name. Both folders are in `data/`, where a relative `archive.folder` starts.
+STORE_SETTINGS = {
+    "archived": ("archive.folder=archive",),
+    "encrypted": ("privacy.key=env:PRIVACY_KEY", "privacy.keys_dir=data/keys"),
+}
+# Guards the files that all sites share.
+SHARED = threading.Lock()
 
 
 @dataclass
@@ -49,58 +51,68 @@ class Answer:
         return json.loads(self.text)
 
 
-def wait_until(condition: Callable[[], object], describe: Callable[[], str]) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Failure(f"after {PATIENCE_SECONDS} s, {describe()}")
-        time.sleep(0.05)
+def unpack(archive: Path, folder: Path) -> None:
+    # tar is several times as fast as `tarfile`. Python decompresses, since not every machine has xz.
+    subprocess.run(["tar", "-xmf", "-", "-C", folder], input=lzma.decompress(archive.read_bytes()), check=True)
 
 
-def is_listening(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+def make_shared_folder() -> Path:
+    folder = tempfile.mkdtemp(prefix="syncline-release-")
+    atexit.register(shutil.rmtree, folder)
+    return Path(folder)
+
+
+@functools.cache
+def unpack_shared(archive: Path) -> Path:
+    unpack(archive, folder := make_shared_folder())
+    return folder
+
+
+@functools.cache
+def build_clock() -> Path:
+    library = make_shared_folder() / "clock.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("clock.c")], check=True)
+    return library
 
 
 class Site(contextlib.ExitStack):
     """A folder with a release's `config/`, and the processes that run in it. Leaving the `with` block ends and removes them."""
 
-    def __init__(self, program: Path, release: Path, later: timedelta = timedelta()) -> None:
+    def __init__(self, program: Path, release: Path, later: timedelta = timedelta(), has_config: bool = True) -> None:
         super().__init__()
-        self.program = program
+        self.program, self.release = program, release
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="syncline-release-")))
-        self.unpack(release / "config.tar.xz")
+        if has_config:
+            self.unpack(release / "config.tar.xz")
         self.systems = self.enter_context(Systems())
-        self.port, self.redis_port, self.cluster_port = (self.reserve_port() for _ in range(3))
+        self.port, self.redis_port, self.cluster_port = (find_port() for _ in range(3))
         self.url = f"http://127.0.0.1:{self.port}"
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.offset = round((START + later).timestamp() - time.time())
-        clock = self.folder / "clock.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", clock, Path(__file__).with_name("clock.c")], check=True)
-        self.bare_environment = {
-            "PATH": os.environ["PATH"],
-            "HOME": str(self.folder),
-            "LD_PRELOAD": str(clock),
-            "CLOCK_OFFSET": str(self.offset),
-        }
+        self.processes: dict[str, Server] = {}
+        with SHARED:
+            self.bare_environment = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "LD_PRELOAD": str(build_clock())}
         self.environment = self.bare_environment | self.list_references() | {"SYNCLINE_NODE": self.url, "SYNCLINE_TOKEN": TOKEN}
+        self.set_clock(later)
+
+    def set_clock(self, later: timedelta) -> None:
+        """Sets the date of the processes that start from now on."""
+        self.offset = round((START + later).timestamp() - time.time())
+        self.environment["CLOCK_OFFSET"] = self.bare_environment["CLOCK_OFFSET"] = str(self.offset)
 
     def unpack(self, archive: Path) -> None:
-        with tarfile.open(archive) as files:
-            files.extraction_filter = getattr(tarfile, "data_filter", None)
-            files.extractall(self.folder)
+        unpack(archive, self.folder)
 
-    def reserve_port(self) -> int:
-        """Returns a port that stays bound, so that only a server which asks for this number gets it."""
-        holder = self.enter_context(socket.socket())
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        return int(holder.getsockname()[1])
+    def unpack_once(self, name: str) -> Path:
+        """Returns a folder with the files of one of the release's archives. All sites share it, so none may change it."""
+        with SHARED:
+            return unpack_shared(self.release / name)
 
     def list_references(self) -> dict[str, str]:
         """Returns the variables that give each source a secret and point each connector at this site's systems."""
         secret = "whsec_" + base64.b64encode(WEBHOOK_KEY).decode()
-        variables = {"SYNCLINE_NOTICE_KEY": secret}
+        variables = {
+            "SYNCLINE_NOTICE_KEY": secret,
+            "PRIVACY_KEY": base64.b64encode(hmac.digest(WEBHOOK_KEY, b"store", "sha256")).decode(),
+        }
         for file in self.folder.glob("config/sources/*.yaml"):
             variables |= dict.fromkeys(re.findall(r"env:(\w+_SECRET)\b", file.read_text()), secret)
         for file in self.folder.glob("config/connectors/*.yaml"):
@@ -113,19 +125,22 @@ class Site(contextlib.ExitStack):
     def run(self, *arguments: str) -> Answer:
         command = [str(self.program), *arguments]
         done = subprocess.run(
-            command, cwd=self.folder, env=self.environment, input="", capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS
+            command, cwd=self.folder, env=self.environment, input="", capture_output=True, text=True, timeout=2 * PATIENCE
         )
         return Answer(done.returncode, done.stdout, errors=done.stderr)
 
+    def require(self, *arguments: str) -> Answer:
+        """Runs a command that must succeed."""
+        answer = self.run(*arguments)
+        if answer.status:
+            raise Failure(f"`syncline {' '.join(arguments)}` ends with exit code {answer.status}:\n{answer.text}{answer.errors}")
+        return answer
+
     def request(self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None) -> Answer:
         """Sends a request as an admin. `body` is a text or a JSON value; a header with an empty value is left out."""
-        headers = {"authorization": f"Bearer {TOKEN}", "content-type": "application/json"} | (headers or {})
-        text = body if body is None or isinstance(body, str) else json.dumps(body)
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)) as connection:
-            connection.request(method, path, text, {name: value for name, value in headers.items() if value})
-            response = connection.getresponse()
-            media_type, cookie = (response.getheader(name, "").split(";")[0] for name in ("content-type", "set-cookie"))
-            return Answer(response.status, response.read().decode(errors="replace"), media_type, cookie)
+        answer = self.node.fetch(method, path, body.encode() if isinstance(body, str) else body, headers, follows_redirects=False)
+        media_type, cookie = (answer.headers.get(name, "").split(";")[0] for name in ("content-type", "set-cookie"))
+        return Answer(answer.status, answer.body.decode(errors="replace"), media_type, cookie)
 
     def get(self, path: str) -> Any:
         answer = self.request("GET", path)
@@ -139,34 +154,27 @@ class Site(contextlib.ExitStack):
         headers = {"webhook-id": message_id, "webhook-timestamp": now, "webhook-signature": f"v1,{signature}"}
         return self.request("POST", f"/hooks/{source}", text, headers | {"authorization": ""})
 
-    def start(self, name: str, command: list[str], environment: dict[str, str], is_ready: Callable[[], bool]) -> None:
-        log = self.folder / f"{name}.log"
-        with log.open("wb") as output:
-            process = subprocess.Popen(command, cwd=self.folder, env=environment, stdout=output, stderr=output)
-        self.processes[name] = process
-        self.callback(process.wait)
-        self.callback(process.kill)
-        wait_until(lambda: process.poll() is not None or is_ready(), lambda: f"{name} is not ready:\n{log.read_text()[-3000:]}")
-        if process.poll() is not None:
-            raise Failure(f"{name} does not start:\n{log.read_text()[-3000:]}")
+    def start(self, name: str, command: list[str], environment: dict[str, str], port: int) -> Server:
+        self.processes[name] = self.enter_context(
+            Server(command, self.folder / f"{name}.log", port, environment, cwd=self.folder)
+        )
+        return self.processes[name]
 
     def stop(self, name: str) -> None:
-        self.processes[name].terminate()
-        if code := self.processes[name].wait(PATIENCE_SECONDS):
-            raise Failure(f"{name} ends with exit code {code} after SIGTERM")
+        if code := self.processes[name].stop():
+            self.processes[name].fail(f"ends with exit code {code} after SIGTERM")
 
     def kill(self, name: str) -> None:
         self.processes[name].kill()
-        self.processes[name].wait()
 
     def replay_systems(self, release: Path) -> None:
         self.systems.exchanges = json.loads(lzma.decompress((release / "systems.json.xz").read_bytes()))
 
     def start_sandbox(self) -> None:
         """Lets the program's sandbox answer calls. It never ships and, having no secrets, sends no webhooks: the caller does."""
-        port = self.systems.sandbox_port = self.reserve_port()
+        port = self.systems.sandbox_port = find_port()
         options = f"--listen 127.0.0.1:{port} --target {self.url} --shipping-delay 1h"
-        self.start("sandbox", [str(self.program), "sandbox", *options.split()], self.bare_environment, lambda: is_listening(port))
+        self.start("sandbox", [str(self.program), "sandbox", *options.split()], self.bare_environment, port)
 
     def start_redis(self) -> None:
         """Starts Redis on the files in `redis/`."""
@@ -175,28 +183,35 @@ class Site(contextlib.ExitStack):
         (self.folder / "redis").mkdir(exist_ok=True)
         (self.folder / "gossip.key").write_bytes(base64.b64encode(WEBHOOK_KEY))
         options = f"--bind 127.0.0.1 --port {self.redis_port} --dir redis --appendonly yes --appendfsync always"
-        log = self.folder / "redis.log"
-        self.start("redis", ["redis-server", *options.split()], self.bare_environment, lambda: "Ready to" in log.read_text())
+        redis = self.start("redis", ["redis-server", *options.split()], self.bare_environment, self.redis_port)
+        redis.wait_for(lambda: "Ready to" in redis.read_log(), "Redis loads its files")
 
     def start_node(self, *settings: str, name: str = "node") -> None:
         """Starts a node with the release's own settings file; on Redis, as a cluster of one, if Redis was started."""
-        settings += (f"http.listen=127.0.0.1:{self.port}", 'auth.tokens=[{name="ada",role="admin",token="env:SYNCLINE_TOKEN"}]')
+        # Paths are relative, so that none of this machine gets into a recording.
+        settings = ("node.data_dir=data", *settings, 'auth.tokens=[{name="ada",role="admin",token="env:SYNCLINE_TOKEN"}]')
+        # These tests do not judge speed, and may share their cores.
+        settings += ("http.request_timeout=60s", "http.header_timeout=60s")
         if "redis" in self.processes:
             settings += (
                 "journal.store=redis",
                 f'journal.redis.urls=["redis://127.0.0.1:{self.redis_port}"]',
                 # A busy machine must not look like a failed store.
-                "journal.redis.response_timeout=5s",
-                "journal.redis.patience=8s",
-                "journal.lease.give_up=20s",
-                "journal.lease.ttl=30s",
+                "journal.redis.response_timeout=40s",
+                "journal.redis.patience=50s",
+                "journal.lease.give_up=60s",
+                "journal.lease.ttl=70s",
                 f"cluster.listen=127.0.0.1:{self.cluster_port}",
                 f"cluster.keys=file:{self.folder}/gossip.key",
             )
-        command = [str(self.program), "run", "--config", "config/syncline.toml", *(f"--set={each}" for each in settings)]
-        self.start(name, command, self.environment, self.is_node_ready)
-
-    def is_node_ready(self) -> bool:
-        with contextlib.suppress(ConnectionError):
-            return self.request("GET", "/readyz").status == 200
-        return False
+        self.node = Node(
+            self.folder,
+            settings,
+            name=name,
+            program=self.program,
+            env=self.environment,
+            port=self.port,
+            settings_file="config/syncline.toml",
+            token=TOKEN,
+        )
+        self.processes[name] = self.enter_context(self.node)

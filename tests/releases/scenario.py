@@ -9,7 +9,8 @@ import shutil
 from typing import Any
 from urllib.parse import quote
 
-from tests.releases.driver import Answer, Failure, Site, wait_until
+from tests.kit.node import Failure, wait_until
+from tests.releases.driver import Answer, Site
 
 # The ids steer the simulated systems: `-INACTIVE` accounts are inactive, and `NEVER-` items are out of stock.
 ORDERS = {
@@ -21,6 +22,9 @@ ORDERS = {
     "SO-TIMER": ("ACC-1", "NEVER-1", "backorder"),
 }
 REASON = {"reason": "a test"}
+# The customer whose list `owed` is `large`: from 16 items on, a journal entry has only its differences.
+DEBTOR = "customer/ACC-LARGE"
+ERASED = "customer/ACC-ERASED"
 
 # A question is `METHOD PATH [BODY]` or `syncline ARGUMENTS`. `<KEY>` is the id of the open exception of that order, or of the
 # message in quarantine. Changes are asked once, in this order; reads are repeated until their answers are complete.
@@ -45,6 +49,7 @@ CHANGES = [
     "syncline batch rows.ndjson --source crm --message opportunity.confirmed",
     "syncline command order/SO-TIMER order.cancel",
     "syncline store backup backup.redb",
+    "syncline audit export order/SO-SHIPPED --to evidence.zip",
 ]
 READS = [
     *(f"GET /v1/entities/order/{key}" for key in ("SO-SHIPPED", "SO-CANCELLED", "SO-HELD", "SO-WAITING")),
@@ -76,6 +81,10 @@ READS = [
     "syncline lint broken",
     "syncline test config",
     "syncline webhook sign --source crm --body rows.ndjson",
+    *(f"GET /v1/{path}" for path in ("audit/key", "deployments", "sync", "watch", "entities/order/SO-HELD/waiting")),
+    "GET /v1/views/order-status/1?q=SO-SHIPPED",
+    *(f"syncline {words}" for words in ("audit key", "audit check evidence.zip", "connectors report", "connectors add")),
+    *(f"syncline {words}" for words in ("init --template", "processes --month 2026-12", "close --month 2026-12 --totals")),
 ]
 # Asked of a cluster on Redis, in this order.
 CLUSTER_QUESTIONS = [
@@ -89,6 +98,7 @@ REFUSALS = [
     "GET /v1/entities/order/SO-UNKNOWN",
     'POST /v1/commands {"entity": "order/SO-CANCELLED", "command": "order.cancel"}',
     "syncline entity get order/SO-UNKNOWN",
+    *(f"POST /v1/deployments/{verdict} {{}}" for verdict in ("approve", "reject", "withdraw")),
 ]
 
 
@@ -108,6 +118,32 @@ def send_shipment(site: Site, key: str) -> None:
 def send_cancellation(site: Site) -> Any:
     command = {"entity": "order/SO-CANCELLED", "command": "order.cancel", "data": REASON}
     return require_success(site.request("POST", "/v1/commands", command, {"idempotency-key": "cancel"}), "order.cancel").parse()
+
+
+def send_event(site: Site, entity: str, name: str, event_id: str, data: object) -> None:
+    event = {"specversion": "1.0", "id": event_id, "source": "/test", "type": name, "subject": entity, "data": data}
+    require_success(site.request("POST", "/v1/events", event, {"content-type": "application/cloudevents+json"}), name)
+
+
+def send_debt(site: Site, number: int, amount: int) -> None:
+    """Moves an invoice to the end of the large list, or removes it if nothing is open."""
+    data = {"invoice": f"invoice/I-{number}", "open": amount, "currency": "EUR", "overdue": False, "escalated": False}
+    send_event(site, DEBTOR, "customer.owes", f"owes-{number}-{amount}", data)
+
+
+def fill_large_list(site: Site) -> None:
+    for number, amount in [*((number, 100 + number) for number in range(20)), (3, 0), (7, 50)]:
+        send_debt(site, number, amount)
+
+
+def erase_customer(site: Site) -> None:
+    """Erases a customer who has one cancelled order."""
+    send_order(site, "SO-ERASED", ERASED.partition("/")[2])
+    wait_for_state(site, "order/SO-ERASED", "fulfilment")
+    command = {"entity": "order/SO-ERASED", "command": "order.cancel", "data": REASON}
+    require_success(site.request("POST", "/v1/commands", command, {"idempotency-key": "erased"}), "order.cancel")
+    wait_for_state(site, "order/SO-ERASED", "cancelled")
+    site.require("erase", ERASED, "--apply", "--reason", "a test")
 
 
 def require_success(answer: Answer, what: str) -> Answer:
@@ -176,10 +212,10 @@ def ask(site: Site, question: str) -> Answer:
     return site.request(method, path, body[0] if body else None, headers)
 
 
-def read_contents(site: Site) -> dict[str, Any]:
+def read_contents(site: Site, kinds: tuple[str, ...] = ("order", "customer", "quarantine")) -> dict[str, Any]:
     """Returns what the store holds of the business, as answers by path: entities, their timelines, and exceptions."""
     contents = {"/v1/exceptions": site.get("/v1/exceptions")}
-    for kind in ("order", "customer", "quarantine"):
+    for kind in kinds:
         listed = contents[f"/v1/entities/{kind}"] = site.get(f"/v1/entities/{kind}")
         for item in listed["items"]:
             path = f"/v1/entities/{quote(item['id'])}"

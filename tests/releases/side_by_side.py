@@ -11,8 +11,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from tests.kit.node import find_port, wait_until
 from tests.releases import scenario
-from tests.releases.driver import Site, wait_until
+from tests.releases.driver import Site
 
 NAMES = ("a", "b", "c")
 
@@ -23,7 +24,7 @@ class Member(Site):
     def __init__(self, site, name):
         vars(self).update(vars(site))
         self.name = name
-        self.port, self.cluster_port = site.reserve_port(), site.reserve_port()
+        self.port, self.cluster_port = find_port(), find_port()
 
     def join(self, program, members):
         settings = [
@@ -68,14 +69,13 @@ def main(commit, released, current):
         site.start_redis()
         members = [Member(site, name) for name in NAMES]
         list(threads.map(lambda member: member.join(released, members), members))
-        ready, routing, over, errors = list(members), threading.Lock(), threading.Event(), []
+        ready, routing, over = list(members), threading.Lock(), threading.Event()
         sent = threads.submit(send_orders, ready, routing, over)
         try:
             for program, member in itertools.product((current, released), members):
                 with routing:
                     ready.remove(member)
                 member.stop(member.name)
-                errors += member.list_errors()
                 member.join(program, members)
                 with routing:
                     ready.append(member)
@@ -86,7 +86,7 @@ def main(commit, released, current):
         finally:
             over.set()
         check_orders(site, members, sent.result())
-        errors += [line for member in members for line in member.list_errors()]
+        errors = [line for member in members for line in member.list_errors()]
         assert errors == [], "\n".join(errors)
         print(f"{sent.result()} orders are invoiced; no request failed, and no call was made twice")
 

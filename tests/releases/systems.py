@@ -6,6 +6,7 @@ Real systems do not change when Syncline is upgraded, so the sandbox of the prog
 import contextlib
 import difflib
 import http.client
+import re
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import TypedDict
@@ -21,6 +22,11 @@ class Exchange(TypedDict):
     answer: str
 
 
+def list_writes(calls: list[str]) -> list[str]:
+    """Returns the calls that change one of NetSuite's records."""
+    return [call for call in calls if re.match(r"(POST|PUT|PATCH|DELETE) \S*/record/", call)]
+
+
 class Systems(ThreadingHTTPServer):
     """Replays `exchanges`; or, once `sandbox_port` is set, forwards calls there and records them."""
 
@@ -32,6 +38,9 @@ class Systems(ThreadingHTTPServer):
         self.sandbox_port: int | None = None
         self.exchanges: list[Exchange] = []
         self.calls: list[str] = []
+        # True if the node makes its writes in a fixed order, so that each call must match the recording exactly.
+        self.is_sequential = False
+        self.unknown: list[str] = []
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 
     def server_close(self) -> None:
@@ -55,11 +64,25 @@ class Systems(ThreadingHTTPServer):
     def replay(self, method: str, path: str, body: str) -> Exchange:
         """Returns the exchange of this call, or else the most similar one at its path: a call may contain a time."""
         call = f"{method} {path} {body}"
+        # A sign-in has a signature, and a poll has a time.
+        if self.is_sequential and not re.search("client_assertion=|lastmodifieddate", body):
+            return self.replay_in_turn(call)
         if same := [each for each in self.exchanges if each["call"] == call]:
             return same[min(self.calls.count(call), len(same) - 1)]
         similar = [each for each in self.exchanges if each["call"].startswith(f"{method} {path.partition('?')[0]}")]
         unknown = Exchange(call=call, status=501, headers={}, answer="the release never made this call")
         return max(similar, key=lambda each: difflib.SequenceMatcher(None, each["call"], call).ratio(), default=unknown)
+
+    def replay_in_turn(self, call: str) -> Exchange:
+        """Returns the latest answer that this call had got by the same number of writes. A read may thus be repeated."""
+        writes_left, found = len(list_writes(self.calls)), None
+        for each in self.exchanges:
+            if writes_left >= 0 and each["call"] == call:
+                found = each
+            writes_left -= len(list_writes([each["call"]]))
+        if not found:
+            self.unknown.append(call)
+        return found or Exchange(call=call, status=501, headers={}, answer="the release never made this call")
 
 
 class CallHandler(BaseHTTPRequestHandler):

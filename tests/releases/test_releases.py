@@ -5,25 +5,30 @@ import os
 import re
 import time
 import unittest
+import zipfile
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
 
-from tests.releases import scenario, surface
-from tests.releases.driver import PATIENCE_SECONDS, SOON, Failure, Site, wait_until
+from tests.kit.node import PATIENCE, PROGRAM, Failure, wait_until
+from tests.releases import orders, scenario, surface
+from tests.releases.driver import SOON, STORE_SETTINGS, Site
+from tests.releases.systems import list_writes
 
 # Beyond every retention period.
 YEARS = timedelta(days=3 * 365)
 
 
 class ConcurrentSuite(unittest.TestSuite):
-    """Runs a few tests at a time: they share nothing, and mostly wait for their nodes."""
+    """Runs a few tests at a time: they share nothing that changes, and often wait for their nodes."""
 
     def run(self, result: unittest.TestResult, debug: bool = False) -> unittest.TestResult:
-        with ThreadPoolExecutor(4) as pool:
-            list(pool.map(lambda test: test.run(result), self))
+        # A cluster works in the background for as long as it runs, so several at once slow each other down.
+        with ThreadPoolExecutor(1) as clusters, ThreadPoolExecutor(4) as others:
+            for future in [(clusters if "_redis_" in test.id() else others).submit(test.run, result) for test in self]:
+                future.result()
         return result
 
 
@@ -33,13 +38,22 @@ def load_tests(loader: unittest.TestLoader, _found: unittest.TestSuite, _pattern
     releases = sorted(file.parent for file in Path(__file__).parent.glob("*/surface.json"))
     if not releases:
         raise Failure("no release is recorded; see README.md")
-    cases = [type(f"Release_{each.name}", (ReleaseTests,), {"release": each, "__module__": __name__}) for each in releases]
-    return ConcurrentSuite(test for case in cases for test in loader.loadTestsFromTestCase(case))
+    tests = [test for release in reversed(releases) for test in loader.loadTestsFromTestCase(build_case(release))]
+    # By name, so that the longest tests (`test_a_…`) of all releases begin first.
+    return ConcurrentSuite(sorted(tests, key=lambda test: test.id().rpartition(".")[2]))
+
+
+def build_case(release: Path) -> type[unittest.TestCase]:
+    members = {"release": release, "__module__": __name__}
+    folders = json.loads((release / "surface.json").read_text()).get("init", {})
+    for name in folders:
+        members[f"test_its_init_keeps_working_{name}"] = lambda self, name=name: self.check_init(name)
+    return type(f"Release_{release.name}", (LaterReleaseTests if folders else ReleaseTests,), members)
 
 
 def poll(list_problems: Callable[[], list[str]]) -> list[str]:
     """Returns no problems as soon as there are none, or those that outlast the node's background work."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + PATIENCE
     while (problems := list_problems()) and time.monotonic() < deadline:
         time.sleep(0.25)
     return problems
@@ -52,7 +66,7 @@ class ReleaseTests(unittest.TestCase):
         self.recorded = json.loads((self.release / "surface.json").read_text())
 
     def open_site(self, later: timedelta = timedelta()) -> Site:
-        site = self.enterContext(Site(Path(os.environ["SYNCLINE"]).resolve(), self.release, later))
+        site = self.enterContext(Site(PROGRAM, self.release, later))
         site.replay_systems(self.release)
         return site
 
@@ -75,11 +89,16 @@ class ReleaseTests(unittest.TestCase):
 
     def test_its_integration_has_no_errors_and_passes_its_cases(self) -> None:
         site = self.open_site()
+        self.check_integration(site, site.folder / "config")
+
+    def check_integration(self, site: Site, folder: Path) -> None:
         for command in ("lint", "test"):
-            answer = site.run(command, "config")
+            answer = site.run(command, str(folder))
             lines = [line for line in (answer.text + answer.errors).splitlines() if line and not line.startswith("  ok ")]
             problems = [f"exit code {answer.status}", *lines] if answer.status else []
-            self.check(problems, f"`syncline {command} config`", "accept the old form with its old meaning, and warn about it")
+            self.check(
+                problems, f"`syncline {command} {folder.name}`", "accept the old form with its old meaning, and warn about it"
+            )
 
     def test_its_commands_and_flags_exist(self) -> None:
         site = self.open_site()
@@ -139,7 +158,7 @@ class ReleaseTests(unittest.TestCase):
             site.start_redis()
         else:
             self.verify_store(site, name)
-        site.start_node(*self.list_upgrade_settings())
+        site.start_node(*self.list_upgrade_settings(), *STORE_SETTINGS.get(name, ()))
         return site, json.loads((site.folder / "contents.json").read_text())
 
     def verify_store(self, site: Site, name: str) -> None:
@@ -147,12 +166,11 @@ class ReleaseTests(unittest.TestCase):
         problems = [answer.text + answer.errors] if answer.status else []
         self.check(problems, f"the store `{name}` to `syncline store verify`", "keep reading the old format")
 
-    def check_store_goes_on(self, name: str) -> Site:
-        site, recorded = self.open_store(name, SOON)
-
+    def check_contents(self, site: Site, name: str, recorded: dict) -> None:
         problems = [line for path, answer in recorded.items() for line in surface.list_differences(answer, site.get(path), path)]
         self.check(problems, f"data of the store `{name}`", "keep reading the old format")
 
+    def check_message_ids(self, site: Site, name: str, recorded: dict) -> None:
         path = "/v1/entities/order/SO-OPEN"
         scenario.send_order(site, "SO-OPEN")
         problems = surface.list_differences(recorded[path]["seq"], site.get(path)["seq"], f"{path}.seq")
@@ -160,6 +178,10 @@ class ReleaseTests(unittest.TestCase):
             problems.append("a repeated command is taken as new")
         self.check(problems, f"the message ids of the store `{name}`", "keep reading the old format, and keep the hash of ids")
 
+    def check_store_goes_on(self, name: str) -> Site:
+        site, recorded = self.open_store(name, SOON)
+        self.check_contents(site, name, recorded)
+        self.check_message_ids(site, name, recorded)
         scenario.resume_calls(site)
         self.wait_for_record(site, name, "SO-WAITING", "calculate_tax ok")
         return site
@@ -204,3 +226,81 @@ class ReleaseTests(unittest.TestCase):
 
     def test_years_later_its_redis_has_all_history_and_fires_timers(self) -> None:
         self.check_store_years_later("redis")
+
+
+class LaterReleaseTests(ReleaseTests):
+    """Adds what is recorded since 9902ab9d: templates, large lists, archives, encryption, backups and evidence."""
+
+    def check_init(self, name: str) -> None:
+        site = self.enterContext(Site(PROGRAM, self.release, has_config=False))
+        site.require("init", "today", *self.recorded["init"][name])
+        self.check_integration(site, site.unpack_once("init.tar.xz") / name)
+
+    def check_store_goes_on(self, name: str) -> Site:
+        site = super().check_store_goes_on(name)
+        self.check_large_list(site, name)
+        return site
+
+    def check_large_list(self, site: Site, name: str) -> None:
+        scenario.send_debt(site, 0, 25)
+        amounts = [debt["amount"] for debt in site.get(f"/v1/entities/{scenario.DEBTOR}")["fields"]["owed"]]
+        problems = surface.list_differences([101, 102, 104, 105, 106, *range(108, 120), 50, 25], amounts, "owed")
+        self.check(problems, f"a large list of the store `{name}`", "keep reading the differences of lists")
+
+    def test_its_archive_is_read_and_verified(self) -> None:
+        site = self.check_store_goes_on("archived")
+        site.stop("node")
+        site.require("store", "verify-archive", "--store", "data/journal.redb", "--set", *STORE_SETTINGS["archived"])
+
+    def test_its_encrypted_store_goes_on_and_keeps_its_erasure(self) -> None:
+        site = self.check_store_goes_on("encrypted")
+        site.require("person", "receipt", scenario.ERASED, "--to", "receipt.zip")
+
+    def test_its_backup_is_restored(self) -> None:
+        site = self.open_site(SOON)
+        site.unpack(self.release / "backup.tar.xz")
+        site.require("store", "verify", "backup.redb")
+        site.require("store", "restore", "backup.redb", "--config", "config/syncline.toml")
+        site.start_node(*self.list_upgrade_settings())
+        recorded = json.loads((site.folder / "contents.json").read_text())
+        # The restore opens an exception of its own.
+        kept = [item for item in site.get("/v1/exceptions")["items"] if not item["entity"].startswith("upkeep/")]
+        problems = surface.list_differences(recorded.pop("/v1/exceptions")["items"], kept, "/v1/exceptions")
+        self.check(problems, "the exceptions of a backup", "keep reading the old format")
+        self.check_contents(site, "backup", recorded)
+        self.check_message_ids(site, "backup", recorded)
+        self.check_large_list(site, "backup")
+
+    def test_its_evidence_is_genuine_and_agrees_with_its_store(self) -> None:
+        site, _ = self.open_store("stopped", SOON)
+        site.unpack(self.release / "evidence.tar.xz")
+        for file in ("order.zip", "heads.zip"):
+            site.require("audit", "verify", file, "--key", "public.pem")
+            site.require("audit", "check", file)
+        with zipfile.ZipFile(site.folder / "order.zip") as genuine, zipfile.ZipFile(site.folder / "changed.zip", "w") as changed:
+            for member in genuine.infolist():
+                content = genuine.read(member)
+                changed.writestr(member.filename, content.replace(b"DHL", b"UPS"), member.compress_type)
+        answer = site.run("audit", "verify", "changed.zip", "--key", "public.pem")
+        self.assertEqual(answer.status, 1, answer)
+        self.assertIn("entries.jsonl", answer.text)
+
+    def test_a_node_finishes_its_running_orders_with_the_same_calls_and_amounts(self) -> None:
+        site = self.open_site(SOON)
+        orders.install(site)
+        site.unpack(self.release / "orders.tar.xz")
+        recorded = json.loads((site.folder / "orders.json").read_text())
+        site.systems.exchanges = recorded["exchanges"]
+        site.start_node(*self.list_upgrade_settings())
+        self.check_contents(site, "orders", recorded["contents"])
+        orders.finish(site)
+        self.assertEqual(site.get("/v1/exceptions")["items"], [])
+        problems = surface.list_differences(recorded["totals"], orders.read_totals(site), "totals")
+        self.check(problems, "the sums of their close", "compute the same amounts from the same files")
+
+        site.stop("node")
+        site.set_clock(YEARS)
+        site.start_node(*self.list_upgrade_settings())
+        orders.wait_for_ends(site)
+        self.assertEqual(orders.list_bookings(site.systems.calls), orders.BOOKINGS)
+        self.assertEqual(list_writes(site.systems.calls), list_writes([each["call"] for each in recorded["exchanges"]]))
