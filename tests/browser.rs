@@ -17,8 +17,10 @@ use syncline::sandbox::supplier::{self, Supplier};
 use syncline::sandbox::{Emitter, Sandbox, SandboxConfig};
 use tokio::process::Command;
 
-use super::processes::node::{CRM, Node, NodeLocation, PATIENCE, WAREHOUSE, client};
-use super::sign_in::{install_scripts, ready};
+use super::sign_in::install_scripts;
+use crate::support::net::client;
+use crate::support::process::{NodeLocation, NodeProcess};
+use crate::support::{PATIENCE, SECRET};
 
 /// The users and their tokens. They are also listed in `people/`; anna edits the suppliers.
 const PEOPLE: [(&str, &str); 2] =
@@ -41,7 +43,7 @@ fn find_browser() -> Option<PathBuf> {
 
 /// A node with the simulated systems, as a finance team finds it in the morning.
 struct Office {
-    node: Node,
+    node: NodeProcess,
     sandbox: Sandbox,
     emitter: Emitter,
 }
@@ -49,23 +51,23 @@ struct Office {
 impl Office {
     async fn open() -> Self {
         let mut config = SandboxConfig::local(Arc::new(SystemClock));
-        config.secrets = [("warehouse", WAREHOUSE), ("sourcing", CRM)]
+        config.secrets = [("warehouse", SECRET), ("sourcing", SECRET)]
             .map(|(name, secret)| (name.to_owned(), secret.into()))
             .into();
         let sandbox = Sandbox::start(config).await.unwrap();
         let tokens = PEOPLE
             .map(|(name, _)| format!(r#"{{name="{name}", role="operator", token="env:TOKEN_OF_{name}"}}"#));
         let settings = [format!("auth.tokens=[{}]", tokens.join(", "))];
-        let mut node = Node::new("office", NodeLocation::here(), &sandbox, &settings);
-        for (name, token) in PEOPLE {
-            node.set(&format!("TOKEN_OF_{name}"), token);
-        }
-        node.set("SYNCLINE_SOURCING_SECRET", CRM);
-        let address = format!("http://{}", node.listen);
+        let node = NodeProcess::at("office", NodeLocation::here())
+            .sandbox(&sandbox)
+            .set(settings)
+            .envs(PEOPLE.map(|(name, token)| (format!("TOKEN_OF_{name}"), token)))
+            .env("SYNCLINE_SOURCING_SECRET", SECRET);
+        let address = node.url("");
         sandbox.set_target(&address).unwrap();
-        node.start().await;
-        ready(&node).await;
-        let secrets = BTreeMap::from([("crm".to_owned(), SecretString::from(CRM))]);
+        node.spawn();
+        node.until_ready().await;
+        let secrets = BTreeMap::from([("crm".to_owned(), SecretString::from(SECRET))]);
         let emitter = Emitter::new(&address, &secrets, Arc::new(SystemClock)).unwrap();
         Self { node, sandbox, emitter }
     }
@@ -88,7 +90,7 @@ impl Office {
     }
 
     async fn wait_for(&self, entity: &str, state: &str) {
-        let http = client().build().unwrap();
+        let http = client();
         let url = format!("http://{}/v1/entities/{entity}", self.node.listen);
         let reached = async {
             loop {
@@ -149,25 +151,16 @@ async fn run(script: &str, place: &Path, browser: &Path, arguments: &[&str]) -> 
 }
 
 /// Returns the browser and the folder of the installed scripts.
-async fn find_tools() -> Option<(PathBuf, PathBuf)> {
-    let Some(browser) = find_browser() else {
-        crate::support::skip_outside_ci("Chromium is not installed");
-        return None;
-    };
-    // The tests install into one folder, possibly from several processes.
-    let turn =
-        std::fs::File::open(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/package.json")).unwrap();
-    turn.lock().unwrap();
-    let Some(place) = install_scripts("browser", "playwright-core").await else {
-        crate::support::skip_outside_ci("Node.js is not installed");
-        return None;
-    };
-    Some((browser, place))
+async fn find_tools() -> (PathBuf, PathBuf) {
+    let browser =
+        find_browser().expect("this test needs a browser: install the package chromium, or set CHROMIUM");
+    (browser, install_scripts("browser", "playwright-core").await)
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: browser"]
 async fn finance_works_a_day_in_the_browser_and_every_page_is_accessible() {
-    let Some((browser, place)) = find_tools().await else { return };
+    let (browser, place) = find_tools().await;
     let office = Office::open().await;
     let day = office.prepare().await;
     let address = format!("http://{}", office.node.listen);
@@ -179,8 +172,9 @@ async fn finance_works_a_day_in_the_browser_and_every_page_is_accessible() {
 }
 
 #[tokio::test]
+#[ignore = "full: browser"]
 async fn every_task_is_done_in_english_and_in_german() {
-    let Some((browser, place)) = find_tools().await else { return };
+    let (browser, place) = find_tools().await;
     let files = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/browser")).unwrap();
     let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
     let tasks: Vec<String> = names.filter(|name| name.ends_with(".task.mjs")).collect();

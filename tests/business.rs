@@ -25,6 +25,7 @@ fn setting(name: &str) -> Option<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: long"]
 async fn every_system_agrees_with_its_entities() {
     let instances = setting("INSTANCES").map(|text| text.parse().unwrap());
     let directory = tempfile::tempdir().unwrap();

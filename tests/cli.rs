@@ -11,7 +11,6 @@ mod generated;
 mod inbox;
 mod integration;
 mod policy;
-mod program;
 mod run;
 mod schema;
 mod store;
@@ -22,7 +21,8 @@ mod update;
 mod verify;
 mod webhook;
 
-use program::syncline;
+use crate::support::net::nowhere;
+use crate::support::program::syncline;
 
 #[test]
 fn help_names_every_command_and_shows_examples() {
@@ -59,9 +59,14 @@ fn the_version_is_printed() {
 
 #[test]
 fn the_long_version_names_the_commit() {
-    let head = std::process::Command::new("git").args(["rev-parse", "HEAD"]).output().unwrap().stdout;
-    let head = String::from_utf8(head).unwrap();
-    let commit = head.get(..8).unwrap_or("unknown");
+    // Sources may come without their repository, and a machine without git.
+    let ask_git = || {
+        let git = std::process::Command::new("git").args(["--git-dir=.git", "rev-parse", "HEAD"]).output();
+        String::from_utf8(git.map(|git| git.stdout).unwrap_or_default()).unwrap()
+    };
+    let named = option_env!("SYNCLINE_COMMIT").filter(|commit| !commit.is_empty());
+    let head = named.map_or_else(ask_git, |commit| format!("{commit:8}"));
+    let commit = head.get(..8).unwrap_or(env!("SYNCLINE_BUILT_FROM")).trim_end();
     let version = syncline(["--version"]).run().assert_exit_code(0).out;
     assert_eq!(version, format!("syncline {} (commit {commit})\n", env!("CARGO_PKG_VERSION")));
 }
@@ -85,7 +90,7 @@ fn wrong_usage_is_reported_on_standard_error_with_a_hint() {
 
 #[test]
 fn with_json_every_error_is_json_on_the_last_line_of_standard_error() {
-    let nowhere = fake::nowhere();
+    let nowhere = nowhere();
     for (words, code, said) in [
         (vec!["exceptions", "list", "--node", &nowhere], 3, "nothing answers at"),
         (vec!["entity", "get", "SO-1"], 2, "`SO-1` is not a full id"),

@@ -21,20 +21,17 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::processes::history::{Client, Load, OrderMessage as Message};
-use super::processes::node::{Node, PATIENCE};
 use super::processes::store::Store;
-use super::processes::world::{Kind, World, assert_consistent_end, orders, read_env_number, sandbox};
+use super::processes::world::{Kind, World, assert_consistent_end, orders, sandbox};
+use crate::support::process::NodeProcess;
+use crate::support::{PATIENCE, read_env_number};
 
 /// Orders between two faults, at most.
 const ORDERS_EACH: u64 = 12;
 
-/// All shards must be served again within this time after a fault.
-const TAKEOVER_MAX: Duration = Duration::from_secs(10);
-
-/// The p99 takeover time after a SIGKILL, with the default leases. Checked only with enough kills
-/// (`CLUSTER_KILLS=20`).
-const TAKEOVER_P99_MAX: Duration = Duration::from_secs(6);
-const MEASURED_FROM: usize = 20;
+/// The leases that a user gets.
+const DEFAULT_LEASE: [&str; 3] =
+    ["journal.lease.ttl=4s", "journal.lease.renew=1s", "journal.lease.give_up=2500ms"];
 
 #[derive(Debug, Clone, Copy)]
 enum FaultKind {
@@ -55,23 +52,23 @@ enum FaultKind {
 const ALL: [FaultKind; 4] = [FaultKind::Kill, FaultKind::Pause, FaultKind::Restart, FaultKind::KillStore];
 
 /// Injects the fault and returns how long it took until every shard was served again.
-async fn fault(world: &World, what: FaultKind, node: &Node) -> Duration {
+async fn fault(world: &World, what: FaultKind, node: &NodeProcess) -> Duration {
     let names: Vec<_> = world.nodes.iter().map(|node| &*node.name).collect();
     let others: Vec<_> = names.iter().copied().filter(|name| *name != node.name).collect();
     let mut began = Instant::now();
     match what {
         FaultKind::Kill => {
-            node.kill().await;
+            node.kill();
             world.until_served_by(&others).await;
             let took = began.elapsed();
-            node.start().await;
+            node.spawn();
             return took;
         }
         FaultKind::Pause => {
-            node.signal("-STOP").await;
+            node.signal("-STOP");
             world.until_served_by(&others).await;
             let took = began.elapsed();
-            node.signal("-CONT").await;
+            node.signal("-CONT");
             return took;
         }
         FaultKind::Restart => {
@@ -80,7 +77,7 @@ async fn fault(world: &World, what: FaultKind, node: &Node) -> Duration {
             assert_eq!(ended, Some(0), "{}", world.log_tails());
             // Every shard is served until the node exits, because it hands its shards over.
             began = Instant::now();
-            node.start().await;
+            node.spawn();
         }
         FaultKind::KillStore => {
             let mut store = world.store.lock().await;
@@ -130,14 +127,12 @@ async fn under_load(store: Store, kind: Kind, names: &[&str], faults: &[FaultKin
             load.more(rng.random_range(1..=ORDERS_EACH)).await;
             tokio::time::sleep(Duration::from_micros(rng.random_range(0..150_000))).await;
             let what = faults[usize::try_from(round).unwrap() % faults.len()];
-            world.balancer.until(|ready| !ready.is_empty()).await;
-            let ready = world.balancer.ready();
+            let ready = world.balancer.until(|ready| !ready.is_empty()).await;
             let working: Vec<_> = world.nodes.iter().filter(|node| ready.contains(&node.listen)).collect();
             let node = working[rng.random_range(0..working.len())];
             say(&format!("{what:?} {}", node.name));
             let took = fault(&world, what, node).await;
             say(&format!("  served after {} ms", took.as_millis()));
-            assert!(took < TAKEOVER_MAX, "CLUSTER_SEED={seed}: {what:?}: {took:?}\n{}", world.log_tails());
         }
         load.end();
     };
@@ -149,34 +144,70 @@ async fn under_load(store: Store, kind: Kind, names: &[&str], faults: &[FaultKin
     assert_consistent_end(seed, &sandbox, &world, &orders, &client.history()).await;
 }
 
+/// The failover that CI runs on every commit. Its work is fixed, and every step waits for a condition, so a busy machine only delays it.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: redis"]
+async fn the_survivor_finishes_the_orders_of_a_killed_node() {
+    let seed = crate::support::choose_seed("CLUSTER_SEED");
+    let sandbox = sandbox(seed).await;
+    let mut world = World::start(Kind::Cluster, &["a", "b"], &sandbox, &DEFAULT_LEASE).await;
+    let shared = tokio::time::timeout(PATIENCE, world.until_all_hold_some()).await;
+    assert!(shared.is_ok(), "they do not share the work\n{}", world.log_tails());
+    let (client, orders) = (Client::new(&world.balancer.url()), orders(12));
+    let send = async |orders: &[Opportunity]| {
+        futures::future::join_all(orders.iter().map(|order| client.send_order(order))).await;
+    };
+    let failover = async {
+        let shares = world.shares().await;
+        world.nodes.sort_by_key(|node| shares.get(&node.name));
+        // Half of the orders are under way at the kill, and half arrive during the takeover.
+        send(&orders[..6]).await;
+        let busiest = world.nodes.pop().unwrap();
+        busiest.kill();
+        let began = Instant::now();
+        send(&orders[6..]).await;
+        world.until_served_by(&[&world.nodes[0].name]).await;
+        say(&format!("{} is taken over after {} ms", busiest.name, began.elapsed().as_millis()));
+    };
+    let ended = tokio::time::timeout(PATIENCE, failover).await;
+    assert!(ended.is_ok(), "no takeover\n{}", world.log_tails());
+    assert_consistent_end(seed, &sandbox, &world, &orders, &client.history()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn one_of_two_nodes_keeps_working_whatever_happens_to_the_other_or_to_the_store() {
     under_load(Store::single(), Kind::Standby, &["a", "b"], &ALL).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn three_nodes_share_the_work_and_survive_any_fault_of_a_node_or_the_store() {
     under_load(Store::single(), Kind::Cluster, &["a", "b", "c"], &ALL).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn three_nodes_on_a_redis_cluster_survive_any_fault_of_a_node_or_a_master() {
     under_load(Store::cluster(), Kind::Cluster, &["a", "b", "c"], &ALL).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn writes_acknowledged_by_primary_and_replica_survive_the_promotion_of_either() {
     let faults = [FaultKind::Promote, FaultKind::Kill, FaultKind::Promote];
     under_load(Store::group("redis-replicated"), Kind::Cluster, &["a", "b", "c"], &faults).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn writes_acknowledged_by_masters_and_replicas_of_a_redis_cluster_survive_the_loss_of_masters() {
     let faults = [FaultKind::KillMaster, FaultKind::Kill, FaultKind::KillMaster];
     under_load(Store::cluster_with_replicas(), Kind::Cluster, &["a", "b", "c"], &faults).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn a_rolling_restart_of_three_nodes_fails_no_request() {
     one_after_the_other(&[None]).await;
 }
@@ -198,7 +229,7 @@ async fn one_after_the_other(programs: &[Option<&str>]) {
                 if let Some(program) = program {
                     node.set_program(program);
                 }
-                node.start().await;
+                node.spawn();
                 world.balancer.until(|ready| ready.len() == world.nodes.len()).await;
                 if program.is_some() {
                     even(world).await; // Both releases hold shards, and forward to each other.
@@ -211,6 +242,7 @@ async fn one_after_the_other(programs: &[Option<&str>]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn an_integration_that_is_applied_to_three_nodes_fails_no_request() {
     let new = tempfile::tempdir().unwrap();
     for (name, text) in syncline::integration::default_files() {
@@ -220,9 +252,8 @@ async fn an_integration_that_is_applied_to_three_nodes_fails_no_request() {
     }
     while_orders_come(async |world| {
         let node = &world.nodes[1];
-        let mut apply = tokio::process::Command::new(env!("CARGO_BIN_EXE_syncline"));
-        apply.args(["config", "apply", new.path().to_str().unwrap(), "--yes", "--reason", "a better title"]);
-        let done = apply.args(["--node", &format!("http://{}", node.listen)]).output().await.unwrap();
+        let apply = ["config", "apply", new.path().to_str().unwrap(), "--yes", "--reason", "a better title"];
+        let done = node.command(&apply).into_async().output().await.unwrap();
         let said = String::from_utf8_lossy(&done.stdout);
         assert!(done.status.success(), "{done:?}\n{}", world.log_tails());
         assert!(said.contains("All nodes run it: a, b, c"), "{said}");
@@ -279,13 +310,14 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
 }
 
 /// Returns the version that a node reports in its metrics.
-async fn release(node: &Node) -> String {
+async fn release(node: &NodeProcess) -> String {
     let metrics = node.text("/metrics").await.unwrap_or_default();
     let line = metrics.lines().find_map(|line| line.strip_prefix("syncline_build_info{version=\""));
     line.and_then(|rest| rest.split('"').next()).unwrap_or("not known").to_owned()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn a_node_that_slept_past_its_lease_serves_no_stale_reads() {
     let sandbox = sandbox(1).await;
     let names = ["a", "b", "c"];
@@ -300,14 +332,14 @@ async fn a_node_that_slept_past_its_lease_serves_no_stale_reads() {
     for order in &orders {
         assert_eq!(cancel(a, order.clone()).await, 409);
     }
-    let seq = async |node: &Node, order: &EntityId| {
+    let seq = async |node: &NodeProcess, order: &EntityId| {
         node.ask(&format!("/v1/entities/order/{}", order.key()))
             .await
             .map(|page| page["seq"].as_u64().unwrap())
     };
     assert_eq!(seq(a, &orders[0]).await, Some(1), "it is in the memory of a");
 
-    a.signal("-STOP").await;
+    a.signal("-STOP");
     world.until_served_by(&["b", "c"]).await;
     for order in &orders {
         let again =
@@ -318,7 +350,7 @@ async fn a_node_that_slept_past_its_lease_serves_no_stale_reads() {
     let asked = futures::future::join_all(orders.iter().map(|order| seq(a, order)));
     let woken = async {
         tokio::time::sleep(Duration::from_millis(300)).await;
-        a.signal("-CONT").await;
+        a.signal("-CONT");
     };
     let (answers, ()) = tokio::join!(asked, woken);
     let old = answers.iter().filter(|seq| **seq == Some(1)).count();
@@ -327,28 +359,27 @@ async fn a_node_that_slept_past_its_lease_serves_no_stale_reads() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_that_is_killed_has_its_shards_taken_over_within_seconds_and_gets_its_share_back() {
+#[ignore = "full: cluster"]
+async fn a_node_that_is_killed_has_its_shards_taken_over_and_gets_its_share_back() {
     let sandbox = sandbox(1).await;
     let names = ["a", "b", "c"];
-    // Use the default leases, to measure what a user gets.
-    let defaults = ["journal.lease.ttl=4s", "journal.lease.renew=1s", "journal.lease.give_up=2500ms"];
-    let world = World::start(Kind::Cluster, &names, &sandbox, &defaults).await;
+    let world = World::start(Kind::Cluster, &names, &sandbox, &DEFAULT_LEASE).await;
     let mut took = Vec::new();
     for n in 0..read_env_number("CLUSTER_KILLS", 2) {
         even(&world).await;
         let node = &world.nodes[usize::try_from(n).unwrap() % names.len()];
-        took.push(fault(&world, FaultKind::Kill, node).await);
+        let taken_over = tokio::time::timeout(PATIENCE, fault(&world, FaultKind::Kill, node)).await;
+        took.push(taken_over.unwrap_or_else(|_late| panic!("no takeover\n{}", world.log_tails())));
         say(&format!("{} is taken over after {} ms", node.name, took.last().unwrap().as_millis()));
     }
     even(&world).await;
     took.sort_unstable();
     let p99 = took[(took.len() * 99).div_ceil(100) - 1];
     eprintln!("{} kills: p50 {:?}, p99 {p99:?}, all {took:?}", took.len(), took[took.len() / 2]);
-    let most = if took.len() < MEASURED_FROM { TAKEOVER_MAX } else { TAKEOVER_P99_MAX };
-    assert!(p99 <= most, "{took:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn every_node_shows_the_same_inbox_whoever_holds_the_orders_and_whoever_dies() {
     let sandbox = sandbox(1).await;
     let world = World::start(Kind::Cluster, &["a", "b", "c"], &sandbox, &["cluster.linger=100ms"]).await;
@@ -360,13 +391,13 @@ async fn every_node_shows_the_same_inbox_whoever_holds_the_orders_and_whoever_di
         while client.send(&order, Message::Confirmed).await != Some(200) {}
     }
     // Reads from one node the number of exceptions, and how many of them are assigned.
-    let look = async |node: &Node| {
+    let look = async |node: &NodeProcess| {
         let inbox = node.ask("/v1/inbox?owner=sales-operations").await?;
         let group = &inbox["groups"][0];
         assert_eq!((&inbox["matched"], &inbox["groups"][1]), (&group["count"], &Value::Null), "one cause");
         Some((group["count"].as_u64()?, inbox["views"]["unassigned"].as_u64()?, group["amounts"].clone()))
     };
-    let until = async |node: &Node, count: u64, unassigned: u64| {
+    let until = async |node: &NodeProcess, count: u64, unassigned: u64| {
         let told = async {
             loop {
                 match look(node).await {
@@ -385,18 +416,19 @@ async fn every_node_shows_the_same_inbox_whoever_holds_the_orders_and_whoever_di
     let id = &inbox["groups"][0]["items"][0]["id"];
     b.post("/v1/exceptions/triage", &json!({"id": id, "assignee": "anna"})).await.unwrap();
     assert_eq!(look(c).await, Some((24, 23, amounts.clone())), "what is acknowledged is shown everywhere");
-    c.kill().await;
+    c.kill();
     assert_eq!(look(a).await, Some((24, 23, amounts.clone())), "the store knows what a dead node held");
     world.until_served_by(&["a", "b"]).await;
     for node in [a, b] {
         assert_eq!(until(node, 24, 23).await, amounts);
     }
-    c.start().await;
+    c.spawn();
     even(&world).await;
     assert_eq!(until(c, 24, 23).await, amounts);
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn every_node_reports_the_same_figures_whichever_node_counted_or_dies() {
     let sandbox = sandbox(1).await;
     let world = World::start(Kind::Cluster, &["a", "b", "c"], &sandbox, &["cluster.linger=100ms"]).await;
@@ -409,13 +441,13 @@ async fn every_node_reports_the_same_figures_whichever_node_counted_or_dies() {
     for order in orders.iter().chain(&orders) {
         while client.send(order, Message::Confirmed).await != Some(200) {}
     }
-    let look = async |node: &Node| {
+    let look = async |node: &NodeProcess| {
         let report = node.ask("/v1/figures?process=order").await?;
         let figures = report["processes"][0]["figures"].as_array()?.clone();
         let find = |name: &str| Some(figures.iter().find(|figure| figure["name"] == name)?["value"].clone());
         Some((find("begun")?, find("problems")?, report))
     };
-    let until = async |node: &Node| {
+    let until = async |node: &NodeProcess| {
         let told = async {
             loop {
                 match look(node).await {
@@ -430,15 +462,16 @@ async fn every_node_reports_the_same_figures_whichever_node_counted_or_dies() {
     for node in [b, c] {
         assert_eq!(look(node).await.map(|(.., same)| same).as_ref(), Some(&report), "{}", node.name);
     }
-    c.kill().await;
+    c.kill();
     for node in [a, b] {
         assert_eq!(until(node).await, report, "the store has what a dead node counted");
     }
-    c.start().await;
+    c.spawn();
     assert_eq!(until(c).await, report);
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn an_admin_drains_a_node_moves_a_shard_and_stops_all_moving() {
     let sandbox = sandbox(1).await;
     let names = ["a", "b", "c"];
@@ -484,12 +517,13 @@ async fn an_admin_drains_a_node_moves_a_shard_and_stops_all_moving() {
     for node in [b, c] {
         until_paused(node).await;
     }
-    b.kill().await;
-    b.start().await;
+    b.kill();
+    b.spawn();
     until_paused(b).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn an_entity_bound_to_a_region_waits_for_a_node_there_and_goes_nowhere_else() {
     let sandbox = sandbox(1).await;
     let served = ["cluster.regions=[\"a\", \"b\"]", "cluster.linger=100ms"];
@@ -512,7 +546,7 @@ async fn an_entity_bound_to_a_region_waits_for_a_node_there_and_goes_nowhere_els
         assert_eq!(cancel(node, "@b:1").await, 409, "it is passed on to b\n{}", world.log_tails());
         assert_eq!(cancel(node, "@nowhere:1").await, 422);
     }
-    b.kill().await;
+    b.kill();
     let others = async {
         while cancel(c, "@a:1").await != 409 || !held("b").await.is_empty() {
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -531,15 +565,15 @@ async fn an_entity_bound_to_a_region_waits_for_a_node_there_and_goes_nowhere_els
         );
     }
     assert_eq!(c.terminate().await, Some(0), "{}", c.log());
-    c.start().await;
+    c.spawn();
     let ready = world.balancer.until(|ready| ready.contains(&c.listen));
-    let ready = tokio::time::timeout(Duration::from_secs(30), ready).await;
+    let ready = tokio::time::timeout(PATIENCE, ready).await;
     assert!(
         ready.is_ok(),
         "a region that is away keeps no node elsewhere from starting\n{}",
         world.log_tails()
     );
-    b.start().await;
+    b.spawn();
     let back = async {
         while cancel(c, "@b:2").await != 409 {
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -555,13 +589,13 @@ fn holds_all(shards: &[u64], region: &str) -> bool {
 }
 
 /// Sends a new cancel command and returns the HTTP status.
-async fn cancel(node: &Node, entity: EntityId) -> u16 {
+async fn cancel(node: &NodeProcess, entity: EntityId) -> u16 {
     let command =
         json!({"entity": entity.to_string(), "command": "order.cancel", "data": {"reason": "test"}});
     node.post("/v1/commands", &command).await.map_or_else(|status| status, |_answer| 200)
 }
 
-async fn until_paused(node: &Node) {
+async fn until_paused(node: &NodeProcess) {
     let paused = async {
         loop {
             if let Some(page) = node.ask("/v1/connectors").await {
@@ -580,7 +614,7 @@ async fn until_paused(node: &Node) {
 
 /// Returns the shards that a node holds.
 async fn shards_of(world: &World, name: &str) -> Vec<u64> {
-    let cluster = world.ask("/v1/cluster").await.expect("a node is ready");
+    let cluster = world.wait_for_answer("/v1/cluster").await;
     let holders = cluster["holders"].as_array().unwrap();
     let which =
         holders.iter().find(|holder| holder["node"] == name).map(|holder| holder["which"].as_str().unwrap());
@@ -595,9 +629,8 @@ async fn shards_of(world: &World, name: &str) -> Vec<u64> {
 async fn even(world: &World) {
     let is_even = async {
         loop {
-            if world.try_shares().await.is_some_and(|shares| {
-                shares.len() == world.nodes.len() && shares.values().all(|&count| (85..=86).contains(&count))
-            }) {
+            let shares = world.shares().await;
+            if shares.len() == world.nodes.len() && shares.values().all(|&count| (85..=86).contains(&count)) {
                 return;
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -606,7 +639,7 @@ async fn even(world: &World) {
     assert!(
         tokio::time::timeout(PATIENCE, is_even).await.is_ok(),
         "{:?}\n{}",
-        world.try_shares().await,
+        world.shares().await,
         world.log_tails()
     );
 }

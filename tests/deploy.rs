@@ -2,9 +2,8 @@
 //! that each manifest gives it. Only hosts, ports and directories are replaced by local ones.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -15,8 +14,17 @@ mod manifest;
 
 use manifest::{Environment, documents, file, image, text, texts};
 
-/// How long a node and its store may take to start.
-const PATIENCE: Duration = Duration::from_mins(1);
+use crate::support::net::{nowhere, reserve_address};
+use crate::support::process::{NodeProcess, Running, list_system_urls};
+use crate::support::program::syncline;
+use crate::support::{require_tool, wait_until};
+
+/// Replaces the commands that make secrets by a constant, for tests that start no node and so need no openssl.
+fn replace_random_secrets(manifest: &str) -> String {
+    manifest
+        .replace("openssl rand -hex 32", "printf %064d 0")
+        .replace("openssl rand -base64 32", "printf %043d= 0")
+}
 
 /// Runs `script` and parses its output as `NAME=VALUE` lines.
 fn read_script_environment(script: &str) -> Environment {
@@ -78,30 +86,9 @@ fn pod_environment(container: &Value, secret: &Environment) -> Environment {
     found
 }
 
-/// A child process that runs until the test ends.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
-}
-
-/// Returns the programs that these tests need and that are not installed; `None` if all are.
-fn missing_programs() -> Option<String> {
-    let is_missing = |program: &&str| Command::new(program).arg("--version").output().is_err();
-    let missing: Vec<_> = ["redis-server", "openssl"].into_iter().filter(is_missing).collect();
-    (!missing.is_empty()).then(|| missing.join(" and "))
-}
-
 /// Starts Redis at a free port with these arguments.
 fn redis(directory: &Path, port_is: &str, arguments: &[String]) -> (Running, u16) {
-    let port = free_port();
+    let port = reserve_address().port();
     let mut command = Command::new("redis-server");
     command.args(arguments).args([port_is, &port.to_string(), "--dir"]).arg(directory);
     (Running(command.stdout(Stdio::null()).spawn().unwrap()), port)
@@ -111,39 +98,37 @@ fn redis(directory: &Path, port_is: &str, arguments: &[String]) -> (Running, u16
 /// manifest's directories and hosts to local ones.
 fn becomes_ready(environment: Environment, is_ready: &[String], here: &[(&str, String)]) {
     let directory = tempfile::tempdir().unwrap();
+    let node = NodeProcess::new();
     let (mut all, arguments) = image();
     all.extend(environment);
+    all.extend(list_system_urls(|_| nowhere()));
     let config = format!("{}/config", env!("CARGO_MANIFEST_DIR"));
     let own = [
-        ("/var/lib/syncline", directory.path().join("data").display().to_string()),
+        ("/var/lib/syncline", node.data_dir().display().to_string()),
         ("/etc/syncline/integration", config),
-        (":7171", format!(":{}", free_port())),
-        ("0.0.0.0:7946", format!("0.0.0.0:{}", free_port())),
+        (":7171", format!(":{}", node.listen.port())),
+        ("0.0.0.0:7946", format!("0.0.0.0:{}", reserve_address().port())),
     ];
     for value in all.values_mut() {
         for (there, here) in own.iter().chain(here) {
             *value = value.replace(there, here);
         }
     }
-    let syncline = |words: &[String]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_syncline"));
-        command.env_clear().envs(&all).current_dir(directory.path()).args(words);
+    let build = |words: &[String]| {
+        let mut command = syncline(words).command();
+        command.env_clear().envs(&all).current_dir(directory.path());
         command
     };
-    let log = directory.path().join("node.log");
-    let mut node = syncline(&arguments);
-    let mut node = Running(node.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap());
-    let began = tokio::time::Instant::now();
-    loop {
-        let asked = syncline(is_ready).output().unwrap();
+    node.spawn_command(build(&arguments));
+    wait_until(|| {
+        let asked = build(is_ready).output().unwrap();
+        assert!(node.exit_status().is_none(), "it has ended:\n{}", node.log());
         if asked.status.success() {
-            return;
+            Ok(())
+        } else {
+            Err(format!("it is not ready:\n{}\n{asked:?}", node.log()))
         }
-        let said = || format!("{}\n{asked:?}", std::fs::read_to_string(&log).unwrap());
-        assert!(node.0.try_wait().unwrap().is_none(), "it has ended:\n{}", said());
-        assert!(began.elapsed() < PATIENCE, "it is not ready:\n{}", said());
-        std::thread::sleep(Duration::from_millis(200));
-    }
+    });
 }
 
 /// Makes the certificates and keys of these nodes as `deploy/certificates.sh` does.
@@ -154,13 +139,10 @@ fn certificates(directory: &Path, words: &[&str]) {
 }
 
 #[test]
+#[ignore = "full: tools"]
 fn a_node_starts_as_the_compose_file_says() {
-    if let Some(missing) = missing_programs() {
-        crate::support::skip_outside_ci(&format!(
-            "no node is started as deploy/ says: {missing} is not installed"
-        ));
-        return;
-    }
+    require_tool("redis-server", "redis-server");
+    require_tool("openssl", "openssl");
     let compose = file("compose.yaml");
     let services = &documents(&compose)[0]["services"];
     let (keys, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -179,13 +161,10 @@ fn a_node_starts_as_the_compose_file_says() {
 }
 
 #[test]
+#[ignore = "full: tools"]
 fn a_node_starts_as_the_kubernetes_manifest_says() {
-    if let Some(missing) = missing_programs() {
-        crate::support::skip_outside_ci(&format!(
-            "no node is started as deploy/ says: {missing} is not installed"
-        ));
-        return;
-    }
+    require_tool("redis-server", "redis-server");
+    require_tool("openssl", "openssl");
     let kubernetes = file("kubernetes.yaml");
     let pod = &stateful_set(&kubernetes)["spec"]["template"]["spec"];
     let (container, secret) = (&pod["containers"][0], secret(&kubernetes));
@@ -249,7 +228,7 @@ fn the_nodes_of_the_compose_file_find_each_other() {
     let compose = file("compose.yaml");
     let services = &documents(&compose)[0]["services"];
     for name in ["a", "b", "c"] {
-        let node = settings(compose_environment(&compose, &services[name]));
+        let node = settings(compose_environment(&replace_random_secrets(&compose), &services[name]));
         is_a_cluster(&node);
         assert_eq!(node.node.name, name);
         assert!(node.cluster.seeds.contains(&format!("{name}:7946")));
@@ -267,7 +246,7 @@ fn the_manifest_gives_each_pod_time_to_leave() {
     let kubernetes = file("kubernetes.yaml");
     let pod = &stateful_set(&kubernetes)["spec"]["template"]["spec"];
     let container = &pod["containers"][0];
-    let node = settings(pod_environment(container, &secret(&kubernetes)));
+    let node = settings(pod_environment(container, &secret(&replace_random_secrets(&kubernetes))));
     is_a_cluster(&node);
     assert_eq!(node.node.name, "syncline-0");
     assert_eq!(node.cluster.advertise, Some("10.1.2.3:7946".parse().unwrap()));
@@ -309,24 +288,24 @@ fn the_image_matches_the_manifests_that_run_it() {
     assert_eq!((&context["runAsUser"], &context["fsGroup"]), (&"10001".into(), &"10001".into()));
 }
 
-/// Runs promtool in the rules directory. Returns false if it is not installed.
-fn promtool(arguments: &[&str]) -> bool {
+/// Runs promtool in the rules directory, and asserts that it succeeds.
+fn promtool(arguments: &[&str]) {
+    require_tool("promtool", "prometheus");
     let directory = format!("{}/deploy/prometheus", env!("CARGO_MANIFEST_DIR"));
-    let Ok(run) = Command::new("promtool").args(arguments).current_dir(directory).output() else {
-        crate::support::skip_outside_ci("promtool is not installed");
-        return false;
-    };
+    let run = Command::new("promtool").args(arguments).current_dir(directory).output().unwrap();
     let said = [run.stdout, run.stderr].concat();
     assert!(run.status.success(), "promtool {arguments:?}\n{}", String::from_utf8_lossy(&said));
-    true
 }
 
 #[test]
-fn every_alert_fires_when_it_should_and_has_a_runbook() {
-    if !promtool(&["check", "rules", "rules.yml"]) {
-        return;
-    }
+#[ignore = "full: tools"]
+fn every_alert_fires_when_it_should() {
+    promtool(&["check", "rules", "rules.yml"]);
     promtool(&["test", "rules", "rules.test.yml"]);
+}
+
+#[test]
+fn every_alert_has_a_test_and_a_runbook() {
     let runbooks = file("../docs/runbooks.md");
     let tests = documents(&file("prometheus/rules.test.yml")).remove(0);
     let cases: Vec<_> = list(&tests["tests"]).flat_map(|test| list(&test["alert_rule_test"])).collect();
@@ -415,6 +394,7 @@ fn boards_name_only_metrics_and_labels_that_a_node_has() {
 }
 
 #[test]
+#[ignore = "full: tools"]
 fn every_query_of_a_board_parses() {
     let to_group = |(number, query): (usize, BoardQuery)| {
         let expression = query.expression.replace("$__rate_interval", "1m").replace("$__range", "1h");

@@ -5,8 +5,9 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::{Value, json};
+use syncline::integration::default_files;
 use syncline_contracts::{describe_api, describe_messages};
-use syncline_integration::{Files, Integration, default_files};
+use syncline_integration::{Files, Integration};
 use syncline_model::value::Value as ModelValue;
 
 const PROCESS: &str = "

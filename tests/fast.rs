@@ -1,7 +1,7 @@
 //! Tests of the command line, and of the shipped files and documents.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
-#[expect(dead_code, reason = "no test of this program draws a seed")]
+#[expect(dead_code, reason = "each program of tests uses a part of the kit")]
 mod support;
 
 mod cli;

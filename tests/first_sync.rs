@@ -3,6 +3,7 @@
 use std::process::Command;
 
 #[test]
+#[ignore = "full: long"]
 fn a_first_sync_that_is_killed_doubles_nothing() {
     let mut script = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/first-sync"));
     let output = script.env("SYNCLINE", env!("CARGO_BIN_EXE_syncline")).env("SIZE", "60").output().unwrap();

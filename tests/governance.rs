@@ -2,13 +2,13 @@
 //! to a new version, and their journals are first replayed against it.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+use crate::support::SECRET;
+use crate::support::process::NodeProcess;
+use crate::support::program::{RunOutput, copy_all};
 
 const PROCESS: &str = r#"
 process: parcel
@@ -56,34 +56,21 @@ fn second() -> String {
     text.replace("weight > 30", "weight > 20").replace("10d", "20d")
 }
 
-struct CommandOutput {
-    code: i32,
-    out: String,
-    err: String,
-}
-
-impl CommandOutput {
-    #[track_caller]
-    fn json(&self) -> Value {
-        serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {}{}", self.out, self.err))
-    }
-}
-
-/// An integration and a node's data in one directory, and the node while it runs.
+/// An integration and a node's data in one directory, and the node.
 struct World {
+    node: NodeProcess,
     directory: tempfile::TempDir,
-    node: Option<(Child, String)>,
-}
-
-impl Drop for World {
-    fn drop(&mut self) {
-        self.kill();
-    }
 }
 
 impl World {
     fn new() -> Self {
-        let world = Self { directory: tempfile::tempdir().unwrap(), node: None };
+        let directory = tempfile::tempdir().unwrap();
+        let data = format!("node.data_dir={}", directory.path().join("data").display());
+        let node = NodeProcess::new()
+            .config(directory.path().join("config"))
+            .set([data])
+            .env("DEPOT_SECRET", SECRET);
+        let world = Self { node, directory };
         world.write("config/processes/parcel.yaml", PROCESS);
         world.write("config/sources/depot.yaml", SOURCE);
         world.write("config/schemas/depot/seen.v1.json", SCHEMA);
@@ -100,54 +87,8 @@ impl World {
         fs::write(path, text).unwrap();
     }
 
-    fn command(&self, words: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_syncline"));
-        command.current_dir(self.directory.path()).args(words).stdin(Stdio::null());
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("SYNCLINE_")) {
-            command.env_remove(name);
-        }
-        command.env("DEPOT_SECRET", SECRET);
-        if let Some((_, address)) = &self.node {
-            command.env("SYNCLINE_NODE", address);
-        }
-        command
-    }
-
-    fn start(&mut self) {
-        let settings =
-            ["http.listen=127.0.0.1:0", "log.format=json", "node.data_dir=data", "node.config_dir=config"];
-        let mut words = vec!["run"];
-        words.extend(settings.iter().flat_map(|setting| ["--set", setting]));
-        let mut child = self.command(&words).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
-        let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
-        let mut told = Vec::new();
-        let address = lines.find_map(|line| {
-            let line = line.unwrap();
-            let address = serde_json::from_str::<Value>(&line).ok()?["address"].as_str().map(str::to_owned);
-            told.push(line);
-            address
-        });
-        std::thread::spawn(move || lines.for_each(drop));
-        let address = address.unwrap_or_else(|| panic!("it did not start: {told:?}"));
-        self.node = Some((child, format!("http://{address}")));
-    }
-
-    fn kill(&mut self) {
-        if let Some((mut child, _)) = self.node.take() {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
-    }
-
-    fn restart(&mut self) {
-        self.kill();
-        self.start();
-    }
-
-    fn say(&self, words: &[&str]) -> CommandOutput {
-        let Output { status, stdout, stderr } = self.command(words).output().unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        CommandOutput { code: status.code().unwrap(), out: text(stdout), err: text(stderr) }
+    fn say(&self, words: &[&str]) -> RunOutput {
+        self.node.command(words).current_dir(self.directory.path()).run()
     }
 
     #[track_caller]
@@ -174,23 +115,10 @@ impl World {
     }
 }
 
-fn copy_directory(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let path = entry.unwrap().path();
-        let target = to.join(path.file_name().unwrap());
-        if path.is_dir() {
-            copy_directory(&path, &target);
-        } else {
-            fs::copy(&path, target).unwrap();
-        }
-    }
-}
-
 #[test]
 fn drift_is_held_shown_and_replayed_when_the_schema_is_fixed() {
-    let mut world = World::new();
-    world.start();
+    let world = World::new();
+    world.node.restart();
     world.parcel("A", &json!(3));
     world.parcel("B", &json!("4"));
     world.parcel("C", &json!("5"));
@@ -238,7 +166,7 @@ fn drift_is_held_shown_and_replayed_when_the_schema_is_fixed() {
         "config/schemas/depot/seen.v1.json",
         &SCHEMA.replace(r#""type": "number""#, r#""type": ["number", "string"]"#),
     );
-    world.restart();
+    world.node.restart();
     let report = world.json(0, &["drift"]);
     assert_eq!(report["items"][0]["waiting"], 2, "what waits outlives the node: {report}");
     let taken = world.json(0, &retry);
@@ -249,13 +177,13 @@ fn drift_is_held_shown_and_replayed_when_the_schema_is_fixed() {
 
 #[test]
 fn instances_migrate_to_a_new_version_by_an_explicit_mapping() {
-    let mut world = World::new();
-    world.start();
+    let world = World::new();
+    world.node.restart();
     for (key, weight) in [("A", 3), ("B", 25), ("C", 40)] {
         world.parcel(key, &json!(weight));
     }
     assert_eq!(world.status("C"), (1, "heavy".into()));
-    copy_directory(&world.path("config"), &world.path("new"));
+    copy_all(&world.path("config"), &world.path("new"));
     world.write("new/processes/parcel.v2.yaml", &second());
     world.write("new/migrations/parcel.1-2.yaml", PLAN);
 
@@ -287,14 +215,14 @@ fn instances_migrate_to_a_new_version_by_an_explicit_mapping() {
     let undeployed = world.json(1, &["migrate", "parcel.1-2", "--config", "new"]);
     assert!(undeployed["stay"].to_string().contains("this node has no version 2"), "{undeployed}");
 
-    world.kill();
+    world.node.kill();
     let store = world.json(1, &["whatif", "--definitions", "new", "--store", "data"]);
     assert_eq!(store, node, "a store tells the same as its node");
     let live = world.json(0, &["diff", "config", "new", "--live", "--store", "data"]);
     assert_eq!(live["live"], diff["live"]);
     fs::rename(world.path("config"), world.path("old")).unwrap();
     fs::rename(world.path("new"), world.path("config")).unwrap();
-    world.start();
+    world.node.restart();
 
     let dry = world.json(0, &["migrate", "parcel.1-2"]);
     assert_eq!((&dry["applied"], &dry["moved"]), (&json!(false), &json!({"moving → moving": 2})), "{dry}");
@@ -330,7 +258,7 @@ fn instances_migrate_to_a_new_version_by_an_explicit_mapping() {
     // The old definition is no longer in any file, but its instances keep running.
     fs::remove_file(world.path("config/processes/parcel.yaml")).unwrap();
     fs::remove_file(world.path("config/migrations/parcel.1-2.yaml")).unwrap();
-    world.restart();
+    world.node.restart();
     assert_eq!(world.status("C"), (1, "heavy".into()));
     let exceptions = world.json(0, &["exceptions", "list", "--kind", "parcel"]);
     let id = exceptions["items"][0]["id"].as_str().unwrap();

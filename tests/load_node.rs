@@ -3,46 +3,16 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use syncline::api::ExceptionQuery;
-use syncline::clock::SystemClock;
-use syncline::config::Settings;
-use syncline::integration::{self, Integration};
-use syncline::journal::redb::{Redb, RedbOptions};
+use syncline::integration;
 use syncline::load::{self, LoadPlan, Pace};
-use syncline::node::{Node, NodeDeps, ReferenceResolver};
-use syncline::outbox::wire::HttpWire;
+use syncline::node::Node;
 use syncline_actors::id::EntityId;
 
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-
-/// Loads the benchmark's integration, which must not even have a warning.
-fn load_integration() -> Integration {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load");
-    let read = integration::load(&directory).expect("the directory is there");
-    assert_eq!(read.problems.to_string(), "", "benches/load must read without a problem");
-    read.integration.expect("there is no problem")
-}
-
-async fn start(directory: &Path) -> Node {
-    let data = format!("node.data_dir={}", directory.display());
-    let set = ["http.listen=127.0.0.1:0".to_owned(), "auth.open=true".to_owned(), data];
-    let settings = Settings::load(None, [], &set).expect("the settings are right");
-    let ground = NodeDeps {
-        integration: load_integration(),
-        journal: Arc::new(Redb::open(settings.journal_path(), RedbOptions::default()).expect("a new store")),
-        clock: Arc::new(SystemClock),
-        wire: Arc::new(HttpWire::new().expect("outgoing HTTP can be set up")),
-        seed: 1,
-        lookup: ReferenceResolver(Arc::new(|name| {
-            (name == "env:SYNCLINE_LOAD_SECRET").then(|| SECRET.to_owned())
-        })),
-        directory: None,
-    };
-    Node::start(&settings, ground).await.expect("the node starts")
-}
+use crate::support::node::NodeBuilder;
+use crate::support::{PATIENCE, SECRET};
 
 #[test]
 fn the_load_integration_with_an_effect_has_no_problems() {
@@ -67,11 +37,17 @@ async fn touches(node: &Node, key: &str) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_acknowledged_message_is_applied_once_and_none_is_quarantined() {
     let directory = tempfile::tempdir().expect("a directory");
-    let node = start(directory.path()).await;
+    let files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    let node = NodeBuilder::new(directory.path(), &files)
+        .deny_warnings()
+        .env("SYNCLINE_LOAD_SECRET", SECRET)
+        .start()
+        .await;
     let file = directory.path().join("acked");
     let plan = LoadPlan {
         pace: Pace::Open { rate: 300.0, steps: Vec::new(), spikes: Vec::new() },
         duration: Duration::from_secs(1),
+        timeout: PATIENCE,
         entities: 20,
         duplicates: 0.1,
         acked: Some(file.clone()),

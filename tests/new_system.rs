@@ -7,20 +7,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use http::HeaderMap;
 use serde_json::{Value, json};
 use syncline::api::EntityInfo;
-use syncline::clock::{Clock as _, SystemClock};
-use syncline::config::Settings;
-use syncline::ingress::preset::Presets;
-use syncline::ingress::sign::Signer;
-use syncline::ingress::verify::{RawRequest, Secret};
+use syncline::clock::SystemClock;
 use syncline::integration::{self, Files};
-use syncline::journal::redb::{Redb, RedbOptions};
-use syncline::node::{Node, NodeDeps, ReferenceResolver};
-use syncline::outbox::wire::HttpWire;
+use syncline::node::Node;
 use syncline::sandbox::{FaultPlan, Sandbox, SandboxConfig, VendorFault};
 use syncline_actors::id::EntityId;
+
+use crate::support::node::{NodeBuilder, Sender};
+use crate::support::process::list_system_urls;
+use crate::support::{PATIENCE, SECRET};
 
 /// The files of the new systems.
 const NEW: [&str; 14] = [
@@ -40,10 +37,6 @@ const NEW: [&str; 14] = [
     "slos/shop-order-booked.yaml",
 ];
 
-/// The timeout for anything that must happen eventually.
-const PATIENCE: Duration = Duration::from_mins(1);
-
-const CRM_SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 const SHOP_SECRET: &str = "hush";
 
 fn read_shipped_files() -> Files {
@@ -83,63 +76,21 @@ impl World {
         if let Some(node) = self.node.take() {
             assert!(node.stop().await);
         }
-        let read = integration::read(files, "config");
-        assert_eq!(read.problems.to_string(), "", "it lints without a word");
-        let set = [
-            "http.listen=127.0.0.1:0".to_owned(),
-            "auth.open=true".to_owned(),
-            format!("node.data_dir={}", self.directory.path().display()),
-        ];
-        let settings = Settings::load(None, [], &set).unwrap();
-        let systems: Vec<_> = Sandbox::systems()
-            .map(|system| (format!("env:SYNCLINE_{}_URL", system.to_uppercase()), self.sandbox.url(system)))
-            .collect();
-        let lookup = move |name: &str| match name {
-            "env:SYNCLINE_CRM_SECRET" | "env:SYNCLINE_WAREHOUSE_SECRET" => Some(CRM_SECRET.to_owned()),
-            "env:SYNCLINE_SHOP_SECRET" => Some(SHOP_SECRET.to_owned()),
-            name => systems.iter().find(|(known, _)| known == name).map(|(_, url)| url.clone()),
-        };
-        let ground = NodeDeps {
-            integration: read.integration.unwrap(),
-            journal: Arc::new(Redb::open(settings.journal_path(), RedbOptions::default()).unwrap()),
-            clock: Arc::new(SystemClock),
-            wire: Arc::new(HttpWire::new().unwrap()),
-            seed: 1,
-            lookup: ReferenceResolver(Arc::new(lookup)),
-            directory: None,
-        };
-        self.node = Some(Node::start(&settings, ground).await.unwrap());
-    }
-
-    /// Posts a webhook, signed as its sender would sign it, and returns the status.
-    async fn post(
-        &self,
-        source: &str,
-        preset: &str,
-        secret: &str,
-        own: &[(&'static str, &str)],
-        body: &Value,
-    ) -> u16 {
-        let node = self.node.as_ref().unwrap();
-        let verify = &Presets::builtin().get(preset).unwrap().verify.clone();
-        let signer = Signer::compile(verify, vec![Secret::new("current", secret)]).unwrap();
-        let body = body.to_string();
-        let mut headers = HeaderMap::new();
-        for (name, value) in own {
-            headers.insert(*name, value.parse().unwrap());
+        let mut node = NodeBuilder::new(self.directory.path(), files)
+            .deny_warnings()
+            .env("SYNCLINE_CRM_SECRET", SECRET)
+            .env("SYNCLINE_WAREHOUSE_SECRET", SECRET)
+            .env("SYNCLINE_SHOP_SECRET", SHOP_SECRET);
+        for (name, url) in list_system_urls(|system| self.sandbox.url(system)) {
+            node = node.env(&name, &url);
         }
-        let url = format!("/hooks/{source}");
-        let request =
-            RawRequest { method: "POST", url: &url, host: "", headers: &headers, body: body.as_bytes() };
-        let signed = signer.sign(&request, SystemClock.now().0).unwrap();
-        headers.extend(signed.headers);
-        let to = format!("http://{}{url}", node.address());
-        reqwest::Client::new().post(to).headers(headers).body(body).send().await.unwrap().status().as_u16()
+        self.node = Some(node.start().await);
     }
 
     async fn crm(&self, id: &str, data: Value) -> u16 {
         let body = json!({"type": "account.changed", "timestamp": "2027-01-02T10:00:00Z", "data": data});
-        self.post("crm", "standard-webhooks", CRM_SECRET, &[("webhook-id", id)], &body).await
+        let sender = Sender { source: "crm", preset: "standard-webhooks", secret: SECRET };
+        sender.post(self.node.as_ref().unwrap(), &[("webhook-id", id)], body.to_string()).await
     }
 
     async fn shop(&self, id: &str, topic: &str, body: &Value) -> u16 {
@@ -148,7 +99,8 @@ impl World {
             ("x-shopify-webhook-id", id),
             ("x-shopify-shop-domain", "de.example"),
         ];
-        self.post("shop", "shopify", SHOP_SECRET, &own, body).await
+        let sender = Sender { source: "shop", preset: "shopify", secret: SHOP_SECRET };
+        sender.post(self.node.as_ref().unwrap(), &own, body.to_string()).await
     }
 
     async fn entity(&self, id: &str) -> Option<EntityInfo> {

@@ -32,22 +32,16 @@ mod spreadsheets;
 mod upkeep;
 
 use std::path::Path;
-use std::sync::Arc;
 
 use serde_json::{Value, json};
 use syncline::api::{ExceptionQuery, InterventionRequest, Principal, Refusal};
-use syncline::clock::{Clock as _, SystemClock};
-use syncline::config::Settings;
-use syncline::ingress::sign::Signer;
-use syncline::ingress::verify::{RawRequest, Secret};
-use syncline::integration::{self, Files};
-use syncline::journal::SharedJournal;
-use syncline::journal::redb::{Redb, RedbOptions};
-use syncline::node::{Error, Node, NodeDeps, ReferenceResolver};
-use syncline::outbox::wire::{HttpWire, Wire};
+use syncline::integration::Files;
+use syncline::node::Node;
 use syncline_actors::id::EntityId;
 
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+use crate::support::SECRET;
+use crate::support::net::{client, nowhere};
+use crate::support::node::{NodeBuilder, Sender};
 
 /// The user and password of senders that sign nothing.
 const CREDENTIALS: &str = "partner:hush";
@@ -104,60 +98,17 @@ fn files() -> Files {
     ])
 }
 
+/// Describes a node that has the secrets which the files of these tests name.
+fn build_node(directory: &Path, files: &Files) -> NodeBuilder {
+    NodeBuilder::new(directory, files)
+        .env("SCANNER_SECRET", SECRET)
+        .env("PARTNER_SECRET", CREDENTIALS)
+        .env("NOTICE_KEY", "91d1c5b5b1e09b1c5a77")
+        .env("ERP_URL", &nowhere())
+}
+
 async fn start(directory: &Path, files: Files) -> Node {
-    try_start(directory, files, &[]).await.unwrap()
-}
-
-async fn try_start(directory: &Path, files: Files, more: &[&str]) -> Result<Node, Error> {
-    try_start_with_wire(directory, files, more, Arc::new(HttpWire::new().unwrap())).await
-}
-
-async fn try_start_with_wire(
-    directory: &Path,
-    files: Files,
-    more: &[&str],
-    wire: Arc<dyn Wire>,
-) -> Result<Node, Error> {
-    try_start_with_journal(directory, files, more, wire, None).await
-}
-
-/// Starts a node over `journal`, or over the store in `directory`.
-async fn try_start_with_journal(
-    directory: &Path,
-    files: Files,
-    more: &[&str],
-    wire: Arc<dyn Wire>,
-    journal: Option<SharedJournal>,
-) -> Result<Node, Error> {
-    // The tests make their own HTTP calls, so TLS must be set up whichever wire the node uses.
-    let _ = HttpWire::new().unwrap();
-    let read = integration::read(&files, "");
-    let integration = read.integration.unwrap_or_else(|| panic!("{}", read.problems));
-    std::fs::create_dir_all(directory).unwrap();
-    let own = [
-        "http.listen=127.0.0.1:0".to_owned(),
-        format!("auth.open={}", !more.iter().any(|set| set.starts_with("auth.tokens="))),
-        format!("node.data_dir={}", directory.display()),
-    ];
-    let set: Vec<_> = own.into_iter().chain(more.iter().map(|&set| set.to_owned())).collect();
-    let settings = Settings::load(None, [], &set).unwrap();
-    let ground = NodeDeps {
-        integration,
-        journal: journal.unwrap_or_else(|| {
-            Arc::new(Redb::open(settings.journal_path(), RedbOptions::default()).unwrap())
-        }),
-        clock: Arc::new(SystemClock),
-        wire,
-        seed: 1,
-        lookup: ReferenceResolver(Arc::new(|name| match name {
-            "env:SCANNER_SECRET" => Some(SECRET.to_owned()),
-            "env:PARTNER_SECRET" => Some(CREDENTIALS.to_owned()),
-            "env:NOTICE_KEY" => Some("91d1c5b5b1e09b1c5a77".to_owned()),
-            _ => None,
-        })),
-        directory: None,
-    };
-    Node::start(&settings, ground).await
+    build_node(directory, &files).start().await
 }
 
 /// Posts a signed webhook and returns the status.
@@ -175,19 +126,9 @@ async fn send_text(node: &Node, id: &str, body: String) -> u16 {
 }
 
 async fn post(node: &Node, source: &str, id: &str, body: String) -> u16 {
-    let presets = syncline::ingress::preset::Presets::builtin();
-    let verify = &presets.get("standard-webhooks").unwrap().verify;
-    let signer = Signer::compile(verify, vec![Secret::new("current", SECRET)]).unwrap();
-    let mut headers = http::HeaderMap::new();
-    headers.insert("webhook-id", id.parse().unwrap());
-    let url = format!("/hooks/{source}");
-    let request =
-        RawRequest { method: "POST", url: &url, host: "", headers: &headers, body: body.as_bytes() };
-    let signed = signer.sign(&request, SystemClock.now().0).unwrap();
-    headers.extend(signed.headers);
-    let url = format!("http://{}{url}", node.address());
-    let sent = reqwest::Client::new().post(url).headers(headers).body(body).send().await.unwrap();
-    sent.status().as_u16()
+    Sender { source, preset: "standard-webhooks", secret: SECRET }
+        .post(node, &[("webhook-id", id)], body)
+        .await
 }
 
 fn scan_event(parcel: &str, at: &str) -> Value {
@@ -303,7 +244,7 @@ async fn ask(request: reqwest::RequestBuilder) -> (u16, Value) {
 async fn post_scan(node: &Node, id: &str, subject: &str) -> (u16, Value) {
     let event = json!({"specversion": "1.0", "id": id, "source": "/hub", "type": "parcel.seen", "subject": subject,
         "data": {"at": "depot", "weight": "1"}});
-    let request = reqwest::Client::new().post(format!("http://{}/v1/events", node.address()));
+    let request = client().post(format!("http://{}/v1/events", node.address()));
     ask(request.header("content-type", "application/cloudevents+json").body(event.to_string())).await
 }
 
@@ -317,12 +258,12 @@ async fn an_entity_bound_to_a_region_is_reachable_through_every_entry_point() {
     // As docs/sources.md shows it.
     let key = "\"'@' + (body.country in ['US', 'CA'] ? 'us' : 'eu') + ':' + body.parcel\"";
     *source = source.replace("\"body.parcel\"}", &format!("{key}}}"));
-    let node = try_start(directory.path(), files, &EU).await.unwrap();
+    let node = build_node(directory.path(), &files).set(&EU).start().await;
     let body = |country| json!({"type": "seen", "parcel": "4711", "at": "depot", "weight": "1.250", "country": country});
     assert_eq!(send(&node, "m1", &body("IT")).await, 200);
     assert_eq!(send(&node, "m1", &body("CA")).await, 422, "that region is not served");
     assert_eq!(post_scan(&node, "e1", "parcel/@eu:4711").await.0, 200);
-    let http = reqwest::Client::new();
+    let http = client();
     for path in ["/v1/entities/parcel/@eu:4711", "/v1/entities/parcel/%40eu%3A4711"] {
         let (status, entity) = ask(http.get(format!("http://{}{path}", node.address()))).await;
         assert_eq!((status, &entity["id"], &entity["seq"]), (200, &json!("parcel/@eu:4711"), &json!(2)));
@@ -346,14 +287,14 @@ async fn an_entity_bound_to_a_region_is_reachable_through_every_entry_point() {
 #[tokio::test]
 async fn a_message_for_an_unserved_region_is_refused_at_every_entry_point_and_not_stored() {
     let directory = tempfile::tempdir().unwrap();
-    let node = try_start(directory.path(), files(), &EU).await.unwrap();
+    let node = build_node(directory.path(), &files()).set(&EU).start().await;
     assert_eq!(send(&node, "m1", &scan_event("@us:1", "depot")).await, 422);
     let (status, problem) = post_scan(&node, "e1", "parcel/@us:1").await;
     assert_eq!((status, &problem["type"]), (422, &json!("https://syncline.dev/problems#region")));
     let why = "region `us` is not served here; list it in `cluster.regions` and start a node with `cluster.region` of that name";
     assert_eq!(problem["detail"], why);
     let command = json!({"entity": "parcel/@us:1", "command": "parcel.drop"}).to_string();
-    let commands = reqwest::Client::new().post(format!("http://{}/v1/commands", node.address()));
+    let commands = client().post(format!("http://{}/v1/commands", node.address()));
     let (status, problem) = ask(commands.header("idempotency-key", "k1").body(command)).await;
     assert_eq!((status, &problem["type"]), (422, &json!("https://syncline.dev/problems#region")));
     let (status, problem) = post_scan(&node, "e2", "parcel/@us").await;
@@ -371,12 +312,12 @@ async fn a_message_from_a_regional_source_is_quarantined_in_that_region() {
     let mut bound = files();
     let source = bound.get_mut("sources/scanner.yaml").unwrap();
     *source = source.replace("preset:", "region: eu\npreset:");
-    let refused = try_start(directory.path(), bound.clone(), &[]).await.unwrap_err();
+    let refused = build_node(directory.path(), &bound).try_start().await.unwrap_err();
     assert!(
         refused.is_input() && refused.to_string().contains("source `scanner` is in region `eu`"),
         "{refused}"
     );
-    let node = try_start(directory.path(), bound, &EU).await.unwrap();
+    let node = build_node(directory.path(), &bound).set(&EU).start().await;
     assert_eq!(send(&node, "m1", &json!({"type": "lost"})).await, 200);
     let kept = node.operate().entities("quarantine", None, 10).await.unwrap().items;
     assert!(kept.len() == 1 && kept[0].id.starts_with("quarantine/@eu:schema:"), "{kept:?}");
@@ -386,9 +327,9 @@ async fn a_message_from_a_regional_source_is_quarantined_in_that_region() {
 #[tokio::test]
 async fn a_node_that_does_not_list_a_region_of_the_store_does_not_start() {
     let directory = tempfile::tempdir().unwrap();
-    assert!(try_start(directory.path(), files(), &EU).await.unwrap().stop().await);
-    let refused = try_start(directory.path(), files(), &[]).await.unwrap_err();
+    assert!(build_node(directory.path(), &files()).set(&EU).start().await.stop().await);
+    let refused = build_node(directory.path(), &files()).try_start().await.unwrap_err();
     assert!(refused.is_input(), "{refused}");
     assert!(refused.to_string().contains("`cluster.regions`: `eu` was served before"), "{refused}");
-    assert!(try_start(directory.path(), files(), &EU).await.unwrap().stop().await);
+    assert!(build_node(directory.path(), &files()).set(&EU).start().await.stop().await);
 }

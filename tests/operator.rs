@@ -1,111 +1,42 @@
 //! An operator at the command line, with a node and the simulated systems: an order is sent, inspected, held
 //! and released.
 
-use std::io::{BufRead as _, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
 use std::sync::Arc;
-use std::time::Duration;
 
 use serde_json::Value;
 use syncline::clock::{Clock as _, SystemClock};
 use syncline::sandbox::opportunity::{Opportunity, OpportunityVariant};
 use syncline::sandbox::{FaultPlan, RetryAfter, Sandbox, SandboxConfig, VendorFault, supplier};
 
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+use crate::support::process::NodeProcess;
+use crate::support::program::{RunOutput, SMALL, syncline};
+use crate::support::{SECRET, wait_until};
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Builds a command that runs in the project's directory, without `SYNCLINE_*` variables.
-fn syncline(words: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncline"));
-    command.current_dir(root()).args(words).stdin(Stdio::null());
-    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("SYNCLINE_")) {
-        command.env_remove(name);
-    }
-    command
-}
-
-/// A command's exit code and output.
-struct CommandOutput {
-    code: i32,
-    out: String,
-    err: String,
-}
-
-impl CommandOutput {
-    fn json(&self) -> Value {
-        serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {}", self.out))
-    }
-}
-
-fn say(command: &mut Command) -> CommandOutput {
-    let Output { status, stdout, stderr } = command.output().unwrap();
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    CommandOutput { code: status.code().unwrap(), out: text(stdout), err: text(stderr) }
-}
-
 /// Tokens of two people, by the names of their variables.
 const PEOPLE: [(&str, &str); 2] = [("ANNA", "the-token-of-anna-1"), ("BORIS", "the-token-of-boris-2")];
 
-const PATIENCE: Duration = Duration::from_mins(1);
+/// An operator's command line, and the node that it talks to.
+struct Operator(NodeProcess);
 
-struct Runner {
-    child: Child,
-    node: String,
-    _directory: tempfile::TempDir,
-}
-
-impl Drop for Runner {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
-impl Runner {
-    /// Starts a node over a sandbox and waits until it logs its address or exits.
-    fn start(sandbox: &Sandbox, more: &[&str]) -> Self {
-        let directory = tempfile::tempdir().unwrap();
-        let data = format!("node.data_dir={}", directory.path().display());
-        let mut command = syncline(&[
-            "run",
-            "--set",
-            "http.listen=127.0.0.1:0",
-            "--set",
-            "log.format=json",
-            "--set",
-            &data,
-        ]);
-        command.args(more).env("SYNCLINE_CRM_SECRET", SECRET).env("SYNCLINE_WAREHOUSE_SECRET", SECRET);
-        command.env("SYNCLINE_SOURCING_SECRET", SECRET).envs(PEOPLE);
-        for system in Sandbox::systems() {
-            command.env(format!("SYNCLINE_{}_URL", system.to_uppercase()), sandbox.url(system));
-        }
-        let mut child = command
-            .env("OPS", "t0ken-of-sixteen-letters")
-            .stdout(Stdio::null())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
-        let address = lines.find_map(|line| {
-            let line: Value = serde_json::from_str(&line.unwrap()).ok()?;
-            Some(line["address"].as_str()?.to_owned())
-        });
-        // Keep draining the log, or the node would block on it.
-        std::thread::spawn(move || lines.for_each(drop));
-        Self { child, node: format!("http://{}", address.unwrap()), _directory: directory }
+impl Operator {
+    /// Starts a node that calls the sandbox and receives its webhooks.
+    fn start(sandbox: &Sandbox, settings: &[&str]) -> Self {
+        let node = NodeProcess::new()
+            .sandbox(sandbox)
+            .set(settings)
+            .env("SYNCLINE_SOURCING_SECRET", SECRET)
+            .envs(PEOPLE);
+        sandbox.set_target(&node.url("")).unwrap();
+        Self(node.start())
     }
 
-    fn ask(&self, words: &[&str]) -> CommandOutput {
-        say(syncline(words)
-            .env("SYNCLINE_NODE", &self.node)
-            .env("SYNCLINE_CRM_SECRET", SECRET)
-            .envs(PEOPLE)
-            .env("OPS", "t0ken-of-sixteen-letters"))
+    fn ask(&self, words: &[&str]) -> RunOutput {
+        self.0.command(words).run()
     }
 
     fn json(&self, words: &[&str]) -> Value {
@@ -116,27 +47,17 @@ impl Runner {
 
     /// Polls until the order is in `state`.
     fn until(&self, order: &str, state: &str) -> Value {
-        let began = tokio::time::Instant::now();
-        loop {
-            let said = self.ask(&["entity", "get", order, "-o", "json"]);
-            if said.code == 0 && said.json()["status"] == state {
-                return said.json();
-            }
-            assert!(began.elapsed() < PATIENCE, "{order} does not come to {state}: {}{}", said.out, said.err);
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_for_state(state, || self.ask(&["entity", "get", order, "-o", "json"]))
     }
+}
 
-    fn signal(&self, name: &str) {
-        let id = self.child.id().to_string();
-        assert!(
-            std::process::Command::new("sh")
-                .args(["-c", &format!("kill {name} {id}")])
-                .status()
-                .unwrap()
-                .success()
-        );
-    }
+/// Repeats `get` until it prints an entity in `state`, and returns that entity.
+fn wait_for_state(state: &str, get: impl Fn() -> RunOutput) -> Value {
+    wait_until(|| {
+        let said = get();
+        let is_there = said.code == 0 && said.json()["status"] == state;
+        if is_there { Ok(said.json()) } else { Err(format!("not {state}: {said:?}")) }
+    })
 }
 
 async fn sandbox() -> Sandbox {
@@ -155,8 +76,7 @@ fn body(number: u64, variant: OpportunityVariant) -> tempfile::NamedTempFile {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_is_sent_inspected_held_and_released() {
     let sandbox = sandbox().await;
-    let node = Runner::start(&sandbox, &[]);
-    sandbox.set_target(&node.node).unwrap();
+    let node = Operator::start(&sandbox, &[]);
     let file = body(1, OpportunityVariant::Normal);
     let send = [
         "webhook",
@@ -245,22 +165,15 @@ async fn an_order_is_sent_inspected_held_and_released() {
     assert_eq!(node.ask(&["connectors", "pause", "epr", "--reason", "x"]).code, 1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_token_is_needed_where_tokens_are_set() {
-    let sandbox = sandbox().await;
+#[test]
+fn a_token_is_needed_where_tokens_are_set() {
     let tokens = r#"auth.tokens=[{name="ops", role="operator", token="env:OPS"}, {name="eyes", role="viewer", token="env:OPS_VIEW"}]"#;
-    let settings = ["--set", tokens];
     // Both tokens must be there when the node starts.
-    let missing = {
-        let mut command = syncline(&["run", "--set", "http.listen=127.0.0.1:0"]);
-        say(command
-            .args(settings)
-            .env("SYNCLINE_CRM_SECRET", SECRET)
-            .env("SYNCLINE_WAREHOUSE_SECRET", SECRET))
-    };
+    let missing = NodeProcess::new().config(SMALL).set([tokens]).run();
     assert!(missing.code == 2 && missing.err.contains("env:OPS"), "{}: {}", missing.code, missing.err);
     let only = r#"auth.tokens=[{name="ops", role="operator", token="env:OPS"}]"#;
-    let node = Runner::start(&sandbox, &["--set", only]);
+    let node =
+        Operator(NodeProcess::new().config(SMALL).set([only]).env("OPS", "t0ken-of-sixteen-letters").start());
     let without = node.ask(&["exceptions", "list"]);
     assert!(
         without.code == 3 && without.err.contains("--token env:NAME"),
@@ -274,25 +187,17 @@ async fn a_token_is_needed_where_tokens_are_set() {
 
 /// A supplier as one of two people sees and changes it.
 struct SupplierView<'n> {
-    node: &'n Runner,
+    node: &'n Operator,
     key: String,
 }
 
 impl SupplierView<'_> {
-    fn ask(&self, who: &str, words: &[&str]) -> CommandOutput {
+    fn ask(&self, who: &str, words: &[&str]) -> RunOutput {
         self.node.ask(&[words, &["-o", "json", "--token", &format!("env:{who}")]].concat())
     }
 
     fn until(&self, state: &str) -> Value {
-        let (began, id) = (tokio::time::Instant::now(), format!("supplier/{}", self.key));
-        loop {
-            let said = self.ask("ANNA", &["entity", "get", &id]);
-            if said.code == 0 && said.json()["status"] == state {
-                return said.json();
-            }
-            assert!(began.elapsed() < PATIENCE, "not {state}: {}{}", said.out, said.err);
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_for_state(state, || self.ask("ANNA", &["entity", "get", &format!("supplier/{}", self.key)]))
     }
 
     /// Retries the exception of this class with a field set. Expects a refusal and returns its text.
@@ -305,14 +210,14 @@ impl SupplierView<'_> {
     }
 
     /// Approves the new bank account, as docs/exceptions.md says.
-    fn approve(&self, who: &str) -> CommandOutput {
+    fn approve(&self, who: &str) -> RunOutput {
         let open = self.ask(who, &["exceptions", "list", "--kind", "supplier", "--class", "hold"]).json();
         let id = open["items"][0]["id"].as_str().unwrap_or_else(|| panic!("no hold: {open}"));
         self.ask(who, &["exceptions", "decide", id, "Approve"])
     }
 
     /// Approves the new bank account by sending the command directly.
-    fn send(&self, who: &str) -> CommandOutput {
+    fn send(&self, who: &str) -> RunOutput {
         self.ask(who, &["entity", "send", &format!("supplier/{}", self.key), "supplier.approve_bank_change"])
     }
 }
@@ -321,8 +226,7 @@ impl SupplierView<'_> {
 async fn one_operator_alone_cannot_redirect_payments() {
     let sandbox = sandbox().await;
     let tokens = r#"auth.tokens=[{name="anna", role="operator", token="env:ANNA"}, {name="boris", role="operator", token="env:BORIS"}]"#;
-    let node = Runner::start(&sandbox, &["--set", tokens]);
-    sandbox.set_target(&node.node).unwrap();
+    let node = Operator::start(&sandbox, &[tokens]);
     let no = VendorFault::Status { code: 422, retry_after: RetryAfter::Absent };
     sandbox.set_faults("sourcing", vec![FaultPlan::always(no).on(&["report_status"])]).unwrap();
     let supplier = supplier::Supplier { number: 9, variant: supplier::SupplierVariant::Normal };
@@ -362,19 +266,21 @@ async fn one_operator_alone_cannot_redirect_payments() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_node_stops_when_it_is_asked_to() {
-    let sandbox = sandbox().await;
+#[test]
+fn a_node_stops_when_it_is_asked_to() {
     for signal in ["-TERM", "-INT"] {
-        let mut node = Runner::start(&sandbox, &[]);
+        let node = NodeProcess::new().config(SMALL).set(["log.format=json"]);
+        node.spawn();
+        node.wait_for_log(&format!(r#""address":"{}""#, node.listen));
         node.signal(signal);
-        assert_eq!(node.child.wait().unwrap().code(), Some(0), "{signal}");
+        assert_eq!(node.wait_for_exit(), Some(0), "{signal}");
     }
 }
 
 #[test]
+#[ignore = "full: long"]
 fn the_demo_balances_and_says_so() {
-    let said = say(&mut syncline(&["demo", "--once", "--orders", "20", "-o", "json"]));
+    let said = syncline(["demo", "--once", "--orders", "20", "-o", "json"]).run();
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let books = said.json();
     let orders = books["standing"]["order"].as_object().unwrap().values().filter_map(Value::as_u64);

@@ -5,6 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
+use crate::support::require_tool;
+
 /// Runs a line of shell in `folder`, with nothing in its environment that leads to the checkout. Returns its output.
 fn run(folder: &Path, line: &str) -> String {
     let mut shell = Command::new("sh");
@@ -16,11 +18,10 @@ fn run(folder: &Path, line: &str) -> String {
 }
 
 #[test]
+#[ignore = "full: package"]
 fn the_installed_package_works_from_an_empty_folder() {
-    if ["dpkg-shlibdeps", "systemd-analyze"].iter().any(|tool| !Path::new("/usr/bin").join(tool).exists()) {
-        crate::support::skip_outside_ci("install dpkg-dev and systemd");
-        return;
-    }
+    require_tool("dpkg-shlibdeps", "dpkg-dev");
+    require_tool("systemd-analyze", "systemd");
     let folder = tempfile::tempdir().unwrap();
     let here = folder.path();
     let (program, checkout) = (env!("CARGO_BIN_EXE_syncline"), env!("CARGO_MANIFEST_DIR"));

@@ -10,22 +10,27 @@ fn run(test: &str) {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn no_key_opens_an_erased_person_in_store_archive_or_backups() {
     run("Erasure.test_no_file_has_the_person");
 }
 
 #[test]
+#[ignore = "full: long"]
 fn an_erasure_heeds_a_second_person_and_the_retention_and_needs_the_right_keys() {
     run("Erasure.test_people_retention_and_keys");
 }
 
 #[test]
+#[ignore = "full: long"]
 fn an_erasure_that_is_killed_continues() {
     run("Erasure.test_kills");
 }
 
 #[test]
+#[ignore = "full: cluster"]
 fn a_store_is_sealed_moved_to_a_cluster_and_erased_there() {
+    crate::support::require_tool("redis-server", "redis-server");
     run("Erasure.test_sealing_and_cluster");
 }
 

@@ -5,7 +5,6 @@ pub(crate) mod balancer;
 pub(crate) mod checker;
 pub(crate) mod history;
 pub(crate) mod network;
-pub(crate) mod node;
 pub(crate) mod promotion;
 pub(crate) mod store;
 pub(crate) mod world;

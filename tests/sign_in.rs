@@ -1,7 +1,7 @@
 //! Signing in to systems with the built program: `syncline connect`, a node that is killed at any moment, and
 //! a third-party provider.
 //!
-//! `SIGN_IN_SEED=n` repeats the moments of the kills.
+//! `SIGN_IN_SEED=n` repeats the moments of the kills, and `SIGN_IN_KILLS=n` kills more often.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -22,10 +22,12 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::process::Command;
 
 use super::authority::Authority;
-use super::processes::node::{Node, NodeLocation, PATIENCE};
+use crate::support::net::{client, client_builder};
+use crate::support::process::NodeProcess;
+use crate::support::{PATIENCE, read_env_number, require_tool};
 
 /// Kills of the node, for each kind of vendor.
-const KILLS: u32 = 5;
+const KILLS: u64 = 1;
 
 const KEY: &str = "5d0f1c5b5b1e09b1c7c2d3e4f5a6b7c8d9e0f1a2b3c4d5e6f7a8b9c0d1e2f3a4";
 
@@ -38,7 +40,7 @@ pub(crate) struct Browser {
 impl Browser {
     /// Opens a page and returns the final URL, the status and the text.
     pub(crate) async fn open(&mut self, url: &str) -> (reqwest::Url, u16, String) {
-        let browser = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+        let browser = client_builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
         let mut url = reqwest::Url::parse(url).unwrap();
         loop {
             let request = browser.get(url.clone()).header("cookie", self.cookies.join("; "));
@@ -69,10 +71,10 @@ async fn browse(url: &str, node: SocketAddr) -> (u16, String) {
 }
 
 /// Runs `syncline connect books` and opens the URL that it prints, as a person would.
-async fn connect(node: &Node) {
-    let address = format!("http://{}", node.listen);
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncline"))
-        .args(["connect", "books", "--node", &address])
+async fn connect(node: &NodeProcess) {
+    let mut command = node
+        .command(&["connect", "books"])
+        .into_async()
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .kill_on_drop(true)
@@ -90,25 +92,16 @@ async fn connect(node: &Node) {
     assert!(status == 400 && page.contains("is not valid"), "{status} {page}");
 }
 
-pub(crate) async fn ready(node: &Node) {
-    let answers = async {
-        while node.status("/readyz").await != Some(200) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, answers).await.unwrap_or_else(|_| panic!("{}", node.log()));
-}
-
-async fn state(node: &Node, entity: &str) -> Option<(String, Value)> {
+async fn state(node: &NodeProcess, entity: &str) -> Option<(String, Value)> {
     let entity = node.ask(&format!("/v1/entities/{entity}")).await?;
     Some((entity["status"].as_str()?.to_owned(), entity["fields"].clone()))
 }
 
 /// Issues a bill until the node acknowledges it.
-async fn issue(node: &Node, bill: &str) {
+async fn issue(node: &NodeProcess, bill: &str) {
     let event = json!({"specversion": "1.0", "id": bill, "source": "/shop", "type": "bill.issued", "subject": format!("bill/{bill}"),
         "data": {"amount": "12.50"}});
-    let http = reqwest::Client::new();
+    let http = client();
     loop {
         let request = http.post(format!("http://{}/v1/events", node.listen));
         let sent = request
@@ -137,21 +130,11 @@ fn write_example(directory: &Path, scope: &str) {
     }
 }
 
-/// Starts a node with the integration in `directory` and its own address as the redirect URL.
-async fn start_node(directory: &Path, sandbox: &Sandbox, environment: &[(&str, &str)]) -> Node {
-    let place = NodeLocation::here();
-    let back = format!("http://{}/connect/callback", place.listen);
-    let config = format!("node.config_dir={}", directory.display());
-    let mut node = Node::new("books", place, sandbox, &[config]);
-    node.set("BOOKS_URL", &sandbox.url("books"));
-    node.set("BOOKS_REDIRECT_URL", &back);
-    node.set("SYNCLINE_SEALING_KEY", KEY);
-    for (name, value) in environment {
-        node.set(name, value);
-    }
-    node.start().await;
-    ready(&node).await;
-    node
+/// Describes a node with the integration in `directory` and its own address as the redirect URL.
+fn build_node(directory: &Path) -> NodeProcess {
+    let node = NodeProcess::new().config(directory).set(["auth.open=true"]);
+    let back = node.url("/connect/callback");
+    node.env("BOOKS_REDIRECT_URL", &back).env("SYNCLINE_SEALING_KEY", KEY)
 }
 
 pub(crate) async fn start_sandbox() -> Sandbox {
@@ -159,7 +142,7 @@ pub(crate) async fn start_sandbox() -> Sandbox {
 }
 
 /// Waits until a bill is booked. If the connection was lost, a person signs in again; returns whether that was necessary.
-async fn book(node: &Node, bill: &str) -> bool {
+async fn book(node: &NodeProcess, bill: &str) -> bool {
     let mut signed_in_again = false;
     let booked = async {
         loop {
@@ -185,29 +168,30 @@ async fn book(node: &Node, bill: &str) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_connection_survives_a_node_that_is_killed_at_any_moment() {
     let seed = crate::support::choose_seed("SIGN_IN_SEED");
+    let kills = read_env_number("SIGN_IN_KILLS", KILLS);
     let mut rng = StdRng::seed_from_u64(seed);
     // The second vendor revokes the old token at once, so a kill between its response and our write requires
     // a new sign-in.
     for scope in ["brief forgiving", "brief"] {
         let (sandbox, directory) = (start_sandbox().await, tempfile::tempdir().unwrap());
         write_example(directory.path(), scope);
-        let node = start_node(directory.path(), &sandbox, &[]).await;
+        let node = build_node(directory.path()).env("BOOKS_URL", &sandbox.url("books")).start();
         issue(&node, "B-0").await;
         connect(&node).await;
         assert!(!book(&node, "B-0").await);
-        for kill in 1..=KILLS {
+        for kill in 1..=kills {
             // The token has expired or will soon, so that each kill hits a renewal or comes close.
             tokio::time::sleep(Duration::from_millis(1_600)).await;
             issue(&node, &format!("B-{kill}")).await;
             tokio::time::sleep(Duration::from_micros(rng.random_range(0..40_000))).await;
-            node.kill().await;
-            node.start().await;
-            ready(&node).await;
+            node.kill();
+            node.spawn();
+            node.until_ready().await;
             let again = book(&node, &format!("B-{kill}")).await;
             assert!(!again || scope == "brief", "SIGN_IN_SEED={seed}: kill {kill} lost the connection");
         }
         let booked = sandbox.list_records("books")["invoice"].len();
-        assert_eq!(booked, KILLS as usize + 1, "SIGN_IN_SEED={seed}");
+        assert_eq!(booked as u64, kills + 1, "SIGN_IN_SEED={seed}");
         assert!(sandbox.ledger().violations.is_empty());
         let log = node.log();
         for secret in ["refresh-", "access-", "sandbox-secret", KEY] {
@@ -217,33 +201,35 @@ async fn a_connection_survives_a_node_that_is_killed_at_any_moment() {
     }
 }
 
-/// Installs the provider into `target`, once. Returns `None` without Node.js.
-pub(crate) async fn install_provider() -> Option<std::path::PathBuf> {
+/// Installs the provider into `target`, once.
+pub(crate) async fn install_provider() -> std::path::PathBuf {
     install_scripts("oidc", "oidc-provider").await
 }
 
-/// Copies the scripts in `tests/FOLDER` to `target`, and installs there once the packages that they use, one of which is `package`. None
-/// without Node.js.
-pub(crate) async fn install_scripts(folder: &str, package: &str) -> Option<std::path::PathBuf> {
+/// Copies the scripts in `tests/FOLDER` to `target`, and installs there once the packages that they use, one of which is `package`.
+pub(crate) async fn install_scripts(folder: &str, package: &str) -> std::path::PathBuf {
+    require_tool("node", "nodejs");
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let place = root.join("target").join(folder);
     std::fs::create_dir_all(&place).unwrap();
+    // Several tests install into this folder, and one may already run its scripts.
+    let turn = std::fs::File::create(place.join("install.lock")).unwrap();
+    turn.lock().unwrap();
     for file in std::fs::read_dir(root.join("tests").join(folder)).unwrap() {
         let file = file.unwrap();
         if file.file_type().unwrap().is_file() {
-            std::fs::copy(file.path(), place.join(file.file_name())).unwrap();
+            std::fs::copy(file.path(), place.join("copy")).unwrap();
+            std::fs::rename(place.join("copy"), place.join(file.file_name())).unwrap();
         }
     }
     if place.join("node_modules").join(package).join("package.json").exists() {
-        return Some(place);
+        return place;
     }
+    require_tool("npm", "npm");
     let mut npm = Command::new("npm");
     npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]).current_dir(&place).stdout(Stdio::null());
-    match npm.status().await {
-        Ok(status) if status.success() => Some(place),
-        Ok(_) => panic!("`npm ci` failed in {}", place.display()),
-        Err(_) => None,
-    }
+    assert!(npm.status().await.unwrap().success(), "`npm ci` failed in {}", place.display());
+    place
 }
 
 /// The example's connector, adapted to the provider, with an operation that returns the signed-in user.
@@ -269,19 +255,17 @@ operations:
 "#;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: tools"]
 async fn a_sign_in_to_a_certified_provider_survives_the_rotation_of_refresh_tokens() {
-    let Some(place) = install_provider().await else {
-        crate::support::skip_outside_ci("Node.js is not installed");
-        return;
-    };
-    let (sandbox, directory) = (start_sandbox().await, tempfile::tempdir().unwrap());
+    let place = install_provider().await;
+    let directory = tempfile::tempdir().unwrap();
     write_example(directory.path(), "none");
     std::fs::write(directory.path().join("connectors/books.yaml"), PROVIDER).unwrap();
     // The provider has to know the node's address, and the node the provider's.
-    let listen = NodeLocation::here().listen;
+    let node = build_node(directory.path());
     let mut provider = Command::new("node")
         .arg("server.mjs")
-        .arg(format!("http://{listen}/connect/callback"))
+        .arg(node.url("/connect/callback"))
         .current_dir(place)
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -290,14 +274,7 @@ async fn a_sign_in_to_a_certified_provider_survives_the_rotation_of_refresh_toke
         .unwrap();
     let mut lines = BufReader::new(provider.stdout.take().unwrap()).lines();
     let url = lines.next_line().await.unwrap().expect("its address");
-    let config = format!("node.config_dir={}", directory.path().display());
-    let mut node = Node::new("books", NodeLocation { listen, ..NodeLocation::here() }, &sandbox, &[config]);
-    node.set("PROVIDER_URL", &url);
-    node.set("PROVIDER_SECRET", "a secret with spaces & signs");
-    node.set("BOOKS_REDIRECT_URL", &format!("http://{listen}/connect/callback"));
-    node.set("SYNCLINE_SEALING_KEY", KEY);
-    node.start().await;
-    ready(&node).await;
+    let node = node.env("PROVIDER_URL", &url).env("PROVIDER_SECRET", "a secret with spaces & signs").start();
     connect(&node).await;
     for bill in ["B-1", "B-2", "B-3", "B-4"] {
         issue(&node, bill).await;
@@ -307,9 +284,9 @@ async fn a_sign_in_to_a_certified_provider_survives_the_rotation_of_refresh_toke
         // Its access tokens last three seconds.
         tokio::time::sleep(Duration::from_secs(3)).await;
         if bill == "B-2" {
-            node.kill().await;
-            node.start().await;
-            ready(&node).await;
+            node.kill();
+            node.spawn();
+            node.until_ready().await;
         }
     }
     assert_eq!(node.terminate().await, Some(0));
@@ -370,7 +347,7 @@ async fn serve_to_known(authority: &Authority) -> u16 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_system_that_asks_for_a_certificate_gets_it() {
-    let (sandbox, directory) = (start_sandbox().await, tempfile::tempdir().unwrap());
+    let directory = tempfile::tempdir().unwrap();
     let authority = Authority::new("The bank");
     let files = authority.files("syncline");
     let port = serve_to_known(&authority).await;
@@ -384,7 +361,7 @@ async fn a_system_that_asks_for_a_certificate_gets_it() {
     );
     std::fs::write(directory.path().join("connectors/books.yaml"), connector).unwrap();
     let trusted = files.path().join("ca.pem").display().to_string();
-    let node = start_node(directory.path(), &sandbox, &[("SSL_CERT_FILE", &trusted)]).await;
+    let node = build_node(directory.path()).env("SSL_CERT_FILE", &trusted).start();
     issue(&node, "B-1").await;
     assert!(!book(&node, "B-1").await);
     assert_eq!(state(&node, "bill/B-1").await.unwrap().1["id"], "77");

@@ -1,14 +1,17 @@
 //! Single sign-on to the console with a third-party provider, both while it is up and while it is down.
 
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::Stdio;
 
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-use super::processes::node::{Node, NodeLocation, PATIENCE, TOKEN};
-use super::sign_in::{Browser, install_provider, ready, start_sandbox};
+use super::sign_in::{Browser, install_provider, start_sandbox};
+use crate::support::PATIENCE;
+use crate::support::net::{client, reserve_address};
+use crate::support::process::NodeProcess;
+
+const TOKEN: &str = "only-the-test-knows-this-token";
 
 /// Starts the provider on `port`, with a new key.
 async fn start_provider(place: &Path, callback: &str, port: u16) -> Child {
@@ -28,14 +31,11 @@ async fn start_provider(place: &Path, callback: &str, port: u16) -> Child {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: tools"]
 async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
-    let Some(place) = install_provider().await else {
-        crate::support::skip_outside_ci("Node.js is not installed");
-        return;
-    };
-    let listen = NodeLocation::here().listen;
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let (home, callback) = (format!("http://{listen}"), format!("http://{listen}/login/callback"));
+    let place = install_provider().await;
+    let (node, port) = (NodeProcess::new(), reserve_address().port());
+    let (home, callback) = (node.url(""), node.url("/login/callback"));
     let settings = [
         r#"auth.tokens=[{name="test", role="admin", token="env:SYNCLINE_TOKEN"}]"#.to_owned(),
         format!("auth.oidc.issuer=http://127.0.0.1:{port}"),
@@ -47,10 +47,8 @@ async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
         r#"auth.oidc.operators=["treasury"]"#.to_owned(),
     ];
     let sandbox = start_sandbox().await;
-    let mut node = Node::new("pages", NodeLocation { listen, ..NodeLocation::here() }, &sandbox, &settings);
-    node.set("PROVIDER_SECRET", "a secret with spaces & signs");
-    node.start().await;
-    ready(&node).await;
+    let secrets = [("PROVIDER_SECRET", "a secret with spaces & signs"), ("SYNCLINE_TOKEN", TOKEN)];
+    let node = node.sandbox(&sandbox).set(settings).envs(secrets).start();
 
     // The provider is not there yet.
     let mut anna = Browser::default();
@@ -91,16 +89,12 @@ async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
     let (_, status, page) = anna.open(&format!("{home}/login/start?to=//evil.example")).await;
     assert!(status == 200 && page.contains("url=/exceptions") && !page.contains("evil"), "{page}");
 
-    let http = reqwest::Client::new();
+    let http = client();
     let cookies = anna.cookies.join("; ");
     let page = http.post(format!("{home}/account/token")).header("cookie", &cookies).send().await.unwrap();
     let page = page.text().await.unwrap();
     let token = page.split("SYNCLINE_TOKEN=").nth(1).expect("a token").split('<').next().unwrap();
-    let may = Command::new(env!("CARGO_BIN_EXE_syncline"))
-        .args(["may", "test", "pause", "erp", "--node", &home])
-        .env("SYNCLINE_TOKEN", token)
-        .output();
-    let told = String::from_utf8(may.await.unwrap().stdout).unwrap();
+    let told = node.command(&["may", "test", "pause", "erp"]).env("SYNCLINE_TOKEN", token).run().out;
     assert!(told.starts_with("yes: no rule forbids it"), "{told}");
 
     let mut stolen = Browser { cookies: anna.cookies.clone() };
@@ -115,17 +109,17 @@ async fn people_sign_in_with_a_certified_provider_and_tokens_work_without_it() {
     );
     let log = node.log();
     assert!(log.contains("signed in") && !log.contains("a secret with spaces"), "{log}");
-    node.kill().await;
-    node.start().await;
-    ready(&node).await;
+    node.kill();
+    node.spawn();
+    node.until_ready().await;
     assert_eq!(stolen.open(&format!("{home}/exceptions")).await.1, 401, "nor after a restart");
-    let with_token = reqwest::Client::new().get(format!("{home}/v1/exceptions")).bearer_auth(token);
+    let with_token = client().get(format!("{home}/v1/exceptions")).bearer_auth(token);
     assert_eq!(with_token.send().await.unwrap().status(), 401);
     assert_eq!(node.terminate().await, Some(0));
 }
 
 /// Returns the status of an API request made with a token.
 async fn node_status(home: &str, path: &str) -> u16 {
-    let request = reqwest::Client::new().get(format!("{home}{path}")).bearer_auth(TOKEN);
+    let request = client().get(format!("{home}{path}")).bearer_auth(TOKEN);
     request.send().await.unwrap().status().as_u16()
 }

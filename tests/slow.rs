@@ -8,6 +8,7 @@ mod processes;
 #[path = "../src/journal/tests/server.rs"]
 #[expect(dead_code, reason = "shared with the tests of the journal")]
 mod server;
+#[expect(dead_code, reason = "each program of tests uses a part of the kit")]
 mod support;
 
 mod browser;

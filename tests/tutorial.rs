@@ -3,15 +3,13 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
-use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
-use std::time::{Duration, Instant};
 
-/// How long a command may take to print what the tutorial says.
-const PATIENCE: Duration = Duration::from_mins(1);
+use crate::support::net::reserve_address;
+use crate::support::program::{Line, PROGRAM};
+use crate::support::wait_until;
 
 /// The marker that the shell prints after each block.
 const END: &str = "--- the block has ended ---";
@@ -64,19 +62,14 @@ struct Shell {
 
 impl Shell {
     fn open(directory: &Path) -> Self {
-        let free = || TcpListener::bind("127.0.0.1:0").and_then(|l| l.local_addr()).expect("a port is free");
-        let (node, sandbox) = (free(), free());
+        let (node, sandbox) = (reserve_address(), reserve_address());
         let programs = directory.join("bin");
         fs::create_dir(&programs).expect("it can be made");
-        let program = env!("CARGO_BIN_EXE_syncline");
         let script = format!(
-            "#!/bin/sh\nif [ \"$1\" = sandbox ]; then shift; exec {program} sandbox --listen {sandbox} --target http://{node} \"$@\"; fi\nexec {program} \"$@\"\n"
+            "#!/bin/sh\nif [ \"$1\" = sandbox ]; then shift; exec '{PROGRAM}' sandbox --listen {sandbox} --target http://{node} \"$@\"; fi\nexec '{PROGRAM}' \"$@\"\n"
         );
-        let wrapper = programs.join("syncline");
-        fs::write(&wrapper, script).expect("it can be written");
-        fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)).expect("it can be run");
         let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap_or_default());
-        let mut command = Command::new("bash");
+        let mut command = Line::new("bash", ["-s"]).env("WRAPPER", &script).command();
         command
             .current_dir(directory)
             .env("PATH", path)
@@ -94,6 +87,8 @@ impl Shell {
             .expect("bash is there");
         let mut input = child.stdin.take().expect("it is piped");
         writeln!(input, "exec 2>&1").expect("bash reads");
+        // The shell writes it: a file cannot be run while a child of another thread has inherited it for writing.
+        writeln!(input, r#"echo "$WRAPPER" > bin/syncline; chmod +x bin/syncline"#).expect("bash reads");
         let output = BufReader::new(child.stdout.take().expect("it is piped"));
         Self { child, input, output }
     }
@@ -119,8 +114,7 @@ impl Shell {
 impl Drop for Shell {
     fn drop(&mut self) {
         // Kill the process group, which includes background jobs.
-        let group = format!("-{}", self.child.id());
-        let _ = Command::new("kill").args(["-KILL", "--", &group]).status();
+        let _ = Command::new("bash").args(["-c", &format!("kill -KILL -- -{}", self.child.id())]).status();
         let _ = self.child.wait();
     }
 }
@@ -133,22 +127,16 @@ fn every_command_prints_what_the_tutorial_says() {
     let mut compared = 0;
     for (at, block) in blocks.iter().enumerate().filter(|(_, block)| block.language == "sh") {
         let expected = blocks.get(at + 1).filter(|next| next.language == "text");
-        #[expect(
-            clippy::disallowed_methods,
-            reason = "a test that waits for real programs looks at the real clock"
-        )]
-        let late = {
-            let until = Instant::now() + PATIENCE;
-            move || Instant::now() >= until
-        };
-        let mut printed = shell.run(&block.text);
-        let Some(expected) = expected else { continue };
-        compared += 1;
-        while !shows(&printed, &expected.text) {
-            assert!(!late(), "{}\nprints\n{printed}\nand not\n{}", block.text, expected.text);
-            std::thread::sleep(Duration::from_millis(200));
-            printed = shell.run(&block.text);
-        }
+        compared += usize::from(expected.is_some());
+        let expected = expected.map_or("", |expected| &expected.text);
+        wait_until(|| {
+            let printed = shell.run(&block.text);
+            if shows(&printed, expected) {
+                Ok(())
+            } else {
+                Err(format!("{}\nprints\n{printed}\nand not\n{expected}", block.text))
+            }
+        });
     }
     assert!(compared >= 8, "the outputs were not found");
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::fake::Fake;
-use super::program::{RunOutput, syncline};
+use crate::support::program::{RunOutput, syncline};
 
 fn ask(fake: &Fake, words: &[&str]) -> RunOutput {
     syncline(words).env("SYNCLINE_NODE", &fake.url()).run()

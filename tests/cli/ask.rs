@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::fake::{Fake, nowhere, problem};
-use super::program::{RunOutput, syncline};
+use super::fake::{Fake, problem};
+use crate::support::net::nowhere;
+use crate::support::program::{RunOutput, syncline};
 
 /// Runs a command against the fake node.
 fn ask(fake: &Fake, words: &[&str]) -> RunOutput {

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use serde_json::json;
 
 use super::fake::Fake;
-use super::program::{Copy, syncline};
+use crate::support::program::{Copy, SMALL, syncline};
 
 const DESCRIPTION: &str = "tests/cli/books.openapi.yaml";
 
@@ -41,7 +41,7 @@ fn an_imported_connector_makes_its_first_call_without_a_line_of_code() {
     let file = file
         .replace("https://eu.books.example", &books.url())
         .replace("https://login.books.example", &books.url());
-    let copy = Copy::new();
+    let copy = Copy::of(SMALL);
     std::fs::write(copy.file("connectors/books.yaml"), file).unwrap();
     syncline(["lint", copy.path(), "--deny-warnings"]).run().assert_exit_code(0);
 
@@ -135,7 +135,9 @@ fn a_call_that_needs_a_person_is_tried_with_a_sign_in_or_a_token() {
     call("--access-token=env:T").env("T", "given").run().assert_exit_code(0);
     assert_eq!(books.only().headers["authorization"], "Bearer given");
 
-    let mut child = call("--sign-in").command().stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut command = call("--sign-in").command();
+    let mut child =
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
     let mut said = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address = said.find(|line| line.starts_with("http")).unwrap();
     writeln!(child.stdin.take().unwrap(), "{address}&code=c").unwrap();

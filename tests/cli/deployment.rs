@@ -7,10 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::program::{Line, RunOutput, syncline};
-use super::run::start_until_ready;
-
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+use crate::support::process::NodeProcess;
+use crate::support::program::{RunOutput, syncline};
+use crate::support::{PATIENCE, SECRET};
 
 /// A directory with an integration in `config`, the data of a node, and a changed integration in `new`.
 struct Home(tempfile::TempDir);
@@ -26,13 +25,6 @@ impl Home {
 
     fn path(&self, name: &str) -> String {
         self.0.path().join(name).to_str().unwrap().to_owned()
-    }
-
-    fn node(&self) -> Line {
-        let config = format!("node.config_dir={}", self.path("config"));
-        let data = format!("node.data_dir={}", self.path("data"));
-        let words = ["run", "--set", "http.listen=127.0.0.1:0", "--set", &config, "--set", &data];
-        syncline(words).env("WEBSITE_SECRET", SECRET)
     }
 
     fn change(&self, file: &str, old: &str, new: &str) {
@@ -83,7 +75,7 @@ impl RequestLoop {
         let stopped = stop.clone();
         let ask = move || -> std::io::Result<bool> {
             let mut stream = TcpStream::connect(&address)?;
-            stream.set_read_timeout(Some(Duration::from_secs(20)))?;
+            stream.set_read_timeout(Some(PATIENCE))?;
             stream.write_all(b"GET /healthz HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n")?;
             let mut answer = String::new();
             stream.read_to_string(&mut answer)?;
@@ -110,8 +102,8 @@ impl RequestLoop {
 #[test]
 fn a_running_node_applies_new_files_keeps_them_and_rolls_them_back() {
     let home = Home::new();
-    let (child, _log, address) = start_until_ready(home.node());
-    let node = format!("http://{address}");
+    let child = NodeProcess::new().config(home.path("config")).start();
+    let node = child.url("");
     assert_eq!(home.send(&node, "R-1"), 1);
 
     home.change("processes/request.yaml", "title: Requests", "title: Questions");
@@ -122,7 +114,7 @@ fn a_running_node_applies_new_files_keeps_them_and_rolls_them_back() {
     assert!(shown.out.contains("process request") && shown.err.contains("Nothing was applied"), "{shown:?}");
     assert_eq!(home.send(&node, "R-2"), 1, "it was only shown");
 
-    let asking = RequestLoop::begin(&address);
+    let asking = RequestLoop::begin(&child.listen.to_string());
     let applied = home.apply(&node).assert_exit_code(0);
     let (asked, failed) = asking.end();
     assert!(asked > 10 && failed == 0, "{failed} of {asked} requests had no answer");
@@ -130,9 +122,7 @@ fn a_running_node_applies_new_files_keeps_them_and_rolls_them_back() {
     assert_eq!(home.send(&node, "R-3"), 2);
     assert!(home.apply(&node).assert_exit_code(1).err.contains("run already"));
 
-    drop(child);
-    let (_child, _log, address) = start_until_ready(home.node());
-    let node = format!("http://{address}");
+    child.restart();
     assert_eq!(home.send(&node, "R-4"), 2, "it holds after a crash too");
     syncline(["config", "undo", "--reason", "it was not", "--node", &node]).run().assert_exit_code(0);
     assert_eq!(home.send(&node, "R-5"), 1);
@@ -141,8 +131,8 @@ fn a_running_node_applies_new_files_keeps_them_and_rolls_them_back() {
 #[test]
 fn files_that_a_node_cannot_run_are_rolled_back_and_reported() {
     let home = Home::new();
-    let (_child, _log, address) = start_until_ready(home.node());
-    let node = format!("http://{address}");
+    let child = NodeProcess::new().config(home.path("config")).start();
+    let node = child.url("");
     home.change("sources/website.yaml", "env:WEBSITE_SECRET", "env:NOBODY_HAS_SET_IT");
     let refused = home.apply(&node).assert_exit_code(1);
     assert!(

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::program::syncline;
+use crate::support::program::syncline;
 
 #[test]
 fn an_assessment_has_flows_owners_proof_and_gaps() {

@@ -1,53 +1,22 @@
 //! `init` and `run --dev`: from an empty directory to a node that reloads its files when they change.
 
-use std::io::{BufRead as _, BufReader};
 use std::path::Path;
-use std::process::{Child, ChildStderr, Stdio};
 
 use super::fake::Fake;
-use super::program::syncline;
+use crate::support::process::NodeProcess;
+use crate::support::program::syncline;
+use crate::support::{SECRET, read_config};
 
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-
-/// A node run with `--dev`, and its standard error.
-struct DevNode(Child, BufReader<ChildStderr>);
-
-impl Drop for DevNode {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+fn spawn_dev(config: &Path) -> NodeProcess {
+    let node = NodeProcess::new().config(config).args(["--dev"]);
+    node.spawn();
+    node
 }
 
-impl DevNode {
-    fn start(directory: &Path) -> Self {
-        let config = format!("node.config_dir={}", directory.join("config").display());
-        let data = format!("node.data_dir={}", directory.join("data").display());
-        let words = ["run", "--dev", "--set", "http.listen=127.0.0.1:0", "--set", &config, "--set", &data];
-        let mut command = syncline(words).env("WEBSITE_SECRET", SECRET).command();
-        let mut child = command.stderr(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-        let said = BufReader::new(child.stderr.take().unwrap());
-        Self(child, said)
-    }
-
-    /// Reads until a line contains `wanted`, and returns everything read.
-    fn wait_for(&mut self, wanted: &str) -> String {
-        let mut all = String::new();
-        loop {
-            let from = all.len();
-            assert_ne!(self.1.read_line(&mut all).unwrap(), 0, "it ended before it said {wanted:?}:\n{all}");
-            if all[from..].contains(wanted) {
-                return all;
-            }
-        }
-    }
-
-    /// Waits until the node runs, and returns its URL.
-    fn wait_for_start(&mut self) -> String {
-        let all = self.wait_for("The node runs at ");
-        let address = all.rsplit("The node runs at ").next().unwrap().split(',').next().unwrap();
-        format!("http://{address}")
-    }
+/// Waits until the node runs, and returns the URL that it names.
+fn wait_for_start(node: &NodeProcess) -> String {
+    node.wait_for_log("The node runs at ");
+    format!("http://{}", node.wait_for_log(","))
 }
 
 fn replace(file: &Path, old: &str, new: &str) {
@@ -79,8 +48,8 @@ fn a_node_reloads_changed_files_and_keeps_running_while_they_have_mistakes() {
     let config = home.path().join("config");
     syncline(["init", config.to_str().unwrap()]).run().assert_exit_code(0);
     let process = config.join("processes/request.yaml");
-    let mut node = DevNode::start(home.path());
-    let address = node.wait_for_start();
+    let node = spawn_dev(&config);
+    let address = wait_for_start(&node);
     let send = |address: &str| {
         let (config, body) = (config.to_str().unwrap(), config.join("request.json"));
         let words =
@@ -90,27 +59,27 @@ fn a_node_reloads_changed_files_and_keeps_running_while_they_have_mistakes() {
     send(&address).assert_exit_code(0);
 
     replace(&process, "to: opening", "to: openin");
-    node.wait_for("goes on with the files as they were before");
+    node.wait_for_log("goes on with the files as they were before");
     let found = syncline(["entity", "get", "request/R-1", "--json", "--node", &address])
         .run()
         .assert_exit_code(0)
         .json();
     assert_eq!(found["id"], "request/R-1");
 
-    replace(&process, "to: openin", "to: opening");
     replace(&process, "title: Requests", "title: Questions");
-    let said = node.wait_for("the store is empty again");
+    replace(&process, "to: openin", "to: opening");
+    let said = node.wait_for_log("the store is empty again");
     assert!(!said.contains("alarm"), "{said}");
-    send(&node.wait_for_start()).assert_exit_code(0);
+    send(&wait_for_start(&node)).assert_exit_code(0);
 
     // Files that are sound but cannot run, twice in a row.
     let source = config.join("sources/website.yaml");
     for (old, new) in [("env:WEBSITE_SECRET", "env:NOT_SET"), ("env:NOT_SET", "env:NEITHER_SET")] {
         replace(&source, old, new);
-        node.wait_for("No node runs now");
+        node.wait_for_log("No node runs now");
     }
     replace(&source, "env:NEITHER_SET", "env:WEBSITE_SECRET");
-    node.wait_for_start();
+    wait_for_start(&node);
 }
 
 #[test]
@@ -119,22 +88,22 @@ fn a_sign_in_is_kept_when_the_store_is_emptied() {
     let home = tempfile::tempdir().unwrap();
     let config = home.path().join("config");
     syncline(["init", config.to_str().unwrap()]).run().assert_exit_code(0);
-    let connector = include_str!("../../config/examples/books/connectors/books.yaml");
+    let connector = read_config("examples/books/connectors/books.yaml");
     std::fs::write(
         config.join("connectors/books.yaml"),
         connector.replace("http://127.0.0.1:7272/books", &books.url()),
     )
     .unwrap();
-    let mut node = DevNode::start(home.path());
-    let address = node.wait_for_start();
+    let node = spawn_dev(&config);
+    let address = wait_for_start(&node);
     let page = syncline(["connect", "books", "--no-wait", "--node", &address]).run().assert_exit_code(0).out;
     syncline(["connect", "books", "--answer", &format!("{}&code=c", page.trim()), "--node", &address])
         .run()
         .assert_exit_code(0);
 
     replace(&config.join("processes/request.yaml"), "title: Requests", "title: Questions");
-    node.wait_for("the store is empty again");
+    node.wait_for_log("the store is empty again");
     let found =
-        syncline(["entity", "get", "connection/books", "--json", "--node", &node.wait_for_start()]).run();
+        syncline(["entity", "get", "connection/books", "--json", "--node", &wait_for_start(&node)]).run();
     assert_eq!(found.assert_exit_code(0).json()["status"], "connected");
 }

@@ -107,9 +107,3 @@ async fn answer(
 pub(crate) fn problem(status: u16, title: &str, detail: &str) -> Value {
     json!({"type": "https://syncline.dev/problems#x", "title": title, "status": status, "detail": detail})
 }
-
-/// An address at which nothing listens.
-pub(crate) fn nowhere() -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    format!("http://{}", listener.local_addr().unwrap())
-}

@@ -3,7 +3,7 @@
 use clap::{Command, CommandFactory as _};
 use syncline::cli::Cli;
 
-use super::program::syncline;
+use crate::support::program::syncline;
 
 /// Returns all commands with their paths, e.g. `["store", "verify"]`.
 fn commands() -> Vec<(Vec<String>, Command)> {

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::program::{Copy, syncline};
+use crate::support::program::{Copy, SMALL, syncline};
 
 #[test]
 fn the_shipped_integration_has_no_problems() {
@@ -41,12 +41,12 @@ fn every_mistake_is_reported_with_its_line_a_caret_and_a_fix() {
 
 #[test]
 fn mistakes_are_also_available_as_json() {
-    let copy = Copy::new().with("connectors/tax.yaml", "connector: tax", "connector: tax\nspeed: 9");
+    let copy = Copy::of(SMALL).with("connectors/desk.yaml", "connector: desk", "connector: desk\nspeed: 9");
     let found = syncline(["lint", copy.path(), "-o", "json"]).run().assert_exit_code(1).json();
     let found = found.as_array().unwrap();
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0]["severity"], "error");
-    assert_eq!(found[0]["file"], copy.file("connectors/tax.yaml").to_str().unwrap());
+    assert_eq!(found[0]["file"], copy.file("connectors/desk.yaml").to_str().unwrap());
     assert!(found[0]["line"].as_u64().unwrap() > 1, "{found:?}");
     assert!(found[0]["message"].as_str().unwrap().contains("speed"), "{found:?}");
     assert!(found[0]["fix"].is_string(), "{found:?}");
@@ -54,10 +54,10 @@ fn mistakes_are_also_available_as_json() {
 
 #[test]
 fn warnings_fail_only_where_they_are_denied() {
-    let copy = Copy::new().with(
-        "processes/order.yaml",
+    let copy = Copy::of(SMALL).with(
+        "processes/request.yaml",
         "\neffects:\n",
-        "\neffects:\n  forgotten:\n    call: crm.get_account\n    with: {account_id: order.account_id}\n    failure: ignore\n",
+        "\neffects:\n  forgotten:\n    call: desk.create_ticket\n    with: {external_id: entity.key, email: request.email, subject: request.subject, text: request.text}\n    failure: ignore\n",
     );
     let ran = syncline(["lint", copy.path()]).run().assert_exit_code(0);
     assert!(
@@ -158,8 +158,8 @@ fn time_outs_effects_and_milestones_that_no_case_reaches_are_named() {
 
 #[test]
 fn a_case_may_be_about_an_entity_that_is_bound_to_a_region() {
-    let (unbound, bound) = ("cancelled\n    steps", "cancelled\n    key: \"@eu:SO-1\"\n    steps");
-    let copy = Copy::new().with("processes/order.test.yaml", unbound, bound);
+    let (unbound, bound) = ("decision\n    key: R-1", "decision\n    key: \"@eu:R-1\"");
+    let copy = Copy::of(SMALL).with("processes/request.test.yaml", unbound, bound);
     let ran = syncline(["test", copy.path()]).run().assert_exit_code(0);
     assert!(ran.out.contains(" cases passed, 0 failed"), "{}", ran.out);
 }
@@ -167,14 +167,14 @@ fn a_case_may_be_about_an_entity_that_is_bound_to_a_region() {
 #[test]
 fn an_unreadable_test_file_is_reported_by_lint_and_by_test() {
     for (old, new, said) in [
-        ("cases:\n", "cases: [\n", "order.test.yaml:51:"),
-        ("state: customer, calls", "state: custmer, calls", "fix: did you mean `customer`?"),
-        ("process: order\n", "process: ordr\n", "there is no process `ordr`"),
-        ("back\n    steps", "back\n    key: \"@eu\"\n    steps", "order.test.yaml:52:10  cases[0].key: "),
-        ("back\n    steps", "back\n    key: \"@eu\"\n    steps", "names no region: write `@eu:4711`"),
-        ("process: order\n", "proces: order\n", "the file does not say which process it tests"),
+        ("cases:\n", "cases: [\n", "request.test.yaml:10:"),
+        ("state: opening, calls", "state: openng, calls", "fix: did you mean `opening`?"),
+        ("process: request\n", "process: reqest\n", "there is no process `reqest`"),
+        ("key: R-1", "key: \"@eu\"", "request.test.yaml:11:10  cases[0].key: "),
+        ("key: R-1", "key: \"@eu\"", "names no region: write `@eu:4711`"),
+        ("process: request\n", "proces: request\n", "the file does not say which process it tests"),
     ] {
-        let copy = Copy::new().with("processes/order.test.yaml", old, new);
+        let copy = Copy::of(SMALL).with("processes/request.test.yaml", old, new);
         let ran = syncline(["lint", copy.path()]).run().assert_exit_code(1);
         assert!(ran.out.contains(said), "{said:?} is not in\n{}", ran.out);
         let ran = syncline(["test", copy.path()]).run().assert_exit_code(2);
@@ -184,9 +184,9 @@ fn an_unreadable_test_file_is_reported_by_lint_and_by_test() {
 
 #[test]
 fn nothing_is_tested_while_the_integration_has_mistakes() {
-    let copy = Copy::new().with("processes/order.yaml", "call: [check_account]", "call: [chek_account]");
+    let copy = Copy::of(SMALL).with("processes/request.yaml", "call: [open_ticket]", "call: [opn_ticket]");
     let ran = syncline(["test", copy.path()]).run().assert_exit_code(2);
-    assert!(ran.err.contains("so nothing was tested") && ran.err.contains("chek_account"), "{}", ran.err);
+    assert!(ran.err.contains("so nothing was tested") && ran.err.contains("opn_ticket"), "{}", ran.err);
 }
 
 #[test]
@@ -213,7 +213,7 @@ fn excessive_cost_is_reported_without_slowing_lint() {
 #[cfg(unix)]
 #[test]
 fn a_named_pipe_among_the_files_is_refused_and_not_waited_for() {
-    let copy = Copy::new();
+    let copy = Copy::of(SMALL);
     let pipe = copy.file("processes/endless.yaml");
     assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     let ran = syncline(["lint", copy.path()]).run();

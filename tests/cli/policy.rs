@@ -1,17 +1,16 @@
 //! Deployments under a policy, with a running node and people who each have a token.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::TcpStream;
+use std::io::{Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{ChildStderr, Stdio};
-use std::time::Duration;
 
 use serde_json::{Value, json};
 use syncline::integration::{package, read_files};
 
-use super::program::{Line, RunOutput, syncline};
-use super::run::{Running, start_until_ready};
+use crate::support::process::NodeProcess;
+use crate::support::program::{RunOutput, syncline};
+use crate::support::wait_until;
 
 const PROCESS: &str = "processes/request.yaml";
 const POLICY: &str = "rights/policy.yaml";
@@ -29,7 +28,7 @@ const TOKENS: [(&str, &str, &str); 5] = [
 
 /// A node with the files in `config`, and a copy of them in `new`.
 struct Site {
-    node: Option<(Running, BufReader<ChildStderr>, String)>,
+    node: Option<NodeProcess>,
     home: tempfile::TempDir,
 }
 
@@ -75,31 +74,27 @@ impl Site {
 
     fn restart(&mut self, directory: &str, options: &[&str]) {
         self.node = None;
-        self.node = Some(start_until_ready(self.build_start(directory, options)));
+        self.node = Some(self.build_node(directory, options).start());
         // Calls stay in the queue.
         self.run("anna", "connectors pause desk --reason test").assert_exit_code(0);
     }
 
-    fn build_start(&self, directory: &str, options: &[&str]) -> Line {
+    fn build_node(&self, directory: &str, options: &[&str]) -> NodeProcess {
         let tokens = TOKENS.map(|(name, role, groups)| {
             format!("{{name='{name}', role='{role}', groups=[{groups}], token='env:OF_{name}'}}")
         });
-        let settings = [
-            "--set=http.listen=127.0.0.1:0".to_owned(),
-            format!("--set=node.config_dir={}", self.path(directory).display()),
-            format!("--set=node.data_dir={}", self.path("data").display()),
-            format!("--set=auth.tokens=[{}]", tokens.join(",")),
-        ];
-        let words =
-            ["run"].into_iter().chain(settings.iter().map(String::as_str)).chain(options.iter().copied());
-        let line = syncline(words).env("WEBSITE_SECRET", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
-        let add =
-            |line: Line, (name, ..): (&str, &str, &str)| line.env(&format!("OF_{name}"), &make_token(name));
-        TOKENS.into_iter().fold(line, add)
+        NodeProcess::new()
+            .config(self.path(directory))
+            .set([
+                format!("node.data_dir={}", self.path("data").display()),
+                format!("auth.tokens=[{}]", tokens.join(",")),
+            ])
+            .args(options)
+            .envs(TOKENS.map(|(name, ..)| (format!("OF_{name}"), make_token(name))))
     }
 
-    fn address(&self) -> &str {
-        &self.node.as_ref().unwrap().2
+    fn address(&self) -> SocketAddr {
+        self.node.as_ref().unwrap().listen
     }
 
     /// Runs a command whose words have no spaces. `NEW` stands for the changed files.
@@ -110,11 +105,10 @@ impl Site {
     }
 
     fn wait_for(&self, words: &str, text: &str) {
-        let until = tokio::time::Instant::now() + Duration::from_secs(20);
-        while !self.run("anna", words).out.contains(text) {
-            assert!(tokio::time::Instant::now() < until, "no {text:?} in {:?}", self.run("anna", words));
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        wait_until(|| {
+            let ran = self.run("anna", words);
+            if ran.out.contains(text) { Ok(()) } else { Err(format!("no {text:?} in {ran:?}")) }
+        });
     }
 
     #[track_caller]
@@ -224,13 +218,11 @@ fn a_new_node_that_cannot_run_the_files_does_not_roll_back_their_policy() {
 
     site.node = None;
     fs::rename(site.path("secret"), site.path("away")).unwrap();
-    let mut command = site.build_start("config", &["--set=node.name=new"]).command();
-    let mut newcomer = command.stderr(Stdio::piped()).spawn().unwrap();
-    let mut log = BufReader::new(newcomer.stderr.take().unwrap()).lines().map(Result::unwrap);
-    let end = log.find(|line| line.contains("does not run here") || line.contains("runs again"));
-    newcomer.kill().unwrap();
-    newcomer.wait().unwrap();
-    assert!(end.as_ref().is_some_and(|line| line.contains("does not run here")), "{end:?}");
+    let newcomer = site.build_node("config", &["--set=node.name=new"]);
+    newcomer.spawn();
+    let before = newcomer.wait_for_log("does not run here");
+    newcomer.kill();
+    assert!(!before.contains("runs again"), "{before}");
 
     fs::rename(site.path("away"), site.path("secret")).unwrap();
     site.restart("config", &[]);

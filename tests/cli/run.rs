@@ -1,114 +1,51 @@
 //! `run`: startup, refusals to start, and shutdown.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpStream;
-use std::process::{Child, Stdio};
-use std::time::Duration;
+use std::io::Write as _;
+use std::net::{SocketAddr, TcpStream};
 
-use super::program::{Copy, Line, syncline};
-
-pub(crate) const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
-
-/// Builds the command for a node in its own directory, on any free port unless `set` overrides it.
-pub(crate) fn node(copy: &Copy, set: &[&str]) -> Line {
-    let config = format!("node.config_dir={}", copy.path());
-    let data = format!("node.data_dir={}", copy.file("data").display());
-    let mut words = vec!["run", "--set", "http.listen=127.0.0.1:0", "--set", &config, "--set", &data];
-    words.extend(set.iter().flat_map(|set| ["--set", set]));
-    syncline(words).env("SYNCLINE_CRM_SECRET", SECRET).env("SYNCLINE_WAREHOUSE_SECRET", SECRET)
-}
-
-/// A process that does not outlive its test.
-pub(crate) struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Running {
-    fn code(&mut self) -> Option<i32> {
-        self.0.wait().unwrap().code()
-    }
-
-    fn signal(&self, name: &str) {
-        let id = self.0.id().to_string();
-        assert!(
-            std::process::Command::new("sh")
-                .args(["-c", &format!("kill {name} {id}")])
-                .status()
-                .unwrap()
-                .success()
-        );
-    }
-}
-
-/// Starts the node and waits until it logs that it is ready. The reader holds the rest of the log.
-pub(crate) fn start_until_ready(line: Line) -> (Running, BufReader<std::process::ChildStderr>, String) {
-    let mut child = line.command().stderr(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-    let mut log = BufReader::new(child.stderr.take().unwrap());
-    let mut line = String::new();
-    while !line.contains("ready") {
-        line.clear();
-        assert_ne!(log.read_line(&mut line).unwrap(), 0, "it ended before it was ready");
-    }
-    let address = line.split("address=").nth(1).unwrap().split_whitespace().next().unwrap().to_owned();
-    (Running(child), log, address)
-}
+use crate::support::process::NodeProcess;
+use crate::support::program::{Copy, SMALL, syncline};
+use crate::support::wait_until;
 
 #[test]
 fn a_node_serves_until_it_is_signalled_and_then_drains() {
     for name in ["-TERM", "-INT"] {
-        let copy = Copy::new();
-        let (mut child, log, address) = start_until_ready(node(&copy, &[]));
-        let node = format!("http://{address}");
-        let listed =
-            syncline(["connectors", "list", "-o", "json", "--node", &node]).run().assert_exit_code(0).json();
+        let node = NodeProcess::new().start();
+        let listed = node.command(&["connectors", "list", "-o", "json"]).run().assert_exit_code(0).json();
         let names: Vec<_> = listed["items"].as_array().unwrap().iter().map(|one| &one["name"]).collect();
         assert!(names.contains(&&serde_json::json!("warehouse")), "{listed}");
-        child.signal(name);
-        let said: Vec<String> = log.lines().map(|line| line.unwrap()).collect();
-        assert_eq!(child.code(), Some(0), "{said:?}");
-        assert!(said.iter().any(|line| line.contains("stopped in_time=true")), "{said:?}");
+        node.signal(name);
+        assert_eq!(node.wait_for_exit(), Some(0), "{}", node.log());
+        node.wait_for_log("stopped in_time=true");
     }
 }
 
 /// An unfinished request keeps the node from draining.
 #[test]
 fn a_second_signal_ends_a_node_that_is_still_draining() {
-    let copy = Copy::new();
-    let (mut child, log, address) =
-        start_until_ready(node(&copy, &["http.request_timeout=10m", "shutdown.drain_for=10m"]));
-    let mut slow = TcpStream::connect(&address).unwrap();
-    slow.write_all(b"POST /hooks/crm HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\n{").unwrap();
+    let patient = ["http.request_timeout=10m", "http.body_rate_min=1B", "shutdown.drain_for=10m"];
+    let node = NodeProcess::new().config(SMALL).set(patient).start();
+    let mut slow = TcpStream::connect(node.listen).unwrap();
+    // At the slowest rate, this much of the body is enough for ten minutes.
+    write!(slow, "POST /hooks/website HTTP/1.1\r\nhost: x\r\ncontent-length: 999\r\n\r\n{:600}", "{")
+        .unwrap();
     // Connections are accepted in order: once a later one is answered, this one has been accepted.
-    syncline(["connectors", "list", "--node", &format!("http://{address}")]).run().assert_exit_code(0);
-    child.signal("-TERM");
-    let mut said = Vec::new();
-    for line in log.lines().map(|line| line.unwrap()) {
-        if line.contains("stopping") {
-            child.signal("-INT");
-        }
-        said.push(line);
-    }
-    assert_eq!(child.code(), Some(1), "{said:?}");
-    assert_eq!(said.last().unwrap(), "error: stopped at once; no acknowledged message is lost");
-    assert!(!said.iter().any(|line| line.contains("in_time")), "{said:?}");
+    node.command(&["connectors", "list"]).run().assert_exit_code(0);
+    node.signal("-TERM");
+    node.wait_for_log("stopping");
+    node.signal("-INT");
+    let (code, said) = (node.wait_for_exit(), node.log());
+    assert_eq!(code, Some(1), "{said}");
+    assert_eq!(said.lines().last(), Some("error: stopped at once; no acknowledged message is lost"));
+    assert!(!said.contains("in_time"), "{said}");
 }
 
 /// Polls `ask` until it returns `wanted`.
 pub(crate) fn until<T: PartialEq + std::fmt::Debug>(wanted: &T, mut ask: impl FnMut() -> T) {
-    let began = tokio::time::Instant::now();
-    loop {
+    wait_until(|| {
         let answer = ask();
-        if answer == *wanted {
-            return;
-        }
-        assert!(began.elapsed() < Duration::from_mins(1), "it stays {answer:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+        if answer == *wanted { Ok(()) } else { Err(format!("it stays {answer:?}")) }
+    });
 }
 
 /// Replaces a file atomically, by a rename, as an orchestrator does.
@@ -119,23 +56,31 @@ fn put(path: &std::path::Path, text: &str) {
 
 #[test]
 fn a_secret_in_a_file_that_is_replaced_takes_effect_without_a_restart() {
-    let copy = Copy::new().with("sources/crm.yaml", "env:SYNCLINE_CRM_SECRET\"", "env:CRM\"");
-    let (secret, token) = (copy.file("crm"), copy.file("ops"));
+    let copy = Copy::of(SMALL).with("sources/website.yaml", "env:WEBSITE_SECRET\"", "env:OURS\"");
+    let (secret, token) = (copy.file("website"), copy.file("ops"));
     let reference = |path: &std::path::Path| format!("file:{}", path.display());
-    let copy = copy.with("sources/crm.yaml", "env:CRM", &reference(&secret));
+    let copy = copy.with("sources/website.yaml", "env:OURS", &reference(&secret));
     let old = "whsec_b2xkLXNlY3JldC1vZi10aGUtY3JtLTAxMjM0NTY3";
     let new = "whsec_bmV3LXNlY3JldC1vZi10aGUtY3JtLTAxMjM0NTY3";
     put(&secret, old);
     put(&token, "the-first-token-of-ops");
     let tokens = format!(r#"auth.tokens=[{{name="ops", role="admin", token="{}"}}]"#, reference(&token));
-    let (child, log, address) = start_until_ready(node(&copy, &[&tokens, "auth.open=false"]));
-    std::thread::spawn(move || log.lines().for_each(drop));
-    let node = format!("http://{address}");
-    let theirs = Copy::new().with("sources/crm.yaml", "env:SYNCLINE_CRM_SECRET\"", "env:THEIRS\"");
+    let child = NodeProcess::new().config(copy.path()).set([&tokens, "auth.open=false"]).start();
+    let (address, node) = (child.listen, child.url(""));
+    let theirs = Copy::of(SMALL).with("sources/website.yaml", "env:WEBSITE_SECRET\"", "env:THEIRS\"");
     let send = |secret: &str| {
-        let words =
-            ["webhook", "send", "--source", "crm", "--config-dir", theirs.path(), "--node", &node, "--body"];
-        let words = [&words[..], &["config/examples/opportunity.confirmed.json"]].concat();
+        let words = [
+            "webhook",
+            "send",
+            "--source",
+            "website",
+            "--config-dir",
+            theirs.path(),
+            "--node",
+            &node,
+            "--body",
+        ];
+        let words = [&words[..], &["config/examples/start/request.json"]].concat();
         syncline(words).env("THEIRS", secret).run().code
     };
     let ask = |token: &str| {
@@ -155,8 +100,8 @@ fn a_secret_in_a_file_that_is_replaced_takes_effect_without_a_restart() {
     std::fs::write(&token, "short").unwrap();
     child.signal("-HUP");
     let failed = || {
-        let metrics = get(&address, "/metrics", "the-other-token-of-ops");
-        ["source crm", "auth.tokens"].map(|name| {
+        let metrics = get(address, "/metrics", "the-other-token-of-ops");
+        ["source website", "auth.tokens"].map(|name| {
             let count = format!("syncline_renewals_total{{name=\"{name}\",outcome=\"failed\"}} ");
             metrics.lines().any(|line| line.strip_prefix(&*count).is_some_and(|count| count != "0"))
         })
@@ -168,7 +113,7 @@ fn a_secret_in_a_file_that_is_replaced_takes_effect_without_a_restart() {
     until(&0, || send(old));
 }
 
-fn get(address: &str, path: &str, token: &str) -> String {
+fn get(address: SocketAddr, path: &str, token: &str) -> String {
     use std::io::Read as _;
     let mut stream = TcpStream::connect(address).unwrap();
     write!(stream, "GET {path} HTTP/1.0\r\nauthorization: Bearer {token}\r\n\r\n").unwrap();
@@ -183,15 +128,14 @@ fn status(answer: &str) -> &str {
 
 #[test]
 fn a_node_without_tokens_makes_one_that_its_user_need_not_know() {
-    let copy = Copy::new();
-    let (child, log, address) = start_until_ready(node(&copy, &[]));
-    let node = format!("http://{address}");
+    let child = NodeProcess::new().config(SMALL).start();
+    let (address, node) = (child.listen, child.url(""));
     syncline(["connectors", "list", "--node", &node]).run().assert_exit_code(0);
     for (path, token) in [("/v1/connectors", ""), ("/metrics", "a-token-of-somebody-else"), ("/", "")] {
-        assert_eq!(status(&get(&address, path, token)), "401", "{path}");
+        assert_eq!(status(&get(address, path, token)), "401", "{path}");
     }
     for path in ["/healthz", "/readyz"] {
-        assert_eq!(status(&get(&address, path, "")), "200", "{path}");
+        assert_eq!(status(&get(address, path, "")), "200", "{path}");
     }
     // Another user of this machine has a different home directory and cannot read the token.
     let home = tempfile::tempdir().unwrap();
@@ -203,23 +147,23 @@ fn a_node_without_tokens_makes_one_that_its_user_need_not_know() {
 
     let link = syncline(["sign-in", "--node", &node]).run().assert_exit_code(0).out;
     let path = link.trim().strip_prefix(&node).unwrap().to_owned();
-    let signed_in = get(&address, &path, "");
+    let signed_in = get(address, &path, "");
     assert!(status(&signed_in) == "303" && signed_in.contains("set-cookie: syncline_session"), "{signed_in}");
-    assert_eq!(status(&get(&address, &path, "")), "401", "it works once");
+    assert_eq!(status(&get(address, &path, "")), "401", "it works once");
 
-    let token = std::fs::read_to_string(copy.file("data/token")).unwrap();
+    let token = std::fs::read_to_string(child.data_dir().join("token")).unwrap();
     child.signal("-TERM");
-    let said: Vec<String> = log.lines().map(|line| line.unwrap()).collect();
-    assert!(!said.iter().any(|line| line.contains(token.trim()) || line.contains("/login")), "{said:?}");
-    drop(child);
-    let (_child, _log, address) = start_until_ready(self::node(&copy, &[]));
-    assert_eq!(status(&get(&address, "/v1/connectors", token.trim())), "200", "it is kept");
+    child.wait_for_exit();
+    let said = child.log();
+    assert!(!said.contains(token.trim()) && !said.contains("/login"), "{said}");
+    child.restart();
+    assert_eq!(status(&get(address, "/v1/connectors", token.trim())), "200", "it is kept");
 }
 
 #[test]
 fn a_token_that_can_be_guessed_is_refused_with_a_better_one() {
     let tokens = r#"auth.tokens=[{name="ops", role="admin", token="env:OPS"}]"#;
-    let ran = node(&Copy::new(), &[tokens]).env("OPS", "x").run().assert_exit_code(2);
+    let ran = NodeProcess::new().config(SMALL).set([tokens]).env("OPS", "x").run().assert_exit_code(2);
     assert!(
         ran.err.contains("the token of `ops`") && ran.err.contains("openssl rand -hex 32"),
         "{}",
@@ -231,7 +175,7 @@ fn a_token_that_can_be_guessed_is_refused_with_a_better_one() {
 fn a_port_that_is_in_use_is_reported() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let listen = format!("http.listen={}", taken.local_addr().unwrap());
-    let ran = node(&Copy::new(), &[&listen]).run().assert_exit_code(4);
+    let ran = NodeProcess::new().config(SMALL).set([&listen]).run().assert_exit_code(4);
     assert!(
         ran.err.contains("is in use") && ran.err.contains("set http.listen to another port"),
         "{}",
@@ -241,11 +185,11 @@ fn a_port_that_is_in_use_is_reported() {
 
 #[test]
 fn every_mistake_in_the_settings_is_reported_and_nothing_starts() {
-    let copy = Copy::new();
-    let ran = node(&copy, &["http.listn=1", "log.level=loud"]).run().assert_exit_code(2);
+    let node = NodeProcess::new().set(["http.listn=1", "log.level=loud"]);
+    let ran = node.run().assert_exit_code(2);
     assert!(ran.err.contains("there are 2 mistakes in the settings"), "{}", ran.err);
     assert!(ran.err.contains("did you mean `http.listen`?") && ran.err.contains("log.level"), "{}", ran.err);
-    assert!(!copy.file("data").exists());
+    assert!(!node.data_dir().exists());
     let ran = syncline(["run", "--config", "nowhere.toml"]).run().assert_exit_code(2);
     assert!(ran.err.contains("nowhere.toml cannot be read"), "{}", ran.err);
 }
@@ -254,7 +198,9 @@ fn every_mistake_in_the_settings_is_reported_and_nothing_starts() {
 fn missing_secrets_are_reported_all_at_once() {
     let with_default = "{ref: \"env:SYNCLINE_BILLING_CLIENT_SECRET\", default: sandbox-secret}";
     let without = "{ref: \"env:SYNCLINE_BILLING_CLIENT_SECRET\"}";
-    let ran = node(&Copy::new().with("connectors/billing.yaml", with_default, without), &[])
+    let copy = Copy::new().with("connectors/billing.yaml", with_default, without);
+    let ran = NodeProcess::new()
+        .config(copy.path())
         .env("SYNCLINE_CRM_SECRET", "")
         .env("SYNCLINE_WAREHOUSE_SECRET", "")
         .run()
@@ -272,9 +218,10 @@ fn missing_secrets_are_reported_all_at_once() {
 #[test]
 fn a_broken_integration_is_reported_before_the_store_is_touched() {
     let copy = Copy::new().with("processes/order.yaml", "call: [check_account]", "call: [chek_account]");
-    let ran = node(&copy, &[]).run().assert_exit_code(2);
+    let node = NodeProcess::new().config(copy.path());
+    let ran = node.run().assert_exit_code(2);
     assert!(ran.err.contains("did you mean `check_account`?"), "{}", ran.err);
-    assert!(!copy.file("data").exists());
+    assert!(!node.data_dir().exists());
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 use syncline_actors::document::Reader;
 
-use super::program::{Copy, syncline};
+use crate::support::program::{Copy, syncline};
 
 fn read(path: &Path) -> Value {
     let text = std::fs::read_to_string(path).unwrap();

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::fake::Fake;
-use super::program::syncline;
+use crate::support::program::syncline;
 
 #[test]
 fn damage_and_paused_deletion_are_shown_and_exit_with_1() {

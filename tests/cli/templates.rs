@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
-use super::program::{RunOutput, syncline};
+use crate::support::program::{RunOutput, syncline};
 
 /// A directory that does not exist yet. Deleted on drop.
 struct Target {
@@ -64,6 +64,7 @@ fn the_usual_mixes_pass_lint_and_their_tests() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn every_system_passes_with_a_simple_erp_or_is_one() {
     let systems = list_names(&["connectors", "add"], "system", |row| row["order_to_cash"] == true);
     assert!(systems.len() >= 12, "{systems:?}");

@@ -1,23 +1,15 @@
 //! Output on a terminal, compared with output redirected to a file.
-//!
-//! The pseudo-terminal comes from `script`, a part of util-linux.
 #![cfg(target_os = "linux")]
 
 use serde_json::json;
 
 use super::fake::Fake;
-use super::program::{RunOutput, syncline};
+use crate::support::program::{RunOutput, syncline, syncline_at_terminal};
 
 /// Runs `syncline` on a terminal that is `columns` wide. Both output streams end up in `out`.
 fn at_terminal(columns: u16, node: &str, words: &str) -> RunOutput {
-    let program = env!("CARGO_BIN_EXE_syncline");
-    let line = format!("stty cols {columns} rows 40; exec {program} {words}");
-    let mut command = std::process::Command::new("script");
-    command.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
-    command.env("SYNCLINE_NODE", node).env("NO_COLOR", "1").env("TERM", "xterm");
-    let output = command.stdin(std::process::Stdio::null()).output().unwrap();
-    let out = String::from_utf8_lossy(&output.stdout).replace('\r', "");
-    RunOutput { code: output.status.code().unwrap(), out, err: String::new() }
+    let ran = syncline_at_terminal(columns, 40, words).env("SYNCLINE_NODE", node).run();
+    RunOutput { out: ran.out.replace('\r', ""), ..ran }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::program::{RunOutput, syncline};
+use crate::support::program::{RunOutput, syncline};
 
 const COPY: &str = "connectors/stripe.yaml";
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::fake::Fake;
-use super::program::{RunOutput, syncline};
+use crate::support::program::{RunOutput, syncline};
 
 const ROLE: &str = "role: books
 operations:

@@ -2,11 +2,11 @@
 
 use serde_json::json;
 
-use super::fake::{Fake, nowhere, problem};
-use super::program::{Copy, Line, syncline};
+use super::fake::{Fake, problem};
+use crate::support::SECRET;
+use crate::support::net::nowhere;
+use crate::support::program::{Copy, Line, SMALL, syncline};
 
-/// The secret, id, time, body and signature that Standard Webhooks publish.
-const SECRET: &str = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 const ID: &str = "msg_p5jXN8AQM9LWM0D4loKWxJek";
 const AT: &str = "2021-02-25T15:02:10Z";
 const BODY: &str = r#"{"test": 2432232314}"#;
@@ -14,6 +14,12 @@ const SIGNATURE: &str = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
 
 fn webhook<'w>(words: impl IntoIterator<Item = &'w str>) -> Line {
     syncline(["webhook"].into_iter().chain(words)).env("SYNCLINE_CRM_SECRET", SECRET)
+}
+
+/// Like `webhook`, for the source of the small integration.
+fn webhook_of_website<'w>(words: impl IntoIterator<Item = &'w str>) -> Line {
+    webhook(words.into_iter().chain(["--source", "website", "--config-dir", SMALL]))
+        .env("WEBSITE_SECRET", SECRET)
 }
 
 /// Creates a temporary file containing `text`.
@@ -25,13 +31,13 @@ fn file(text: &str) -> tempfile::NamedTempFile {
 
 #[test]
 fn the_published_vector_is_signed() {
-    let words = ["sign", "--source", "crm", "--body", "-", "--id", ID, "--at", AT];
-    let ran = webhook(words).run_with(BODY).assert_exit_code(0);
+    let words = ["sign", "--body", "-", "--id", ID, "--at", AT];
+    let ran = webhook_of_website(words).run_with(BODY).assert_exit_code(0);
     assert_eq!(
         ran.out,
         format!("webhook-id: {ID}\nwebhook-timestamp: 1614265330\nwebhook-signature: {SIGNATURE}\n")
     );
-    let ran = webhook(words.into_iter().chain(["-o", "json"])).run_with(BODY).assert_exit_code(0);
+    let ran = webhook_of_website(words.into_iter().chain(["-o", "json"])).run_with(BODY).assert_exit_code(0);
     assert_eq!(ran.json()["webhook-signature"], SIGNATURE);
 }
 
@@ -48,9 +54,8 @@ fn a_signed_webhook_verifies_and_each_failure_names_its_step() {
     let signed = format!("webhook-id: {ID}\nwebhook-timestamp: 1614265330\nwebhook-signature: {SIGNATURE}\n");
     let verify = |headers: &str, body: &str, at: &str| {
         let headers = file(headers);
-        let words =
-            ["verify", "--source", "crm", "--headers", headers.path().to_str().unwrap(), "--body", body];
-        webhook(words.into_iter().chain(["--at", at])).run()
+        let words = ["verify", "--headers", headers.path().to_str().unwrap(), "--body", body];
+        webhook_of_website(words.into_iter().chain(["--at", at])).run()
     };
     let path = body.path().to_str().unwrap();
     let ran = verify(&signed, path, AT).assert_exit_code(0);
@@ -83,10 +88,11 @@ fn a_signed_webhook_verifies_and_each_failure_names_its_step() {
 #[test]
 fn a_sent_webhook_is_signed_and_the_response_is_shown() {
     let body = file(BODY);
-    let words = ["send", "--source", "crm", "--body", body.path().to_str().unwrap(), "--id", ID];
-    let fake = Fake::start(&[("POST /hooks/crm", 200, json!({"ok": true}))]);
-    let ran =
-        webhook(words.into_iter().chain(["--count", "2", "--node", &fake.url()])).run().assert_exit_code(0);
+    let words = ["send", "--body", body.path().to_str().unwrap(), "--id", ID];
+    let fake = Fake::start(&[("POST /hooks/website", 200, json!({"ok": true}))]);
+    let ran = webhook_of_website(words.into_iter().chain(["--count", "2", "--node", &fake.url()]))
+        .run()
+        .assert_exit_code(0);
     assert_eq!(ran.out.matches("200 OK").count(), 2, "{}", ran.out);
     let asked = fake.requests();
     assert_eq!(asked.len(), 2);
@@ -95,10 +101,11 @@ fn a_sent_webhook_is_signed_and_the_response_is_shown() {
         assert!(asked.headers["webhook-signature"].to_str().unwrap().starts_with("v1,"), "{asked:?}");
     }
     let refuses =
-        Fake::start(&[("POST /hooks/crm", 401, problem(401, "Not authenticated", "not authentic"))]);
-    let ran = webhook(words.into_iter().chain(["--node", &refuses.url()])).run().assert_exit_code(3);
+        Fake::start(&[("POST /hooks/website", 401, problem(401, "Not authenticated", "not authentic"))]);
+    let ran =
+        webhook_of_website(words.into_iter().chain(["--node", &refuses.url()])).run().assert_exit_code(3);
     assert!(ran.err.contains("401"), "{}", ran.err);
-    let ran = webhook(words.into_iter().chain(["--node", &nowhere()])).run().assert_exit_code(3);
+    let ran = webhook_of_website(words.into_iter().chain(["--node", &nowhere()])).run().assert_exit_code(3);
     assert!(ran.err.contains("nothing answers at") && ran.err.contains("`syncline run`"), "{}", ran.err);
 }
 

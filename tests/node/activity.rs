@@ -7,6 +7,7 @@ use syncline::node::Node;
 use syncline_actors::id::EntityId;
 
 use super::{files, scan_event, send, start};
+use crate::support::net::client;
 
 async fn list(node: &Node, query: ActivityQuery) -> Vec<String> {
     let query = ActivityQuery { limit: if query.limit == 0 { 100 } else { query.limit }, ..query };
@@ -17,7 +18,7 @@ async fn list(node: &Node, query: ActivityQuery) -> Vec<String> {
 async fn command(node: &Node, parcel: &str) {
     let body = json!({"entity": format!("parcel/{parcel}"), "command": "parcel.drop"});
     let url = format!("http://{}/v1/commands", node.address());
-    let request = reqwest::Client::new().post(url).header("idempotency-key", parcel).json(&body);
+    let request = client().post(url).header("idempotency-key", parcel).json(&body);
     assert_eq!(request.send().await.unwrap().status(), 200);
 }
 

@@ -5,7 +5,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use reqwest::Client;
 use serde_json::{Value, json};
 use syncline::api::{
     ActivityQuery, Approval, ApprovalRequest, ApprovalVerdict, InterventionRequest, MessageOutcome,
@@ -19,7 +18,9 @@ use syncline::outbox::wire::HttpWire;
 use syncline_actors::id::EntityId;
 use syncline_journal_memory::MemoryJournal;
 
-use super::{send, try_start_with_journal};
+use super::{build_node, send};
+use crate::support::PATIENCE;
+use crate::support::net::{client, client_builder};
 
 const PROCESS: &str = r##"
 process: credit
@@ -79,7 +80,7 @@ rights:
 const CONNECTOR: &str = r#"
 connector: bank
 owner: {team: sales, escalate: desk}
-base_url: http://127.0.0.1:7700
+base_url: {ref: 'env:ERP_URL'}
 auth: {scheme: none}
 operations:
   list: {method: GET, path: /, idempotency: natural, outcomes: [{when: "status == 200", is: ok}]}
@@ -131,8 +132,12 @@ async fn open(
     let store =
         if journal.as_ref().is_some_and(|journal| journal.is_shared()) { "redis" } else { "embedded" };
     let store = format!("journal.store={store}");
-    let node =
-        try_start_with_journal(directory, files(rights), &[&settings, &store], wire, journal).await.unwrap();
+    let node = build_node(directory, &files(rights))
+        .set(&[&settings, &store])
+        .wire(wire)
+        .journal(journal)
+        .start()
+        .await;
     (node, tokens.map(|(file, _)| file).into())
 }
 
@@ -248,9 +253,11 @@ async fn an_approved_change_happens_once_in_memory() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn an_approved_change_happens_once_on_redis() {
     let server = crate::server::Server::start();
-    let redis = syncline::journal::redis::Redis::open(server.options()).await.unwrap();
+    let options = syncline::journal::redis::RedisOptions { patience: PATIENCE, ..server.options() };
+    let redis = syncline::journal::redis::Redis::open(options).await.unwrap();
     happens_once(Some(redis)).await;
 }
 
@@ -269,7 +276,7 @@ async fn a_crash_between_approval_and_change_neither_loses_nor_repeats_it() {
         if node.operate().approval(&who(BORIS), &approval.id).await.unwrap().status == "waiting" {
             decide(&node, BORIS, ApprovalVerdict::Approve, &approval).await.unwrap();
         }
-        let until = tokio::time::Instant::now() + Duration::from_secs(20);
+        let until = tokio::time::Instant::now() + PATIENCE;
         while credit(&node).await.0 != "open" && tokio::time::Instant::now() < until {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
@@ -340,8 +347,7 @@ async fn nobody_gets_around_the_second_person() {
 
     let url = |path: &str| format!("http://{}{path}", node.address());
     let post = async |by: usize, path: &str, body: Value| {
-        let request =
-            Client::new().post(url(path)).header("idempotency-key", body.to_string().replace('"', ""));
+        let request = client().post(url(path)).header("idempotency-key", body.to_string().replace('"', ""));
         let answer = request.bearer_auth(PEOPLE[by].2).json(&body).send().await.unwrap();
         (answer.status().as_u16(), answer.json::<Value>().await.unwrap())
     };
@@ -359,14 +365,12 @@ async fn nobody_gets_around_the_second_person() {
         assert_eq!(status, 409, "{path}: {problem}");
     }
     let event = json!({"specversion": "1.0", "id": "e1", "source": "/x", "type": "approval.approved", "subject": own, "data": {"person": "x"}});
-    let request =
-        Client::new().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
+    let request = client().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
     let answer = request.bearer_auth(PEOPLE[ANNA].2).body(event.to_string()).send().await.unwrap();
     assert!(answer.status().is_client_error());
     // A person's event does not change the record either: it waits for approval too.
     let event = json!({"specversion": "1.0", "id": "e2", "source": "/x", "type": "credit.asked", "subject": "credit/K1", "data": {"amount": "1"}});
-    let request =
-        Client::new().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
+    let request = client().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
     let answer = request.bearer_auth(PEOPLE[ANNA].2).body(event.to_string()).send().await.unwrap();
     let proposed = answer.json::<Value>().await.unwrap();
     assert_eq!(proposed["verdict"], "proposed", "{proposed}");
@@ -404,7 +408,7 @@ async fn a_command_waits_too_and_its_key_gives_the_same_answer() {
     let send = async || {
         let body = json!({"entity": "credit/K1", "command": "credit.close"});
         let url = format!("http://{}/v1/commands", node.address());
-        let request = Client::new().post(url).header("idempotency-key", "k1").bearer_auth(PEOPLE[ANNA].2);
+        let request = client().post(url).header("idempotency-key", "k1").bearer_auth(PEOPLE[ANNA].2);
         request.json(&body).send().await.unwrap().json::<Value>().await.unwrap()
     };
     let proposed = send().await;
@@ -430,8 +434,7 @@ async fn an_event_waits_and_a_row_of_a_file_is_refused_with_the_reason() {
     let url = |path: &str| format!("http://{}{path}", node.address());
     let send = async || {
         let event = json!({"specversion": "1.0", "id": "e1", "source": "/shop", "type": "credit.noted", "subject": "credit/K1", "data": {"note": "good"}});
-        let request =
-            Client::new().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
+        let request = client().post(url("/v1/events")).header("content-type", "application/cloudevents+json");
         let answer = request.bearer_auth(PEOPLE[ANNA].2).body(event.to_string()).send().await.unwrap();
         answer.json::<Value>().await.unwrap()
     };
@@ -446,7 +449,7 @@ async fn an_event_waits_and_a_row_of_a_file_is_refused_with_the_reason() {
     // Rows are checked one by one.
     let rows = [json!({"key": "K1", "note": "bad"}), json!({"key": "K2", "note": "new"})];
     let rows = rows.map(|row| row.to_string()).join("\n");
-    let request = Client::new().post(url("/v1/batches/scanner?format=ndjson&file=f1&message=seen"));
+    let request = client().post(url("/v1/batches/scanner?format=ndjson&file=f1&message=seen"));
     let report = request.bearer_auth(PEOPLE[ANNA].2).body(rows).send().await.unwrap();
     let report = report.json::<Value>().await.unwrap();
     let why = report["lines"][0]["why"].as_str().unwrap_or_else(|| panic!("{report}"));
@@ -465,9 +468,7 @@ async fn a_migration_waits_for_a_second_person() {
 
     let mut newer = files(RIGHTS);
     newer.insert("processes/credit.2.yaml".into(), PROCESS.replace("version: 1", "version: 2"));
-    let node = try_start_with_journal(directory.path(), newer, &[], Arc::new(HttpWire::new().unwrap()), None)
-        .await
-        .unwrap();
+    let node = build_node(directory.path(), &newer).start().await;
     let id = EntityId::parse("credit/K1").unwrap();
     let entity = node.operate().entity(&id).await.unwrap();
     // Masked values are not sent; the node already has them.
@@ -501,7 +502,7 @@ async fn the_page_shows_old_and_new_values_and_refuses_cross_site_forms() {
     let (node, _files) = open(directory.path(), RIGHTS, None).await;
     send_event(&node, "m1", json!({"amount": "20000"})).await;
     let url = |path: &str| format!("http://{}{path}", node.address());
-    let browser = Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let browser = client_builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
     let mut cookies = Vec::new();
     for (_, _, token) in PEOPLE {
         let answer = browser.post(url("/login")).form(&[("token", token)]).send().await.unwrap();

@@ -9,6 +9,7 @@ use syncline::journal::redb::{Redb, RedbOptions};
 use syncline::node::Node;
 
 use super::{files, scan_event, send, start};
+use crate::support::delegate_to_own_process;
 
 async fn line(node: &Node) -> SourceBalance {
     let page = node.operate().balance().await.unwrap();
@@ -22,6 +23,9 @@ fn adds_up(line: &SourceBalance) -> bool {
 
 #[tokio::test]
 async fn acknowledgements_add_up_after_crashes() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), files()).await;
     for n in 0..10 {
@@ -66,6 +70,9 @@ async fn acknowledgements_add_up_after_crashes() {
 
 #[tokio::test]
 async fn an_acknowledged_message_that_is_missing_opens_an_exception() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), files()).await;
     assert_eq!(send(&node, "m1", &scan_event("P-1", "A")).await, 200);
@@ -82,7 +89,7 @@ async fn an_acknowledged_message_that_is_missing_opens_an_exception() {
 
     let node = start(directory.path(), files()).await;
     let mut held = Vec::new();
-    for _ in 0..100 {
+    for _ in 0..2_400 {
         held = node.operate().exceptions(&ExceptionQuery::default()).await.unwrap().items;
         if !held.is_empty() {
             break;

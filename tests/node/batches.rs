@@ -12,7 +12,9 @@ use syncline::outbox::wire::HttpWire;
 
 use tokio::io::AsyncWriteExt as _;
 
-use super::{PROCESS, SCHEMA, fields, try_start_with_wire};
+use super::{PROCESS, SCHEMA, build_node, fields};
+use crate::support::net::client;
+use crate::support::program::syncline;
 
 const SOURCE: &str = r#"
 source: depot
@@ -35,13 +37,13 @@ async fn start(directory: &Path) -> Node {
         file("sources/depot.yaml", SOURCE),
         file("schemas/seen.json", SCHEMA),
     ]);
-    try_start_with_wire(directory, files, &[], Arc::new(HttpWire::new().unwrap())).await.unwrap()
+    build_node(directory, &files).start().await
 }
 
 /// Uploads a batch and returns the status with the report or the problem.
 async fn bring(node: &Node, query: &str, body: impl Into<reqwest::Body>) -> (u16, Value) {
     let url = format!("http://{}/v1/batches/depot?{query}", node.address());
-    let Ok(answer) = reqwest::Client::new().post(url).body(body).send().await else {
+    let Ok(answer) = client().post(url).body(body).send().await else {
         return (0, Value::Null);
     };
     (answer.status().as_u16(), answer.json().await.unwrap_or_default())
@@ -91,12 +93,13 @@ async fn rows_are_taken_held_or_refused_and_the_report_names_their_lines() {
     }
     // A batch source has no webhook endpoint.
     let hook = format!("http://{}/hooks/depot", node.address());
-    let sent = reqwest::Client::new().post(hook).body(lines).send().await.unwrap();
+    let sent = client().post(hook).body(lines).send().await.unwrap();
     assert_eq!(sent.status(), 401);
     assert!(node.stop().await);
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn a_crash_in_the_middle_of_a_file_duplicates_and_loses_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let text = csv(3_000);
@@ -109,7 +112,7 @@ async fn a_crash_in_the_middle_of_a_file_duplicates_and_loses_nothing() {
         text.len()
     );
     sending.write_all(format!("{head}{half}").as_bytes()).await.unwrap();
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         if parcels(&first).await.len() >= 200 {
             break;
         }
@@ -139,8 +142,8 @@ async fn command(node: &Node, name: &str, text: &str) -> (Option<i32>, Value) {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join(name);
     std::fs::write(&file, text).unwrap();
-    let mut program = tokio::process::Command::new(env!("CARGO_BIN_EXE_syncline"));
-    program.arg("batch").arg(&file).args(["--source", "depot", "--output", "json"]);
+    let mut program = syncline(["batch"]).into_async();
+    program.arg(&file).args(["--source", "depot", "--output", "json"]);
     let ran = program.args(["--node", &format!("http://{}", node.address())]).output().await.unwrap();
     let report = serde_json::from_slice(&ran.stdout);
     (ran.status.code(), report.unwrap_or_else(|_none| json!(String::from_utf8_lossy(&ran.stderr))))
@@ -237,12 +240,12 @@ async fn a_row_is_attributed_to_its_uploader_even_after_quarantine() {
     let directory = tempfile::tempdir().unwrap();
     let start = async |iban| {
         let wire = Arc::new(HttpWire::new().unwrap());
-        try_start_with_wire(directory.path(), payees(iban), &[], wire).await.unwrap()
+        build_node(directory.path(), &payees(iban)).wire(wire).start().await
     };
     let upload = async |node: &Node, file: &str, key: &str| {
         let url = format!("http://{}/v1/batches/bank?format=csv&file={file}", node.address());
         let body = format!("key,name,iban\n{key},Bolt,DE1\n");
-        let answer = reqwest::Client::new().post(url).body(body).send().await.unwrap();
+        let answer = client().post(url).body(body).send().await.unwrap();
         answer.json::<Value>().await.unwrap()
     };
     let node = start("trim(body.nothing)").await;

@@ -22,7 +22,8 @@ use syncline_actors::blob::Blob;
 use syncline_actors::id::EntityId;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
-use super::{fields, start, try_start, try_start_with_journal};
+use super::{build_node, fields, start};
+use crate::support::net::client;
 
 const AS_JSON: (&str, &str) = ("kind: multipart", "kind: json");
 const WITHIN: Duration = Duration::from_mins(1);
@@ -53,7 +54,7 @@ async fn start_archive(changes: &[(&str, &str)]) -> (Files, UnboundedReceiver<By
 }
 
 async fn send(node: &Node, body: impl Into<reqwest::Body>) -> u16 {
-    let request = reqwest::Client::new().post(format!("http://{}/hooks/mailroom", node.address()));
+    let request = client().post(format!("http://{}/hooks/mailroom", node.address()));
     request.basic_auth("partner", Some("hush")).body(body).send().await.unwrap().status().as_u16()
 }
 
@@ -66,7 +67,9 @@ fn write_form(id: &str, scan: &Blob) -> Vec<u8> {
 }
 
 async fn download(node: &Node, id: &str, scan: &Blob) -> reqwest::Response {
-    reqwest::get(format!("http://{}/v1/entities/scan/{id}/files/{}", node.address(), scan.reference.hash))
+    client()
+        .get(format!("http://{}/v1/entities/scan/{id}/files/{}", node.address(), scan.reference.hash))
+        .send()
         .await
         .unwrap()
 }
@@ -80,7 +83,7 @@ async fn wait_for_exception(node: &Node) -> ExceptionInfo {
 }
 
 async fn retry(node: &Node, open: &ExceptionInfo) {
-    let request = reqwest::Client::new().post(format!("http://{}/v1/exceptions/retry", node.address()));
+    let request = client().post(format!("http://{}/v1/exceptions/retry", node.address()));
     let answer = request.json(&json!({"id": open.id, "reason": "corrected"})).send().await.unwrap();
     assert_eq!(answer.status(), 200, "{:?}", answer.text().await);
 }
@@ -195,8 +198,7 @@ async fn an_expired_file_is_stored_anew_when_it_arrives_again() {
     let journal: SharedJournal =
         Arc::new(Redb::open(directory.path().join("j.redb"), RedbOptions::default()).unwrap());
     let wire = Arc::new(HttpWire::new().unwrap());
-    let node =
-        try_start_with_journal(directory.path(), files, &[], wire, Some(journal.clone())).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(wire).journal(Some(journal.clone())).start().await;
     for id in ["S-1", "S-2"] {
         assert_eq!(send(&node, write_form(id, &scan)).await, 200);
         expect_upload(&mut uploads, &scan).await;
@@ -213,7 +215,8 @@ async fn a_source_accepts_no_more_than_its_limit_and_the_limit_must_fit_the_node
     let node = start(directory.path(), start_archive(&[("20 MiB", "1 KiB")]).await.0).await;
     assert_eq!(send(&node, vec![b' '; 1025]).await, 413);
     assert!(node.stop().await);
-    let refused = try_start(directory.path(), start_archive(&[("20 MiB", "33 MiB")]).await.0, &[]).await;
+    let refused =
+        build_node(directory.path(), &start_archive(&[("20 MiB", "33 MiB")]).await.0).try_start().await;
     assert!(refused.unwrap_err().to_string().contains("limits.in_flight_bytes"));
 }
 
@@ -229,7 +232,7 @@ async fn a_masked_file_cannot_be_downloaded_from_quarantine() {
         assert_eq!(send(&node, scan.content).await, 200);
         let entity = wait_for_exception(&node).await.entity;
         let url = format!("http://{}/v1/entities/{entity}/files/{}", node.address(), scan.reference.hash);
-        assert_eq!(reqwest::get(url).await.unwrap().status(), status, "{field}");
+        assert_eq!(client().get(url).send().await.unwrap().status(), status, "{field}");
         assert!(node.stop().await);
     }
 }

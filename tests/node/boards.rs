@@ -9,6 +9,7 @@ use syncline::integration::Files;
 use syncline::node::Node;
 
 use super::{fields, files, send, start};
+use crate::support::delegate_to_own_process;
 
 const DESK: &str = r#"
 process: desk
@@ -93,6 +94,9 @@ async fn wait_for_board(node: &Node) -> Board {
 
 #[tokio::test]
 async fn a_late_instance_is_reported_and_still_counted_after_a_restart() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), files_with_deadline()).await;
     for (id, parcel, weight) in [("m1", "P-1", "1"), ("m2", "P-2", "31")] {

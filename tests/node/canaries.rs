@@ -11,7 +11,9 @@ use syncline::integration::Files;
 use syncline::node::Node;
 use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 
-use super::{send, send_text, try_start_with_wire};
+use super::{build_node, send, send_text};
+use crate::support::delegate_to_own_process;
+use crate::support::net::{client, client_builder};
 
 const IBAN: &str = "DE89370400440532013000";
 
@@ -123,12 +125,12 @@ impl Tokens {
 
 /// Sends a GET request to the API.
 async fn get(node: &Node, path: &str, token: &str) -> (u16, HeaderMap, String) {
-    ask(reqwest::Client::new().get(format!("http://{}{path}", node.address())).bearer_auth(token)).await
+    ask(client().get(format!("http://{}{path}", node.address())).bearer_auth(token)).await
 }
 
 /// Signs in to the console and returns the session cookie.
 async fn sign_in(node: &Node, token: &str) -> String {
-    let client = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let client = client_builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
     let form = client.post(format!("http://{}/login", node.address()));
     let form = form.header("content-type", "application/x-www-form-urlencoded");
     let (_, headers, _) = ask(form.body(format!("token={token}&to=%2F"))).await;
@@ -142,13 +144,16 @@ async fn ask(request: reqwest::RequestBuilder) -> (u16, HeaderMap, String) {
 
 async fn pay(node: &Node, key: &str, amount: &str) -> (u16, String) {
     let body = json!({"entity": "payee/P1", "command": "payee.pay", "data": {"amount": amount}}).to_string();
-    let request = reqwest::Client::new().post(format!("http://{}/v1/commands", node.address()));
+    let request = client().post(format!("http://{}/v1/commands", node.address()));
     let answer = request.bearer_auth(ROOT).header("idempotency-key", key).body(body).send().await.unwrap();
     (answer.status().as_u16(), answer.text().await.unwrap())
 }
 
 #[tokio::test]
 async fn sensitive_values_are_in_no_log_or_error_and_are_masked_for_viewers() {
+    if delegate_to_own_process() {
+        return;
+    }
     let log = Log::default();
     let writer = log.clone();
     let subscriber = tracing_subscriber::fmt()
@@ -165,7 +170,7 @@ async fn sensitive_values_are_in_no_log_or_error_and_are_masked_for_viewers() {
         file("schemas/seen.json", SCHEMA),
     ]);
     let node =
-        try_start_with_wire(directory.path(), files, &[&tokens.settings], Arc::new(Bank)).await.unwrap();
+        build_node(directory.path(), &files).set(&[&tokens.settings]).wire(Arc::new(Bank)).start().await;
 
     // One valid message, then failures in a process expression, the schema, the mapping and the JSON parser.
     let body = |key: &str, holder: Value, amount: &str| {
@@ -232,7 +237,7 @@ async fn sensitive_values_are_in_no_log_or_error_and_are_masked_for_viewers() {
     }
     let (mut shown, cookie) = (0, sign_in(&node, EYES).await);
     for path in paths {
-        let request = reqwest::Client::new().get(format!("http://{}{path}", node.address()));
+        let request = client().get(format!("http://{}{path}", node.address()));
         let (status, _, text) = ask(request.bearer_auth(EYES).header("cookie", &cookie)).await;
         let is_hidden = !text.contains(&IBAN[..18]) && !text.contains(&GROUPED[..18]);
         assert!(status == 200 && is_hidden, "{path}: {status} {text}");

@@ -8,12 +8,13 @@ use std::time::Duration;
 use axum::Router;
 use axum::extract::{Json, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post, put};
 use serde_json::{Value, json};
 use syncline::integration::{self, Files};
 
 use super::{SECRET, fields, send_to, start};
+use crate::support::PATIENCE;
 
 /// The systems' data and call counts.
 #[derive(Debug, Default)]
@@ -101,7 +102,7 @@ async fn an_update_is_conditional_and_a_job_is_polled_until_it_is_done() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), exported).await.expect("the job ends");
+    tokio::time::timeout(PATIENCE, exported).await.expect("the job ends");
     let known = fields(&node, "price/SKU-1").await.unwrap();
     assert!(known.contains(r#""etag":"\"7\"""#), "{known}");
     let systems = std::mem::take(&mut *systems.lock().unwrap());

@@ -1,12 +1,13 @@
 //! People decide a hold on its page or through the API. A decision covers the data that they saw, not later
 //! changes.
 
-use reqwest::{Client, StatusCode};
+use reqwest::StatusCode;
 use serde_json::{Value, json};
 use syncline::integration::Files;
 use syncline::node::Node;
 
-use super::{send, try_start};
+use super::{build_node, send};
+use crate::support::net::{client, client_builder};
 
 const PROCESS: &str = r##"
 process: payout
@@ -103,7 +104,7 @@ impl Fixture {
             (file, format!(r#"{{name="{name}", role="operator", token="file:{path}"}}"#))
         });
         let settings = format!("auth.tokens=[{}, {}]", tokens[0].1, tokens[1].1);
-        let node = try_start(directory.path(), files(process), &[&settings]).await.unwrap();
+        let node = build_node(directory.path(), &files(process)).set(&[&settings]).start().await;
         let desk = Self { node, _files: tokens.map(|(file, _)| file).into(), _directory: directory };
         desk.send_payout("m1", "DE00000000001111", "first").await;
         desk
@@ -119,8 +120,8 @@ impl Fixture {
     async fn ask(&self, who: usize, path: &str, body: Option<Value>) -> (u16, Value) {
         let url = format!("http://{}{path}", self.node.address());
         let request = match body {
-            Some(body) => Client::new().post(url).json(&body),
-            None => Client::new().get(url),
+            Some(body) => client().post(url).json(&body),
+            None => client().get(url),
         };
         let answer = request.bearer_auth(PEOPLE[who].1).send().await.unwrap();
         (answer.status().as_u16(), answer.json().await.unwrap())
@@ -230,7 +231,7 @@ async fn an_approval_covers_only_the_data_shown_and_needs_a_second_person() {
 async fn the_page_of_a_hold_decides_it_without_a_script() {
     let desk = Fixture::open().await;
     let url = |path: &str| format!("http://{}{path}", desk.node.address());
-    let client = Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let client = client_builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
     let form = |path: &str, pairs: &[(&str, &str)]| {
         let body = pairs.iter().map(|(name, value)| {
             let encode =

@@ -15,9 +15,11 @@ use syncline::node::Node;
 use syncline_actors::id::EntityId;
 
 use super::{CREDENTIALS, fields, start};
+use crate::support::net::client;
+use crate::support::{PATIENCE, read_config};
 
-const ORDER: &str = include_str!("../../config/examples/edi/850.edi");
-const ORDERS: &str = include_str!("../../config/examples/edi/orders.edi");
+const ORDER: &str = "examples/edi/850.edi";
+const ORDERS: &str = "examples/edi/orders.edi";
 
 type Mailbox = Arc<Mutex<Vec<String>>>;
 
@@ -51,7 +53,7 @@ async fn start_example(directory: &Path, url: &str) -> Node {
 
 async fn bring(node: &Node, source: &str, body: &str) -> u16 {
     let credentials = base64::engine::general_purpose::STANDARD.encode(CREDENTIALS);
-    let request = reqwest::Client::new().post(format!("http://{}/hooks/{source}", node.address()));
+    let request = client().post(format!("http://{}/hooks/{source}", node.address()));
     let request = request.header("authorization", format!("Basic {credentials}")).body(body.to_owned());
     request.send().await.unwrap().status().as_u16()
 }
@@ -72,9 +74,7 @@ async fn wait_for(mailbox: &Mailbox, count: usize) -> Vec<String> {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), all)
-        .await
-        .unwrap_or_else(|_| panic!("{:?}", mailbox.lock().unwrap()))
+    tokio::time::timeout(PATIENCE, all).await.unwrap_or_else(|_| panic!("{:?}", mailbox.lock().unwrap()))
 }
 
 #[test]
@@ -87,7 +87,7 @@ async fn an_order_in_x12_is_acknowledged_confirmed_and_billed() {
     let (mailbox, directory) = (Mailbox::default(), tempfile::tempdir().unwrap());
     let node = start_example(directory.path(), &listen(Arc::clone(&mailbox)).await).await;
     for _ in 0..2 {
-        assert_eq!(bring(&node, "acme", ORDER).await, 200, "the second time it is a duplicate");
+        assert_eq!(bring(&node, "acme", &read_config(ORDER)).await, 200, "the second time it is a duplicate");
     }
     let mut got = wait_for(&mailbox, 2).await;
     got.sort_by_key(|text| !text.contains("GS*FA"));
@@ -112,12 +112,13 @@ async fn an_order_in_x12_is_acknowledged_confirmed_and_billed() {
 async fn an_invalid_document_is_rejected_and_quarantined_and_the_others_are_not() {
     let (mailbox, directory) = (Mailbox::default(), tempfile::tempdir().unwrap());
     let node = start_example(directory.path(), &listen(Arc::clone(&mailbox)).await).await;
-    let document = &ORDER[ORDER.find("ST*").unwrap()..ORDER.find("GE*").unwrap()];
+    let order = read_config(ORDER);
+    let document = &order[order.find("ST*").unwrap()..order.find("GE*").unwrap()];
     let second = document
         .replace("*0001", "*0002")
         .replace("4500012345", "4500012346")
         .replace("PO1*2*3*", "PO1*2*three*");
-    assert_eq!(bring(&node, "acme", &ORDER.replace("GE*1*", &format!("{second}GE*2*"))).await, 200);
+    assert_eq!(bring(&node, "acme", &order.replace("GE*1*", &format!("{second}GE*2*"))).await, 200);
     let got = wait_for(&mailbox, 2).await;
     let receipt = got.iter().find(|text| text.contains("GS*FA")).expect("there is a receipt");
     assert!(
@@ -143,7 +144,7 @@ async fn an_invalid_document_is_rejected_and_quarantined_and_the_others_are_not(
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), state).await.expect("a person is asked");
+    tokio::time::timeout(PATIENCE, state).await.expect("a person is asked");
     assert!(node.stop().await);
 }
 
@@ -151,7 +152,7 @@ async fn an_invalid_document_is_rejected_and_quarantined_and_the_others_are_not(
 async fn an_order_in_edifact_is_acknowledged_and_answered() {
     let (mailbox, directory) = (Mailbox::default(), tempfile::tempdir().unwrap());
     let node = start_example(directory.path(), &listen(Arc::clone(&mailbox)).await).await;
-    assert_eq!(bring(&node, "globex", ORDERS).await, 200);
+    assert_eq!(bring(&node, "globex", &read_config(ORDERS)).await, 200);
     let mut got = wait_for(&mailbox, 2).await;
     got.sort_by_key(|text| !text.contains("CONTRL"));
     assert!(got[0].contains("'UCI+77+GLOBEX:14+SYNCLINE:14+7'UNT+3+1'"), "{got:?}");

@@ -10,7 +10,8 @@ use syncline::clock::{Clock as _, SystemClock};
 use syncline::node::Node;
 use syncline_audit::{AuditKey, EvidenceWriter};
 
-use super::{files, scan_event, send, start, try_start};
+use super::{build_node, files, scan_event, send, start};
+use crate::support::require_tool;
 
 fn run(folder: &Path, script: &str) -> String {
     let ran = Command::new("sh").args(["-ec", script]).current_dir(folder).output().unwrap();
@@ -37,12 +38,17 @@ fn select_since(since: &str) -> EvidenceScope {
 }
 
 #[tokio::test]
+#[ignore = "full: tools"]
 async fn openssl_and_unzip_confirm_the_evidence_of_a_period() {
+    require_tool("openssl", "openssl");
+    require_tool("unzip", "unzip");
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     run(folder, "openssl genpkey -algorithm ed25519 -out key; openssl pkey -in key -pubout -out public");
-    let node =
-        try_start(folder, files(), &[&format!("audit.key=file:{}/key", folder.display())]).await.unwrap();
+    let node = build_node(folder, &files())
+        .set(&[&format!("audit.key=file:{}/key", folder.display())])
+        .start()
+        .await;
     scan(&node, "P1", &["depot"]).await;
     scan(&node, "P2", &["depot"]).await;
     let before = SystemClock.now();
@@ -63,6 +69,22 @@ async fn openssl_and_unzip_confirm_the_evidence_of_a_period() {
     assert!(node.stop().await);
 }
 
+/// Returns the public half of the key that a node has made in `folder`, as PEM.
+fn read_public_key(folder: &Path) -> String {
+    AuditKey::from_pem(&run(folder, "cat audit-key.pem")).unwrap().to_public().to_pem()
+}
+
+#[tokio::test]
+#[ignore = "full: tools"]
+async fn openssl_reads_the_key_that_a_node_makes() {
+    require_tool("openssl", "openssl");
+    let folder = tempfile::tempdir().unwrap();
+    let node = start(folder.path(), files()).await;
+    export(&node, EvidenceScope::Heads).await;
+    assert!(node.stop().await);
+    assert_eq!(run(folder.path(), "openssl pkey -in audit-key.pem -pubout"), read_public_key(folder.path()));
+}
+
 #[tokio::test]
 async fn evidence_has_no_record_that_the_rights_hide() {
     let (folder, mut files) = (tempfile::tempdir().unwrap(), files());
@@ -79,7 +101,10 @@ async fn evidence_has_no_record_that_the_rights_hide() {
             limited.export_evidence(&anna, &scope).await.unwrap().content,
         )
         .unwrap();
-        let text = run(folder.path(), "unzip -p e.zip -x '*.sig'");
+        let text = run(
+            folder.path(),
+            "python3 -m zipfile -e e.zip e; find e -type f ! -name '*.sig' -exec cat {} +; rm -r e",
+        );
         assert!(
             text.contains("parcel/P1") && !text.contains("parcel/P2") && text.contains("\"limited\": true")
         );
@@ -101,9 +126,9 @@ async fn a_history_that_was_rewritten_with_valid_hashes_is_found() {
     assert_eq!(check(&node, Some(&heads)).await, [""; 0], "a history may grow");
     assert!(node.stop().await);
 
-    run(honest.path(), "openssl pkey -in audit-key.pem -pubout -out public");
+    std::fs::write(honest.path().join("public"), read_public_key(honest.path())).unwrap();
     let trust = format!("audit.trusted_keys=[\"{}/public\"]", honest.path().display());
-    let node = try_start(forged.path(), files(), &[&trust]).await.unwrap();
+    let node = build_node(forged.path(), &files()).set(&[&trust]).start().await;
     scan(&node, "P1", &["harbour", "van", "door"]).await;
     let mut findings = check(&node, Some(&heads)).await;
     findings.retain(|finding| finding.contains("parcel/"));
@@ -124,7 +149,7 @@ async fn a_history_that_was_rewritten_with_valid_hashes_is_found() {
 async fn only_the_retention_may_delete_signed_entries() {
     let folder = tempfile::tempdir().unwrap();
     let short = ["retention.records=2", "passivation.snapshot_after=2"];
-    let node = try_start(folder.path(), files(), &short).await.unwrap();
+    let node = build_node(folder.path(), &files()).set(&short).start().await;
     scan(&node, "P1", &["depot"]).await;
     let record = || EvidenceScope::Record("parcel/P1".to_owned());
     let early = export(&node, record()).await;
@@ -134,7 +159,7 @@ async fn only_the_retention_may_delete_signed_entries() {
     let late = export(&node, record()).await;
     assert_eq!(check(&node, Some(&late)).await, [""; 0]);
     std::fs::write(folder.path().join("e.zip"), late).unwrap();
-    run(folder.path(), "unzip -p e.zip report.html | grep -c 'no longer has its entries'");
+    run(folder.path(), "python3 -m zipfile -e e.zip e; grep -c 'no longer has its entries' e/report.html");
     assert!(node.stop().await);
 
     let node = start(folder.path(), files()).await;

@@ -12,7 +12,7 @@ use syncline::node::Node;
 use syncline::node::wires::SystemWire;
 
 use super::polls::until;
-use super::{PROCESS, SCHEMA, fields, try_start_with_wire};
+use super::{PROCESS, SCHEMA, build_node, fields};
 
 const CONNECTOR: &str = r#"
 connector: depot
@@ -46,9 +46,7 @@ async fn start(directory: &Path, source: &str) -> Node {
         file("schemas/seen.json", SCHEMA),
     ]);
     fs::create_dir_all(directory.join("in")).unwrap();
-    try_start_with_wire(&directory.join("node"), files, &[], Arc::new(SystemWire::new().unwrap()))
-        .await
-        .unwrap()
+    build_node(&directory.join("node"), &files).wire(Arc::new(SystemWire::new().unwrap())).start().await
 }
 
 async fn wait_for_file(path: &Path) {

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::IntoResponse;
+use axum::response::IntoResponse as _;
 use axum::routing::post;
 use syncline::integration::{self, Files};
 
 use super::{SECRET, fields, start};
+use crate::support::net::client;
+use crate::support::{PATIENCE, read_config};
 
 fn example() -> Files {
     integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("config/examples/soap")).unwrap()
@@ -65,11 +67,11 @@ async fn a_soap_message_becomes_a_soap_call_and_a_fault_is_followed_by_a_probe()
     }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), files).await;
-    let message = include_str!("../../config/examples/soap/won.xml");
+    let message = read_config("examples/soap/won.xml");
     let url = format!("http://{}/hooks/salesforce?token={SECRET}", node.address());
     for _ in 0..2 {
-        let request = reqwest::Client::new().post(&url).header("content-type", "text/xml; charset=utf-8");
-        let answer = request.body(message).send().await.unwrap();
+        let request = client().post(&url).header("content-type", "text/xml; charset=utf-8");
+        let answer = request.body(message.clone()).send().await.unwrap();
         assert_eq!(answer.status(), 200);
         assert!(answer.text().await.unwrap().contains("<Ack>true</Ack>"));
     }
@@ -78,7 +80,7 @@ async fn a_soap_message_becomes_a_soap_call_and_a_fault_is_followed_by_a_probe()
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(30), booked).await.expect("the probe finds the invoice");
+    tokio::time::timeout(PATIENCE, booked).await.expect("the probe finds the invoice");
     let sent = invoices.lock().unwrap().clone();
     let [invoice] = &sent[..] else { panic!("{sent:?}") };
     let content = "<soapenv:Body><createInvoice xmlns=\"urn:accounting\"><reference>SO-1</reference><customer>001000000000001AAA</customer><total currency=\"EUR\">10.50</total></createInvoice></soapenv:Body>";

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use http::HeaderMap;
-use reqwest::{Client, Url};
+use reqwest::Url;
 use serde_json::{Value, json};
 use syncline::clock::{Clock as _, SystemClock};
 use syncline::ingress::preset::Presets;
@@ -18,7 +18,8 @@ use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 use syncline_actors::id::EntityId;
 
 use super::polls::until;
-use super::{SECRET, send, try_start_with_wire};
+use super::{SECRET, build_node, send};
+use crate::support::net::{client, client_builder};
 
 const PROCESS: &str = r##"
 process: credit
@@ -171,7 +172,7 @@ async fn start(directory: &Path, chat: &Arc<Chat>, notices: &str) -> (Node, Vec<
         (file, text)
     });
     let settings = format!("auth.tokens=[{}]", tokens.each_ref().map(|(_, text)| text.as_str()).join(", "));
-    let node = try_start_with_wire(directory, files, &[&settings], chat.clone()).await.unwrap();
+    let node = build_node(directory, &files).set(&[&settings]).wire(chat.clone()).start().await;
     (node, tokens.map(|(file, _)| file).into())
 }
 
@@ -204,7 +205,7 @@ async fn click(node: &Node, user: &str, value: &Value, secret: &str) -> u16 {
     let signed = signer.sign(&request, SystemClock.now().0).unwrap().headers;
     let url = format!("http://{}/hooks/chat", node.address());
     let request =
-        Client::new().post(url).headers(signed).header("content-type", "application/x-www-form-urlencoded");
+        client().post(url).headers(signed).header("content-type", "application/x-www-form-urlencoded");
     request.body(body).send().await.unwrap().status().as_u16()
 }
 
@@ -261,7 +262,7 @@ async fn a_second_person_is_notified_and_linked_to_the_approvals() {
 
 /// Opens a page or sends its form, as somebody who has followed a link.
 async fn visit(node: &Node, path: &str, form: Option<&[(&str, &str)]>, token: Option<&str>) -> (u16, String) {
-    let browser = Client::builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
+    let browser = client_builder().redirect(reqwest::redirect::Policy::none()).build().unwrap();
     let url = |path: &str| format!("http://{}{path}", node.address());
     let mut headers =
         HeaderMap::from_iter([(http::header::HOST, node.address().to_string().parse().unwrap())]);

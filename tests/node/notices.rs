@@ -15,7 +15,7 @@ use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 use syncline_actors::id::EntityId;
 
 use super::polls::until;
-use super::{send, try_start_with_wire};
+use super::{build_node, send};
 
 const PROCESS: &str = r##"
 process: parcel
@@ -95,7 +95,7 @@ async fn start(directory: &Path, pager: &Arc<Pager>) -> Node {
     *source = source.replace(", weight: \"dec(body.weight)\"", "");
     files.insert("connectors/pager.yaml".into(), CONNECTOR.into());
     files.insert("notices/notices.yaml".into(), NOTICES.into());
-    try_start_with_wire(directory, files, &[], pager.clone()).await.unwrap()
+    build_node(directory, &files).wire(pager.clone()).start().await
 }
 
 async fn retry_all(node: &Node) {

@@ -1,9 +1,8 @@
 //! The example in config/examples/files, with a real SFTP server and a real mail server.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use serde_json::json;
@@ -14,27 +13,17 @@ use syncline::outbox::trial::{TrialDeps, try_operation};
 use syncline_actors::value::Value;
 
 use super::polls::until;
-use super::{fields, try_start_with_wire};
+use super::{build_node, fields};
+use crate::support::net::{client, reserve_address};
+use crate::support::process::Running;
+use crate::support::require_tool;
 
 /// An SFTP server and a mail server that live as long as one test.
 struct Servers {
+    _running: [Running; 2],
     folder: tempfile::TempDir,
     sftp_port: u16,
     mail_port: u16,
-    running: Vec<Child>,
-}
-
-impl Drop for Servers {
-    fn drop(&mut self) {
-        for server in &mut self.running {
-            let _ = server.kill();
-            let _ = server.wait();
-        }
-    }
-}
-
-fn find_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
 fn run(program: &str, arguments: &[&str]) -> String {
@@ -44,17 +33,14 @@ fn run(program: &str, arguments: &[&str]) -> String {
 }
 
 impl Servers {
-    /// Starts both. Returns `None` with a notice if one is not installed.
-    fn start() -> Option<Self> {
+    fn start() -> Self {
         const SSHD: &str = "/usr/sbin/sshd";
         let has_mail =
             Command::new("/usr/bin/python3").args(["-c", "import aiosmtpd"]).stderr(Stdio::null()).status();
-        if !Path::new(SSHD).exists() || !has_mail.is_ok_and(|ended| ended.success()) {
-            crate::support::skip_outside_ci("install openssh-server and python3-aiosmtpd");
-            return None;
-        }
+        require_tool(SSHD, "openssh-server");
+        assert!(has_mail.is_ok_and(|ended| ended.success()), "install the package python3-aiosmtpd");
         let folder = tempfile::tempdir().unwrap();
-        let (sftp_port, mail_port) = (find_port(), find_port());
+        let (sftp_port, mail_port) = (reserve_address().port(), reserve_address().port());
         let path = |name: &str| folder.path().join(name).display().to_string();
         for name in ["sftp/prices", "sftp/invoices"] {
             fs::create_dir_all(path(name)).unwrap();
@@ -71,11 +57,11 @@ impl Servers {
         fs::write(path("sshd"), settings).unwrap();
         // When run as root, sshd needs this directory for privilege separation.
         let _ = fs::create_dir_all("/run/sshd");
-        let sshd = Command::new(SSHD).args(["-D", "-f", &path("sshd")]).spawn().unwrap();
+        let sshd = Running(Command::new(SSHD).args(["-D", "-f", &path("sshd")]).spawn().unwrap());
         let listen = format!("127.0.0.1:{mail_port}");
         let keep = ["-m", "aiosmtpd", "-n", "-l", &listen, "-c", "aiosmtpd.handlers.Mailbox"];
-        let mail = Command::new("/usr/bin/python3").args(keep).arg(path("mails")).spawn().unwrap();
-        Some(Self { folder, sftp_port, mail_port, running: vec![sshd, mail] })
+        let mail = Running(Command::new("/usr/bin/python3").args(keep).arg(path("mails")).spawn().unwrap());
+        Self { _running: [sshd, mail], folder, sftp_port, mail_port }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -116,10 +102,11 @@ fn the_example_lints() {
 }
 
 #[tokio::test]
+#[ignore = "full: tools"]
 async fn prices_come_by_sftp_and_invoices_leave_as_a_file_and_by_mail() {
-    let Some(servers) = Servers::start() else { return };
+    let servers = Servers::start();
     let wire = Arc::new(SystemWire::new().unwrap());
-    let node = try_start_with_wire(&servers.path("node"), servers.example(), &[], wire).await.unwrap();
+    let node = build_node(&servers.path("node"), &servers.example()).wire(wire).start().await;
     let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/examples/files");
     fs::copy(example.join("prices.csv"), servers.path("sftp/prices/1.csv")).unwrap();
     until("the price list", async || servers.path("sftp/prices/archive/1.csv").exists().then_some(())).await;
@@ -128,7 +115,7 @@ async fn prices_come_by_sftp_and_invoices_leave_as_a_file_and_by_mail() {
 
     let url = format!("http://{}/v1/batches/billing?format=csv&file=f1", node.address());
     let invoices = fs::read(example.join("invoices.csv")).unwrap();
-    let answer = reqwest::Client::new().post(url).body(invoices).send().await.unwrap();
+    let answer = client().post(url).body(invoices).send().await.unwrap();
     assert_eq!(answer.status(), 200);
     let mails = until("two mails", async || {
         let mails = fs::read_dir(servers.path("mails/new")).ok()?;
@@ -154,8 +141,9 @@ async fn prices_come_by_sftp_and_invoices_leave_as_a_file_and_by_mail() {
 }
 
 #[tokio::test]
+#[ignore = "full: tools"]
 async fn nothing_is_sent_to_a_server_with_another_key() {
-    let Some(servers) = Servers::start() else { return };
+    let servers = Servers::start();
     let mut files = servers.example();
     let connector = files.get_mut("connectors/initech.yaml").unwrap();
     // The user's key instead of the server's.

@@ -14,7 +14,8 @@ use syncline::node::Node;
 use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 use syncline_actors::id::EntityId;
 
-use super::{PROCESS, SCHEMA, try_start_with_wire};
+use super::{PROCESS, SCHEMA, build_node};
+use crate::support::net::client;
 
 const CONNECTOR: &str = r#"
 connector: scans
@@ -120,18 +121,18 @@ fn files(every: &str, class: &str) -> Files {
 const USUAL: &str = "{latency: minutes, failure_tolerance: 1s}";
 
 async fn node(directory: &std::path::Path, every: &str, scans: &Arc<Scans>) -> Node {
-    try_start_with_wire(directory, files(every, USUAL), &[], scans.clone()).await.unwrap()
+    build_node(directory, &files(every, USUAL)).wire(scans.clone()).start().await
 }
 
-/// Polls `look` for up to half a minute and returns its first result.
+/// Polls `look` for up to two minutes and returns its first result.
 pub(super) async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T {
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         if let Some(found) = look().await {
             return found;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    panic!("{what} did not come in half a minute");
+    panic!("{what} did not come in two minutes");
 }
 
 async fn poll(node: &Node) -> Option<(String, serde_json::Value)> {
@@ -150,7 +151,7 @@ async fn idle_at(node: &Node, cursor: &str) -> serde_json::Value {
 async fn command(node: &Node, name: &str, data: serde_json::Value) {
     let command = json!({"entity": "poll/scans", "command": name, "data": data});
     let url = format!("http://{}/v1/commands", node.address());
-    let request = reqwest::Client::new().post(url).header("idempotency-key", name);
+    let request = client().post(url).header("idempotency-key", name);
     let sent = request.json(&command).send().await.unwrap();
     assert!(sent.status().is_success(), "{}", sent.text().await.unwrap());
 }
@@ -325,7 +326,7 @@ async fn a_full_page_of_one_second_is_reported_and_read_with_a_cursor_of_time_an
     let directory = tempfile::tempdir().unwrap();
     let wire = Arc::new(ChangeFeed { circles: false });
     let plain = files_with_cursor("{since: input.cursor}", "\"2026-01-01T00:00:00Z\"", "last.at");
-    let node = try_start_with_wire(directory.path(), plain, &[], wire.clone()).await.unwrap();
+    let node = build_node(directory.path(), &plain).wire(wire.clone()).start().await;
     assert_poll_is_stuck(&node).await;
     assert_eq!(parcels(&node).await.len(), 10);
     assert!(node.stop().await);
@@ -334,7 +335,7 @@ async fn a_full_page_of_one_second_is_reported_and_read_with_a_cursor_of_time_an
     let start = "{since: \"2026-01-01T00:00:00Z\", after: \"\"}";
     let query = "{since: input.cursor.since, after: input.cursor.after}";
     let both = files_with_cursor(query, start, "{since: last.at, after: last.id}");
-    let node = try_start_with_wire(directory.path(), both, &[], wire).await.unwrap();
+    let node = build_node(directory.path(), &both).wire(wire).start().await;
     let end = json!({"since": SECOND, "after": "124"});
     let at_end = async |what: &str, duplicates: u64| {
         until(what, async || {
@@ -353,8 +354,7 @@ async fn a_full_page_of_one_second_is_reported_and_read_with_a_cursor_of_time_an
     let rewind = async |key: &str, data: serde_json::Value| {
         let command = json!({"entity": "poll/scans", "command": "poll.rewind", "data": data});
         let url = format!("http://{}/v1/commands", node.address());
-        let sent =
-            reqwest::Client::new().post(url).header("idempotency-key", key).json(&command).send().await;
+        let sent = client().post(url).header("idempotency-key", key).json(&command).send().await;
         let sent = sent.unwrap();
         (sent.status().as_u16(), sent.text().await.unwrap())
     };
@@ -388,7 +388,7 @@ async fn a_next_page_that_leads_back_is_an_exception() {
     let directory = tempfile::tempdir().unwrap();
     let wire = Arc::new(ChangeFeed { circles: true });
     let files = files_with_cursor("{after: input.cursor}", "\"\"", "result.next");
-    let node = try_start_with_wire(directory.path(), files, &[], wire).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(wire).start().await;
     assert_poll_is_stuck(&node).await;
     assert_eq!(parcels(&node).await.len(), 10, "what came is taken all the same");
     assert!(node.stop().await);

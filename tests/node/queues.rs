@@ -19,7 +19,10 @@ use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 use syncline_actors::id::EntityId;
 
 use super::polls::until;
-use super::{PROCESS, SCHEMA, fields, try_start_with_journal, try_start_with_wire};
+use super::{PROCESS, SCHEMA, build_node, fields};
+use crate::support::net::client;
+use crate::support::program::syncline;
+use crate::support::read_config;
 
 const BROKER: &str = r#"
 connector: broker
@@ -199,7 +202,7 @@ fn files() -> Files {
 }
 
 async fn node(directory: &Path, line: &Line) -> Node {
-    try_start_with_wire(directory, files(), &[], Arc::new(line.clone())).await.unwrap()
+    build_node(directory, &files()).wire(Arc::new(line.clone())).start().await
 }
 
 /// Returns each parcel's scans, in the order in which it saw them.
@@ -221,7 +224,7 @@ fn make_expected_scans(count: usize) -> BTreeMap<usize, Vec<usize>> {
 
 async fn command(node: &Node, name: &str, key: &str) {
     let url = format!("http://{}/v1/commands", node.address());
-    let request = reqwest::Client::new().post(url).header("idempotency-key", key);
+    let request = client().post(url).header("idempotency-key", key);
     let sent =
         request.json(&json!({"entity": "poll/scans", "command": name, "data": {}})).send().await.unwrap();
     assert!(sent.status().is_success(), "{}", sent.text().await.unwrap());
@@ -279,12 +282,8 @@ fn a_message_of_a_queue_can_be_tested_without_a_broker() {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        let ran = std::process::Command::new(env!("CARGO_BIN_EXE_syncline"))
-            .arg("test")
-            .arg(directory.path())
-            .output();
-        let ran = ran.unwrap();
-        (ran.status.success(), String::from_utf8_lossy(&[ran.stdout, ran.stderr].concat()).into_owned())
+        let ran = syncline([Path::new("test"), directory.path()]).run();
+        (ran.code == 0, ran.out + &ran.err)
     };
     let (passed, told) = test(&integration::read_files(&example()).unwrap());
     assert!(passed && told.contains("5 cases passed, 0 failed"), "{told}");
@@ -390,7 +389,7 @@ async fn a_queue_that_fails_is_shown_as_not_read_before_its_owner_is_told() {
     line.0.0.lock().unwrap().is_down = true;
     let mut files = files();
     files.insert("sources/scans.yaml".into(), SCANS.replace("tolerance: 1s", "tolerance: 1h"));
-    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(line.clone())).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(Arc::new(line.clone())).start().await;
     let source = async || node.operate().sources().await.unwrap().items.remove(0).poll.unwrap();
     until("the failure", async || (source().await.status == "not read").then_some(())).await;
     let failing = source().await;
@@ -405,10 +404,10 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
     let (directory, id) = (tempfile::tempdir().unwrap(), EntityId::parse("poll/scans").unwrap());
     let journal: SharedJournal =
         Arc::new(Redb::open(directory.path().join("journal.redb"), RedbOptions::default()).unwrap());
-    let old = include_str!("../../config/builtin/poll.yaml").replace("\nversion: 5", "\nversion: 3");
+    let old = read_config("builtin/poll.yaml").replace("\nversion: 5", "\nversion: 3");
     journal.keep_definition("poll", 3, &old).await.unwrap();
     let wire = Arc::new(Line::default());
-    let node = try_start_with_journal(directory.path(), files(), &[], wire, Some(journal)).await.unwrap();
+    let node = build_node(directory.path(), &files()).wire(wire).journal(Some(journal)).start().await;
     let entity = until("the first count", async || {
         node.operate().entity(&id).await.ok().filter(|entity| entity.fields.get().contains("waiting"))
     })
@@ -418,14 +417,14 @@ async fn an_old_source_that_moves_to_a_stream_gets_the_version_that_can_be_rewou
         "reason": "as in an older store",
     });
     let url = format!("http://{}/v1/migrations", node.address());
-    reqwest::Client::new().post(url).json(&migration).send().await.unwrap();
+    client().post(url).json(&migration).send().await.unwrap();
     assert_eq!(node.operate().entity(&id).await.unwrap().version, 3);
     assert!(node.stop().await);
 
     let mut files = files();
     files.insert("connectors/broker.yaml".into(), BROKER.replace("amqp:", "nats:"));
     files.insert("sources/scans.yaml".into(), SCANS.replace("queue: scans", "stream: scans"));
-    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(Line::default())).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(Arc::new(Line::default())).start().await;
     until("version 5", async || node.operate().entity(&id).await.ok().filter(|entity| entity.version == 5))
         .await;
     let source = node.operate().sources().await.unwrap().items.remove(0).poll.unwrap();
@@ -440,7 +439,7 @@ async fn an_order_comes_from_a_queue_and_its_status_is_published() {
     let (directory, line) = (tempfile::tempdir().unwrap(), Line::default());
     line.put("1", "order.placed", r#"{"number": "WEB-1", "customer": "Anna", "total": "49.90"}"#);
     line.put("2", "order.shipped", r#"{"number": "WEB-1", "tracking": "1Z999"}"#);
-    let node = try_start_with_wire(directory.path(), files, &[], Arc::new(line.clone())).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(Arc::new(line.clone())).start().await;
     let published = until("both messages", async || {
         let published = line.0.0.lock().unwrap().published.clone();
         (published.len() == 2).then_some(published)

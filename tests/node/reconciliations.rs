@@ -19,7 +19,8 @@ use syncline::node::Node;
 use syncline::outbox::wire::{Wire, WireError, WireRequest, WireResponse};
 use syncline_actors::id::EntityId;
 
-use super::try_start_with_wire;
+use super::build_node;
+use crate::support::net::client;
 
 const PROCESS: &str = r#"
 process: part
@@ -167,7 +168,7 @@ async fn start_node_with(
         file("sources/parts.yaml", SOURCE),
     ]);
     change(&mut files);
-    try_start_with_wire(directory, files, more, depot.clone()).await.unwrap()
+    build_node(directory, &files).set(more).wire(depot.clone()).start().await
 }
 
 /// Creates `count` parts, on all of which the depot agrees.
@@ -181,7 +182,7 @@ async fn create_parts_with_prefix(node: &Node, depot: &Depot, beginning: &str, c
     let part = |n: usize| json!({"id": id(n), "price": format!("{n}.10"), "bin": "A"});
     let rows: Vec<String> = (0..count).map(|n| part(n).to_string()).collect();
     let url = format!("http://{}/v1/batches/parts?format=ndjson&file=f1{beginning}", node.address());
-    let sent = reqwest::Client::new().post(url).body(rows.join("\n")).send().await.unwrap();
+    let sent = client().post(url).body(rows.join("\n")).send().await.unwrap();
     assert_eq!(sent.status(), 200, "{}", sent.text().await.unwrap());
     let mut parts = depot.parts.lock().unwrap();
     for n in 0..count {
@@ -195,7 +196,7 @@ async fn begin(node: &Node, dry_run: bool) -> String {
 }
 
 async fn over(node: &Node, run: &str) -> Reconciliation {
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         let page = node.operate().reconciliations(10).await.unwrap();
         let found = page.items.into_iter().find(|found| found.id == run);
         if let Some(found) = found.filter(|found| found.ended || found.status == "drifted") {
@@ -348,7 +349,7 @@ async fn a_run_resumes_after_a_crash() {
     depot.parts.lock().unwrap().get_mut("P-0150").unwrap()["price"] = json!("99");
     *depot.pause.lock().unwrap() = Duration::from_millis(30);
     let run = begin(&first, false).await;
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         if depot.reads.load(Ordering::SeqCst) >= 60 {
             break;
         }

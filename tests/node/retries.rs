@@ -21,7 +21,8 @@ use syncline_actors::envelope::{Body, Command, Envelope, Event};
 use syncline_actors::id::{EntityId, NodeId};
 use syncline_journal_memory::MemoryJournal;
 
-use super::{PROCESS, fields, try_start_with_journal, try_start_with_wire};
+use super::{PROCESS, build_node, fields};
+use crate::support::net::client;
 
 const CONNECTOR: &str = r#"
 connector: scans
@@ -112,20 +113,19 @@ async fn bring(node: &Node) {
         ("v1/batches/file?format=csv&file=f1", "parcel,weight\ncsv,1\n".to_owned()),
         ("v1/batches/file?format=ndjson&file=f2", r#"{"parcel": "ndjson", "weight": "1"}"#.to_owned()),
     ] {
-        let request = reqwest::Client::new().post(format!("http://{}/{path}", node.address())).body(body);
+        let request = client().post(format!("http://{}/{path}", node.address())).body(body);
         let answer = request.send().await.unwrap();
         assert!(answer.status().is_success(), "{path}: {}", answer.text().await.unwrap());
     }
     let command = json!({"entity": "poll/polled", "command": "poll.rewind"});
-    let request =
-        reqwest::Client::new().post(format!("http://{}/v1/commands", node.address())).json(&command);
+    let request = client().post(format!("http://{}/v1/commands", node.address())).json(&command);
     let key = SystemClock.now().to_string();
     // The first poll may be in progress; if so, it fetches the record.
     request.header("idempotency-key", key).send().await.unwrap();
 }
 
 async fn open(node: &Node, count: usize) -> Vec<ExceptionInfo> {
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         let items = node.operate().exceptions(&ExceptionQuery::default()).await.unwrap().items;
         if items.len() == count {
             return items;
@@ -164,10 +164,10 @@ async fn assert_the_books_balance(node: &Node) {
 #[tokio::test]
 async fn messages_quarantined_by_a_bad_mapping_are_applied_once_however_they_arrived() {
     let directory = tempfile::tempdir().unwrap();
-    let node =
-        try_start_with_wire(directory.path(), files("dec(body.grams)"), &[], Arc::new(SingleRecordSystem))
-            .await
-            .unwrap();
+    let node = build_node(directory.path(), &files("dec(body.grams)"))
+        .wire(Arc::new(SingleRecordSystem))
+        .start()
+        .await;
     bring(&node).await;
     let ids = ["command", "csv", "element-1", "element-2", "ndjson", "polled", "webhook"];
     let exceptions = open(&node, ids.len()).await;
@@ -175,10 +175,10 @@ async fn messages_quarantined_by_a_bad_mapping_are_applied_once_however_they_arr
     assert_the_books_balance(&node).await;
     assert!(node.stop().await);
 
-    let node =
-        try_start_with_wire(directory.path(), files("dec(body.weight)"), &[], Arc::new(SingleRecordSystem))
-            .await
-            .unwrap();
+    let node = build_node(directory.path(), &files("dec(body.weight)"))
+        .wire(Arc::new(SingleRecordSystem))
+        .start()
+        .await;
     retry_all(&node, exceptions).await;
     let taken = ids.map(|id| (format!("parcel/{id}"), 1));
     assert_eq!(parcels(&node).await, taken);
@@ -193,7 +193,7 @@ async fn messages_quarantined_by_a_bad_mapping_are_applied_once_however_they_arr
     // Sending the messages again yields duplicates.
     bring(&node).await;
     let mut is_known = false;
-    for _ in 0..600 {
+    for _ in 0..2_400 {
         let poll: Value = serde_json::from_str(&fields(&node, "poll/polled").await.unwrap()).unwrap();
         is_known = poll["duplicate"] == 1;
         if is_known {
@@ -260,9 +260,12 @@ async fn a_message_that_crashed_an_actor_is_retried_alone_and_unchanged() {
     let directory = tempfile::tempdir().unwrap();
     let wire = Arc::new(HttpWire::new().unwrap());
     let files = files("dec(body.weight)");
-    let node = try_start_with_journal(directory.path(), files, &["node.name=before"], wire, Some(journal))
-        .await
-        .unwrap();
+    let node = build_node(directory.path(), &files)
+        .set(&["node.name=before"])
+        .wire(wire)
+        .journal(Some(journal))
+        .start()
+        .await;
     let mut exceptions = open(&node, 3).await;
     exceptions.sort_by_key(|exception| !exception.summary.contains("parcel.ask"));
     retry_all(&node, exceptions).await;
@@ -318,10 +321,9 @@ async fn a_retry_says_whether_the_problem_has_recurred() {
         ("connectors/scans.yaml".to_owned(), CONNECTOR.to_owned()),
     ]);
     let system = Arc::new(RefusingSystem::default());
-    let node = try_start_with_wire(directory.path(), files, &[], system.clone()).await.unwrap();
+    let node = build_node(directory.path(), &files).wire(system.clone()).start().await;
     let command = json!({"entity": "bill/B1", "command": "bill.send"});
-    let request =
-        reqwest::Client::new().post(format!("http://{}/v1/commands", node.address())).json(&command);
+    let request = client().post(format!("http://{}/v1/commands", node.address())).json(&command);
     assert_eq!(request.header("idempotency-key", "k1").send().await.unwrap().status(), 200);
     for is_mended in [false, true] {
         let id = open(&node, 1).await.remove(0).id;

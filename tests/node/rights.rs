@@ -1,11 +1,12 @@
 //! Rules say who may do what. They apply alike at every entry point, and pages offer only what is allowed.
 
-use reqwest::{Client, redirect};
+use reqwest::redirect;
 use serde_json::{Value, json};
 use syncline::integration::{self, Files};
 use syncline::node::Node;
 
-use super::{send, try_start};
+use super::{build_node, send};
+use crate::support::net::{client, client_builder};
 
 const PROCESS: &str = r##"
 process: payment
@@ -54,7 +55,7 @@ const SCHEMA: &str = r#"{"type": "object", "properties": {"key": {"type": "strin
 const CONNECTOR: &str = r#"
 connector: bank
 owner: {team: treasury, escalate: desk}
-base_url: http://127.0.0.1:7700
+base_url: {ref: 'env:ERP_URL'}
 auth: {scheme: none}
 operations:
   list: {method: GET, path: /, idempotency: natural, outcomes: [{when: "status == 200", is: ok}]}
@@ -120,7 +121,7 @@ impl Fixture {
         });
         let settings =
             format!("auth.tokens=[{}]", tokens.each_ref().map(|(_, text)| text.as_str()).join(", "));
-        let node = try_start(directory.path(), files(rights), &[&settings]).await.unwrap();
+        let node = build_node(directory.path(), &files(rights)).set(&[&settings]).start().await;
         for (key, amount) in [("P1", "500"), ("P2", "50000")] {
             assert_eq!(send(&node, key, &json!({"type": "seen", "key": key, "amount": amount})).await, 200);
         }
@@ -133,21 +134,13 @@ impl Fixture {
 
     async fn ask(&self, who: usize, path: &str, body: Value) -> (u16, Value) {
         let key = format!("{who}{body}").replace('"', "");
-        let request = Client::new().post(self.url(path)).header("idempotency-key", key);
+        let request = client().post(self.url(path)).header("idempotency-key", key);
         let answer = request.bearer_auth(PEOPLE[who].2).json(&body).send().await.unwrap();
         (answer.status().as_u16(), answer.json().await.unwrap())
     }
 
     async fn get(&self, path: &str) -> Value {
-        Client::new()
-            .get(self.url(path))
-            .bearer_auth(PEOPLE[ANNA].2)
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap()
+        client().get(self.url(path)).bearer_auth(PEOPLE[ANNA].2).send().await.unwrap().json().await.unwrap()
     }
 
     async fn hold(&self, key: &str) -> Value {
@@ -184,7 +177,7 @@ async fn a_rule_applies_at_every_entry_point() {
     }
     let event = json!({"specversion": "1.0", "id": "e1", "source": "/x", "type": "payment.asked", "subject": "payment/P1", "data": {"amount": "1"}});
     let request =
-        Client::new().post(desk.url("/v1/events")).header("content-type", "application/cloudevents+json");
+        client().post(desk.url("/v1/events")).header("content-type", "application/cloudevents+json");
     let answer = request.bearer_auth(PEOPLE[BORIS].2).body(event.to_string()).send().await.unwrap();
     assert_eq!(answer.status(), 403);
     // Nobody can lower the amount first, or raise it beyond their limit.
@@ -261,7 +254,7 @@ async fn a_message_counts_as_what_its_process_declares_and_names_its_token() {
     for (name, status) in [("payment.asked", 200), ("payment.approve", 400)] {
         let event = json!({"specversion": "1.0", "id": name, "source": "/x", "type": name, "subject": "payment/P3", "data": {"amount": "1"}});
         let request =
-            Client::new().post(desk.url("/v1/events")).header("content-type", "application/cloudevents+json");
+            client().post(desk.url("/v1/events")).header("content-type", "application/cloudevents+json");
         let answer = request.bearer_auth(PEOPLE[ANNA].2).body(event.to_string()).send().await.unwrap();
         assert_eq!(answer.status(), status, "{name}");
     }
@@ -326,7 +319,7 @@ async fn the_node_explains_who_may_do_what() {
 #[tokio::test]
 async fn a_page_offers_what_its_reader_may_do() {
     let desk = Fixture::open().await;
-    let browser = Client::builder().redirect(redirect::Policy::none()).build().unwrap();
+    let browser = client_builder().redirect(redirect::Policy::none()).build().unwrap();
     for (who, may) in [(ANNA, true), (BORIS, false)] {
         let signed_in =
             browser.post(desk.url("/login")).form(&[("token", PEOPLE[who].2)]).send().await.unwrap();

@@ -95,6 +95,7 @@ async fn until_found(node: &Node, text: &str, wanted: &[&str]) {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn an_older_store_is_indexed_in_the_background_and_unindexed_likewise() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), files()).await;

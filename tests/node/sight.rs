@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use reqwest::{Client, RequestBuilder, redirect};
 use serde_json::{Value, json};
 use syncline::integration::Files;
 use syncline::node::Node;
 
-use super::{send, try_start};
+use super::{build_node, send};
+use crate::support::delegate_to_own_process;
+use crate::support::net::client_builder;
 
 const PROCESS: &str = r##"
 process: claim
@@ -99,7 +100,8 @@ async fn open(directory: &Path) -> Node {
         ("people/people.yaml", "people: {anna: [], boris: [], carla: []}"),
     ];
     let files = Files::from(files.map(|(name, text)| (name.to_owned(), text.to_owned())));
-    let node = try_start(directory, files, &[&format!("auth.tokens=[{}]", tokens.join(", "))]).await.unwrap();
+    let node =
+        build_node(directory, &files).set(&[&format!("auth.tokens=[{}]", tokens.join(", "))]).start().await;
     claim(&node, ["A", "Adam", "10"], "DE").await;
     claim(&node, HIDDEN, "FR").await;
     claim(&node, ["C", "Carl", "20"], "DE").await;
@@ -117,11 +119,7 @@ struct Person {
 
 impl Person {
     async fn sign_in(node: &Node, name: &str) -> Self {
-        let http = Client::builder()
-            .redirect(redirect::Policy::none())
-            .timeout(Duration::from_mins(1))
-            .build()
-            .unwrap();
+        let http = client_builder().redirect(redirect::Policy::none()).build().unwrap();
         let (home, token) = (format!("http://{}", node.address()), make_token(name));
         let answer = http.post(format!("{home}/login")).form(&[("token", &token)]).send().await.unwrap();
         let cookie = answer.headers()["set-cookie"].to_str().unwrap().split(';').next().unwrap().to_owned();
@@ -168,6 +166,9 @@ fn find_routes(folder: &Path, routes: &mut BTreeSet<String>) {
 
 #[tokio::test]
 async fn no_route_shows_anything_of_a_hidden_record() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = open(directory.path()).await;
     let anna = Person::sign_in(&node, "anna").await;

@@ -7,15 +7,16 @@ use syncline::integration::{self, Files};
 use syncline::node::Node;
 
 use super::{fields, start};
+use crate::support::program::syncline;
 
 fn example() -> Files {
     integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("config/examples/csv")).unwrap()
 }
 
 async fn import(node: &Node) -> Value {
-    let mut program = tokio::process::Command::new(env!("CARGO_BIN_EXE_syncline"));
+    let mut program = syncline(["batch"]).into_async();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("config/examples/csv/orders.csv");
-    program.arg("batch").arg(file).args(["--source", "initech", "--output", "json"]);
+    program.arg(file).args(["--source", "initech", "--output", "json"]);
     let ran = program.args(["--node", &format!("http://{}", node.address())]).output().await.unwrap();
     serde_json::from_slice(&ran.stdout).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&ran.stderr)))
 }

@@ -6,16 +6,14 @@ use std::time::Duration;
 
 use syncline::api::{ClockConfirmation, ExceptionQuery, Operate, Principal, Refusal};
 use syncline::clock::{Clock, SystemClock};
-use syncline::config::Settings;
-use syncline::integration;
 use syncline::journal::redb::{Redb, RedbOptions};
 use syncline::journal::{EntityStore as _, OperationsStore as _};
-use syncline::node::{Node, NodeDeps, ReferenceResolver};
-use syncline::outbox::wire::HttpWire;
+use syncline::node::Node;
 use syncline_actors::id::EntityId;
 use syncline_actors::time::Timestamp;
 
-use super::{SECRET, files, scan_event, send};
+use super::{build_node, files, scan_event, send};
+use crate::support::delegate_to_own_process;
 
 /// The machine's clock, moved ahead by this many days.
 #[derive(Debug)]
@@ -28,18 +26,7 @@ impl Clock for FutureClock {
 }
 
 async fn start(directory: &Path, days: u64) -> Node {
-    let set = ["http.listen=127.0.0.1:0".to_owned(), format!("node.data_dir={}", directory.display())];
-    let settings = Settings::load(None, [], &set).unwrap();
-    let ground = NodeDeps {
-        integration: integration::read(&files(), "").integration.unwrap(),
-        journal: Arc::new(Redb::open(settings.journal_path(), RedbOptions::default()).unwrap()),
-        clock: Arc::new(FutureClock(days)),
-        wire: Arc::new(HttpWire::new().unwrap()),
-        seed: 1,
-        lookup: ReferenceResolver(Arc::new(|name| (name == "env:SCANNER_SECRET").then(|| SECRET.to_owned()))),
-        directory: None,
-    };
-    Node::start(&settings, ground).await.unwrap()
+    build_node(directory, &files()).clock(Arc::new(FutureClock(days))).start().await
 }
 
 /// Waits until there are `count` exceptions about the store, and returns their summaries.
@@ -59,6 +46,9 @@ async fn exceptions(operate: &dyn Operate, count: usize) -> Vec<String> {
 
 #[tokio::test]
 async fn known_damage_is_shown_from_the_start() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), 0).await;
     assert_eq!(send(&node, "m1", &scan_event("P1", "depot")).await, 200);
@@ -85,6 +75,9 @@ async fn known_damage_is_shown_from_the_start() {
 
 #[tokio::test]
 async fn a_clock_that_is_ahead_pauses_deletion_and_an_admin_confirms_the_day() {
+    if delegate_to_own_process() {
+        return;
+    }
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path(), 0).await;
     assert_eq!(send(&node, "m1", &scan_event("P1", "depot")).await, 200);

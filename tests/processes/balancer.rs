@@ -46,9 +46,9 @@ impl Balancer {
         self.ready.borrow().clone()
     }
 
-    /// Waits until the list of ready nodes satisfies `are`.
-    pub(crate) async fn until(&self, are: impl FnMut(&Vec<SocketAddr>) -> bool) {
-        self.ready.clone().wait_for(are).await.unwrap();
+    /// Waits until the list of ready nodes satisfies `are`, and returns it.
+    pub(crate) async fn until(&self, are: impl FnMut(&Vec<SocketAddr>) -> bool) -> Vec<SocketAddr> {
+        self.ready.clone().wait_for(are).await.unwrap().clone()
     }
 }
 

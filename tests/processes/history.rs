@@ -11,7 +11,7 @@ use syncline::sandbox::opportunity::{Opportunity, OpportunityVariant};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::node::CRM;
+use crate::support::SECRET;
 
 /// Orders that are sent at the same time.
 const AT_ONCE: usize = 16;
@@ -99,7 +99,7 @@ pub(crate) struct Client {
 
 impl Client {
     pub(crate) fn new(target: &str) -> Self {
-        let secrets = BTreeMap::from([("crm".to_owned(), SecretString::from(CRM))]);
+        let secrets = BTreeMap::from([("crm".to_owned(), SecretString::from(SECRET))]);
         let emitter = Emitter::new(target, &secrets, Arc::new(SystemClock)).unwrap();
         Self { emitter, asked: Mutex::default() }
     }
@@ -132,14 +132,18 @@ impl Client {
         }
     }
 
-    /// Sends orders, several at a time, until `load` ends, and returns them. Each is confirmed, amended, and
-    /// confirmed again as a duplicate. Every message is retried until it is acknowledged.
+    /// Confirms an order, amends it, and confirms it again as a duplicate. Every message is retried until it is acknowledged.
+    pub(crate) async fn send_order(&self, order: &Opportunity) {
+        for what in [OrderMessage::Confirmed, OrderMessage::Amended, OrderMessage::Confirmed] {
+            self.send_until_acked(order, what).await;
+        }
+    }
+
+    /// Sends orders, several at a time, until `load` ends, and returns them.
     pub(crate) async fn send_orders(&self, load: &Load) -> Vec<Opportunity> {
         use futures::StreamExt as _;
         let send = async |order: Opportunity| {
-            for what in [OrderMessage::Confirmed, OrderMessage::Amended, OrderMessage::Confirmed] {
-                self.send_until_acked(&order, what).await;
-            }
+            self.send_order(&order).await;
             load.acked.send_modify(|count| *count += 1);
             order
         };

@@ -4,9 +4,10 @@
 use serde_json::json;
 
 use super::history::{Client, Load, OrderMessage};
-use super::node::{Node, PATIENCE};
 use super::store::Store;
 use super::world::{Kind, World, assert_consistent_end, sandbox};
+use crate::support::PATIENCE;
+use crate::support::process::NodeProcess;
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
@@ -16,6 +17,7 @@ const BEHIND: u64 = 12;
 const AFTER: u64 = 12;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn the_tail_that_a_promoted_replica_lacks_is_written_again_by_the_nodes_that_held_it() {
     let sandbox = sandbox(1).await;
     let world = World::on(Store::group("redis"), Kind::Cluster, &NAMES, &sandbox, &[]).await;
@@ -32,7 +34,7 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again_by_the_nodes_th
     let both = tokio::time::timeout(PATIENCE, both).await;
     let (orders, ()) = both.unwrap_or_else(|_elapsed| panic!("it does not go on\n{}", world.log_tails()));
     assert_consistent_end(1, &sandbox, &world, &orders, &client.history()).await;
-    let alarms = |node: &Node| {
+    let alarms = |node: &NodeProcess| {
         let log = node.log();
         let again = log.lines().filter(|line| line.contains("written again"));
         again.filter(|line| line.contains("alarm")).count()
@@ -42,6 +44,7 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again_by_the_nodes_th
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full: cluster"]
 async fn an_empty_promoted_replica_makes_its_shards_suspect_until_an_admin_accepts_the_loss() {
     let sandbox = sandbox(1).await;
     let world = World::on(Store::group("redis"), Kind::Cluster, &NAMES, &sandbox, &[]).await;

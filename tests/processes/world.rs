@@ -1,7 +1,7 @@
 //! Node processes on one Redis, behind a balancer, with the sandbox's systems, and the final checks on them.
 
 use std::collections::BTreeMap;
-use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,12 +18,24 @@ use tokio::time::Instant;
 use super::balancer::Balancer;
 use super::checker;
 use super::history::RecordedRequest;
-use super::node::{Node, NodeLocation, PATIENCE, WAREHOUSE, client};
 use super::store::Store;
+use crate::support::net::{client_builder, reserve_address};
+use crate::support::process::{NodeLocation, NodeProcess};
+use crate::support::{PATIENCE, SECRET};
 
-/// The shortest lease settings that a slow machine allows.
-pub(crate) const LEASE: [&str; 3] =
-    ["journal.lease.ttl=2s", "journal.lease.renew=300ms", "journal.lease.give_up=1200ms"];
+/// The shortest lease settings that a slow machine allows, and the default timeout of requests that wait for a takeover.
+pub(crate) const LEASE: [&str; 4] = [
+    "journal.lease.ttl=2s",
+    "journal.lease.renew=300ms",
+    "journal.lease.give_up=1200ms",
+    "http.request_timeout=10s",
+];
+
+/// The gossip key: 32 bytes in base64.
+pub(crate) const GOSSIP: &str = "c3luY2xpbmUgdGVzdHMgc3BlYWsgYW1vbmcgdGhlbSE=";
+
+/// The timeout of a question to a node. A suspended node accepts requests and never answers.
+pub(crate) const ANSWER_MAX: Duration = Duration::from_secs(2);
 
 /// The number of concurrent shard probes.
 const PROBES: usize = 24;
@@ -40,7 +52,7 @@ pub(crate) enum Kind {
 #[derive(Debug)]
 pub(crate) struct World {
     pub(crate) store: tokio::sync::Mutex<Store>,
-    pub(crate) nodes: Vec<Node>,
+    pub(crate) nodes: Vec<NodeProcess>,
     pub(crate) balancer: Balancer,
 }
 
@@ -61,7 +73,9 @@ impl World {
     ) -> Self {
         let mut settings = store.settings();
         settings.extend(LEASE.iter().chain(more).map(|&setting| setting.to_owned()));
-        let peers: Vec<_> = names.iter().map(|_| free()).collect();
+        settings.push("auth.open=true".to_owned());
+        let http = client_builder().timeout(ANSWER_MAX).build().unwrap();
+        let peers: Vec<_> = names.iter().map(|_| reserve_address()).collect();
         let nodes: Vec<_> = names
             .iter()
             .zip(&peers)
@@ -74,11 +88,12 @@ impl World {
                     settings.push("cluster.keys=env:GOSSIP_KEYS".to_owned());
                     settings.push(format!("cluster.region={name}"));
                 }
-                Node::new(name, NodeLocation::here(), sandbox, &settings)
+                let place = NodeLocation { http: http.clone(), ..NodeLocation::here() };
+                NodeProcess::at(name, place).sandbox(sandbox).set(settings).env("GOSSIP_KEYS", GOSSIP)
             })
             .collect();
         let addresses = nodes.iter().map(|node| node.listen).collect();
-        let balancer = Balancer::start(addresses, client().build().unwrap(), None).await;
+        let balancer = Balancer::start(addresses, http, None).await;
         let working = if kind == Kind::Cluster { nodes.len() } else { 1 };
         let world = Self { store: store.into(), nodes, balancer };
         world.begin(sandbox, working).await;
@@ -88,7 +103,7 @@ impl World {
     /// Starts the nodes and waits until `working` of them are ready.
     pub(crate) async fn begin(&self, sandbox: &Sandbox, working: usize) {
         for node in &self.nodes {
-            node.start().await;
+            node.spawn();
         }
         sandbox.set_target(&self.balancer.url()).unwrap();
         let ready = tokio::time::timeout(PATIENCE, self.balancer.until(|ready| ready.len() == working)).await;
@@ -97,7 +112,7 @@ impl World {
 
     /// Returns the end of each node's log.
     pub(crate) fn log_tails(&self) -> String {
-        let last = |node: &Node| {
+        let last = |node: &NodeProcess| {
             let log = node.log();
             let lines: Vec<&str> = log.lines().rev().take(40).collect();
             format!("{}:\n{}\n", node.listen, lines.into_iter().rev().collect::<Vec<_>>().join("\n"))
@@ -109,6 +124,18 @@ impl World {
     pub(crate) async fn ask(&self, path: &str) -> Option<Value> {
         let ready = self.balancer.ready();
         self.nodes.iter().find(|node| ready.contains(&node.listen))?.ask(path).await
+    }
+
+    /// Like `ask`, but waits for a response. On a busy machine, the balancer may find no node ready for a moment.
+    pub(crate) async fn wait_for_answer(&self, path: &str) -> Value {
+        let began = Instant::now();
+        loop {
+            if let Some(answer) = self.ask(path).await {
+                return answer;
+            }
+            assert!(began.elapsed() < PATIENCE, "no node answers {path}\n{}", self.log_tails());
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
     }
 
     /// Waits until every shard is held by one of `names` under a valid lease.
@@ -143,19 +170,21 @@ impl World {
         futures::stream::iter(answered).buffer_unordered(PROBES).collect::<Vec<()>>().await;
     }
 
-    /// How many shards each node holds.
-    pub(crate) async fn shares(&self) -> BTreeMap<String, u64> {
-        self.try_shares().await.expect("a node is ready")
+    /// Waits until every node holds some shards, so that each has something to lose.
+    pub(crate) async fn until_all_hold_some(&self) {
+        while self.shares().await.len() < self.nodes.len() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
     }
 
-    /// Like `shares`, but `None` if no node answers.
-    pub(crate) async fn try_shares(&self) -> Option<BTreeMap<String, u64>> {
-        let cluster = self.ask("/v1/cluster").await?;
-        let holders = cluster["holders"].as_array()?.iter();
+    /// How many shards each node holds.
+    pub(crate) async fn shares(&self) -> BTreeMap<String, u64> {
+        let cluster = self.wait_for_answer("/v1/cluster").await;
+        let holders = cluster["holders"].as_array().unwrap().iter();
         let share = |holder: &Value| {
             (holder["node"].as_str().unwrap().to_owned(), holder["shards"].as_u64().unwrap())
         };
-        Some(holders.map(share).collect())
+        holders.map(share).collect()
     }
 }
 
@@ -172,16 +201,6 @@ fn probes() -> Vec<String> {
     found.into_values().collect()
 }
 
-/// Returns an address that is free for both UDP and TCP.
-fn free() -> SocketAddr {
-    loop {
-        let address = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        if TcpListener::bind(address).is_ok() {
-            return address;
-        }
-    }
-}
-
 pub(crate) fn orders(count: u64) -> Vec<Opportunity> {
     (1..=count).map(|n| Opportunity::new(n, OpportunityVariant::Normal)).collect()
 }
@@ -195,7 +214,7 @@ pub(crate) async fn sandbox_at(listen: SocketAddr, seed: u64) -> Sandbox {
     let mut config = SandboxConfig::local(Arc::new(SystemClock));
     config.listen = listen;
     config.seed = seed;
-    config.secrets = BTreeMap::from([("warehouse".to_owned(), SecretString::from(WAREHOUSE))]);
+    config.secrets = BTreeMap::from([("warehouse".to_owned(), SecretString::from(SECRET))]);
     let sandbox = Sandbox::start(config).await.unwrap();
     for system in ["erp", "warehouse", "support"] {
         sandbox
@@ -203,11 +222,6 @@ pub(crate) async fn sandbox_at(listen: SocketAddr, seed: u64) -> Sandbox {
             .unwrap();
     }
     sandbox
-}
-
-/// Reads a number from an environment variable.
-pub(crate) fn read_env_number(name: &str, default: u64) -> u64 {
-    std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
 }
 
 /// Asserts that every order ends, and that the clients' responses, the journal and the applied effects agree;
@@ -242,7 +256,7 @@ pub(crate) async fn assert_consistent_end(
     for number in orders.iter().map(Opportunity::order_number) {
         let lines = checker::journal_of(&store, &number).await;
         let asked: Vec<_> = history.iter().filter(|asked| asked.order == number).cloned().collect();
-        let page = world.ask(&format!("/v1/entities/order/{number}/timeline?limit=1000")).await.unwrap();
+        let page = world.wait_for_answer(&format!("/v1/entities/order/{number}/timeline?limit=1000")).await;
         let found = [checker::check_journal(&lines, &asked), checker::check_timeline(&lines, &page)].concat();
         wrong.extend(found.into_iter().map(|wrong| format!("{number}: {wrong}")));
     }

@@ -5,6 +5,12 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+/// The path of the built program.
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_syncline");
+
+/// The integration that `init` writes. It loads in a fraction of the shipped one's time.
+pub(crate) const SMALL: &str = "config/examples/start";
+
 /// The result of one run of the program.
 #[derive(Debug)]
 pub(crate) struct RunOutput {
@@ -32,17 +38,34 @@ pub(crate) struct Line(Command);
 
 /// Builds a `syncline` command with these arguments.
 pub(crate) fn syncline<W: AsRef<OsStr>>(words: impl IntoIterator<Item = W>) -> Line {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_syncline"));
-    command.current_dir(env!("CARGO_MANIFEST_DIR")).args(words).stdin(Stdio::null());
-    for (name, _) in std::env::vars_os() {
-        if name.to_string_lossy().starts_with("SYNCLINE_") {
-            command.env_remove(name);
-        }
-    }
-    Line(command)
+    Line::new(PROGRAM, words)
+}
+
+/// Builds a `syncline` command that runs on a pseudo-terminal of this size, for at most two minutes. Both output streams
+/// end up in standard output.
+pub(crate) fn syncline_at_terminal(columns: u16, rows: u16, words: &str) -> Line {
+    let script = "import os, pty, signal, sys; signal.alarm(120); sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))";
+    let line = format!("stty cols {columns} rows {rows}; exec '{PROGRAM}' {words}");
+    Line::new("python3", ["-c", script, "sh", "-c", &line]).env("NO_COLOR", "1").env("TERM", "xterm")
 }
 
 impl Line {
+    pub(crate) fn new<W: AsRef<OsStr>>(program: &str, words: impl IntoIterator<Item = W>) -> Self {
+        let mut command = Command::new(program);
+        command.current_dir(env!("CARGO_MANIFEST_DIR")).args(words).stdin(Stdio::null());
+        for (name, _) in std::env::vars_os() {
+            if name.to_string_lossy().starts_with("SYNCLINE_") {
+                command.env_remove(name);
+            }
+        }
+        Self(command)
+    }
+
+    pub(crate) fn current_dir(mut self, directory: &Path) -> Self {
+        self.0.current_dir(directory);
+        self
+    }
+
     pub(crate) fn env(mut self, name: &str, value: &str) -> Self {
         self.0.env(name, value);
         self
@@ -61,6 +84,11 @@ impl Line {
         ran(&child.wait_with_output().unwrap())
     }
 
+    /// Returns the command for a test whose runtime must keep working while it runs.
+    pub(crate) fn into_async(self) -> tokio::process::Command {
+        self.0.into()
+    }
+
     /// Returns the underlying command, for tests that act while it runs.
     pub(crate) fn command(self) -> Command {
         self.0
@@ -72,13 +100,19 @@ fn ran(output: &std::process::Output) -> RunOutput {
     RunOutput { code: output.status.code().unwrap(), out: text(&output.stdout), err: text(&output.stderr) }
 }
 
-/// A copy of the shipped integration that a test may break. Deleted on drop.
+/// A copy of an integration that a test may break. Deleted on drop.
 pub(crate) struct Copy(tempfile::TempDir);
 
 impl Copy {
+    /// Copies the shipped integration.
     pub(crate) fn new() -> Self {
+        Self::of("config")
+    }
+
+    /// Copies a directory of the repository.
+    pub(crate) fn of(directory: &str) -> Self {
         let copy = Self(tempfile::tempdir().unwrap());
-        copy_all(&Path::new(env!("CARGO_MANIFEST_DIR")).join("config"), copy.0.path());
+        copy_all(&Path::new(env!("CARGO_MANIFEST_DIR")).join(directory), copy.0.path());
         copy
     }
 
@@ -99,7 +133,8 @@ impl Copy {
     }
 }
 
-fn copy_all(from: &Path, to: &Path) {
+/// Copies a directory with everything in it.
+pub(crate) fn copy_all(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
