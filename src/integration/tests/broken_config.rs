@@ -1,9 +1,10 @@
-//! Mutates every shipped file of `config/` in every way that a person might break it. Each mistake must be
+//! Mutates the files of an integration in every way that a person might break them. Each mistake must be
 //! reported with the file, a nearby line and a fix, and nothing may panic. Mutations that could be
 //! intentional are listed in `silent.rs`, with the reason.
 //!
-//! By default each kind of mistake is made once per key, plus a few syntax errors per file. `BROKEN=all`
-//! makes all of them, which takes some minutes.
+//! The usual tests make each kind of mistake at a few places of the small integration in `fixture/`. The long
+//! ones make it once per key of the shipped integration, plus a few syntax errors per file. With `BROKEN=all`
+//! they make all of them, which takes much longer.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,21 +21,62 @@ mod table;
 mod text;
 mod tree;
 
-use mutate::Mutant;
+use mutate::{Mutant, Mutation};
 use tree::Tree;
 
 /// A problem's path and message.
 type PathAndMessage = (String, String);
 
-/// The shipped integration.
-fn read_shipped_files() -> Files {
-    read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config")).expect("it can be read")
+/// The integration whose files are broken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Corpus {
+    Fixture,
+    Shipped,
 }
 
-/// True if every mistake is to be made, not just one of each kind.
-fn every() -> bool {
-    std::env::var("BROKEN").is_ok_and(|which| which == "all")
+impl Corpus {
+    fn read_files(self) -> Files {
+        let folder = match self {
+            Self::Fixture => "tests/broken_config/fixture",
+            Self::Shipped => "../../config",
+        };
+        read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).expect("it can be read")
+    }
+
+    /// True if every mistake is to be made, not just a sample.
+    fn is_exhaustive(self) -> bool {
+        self == Self::Shipped && std::env::var("BROKEN").is_ok_and(|which| which == "all")
+    }
+
+    /// Returns the distance between the places of a sample.
+    fn choose_step(self, fixture: usize, shipped: usize) -> usize {
+        match self {
+            Self::Fixture => fixture,
+            Self::Shipped if self.is_exhaustive() => 1,
+            Self::Shipped => shipped,
+        }
+    }
 }
+
+/// Makes two tests of each function: one with the fixture, and one with the shipped integration.
+macro_rules! on_each_corpus {
+    ($($test:ident)*) => {
+        mod fixture {
+            $(#[test]
+            fn $test() {
+                super::$test(super::Corpus::Fixture);
+            })*
+        }
+        mod shipped {
+            $(#[test]
+            #[ignore = "full: long"]
+            fn $test() {
+                super::$test(super::Corpus::Shipped);
+            })*
+        }
+    };
+}
+use on_each_corpus;
 
 /// Returns the problems in `files`, and asserts that each names a file, a line, the mistake and a fix.
 fn problems(files: &Files) -> Vec<Problem> {
@@ -115,13 +157,13 @@ fn neighbours(whole: &Files, name: &str, text: &str) -> Files {
     near.map(|(other, its)| (other.clone(), its.clone())).collect()
 }
 
-/// Mutates every part of every file of one kind, and fails with the list of unreported mistakes.
-fn assert_mistakes_are_reported(of: &str, only: impl Fn(&str) -> bool) {
-    let whole = read_shipped_files();
+/// Mutates the parts of every file of one kind, and fails with the list of unreported mistakes.
+fn assert_mistakes_are_reported(corpus: Corpus, of: &str) {
+    let whole = corpus.read_files();
     let rules = silent::rules(of);
-    let (mut made, mut seen) = (0_usize, BTreeSet::new());
+    let (mut made, mut seen) = (0_usize, BTreeSet::<(Mutation, String)>::new());
     let (mut used, mut unreported) = (BTreeSet::new(), Vec::new());
-    for (name, text) in whole.iter().filter(|(name, _)| kind(name) == of && only(name)) {
+    for (name, text) in whole.iter().filter(|(name, _)| kind(name) == of) {
         if name.ends_with(".test.yaml") {
             continue;
         }
@@ -130,14 +172,22 @@ fn assert_mistakes_are_reported(of: &str, only: impl Fn(&str) -> bool) {
         let usual_alone = to_paths_and_messages(&problems(&alone(&tree.render().text)));
         let around = neighbours(&whole, name, text);
         let usual = to_paths_and_messages(&problems(&around));
-        for at in tree.parts() {
+        let parts = tree.parts();
+        // An objective has too few kinds of places for a sample.
+        let step = if of == "slos" { 1 } else { corpus.choose_step(parts.len().div_ceil(7), 1) };
+        for (index, at) in parts.into_iter().enumerate() {
             let path: Vec<_> = tree.path(&at).into_iter().map(str::to_owned).collect();
             let last = &path[path.len() - 1..];
             let kind_of = |how| {
                 let rule = silent::covers(rules, how, &path);
                 (how, rule.map_or_else(|| mutate::place(last), |rule| rule.to_string()))
             };
-            for broken in mutate::at_part(&tree, &at, &|how| every() || !seen.contains(&kind_of(how))) {
+            // The kinds of mistakes take turns, and none is left out.
+            let is_due = |how: Mutation| {
+                (index + how as usize).is_multiple_of(step) || seen.iter().all(|(other, _)| *other != how)
+            };
+            let is_wanted = |how| corpus.is_exhaustive() || is_due(how) && !seen.contains(&kind_of(how));
+            for broken in mutate::at_part(&tree, &at, &is_wanted) {
                 made += 1;
                 let rule = silent::covers(rules, broken.how, &path);
                 let mut found =
@@ -166,33 +216,31 @@ fn assert_mistakes_are_reported(of: &str, only: impl Fn(&str) -> bool) {
     );
     let idle: Vec<_> = (0..rules.len()).filter(|rule| !used.contains(rule)).map(|rule| rules[rule]).collect();
     // Only a run with every mistake can show that a rule is no longer needed.
-    assert!(idle.is_empty() || !every(), "these are reported now, so they need no rule: {idle:#?}");
+    assert!(
+        idle.is_empty() || !corpus.is_exhaustive(),
+        "these are reported now, so they need no rule: {idle:#?}"
+    );
     assert!(made > 50, "{made}");
 }
 
-#[test]
-fn every_mistake_in_a_process_is_reported() {
-    assert_mistakes_are_reported("processes", |_| true);
+fn every_mistake_in_a_process_is_reported(corpus: Corpus) {
+    assert_mistakes_are_reported(corpus, "processes");
 }
 
-#[test]
-fn every_mistake_in_a_connector_is_reported() {
-    assert_mistakes_are_reported("connectors", |_| true);
+fn every_mistake_in_a_connector_is_reported(corpus: Corpus) {
+    assert_mistakes_are_reported(corpus, "connectors");
 }
 
-#[test]
-fn every_mistake_in_a_source_is_reported() {
-    assert_mistakes_are_reported("sources", |_| true);
+fn every_mistake_in_a_source_is_reported(corpus: Corpus) {
+    assert_mistakes_are_reported(corpus, "sources");
 }
 
-#[test]
-fn every_mistake_in_an_objective_is_reported() {
-    assert_mistakes_are_reported("slos", |_| true);
+fn every_mistake_in_an_objective_is_reported(corpus: Corpus) {
+    assert_mistakes_are_reported(corpus, "slos");
 }
 
-#[test]
-fn every_mistake_in_a_preset_is_reported() {
-    assert_mistakes_are_reported("presets", |_| true);
+fn every_mistake_in_a_preset_is_reported(corpus: Corpus) {
+    assert_mistakes_are_reported(corpus, "presets");
 }
 
 /// Returns the problems of a single file containing `text`, except the `usual` ones of a file read alone.
@@ -201,20 +249,20 @@ fn lint_alone(name: &str, text: &str, usual: &[PathAndMessage]) -> Vec<Problem> 
     all.into_iter().filter(|p| !usual.contains(&(p.path.clone(), p.message.clone()))).collect()
 }
 
-fn documents() -> Files {
-    read_shipped_files()
+fn documents(corpus: Corpus) -> Files {
+    corpus
+        .read_files()
         .into_iter()
         .filter(|(name, _)| !name.starts_with("schemas/") && !name.starts_with("tables/"))
         .filter(|(name, _)| !name.ends_with(".test.yaml"))
         .collect()
 }
 
-#[test]
-fn a_syntax_error_is_reported_near_its_line() {
+fn a_syntax_error_is_reported_near_its_line(corpus: Corpus) {
     let mut unreported = Vec::new();
-    for (name, text) in &documents() {
+    for (name, text) in &documents(corpus) {
         let usual = to_paths_and_messages(&lint_alone(name, text, &[]));
-        for spoilt in text::lines(name, text, if every() { 1 } else { 60 }) {
+        for spoilt in text::lines(name, text, corpus.choose_step(60, 60)) {
             // A bracket inside a doubly quoted string is an ordinary character.
             let line = text.lines().nth(spoilt.line as usize - 1).unwrap_or_default();
             if spoilt.how.starts_with("a bracket") && line.contains("\"'") {
@@ -240,9 +288,8 @@ fn a_syntax_error_is_reported_near_its_line() {
     assert!(unreported.is_empty(), "{} are not reported:\n{}", unreported.len(), unreported.join("\n"));
 }
 
-#[test]
-fn a_file_that_is_not_a_document_is_reported() {
-    for (name, text) in &documents() {
+fn a_file_that_is_not_a_document_is_reported(corpus: Corpus) {
+    for (name, text) in &documents(corpus) {
         let usual = to_paths_and_messages(&lint_alone(name, text, &[]));
         for (what, text) in text::NOTHING {
             assert!(!lint_alone(name, text, &usual).is_empty(), "{name}: {what}");
@@ -252,12 +299,11 @@ fn a_file_that_is_not_a_document_is_reported() {
 
 /// Truncation can leave a valid document only in these cases: a connector with fewer operations, a source
 /// with fewer messages, fewer people, and notices, which need only a page.
-#[test]
-fn a_truncated_file_is_reported() {
-    let whole = read_shipped_files();
+fn a_truncated_file_is_reported(corpus: Corpus) {
+    let whole = corpus.read_files();
     let usual_whole = problems(&whole);
     let mut unreported = Vec::new();
-    for (name, text) in &documents() {
+    for (name, text) in &documents(corpus) {
         let usual = to_paths_and_messages(&lint_alone(name, text, &[]));
         let is_last = |line: &str| {
             matches!(line, "operations:" | "messages:" | "people:") || line.starts_with("  page: ")
@@ -269,7 +315,7 @@ fn a_truncated_file_is_reported() {
             close.is_some_and(|close| line as usize >= close)
                 || kind(name) != "processes" && last.is_some_and(|last| line as usize > last + 1)
         };
-        for cut in text::cuts(text).into_iter().step_by(if every() { 1 } else { 40 }) {
+        for cut in text::cuts(text).into_iter().step_by(corpus.choose_step(20, 40)) {
             if lint_alone(name, &cut.text, &usual).is_empty() && !may_be_whole(cut.line) {
                 let mut files = whole.clone();
                 files.insert(name.clone(), cut.text.clone());
@@ -284,10 +330,12 @@ fn a_truncated_file_is_reported() {
 
 #[test]
 fn error_messages_match_word_for_word() {
+    let whole = Corpus::Fixture.read_files();
+    assert_eq!(problems(&whole), []);
     let mut wrong = Vec::new();
     for (name, from, to, told) in table::MISTAKES {
-        let mut files = read_shipped_files();
-        let text = files.get_mut(*name).expect("it is shipped");
+        let mut files = whole.clone();
+        let text = files.get_mut(*name).expect("it is in the fixture");
         assert!(text.contains(from), "{name} has no {from}");
         *text = text.replacen(from, to, 1);
         let found: Vec<_> = problems(&files).iter().map(ToString::to_string).collect();
@@ -296,4 +344,15 @@ fn error_messages_match_word_for_word() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
+}
+
+on_each_corpus! {
+    every_mistake_in_a_process_is_reported
+    every_mistake_in_a_connector_is_reported
+    every_mistake_in_a_source_is_reported
+    every_mistake_in_an_objective_is_reported
+    every_mistake_in_a_preset_is_reported
+    a_syntax_error_is_reported_near_its_line
+    a_file_that_is_not_a_document_is_reported
+    a_truncated_file_is_reported
 }

@@ -1,4 +1,4 @@
-//! Mutates every part of `config/processes/*.test.yaml`: no typo may leave a passing case that tests nothing.
+//! Mutates every part of a file of test cases: no typo may leave a passing case that tests nothing.
 
 use crate::integration::read;
 use syncline_actors::cases;
@@ -7,7 +7,7 @@ use syncline_actors::process::Process;
 
 use super::mutate::{self, Mutation};
 use super::tree::Tree;
-use super::{every, read_shipped_files};
+use super::{Corpus, on_each_corpus};
 
 const FILE: &str = "processes/order.test.yaml";
 
@@ -36,19 +36,18 @@ fn is_meant(how: Mutation, path: &[&str]) -> bool {
     }
 }
 
-#[test]
-fn every_mistake_in_a_test_file_is_reported() {
-    let files = read_shipped_files();
+fn every_mistake_in_a_test_file_is_reported(corpus: Corpus) {
+    let files = corpus.read_files();
     let integration = read(&files, "config").integration.expect("it is right");
-    let process = integration.catalog.newest("order").expect("it is shipped");
+    let process = integration.catalog.newest("order").expect("it is there");
     let tree = Tree::of(FILE, &files[FILE]);
     let (told_whole, cases) = locate_failures(process, &tree.render().text);
     assert_eq!(told_whole, Vec::new());
-    assert!(cases > 10);
+    assert!(cases > if corpus == Corpus::Shipped { 10 } else { 0 });
     let mut unreported = Vec::new();
     let mut seen = std::collections::BTreeSet::new();
     // Each copy runs all cases.
-    let parts = tree.parts().into_iter().step_by(if every() { 1 } else { 40 });
+    let parts = tree.parts().into_iter().step_by(corpus.choose_step(1, 40));
     for broken in parts.flat_map(|at| mutate::at_part(&tree, &at, &|_how| true)) {
         let path: Vec<&str> = broken.path.iter().map(String::as_str).collect();
         let data =
@@ -56,7 +55,7 @@ fn every_mistake_in_a_test_file_is_reported() {
         let free = data && path.len() > 2; // systems' data is free-form, unless a step reads it
         if is_meant(broken.how, &path)
             || free
-            || (!every() && !seen.insert((broken.how, mutate::place(&broken.path))))
+            || (!corpus.is_exhaustive() && !seen.insert((broken.how, mutate::place(&broken.path))))
         {
             continue;
         }
@@ -74,4 +73,8 @@ fn every_mistake_in_a_test_file_is_reported() {
         }
     }
     assert!(unreported.is_empty(), "{} are not reported:\n{}", unreported.len(), unreported.join("\n"));
+}
+
+on_each_corpus! {
+    every_mistake_in_a_test_file_is_reported
 }

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use syncline_base::config::{DEFAULT, Error, Mistake, SettingOrigin, Settings};
 
+use super::{Corpus, on_each_corpus};
+
 /// Returns the mistakes reported for a settings file containing `text`; empty if it is accepted.
 fn find_mistakes(directory: &Path, text: &str) -> Vec<Mistake> {
     let file = directory.join("syncline.toml");
@@ -34,9 +36,16 @@ fn keys() -> impl Iterator<Item = (usize, &'static str, &'static str)> {
     lines.filter_map(|(index, line)| line.split_once(" = ").map(|(key, value)| (index + 1, key, value)))
 }
 
-fn with_line(line: usize, with: &str) -> String {
-    let lines = DEFAULT.lines().enumerate().map(|(index, old)| if index + 1 == line { with } else { old });
-    lines.collect::<Vec<_>>().join("\n")
+/// Returns the settings with one line replaced. The fixture keeps only the headings of sections, and the first
+/// key of a broken one, because loading takes time for each key.
+fn with_line(corpus: Corpus, line: usize, with: &str) -> String {
+    let is_section = DEFAULT.lines().nth(line - 1).is_some_and(|old| old.starts_with('['));
+    let next = keys().map(|(at, ..)| at).find(|at| is_section && *at > line);
+    let is_kept = |at, old: &str| corpus == Corpus::Shipped || old.starts_with('[') || Some(at) == next;
+    let mut lines: Vec<_> =
+        (1..).zip(DEFAULT.lines()).map(|(at, old)| if is_kept(at, old) { old } else { "" }).collect();
+    lines[line - 1] = with;
+    lines.join("\n")
 }
 
 #[test]
@@ -47,15 +56,14 @@ fn the_shipped_settings_are_valid() {
     assert!(keys().count() >= 20);
 }
 
-#[test]
-fn every_mistake_in_the_settings_is_reported_at_its_line() {
+fn every_mistake_in_the_settings_is_reported_at_its_line(corpus: Corpus) {
     let directory = tempfile::tempdir().expect("there is room");
     let mut unreported = Vec::new();
     for (line, key, value) in keys() {
         let meant =
             |with: &str| with == DEFAULT.lines().nth(line - 1).unwrap_or_default() || MEANT.contains(&with);
         for with in break_line(key, value).into_iter().filter(|with| !meant(with)) {
-            let mistakes = find_mistakes(directory.path(), &with_line(line, &with));
+            let mistakes = find_mistakes(directory.path(), &with_line(corpus, line, &with));
             if !lines(&mistakes).iter().any(|told| told.abs_diff(line) <= 1) {
                 unreported.push(format!("{line}: {with}: reported in {:?}", lines(&mistakes)));
             }
@@ -137,14 +145,13 @@ fn break_line(key: &str, value: &str) -> Vec<String> {
     all
 }
 
-#[test]
-fn a_misspelled_or_truncated_section_is_reported() {
+fn a_misspelled_or_truncated_section_is_reported(corpus: Corpus) {
     let directory = tempfile::tempdir().expect("there is room");
     for (index, line) in DEFAULT.lines().enumerate().filter(|(_, line)| line.starts_with('[')) {
         for with in
             [line.replacen('[', "[x", 1), line.trim_end_matches(']').to_owned(), format!("{line}\n{line}")]
         {
-            let mistakes = find_mistakes(directory.path(), &with_line(index + 1, &with));
+            let mistakes = find_mistakes(directory.path(), &with_line(corpus, index + 1, &with));
             let near = lines(&mistakes).iter().any(|told| (index..index + 20).contains(told));
             // A section without keys of its own may have any name: nothing is lost.
             let keys = keys().any(|(at, ..)| at > index + 1 && at < index + 8);
@@ -166,4 +173,9 @@ fn a_missing_settings_file_is_reported_by_name() {
     let gone = PathBuf::from("/nowhere/syncline.toml");
     let error = Settings::load(Some(&gone), [], &[]).expect_err("it is not there").to_string();
     assert!(error.contains("/nowhere/syncline.toml") && error.contains("--config"), "{error}");
+}
+
+on_each_corpus! {
+    every_mistake_in_the_settings_is_reported_at_its_line
+    a_misspelled_or_truncated_section_is_reported
 }
