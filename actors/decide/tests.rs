@@ -18,14 +18,19 @@ mod two_way;
 mod unused;
 mod waiting;
 
+/// Reads a file of `config/`. It is not compiled in, so that an edit does not rebuild these tests.
+fn read_shipped(name: &str) -> String {
+    let path = format!("{}/../config/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
+}
+
 /// Returns the shipped table of currencies, with the named expressions for amounts.
 fn load_currencies() -> Tables {
     let reader = Reader::default();
-    let currencies = include_str!("../../config/tables/currencies.csv");
+    let currencies = read_shipped("tables/currencies.csv");
     let tables: Tables =
-        Table::parse("currencies", "currencies.csv", currencies, &reader).into_iter().collect();
-    let amounts =
-        reader.read("amounts.yaml", include_str!("../../config/expressions/amounts.yaml")).expect("reads");
+        Table::parse("currencies", "currencies.csv", &currencies, &reader).into_iter().collect();
+    let amounts = reader.read("amounts.yaml", &read_shipped("expressions/amounts.yaml")).expect("reads");
     let mut definitions = SharedDefinitions::default();
     definitions.read_expressions(&Item::root(&amounts, &reader));
     tables.with_definitions(definitions)
@@ -55,10 +60,11 @@ fn hold(process: &str, cases: &str) {
 }
 
 /// Checks that the cases of a shipped process pass and cover all of its states.
-fn does_what_its_cases_say(process: &str, cases: &str) {
-    let process = load("process.yaml", process);
+fn does_what_its_cases_say(name: &str) {
+    let process = load("process.yaml", &read_shipped(&format!("processes/{name}.yaml")));
     let reader = Reader::default();
-    let cases = reader.read("process.test.yaml", cases).expect("reads");
+    let cases = read_shipped(&format!("processes/{name}.test.yaml"));
+    let cases = reader.read("process.test.yaml", &cases).expect("reads");
     let results = cases::run(&cases, &process);
     let failed: Vec<_> = results.iter().filter_map(|r| r.failure.as_ref().map(|f| (&r.name, f))).collect();
     assert!(failed.is_empty(), "{failed:#?}");
@@ -71,66 +77,42 @@ fn does_what_its_cases_say(process: &str, cases: &str) {
 
 #[test]
 fn procure_to_pay_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/supplier.yaml"),
-        include_str!("../../config/processes/supplier.test.yaml"),
-    );
+    does_what_its_cases_say("supplier");
 }
 
 #[test]
 fn order_to_cash_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/order.yaml"),
-        include_str!("../../config/processes/order.test.yaml"),
-    );
+    does_what_its_cases_say("order");
 }
 
 #[test]
 fn a_customer_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/customer.yaml"),
-        include_str!("../../config/processes/customer.test.yaml"),
-    );
+    does_what_its_cases_say("customer");
 }
 
 #[test]
 fn an_item_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/item.yaml"),
-        include_str!("../../config/processes/item.test.yaml"),
-    );
+    does_what_its_cases_say("item");
 }
 
 #[test]
 fn a_shop_order_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/shop_order.yaml"),
-        include_str!("../../config/processes/shop_order.test.yaml"),
-    );
+    does_what_its_cases_say("shop_order");
 }
 
 #[test]
 fn an_employee_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/employee.yaml"),
-        include_str!("../../config/processes/employee.test.yaml"),
-    );
+    does_what_its_cases_say("employee");
 }
 
 #[test]
 fn a_subscription_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/subscription.yaml"),
-        include_str!("../../config/processes/subscription.test.yaml"),
-    );
+    does_what_its_cases_say("subscription");
 }
 
 #[test]
 fn an_amendment_does_what_its_cases_say() {
-    does_what_its_cases_say(
-        include_str!("../../config/processes/amendment.yaml"),
-        include_str!("../../config/processes/amendment.test.yaml"),
-    );
+    does_what_its_cases_say("amendment");
 }
 
 const COMPARES: &str = r#"

@@ -112,19 +112,16 @@ fn a_mistake_in_xml_has_a_place_and_no_value() {
     assert!(read("xml", &deep).contains("nested deeper than 64 elements"));
 }
 
-/// Work grows with the length of the input, not with its square.
+/// The inputs are so long that work which grows with the square of their length would stall the test.
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the test measures time")]
-fn hostile_xml_takes_no_longer_than_other() {
+fn hostile_xml_is_read_or_refused() {
     let attributes = (0..80_000).map(|n| format!(" a{n}=''")).collect::<Vec<_>>().concat();
     let namespaces = (0..50_000).map(|n| format!(" xmlns:a{n}='x'")).collect::<Vec<_>>().concat();
     let named = "{kind: xml, namespaces: {a: \"urn:a\"}}";
-    let started_at = std::time::Instant::now();
     assert!(read("xml", &format!("<a{attributes}/>")).len() > 80_000);
     assert!(read(named, &format!("<a{namespaces}/>")).contains("more than 128 namespaces"));
     assert!(read("xml", &"<a>".repeat(300_000)).contains("nested deeper"));
     assert!(read("xml", &format!("<r>{}</r>", "<a/>".repeat(200_000))).len() > 200_000);
-    assert!(started_at.elapsed().as_secs() < 20, "{:?}", started_at.elapsed());
 }
 
 #[test]

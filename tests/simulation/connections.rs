@@ -449,6 +449,7 @@ async fn crash_at(step: usize, after: bool, nodes: u16, is_lenient: bool) -> (bo
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn a_crash_at_any_write_keeps_the_connection_if_the_vendor_accepts_the_old_token_for_a_while() {
     for nodes in [1, 2] {
         let mut step = 0;

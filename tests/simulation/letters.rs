@@ -449,6 +449,7 @@ async fn a_lost_answer_and_a_busy_receiver_are_tried_again_under_one_id() {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn an_unreachable_receiver_makes_a_dead_letter_and_a_refusal_makes_a_failure() {
     let world = World::one().await;
     let away = || (false, DeliverError::Unavailable("no answer".to_owned()));

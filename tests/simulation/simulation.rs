@@ -3,8 +3,8 @@
 //! and every planted bug must be found.
 //!
 //! ```text
-//! SIM_SEEDS=5000 SIM_FIRST=300 scripts/test crate simulation every_seed    more seeds
-//! SIM_SEED=17 scripts/test crate simulation every_seed --no-capture       one seed, with all that happens in it
+//! SIM_SEEDS=5000 SIM_FIRST=300 cargo test --workspace --test simulation every_seed    more seeds
+//! SIM_SEED=17 cargo test --workspace --test simulation every_seed -- --nocapture    one seed, with all that happens in it
 //! ```
 #![expect(clippy::print_stdout, reason = "what a run showed, for whoever asked for it")]
 
@@ -30,8 +30,8 @@ use bugs::Bug;
 use runner::Runs;
 use world::run;
 
-/// The default number of seeds.
-const SEEDS: u64 = 150;
+/// The number of seeds in a full run.
+const SEEDS_FULL: u64 = 150;
 
 /// Events that must occur within that many seeds: a fault that never fires tests nothing.
 const HAPPENS: &[&str] = &[
@@ -75,22 +75,29 @@ const HAPPENS: &[&str] = &[
 ];
 
 /// Runs seeds of this simulation.
-const RUNS: Runs<Bug> = Runs { test: "simulation", seeds: SEEDS, first: 0, run };
+const RUNS: Runs<Bug> = Runs { test: "simulation", seeds: 8, seeds_full: SEEDS_FULL, first: 0, run };
 
 #[test]
 fn every_seed_keeps_every_promise() {
-    RUNS.keep_every_promise(HAPPENS);
+    RUNS.keep_every_promise();
+}
+
+#[test]
+#[ignore = "full: long"]
+fn every_fault_happens_in_some_seed() {
+    RUNS.cause_every_event(HAPPENS);
 }
 
 #[test]
 fn the_same_seed_gives_the_same_trace() {
-    RUNS.give_the_same_trace_twice(SEEDS / 10);
+    RUNS.give_the_same_trace_twice();
 }
 
 /// How many seeds a planted bug may take to be found.
 const FOUND_WITHIN: u64 = 100;
 
 #[test]
+#[ignore = "full: bugs"]
 fn every_planted_bug_is_found() {
     RUNS.find_every(&Bug::ALL, |_bug| 0, FOUND_WITHIN);
 }

@@ -5,7 +5,7 @@ use syncline_model::document::{Reader, Severity};
 use syncline_model::envelope::{Action, Migration};
 use syncline_model::value::Value;
 
-use super::{hold, load};
+use super::{hold, load, read_shipped};
 use crate::process::{Process, check, parse};
 use crate::testing::TestEntity;
 
@@ -167,7 +167,7 @@ cases:
 #[test]
 fn nobody_speaks_for_a_system_through_the_programs_own_entities() {
     hold(
-        include_str!("../../../config/builtin/xref.yaml"),
+        &read_shipped("builtin/xref.yaml"),
         r#"
 process: xref
 data:

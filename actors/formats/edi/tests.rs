@@ -1,3 +1,5 @@
+use std::sync::LazyLock;
+
 use proptest::prelude::*;
 use syncline_model::document::{Item, Reader};
 
@@ -7,8 +9,13 @@ use super::*;
 mod amounts;
 mod qualifiers;
 
-const ORDER: &str = include_str!("../../../config/examples/edi/850.edi");
-const ORDERS: &str = include_str!("../../../config/examples/edi/orders.edi");
+static ORDER: LazyLock<&str> = LazyLock::new(|| read_example("850.edi"));
+static ORDERS: LazyLock<&str> = LazyLock::new(|| read_example("orders.edi"));
+
+fn read_example(name: &str) -> &'static str {
+    let path = format!("{}/../../config/examples/edi/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("it is shipped").leak()
+}
 
 fn x12() -> BodyFormat {
     BodyFormat::of(FormatKind::X12)
@@ -39,7 +46,7 @@ fn judge(format: &BodyFormat, text: &str) -> (Vec<String>, Vec<String>) {
 
 #[test]
 fn a_text_that_was_wrapped_at_any_width_is_the_same_order() {
-    for (format, text) in [(x12(), ORDER), (edifact(), ORDERS)] {
+    for (format, text) in [(x12(), *ORDER), (edifact(), *ORDERS)] {
         let whole = divide(&format, text);
         let in_one_line: Vec<char> = text.chars().filter(|char| !matches!(char, '\r' | '\n')).collect();
         for width in 1..=110 {
@@ -55,7 +62,7 @@ fn a_text_that_was_wrapped_at_any_width_is_the_same_order() {
 fn a_line_break_anywhere_is_no_part_of_a_value() {
     let released = ORDERS.replace("B-1001", "B?'1?+1");
     for (format, text) in
-        [(x12(), ORDER), (edifact(), &*released), (edifact(), &ORDERS["UNA:+.? '\n".len()..])]
+        [(x12(), *ORDER), (edifact(), &*released), (edifact(), &ORDERS["UNA:+.? '\n".len()..])]
     {
         let whole = divide(&format, text);
         for at in 0..text.len() {
@@ -73,7 +80,7 @@ fn a_line_break_anywhere_is_no_part_of_a_value() {
 #[test]
 fn a_document_with_a_line_break_in_a_text_is_the_same_when_read_alone() {
     let text = ORDER.replacen("Acme Store", "Acme\nStore", 1);
-    assert_ne!(text, ORDER);
+    assert_ne!(text, *ORDER);
     let order = &divide(&x12(), &text)[0];
     let alone = x12().read(&order.bytes, usize::MAX, None).unwrap();
     assert_eq!(alone.value.get("document"), order.value.get("document"));
@@ -81,7 +88,7 @@ fn a_document_with_a_line_break_in_a_text_is_the_same_when_read_alone() {
 
 #[test]
 fn an_order_is_data_with_names() {
-    let [order, receipt] = &divide(&x12(), ORDER)[..] else { panic!("an order and a receipt") };
+    let [order, receipt] = &divide(&x12(), &ORDER)[..] else { panic!("an order and a receipt") };
     assert_eq!(order.fault, None);
     let envelope = json(
         r#"{"id":"ACME/SYNCLINE/000000905/905/0001","type":"850","sender":"ACME","sender_qualifier":"ZZ","receiver":"SYNCLINE","receiver_qualifier":"ZZ","control":"000000905","group_control":"905","document_control":"0001","time":"2026-12-01T10:15:00","test":false}"#,
@@ -114,7 +121,7 @@ fn an_order_is_data_with_names() {
 
 #[test]
 fn other_content_under_the_same_numbers_gets_another_receipt() {
-    for (format, text, number) in [(x12(), ORDER, "4500012345"), (edifact(), ORDERS, "B-1001")] {
+    for (format, text, number) in [(x12(), *ORDER, "4500012345"), (edifact(), *ORDERS, "B-1001")] {
         let id = |text: &str| divide(&format, text)[1].value.path("envelope.id").cloned();
         assert_eq!(id(text), id(&text.replace('\n', "")));
         assert_ne!(id(text), id(&text.replace(number, "")));
@@ -281,7 +288,7 @@ fn an_interchange_has_many_documents_and_a_body_many_interchanges() {
     );
     // The next one may have other separators.
     let other = ORDER.replace('*', "|").replace("~\n", "\r\n").replace('>', ":");
-    let all = divide(&x12(), &format!("{ORDER}\n{other}"));
+    let all = divide(&x12(), &format!("{}\n{other}", *ORDER));
     assert_eq!(all.len(), 4);
     assert_eq!(all[0].value, all[2].value);
 }
@@ -314,7 +321,7 @@ fn segments_that_nobody_described_are_counted_and_those_of_unwanted_loops_are_no
 
 #[test]
 fn an_edifact_order_is_read_and_answered() {
-    let [order, receipt] = &divide(&edifact(), ORDERS)[..] else { panic!("an order and a receipt") };
+    let [order, receipt] = &divide(&edifact(), &ORDERS)[..] else { panic!("an order and a receipt") };
     assert_eq!(order.fault, None);
     let document = order.value.get("document").unwrap();
     for (path, value) in [("number", "B-1001"), ("date", "2026-12-01"), ("kind", "220")] {

@@ -23,9 +23,10 @@ macro_rules! on_both_stores {
         }
         mod redis {
             $(#[tokio::test]
+            #[ignore = "full: redis"]
             async fn $law() {
                 let server = crate::server::Server::start();
-                let store = syncline_journal::redis::Redis::open(server.options()).await.unwrap();
+                let store = syncline_journal::redis::Redis::open(server.options_patient()).await.unwrap();
                 super::$law(super::ArchiveSite::new(store).await).await;
             })*
         }

@@ -92,7 +92,7 @@ async fn ask(stream: &mut TcpStream) -> String {
 
 #[tokio::test]
 async fn a_client_that_is_slow_with_its_headers_is_cut() {
-    let limits = HttpLimits { header_timeout: Duration::from_millis(100), ..LIMITS };
+    let limits = HttpLimits { header_timeout: Duration::from_millis(500), ..LIMITS };
     let running = Running::start(hello(), limits, LONG);
     for sent in ["", "P", "PRI * HTTP/2.0\r\n", "GET /hello HTTP/1.1\r\nX-Slow: ", "GET"] {
         let mut stream = running.connect().await;

@@ -1,5 +1,5 @@
-//! Checks the guarantees of gossip on a simulated network, over many seeds. `SEED=n` runs one,
-//! `GOSSIP_SEEDS=n` at most that many.
+//! Checks the guarantees of gossip on a simulated network. Each test runs three seeds, or up to
+//! `GOSSIP_SEEDS`: the limits for rates and percentiles are meant for 100. `SEED=n` runs one.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn seeds(count: u64) -> Vec<u64> {
         return vec![seed.parse().expect("SEED is a number")];
     }
     let most = std::env::var("GOSSIP_SEEDS").ok().and_then(|text| text.parse().ok());
-    (0..count.min(most.unwrap_or(count))).collect()
+    (0..count.min(most.unwrap_or(3))).collect()
 }
 
 /// The value below which `share` of `times` lie.

@@ -238,7 +238,7 @@ impl TestKeyring {
         let mut gpg = Command::new("gpg");
         gpg.arg("--homedir").arg(self.0.path()).args(["--batch", "--disable-dirmngr"]).args(arguments);
         let gpg = gpg.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
-        let mut gpg = gpg.expect("GnuPG is installed: run `scripts/tools tests`");
+        let mut gpg = gpg.expect("gpg cannot be started: install GnuPG, e.g. `apt-get install gnupg`");
         gpg.stdin.take().unwrap().write_all(input).unwrap();
         let ran = gpg.wait_with_output().unwrap();
         assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
@@ -257,6 +257,7 @@ impl Drop for TestKeyring {
 }
 
 #[test]
+#[ignore = "full: tools"]
 fn pgp_is_opened_with_the_right_key_and_within_the_limit() {
     let (ours, other) = (TestKeyring::create(), TestKeyring::create());
     let open = |message: &[u8]| open_with(Some(ours.0.path()), message, &want(FormatKind::Csv));

@@ -1,17 +1,25 @@
-use super::super::{Files, default_files, read};
+use std::path::Path;
+use std::sync::LazyLock;
+
 use super::*;
+use crate::{Files, read, read_files};
+
+static SHIPPED: LazyLock<Integration> = LazyLock::new(|| load(&read_shipped()));
+
+fn read_shipped() -> Files {
+    read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config")).expect("it can be read")
+}
+
+fn load(files: &Files) -> Integration {
+    let read = read(files, "");
+    read.integration.unwrap_or_else(|| panic!("{}", read.problems))
+}
 
 /// Returns the changes after `edit`: true if breaking, the kind and name, and the words.
 fn list_changes(edit: impl FnOnce(&mut Files)) -> Vec<(bool, String, String)> {
-    let old_files = default_files();
-    let mut new_files = old_files.clone();
-    edit(&mut new_files);
-    let integration = |files: &Files| {
-        let read = read(files, "");
-        read.integration.unwrap_or_else(|| panic!("{}", read.problems))
-    };
-    let (old, new) = (integration(&old_files), integration(&new_files));
-    let found = compare_integrations((&old, &old_files), (&new, &new_files));
+    let mut files = read_shipped();
+    edit(&mut files);
+    let found = compare_integrations((&SHIPPED, &SHIPPED.files), (&load(&files), &files));
     found
         .changes
         .into_iter()
@@ -27,7 +35,7 @@ fn replace_text(files: &mut Files, file: &str, from: &str, to: &str) {
 
 /// Returns the version of the shipped order, and its text under the next version.
 fn raise_order_version() -> (u32, String) {
-    let text = &default_files()["processes/order.yaml"];
+    let text = &read_shipped()["processes/order.yaml"];
     let version: u32 = text.lines().find_map(|line| line.strip_prefix("version: ")).unwrap().parse().unwrap();
     (version, text.replacen(&format!("version: {version}"), &format!("version: {}", version + 1), 1))
 }
@@ -151,7 +159,7 @@ fn a_guide_that_is_gone_breaks_its_documents() {
     const GUIDE: &str =
         "x12: 850\nversion: \"004010\"\ngroup: PO\nsegments: [{segment: BEG, elements: {3: number}}]\n";
     let with = |text: &str| {
-        let mut files = default_files();
+        let mut files = read_shipped();
         files.insert("edi/acme/850.yaml".to_owned(), text.to_owned());
         files
     };
@@ -161,21 +169,19 @@ fn a_guide_that_is_gone_breaks_its_documents() {
         found.into_iter().map(|one| (one.name, one.change, one.breaking)).collect::<Vec<_>>()
     };
     let changed = with(&GUIDE.replace("3: number", "3: order"));
-    assert_eq!(
-        compare(&default_files(), &with(GUIDE)),
-        [("acme/850".to_owned(), "is new".to_owned(), false)]
-    );
+    assert_eq!(compare(&read_shipped(), &with(GUIDE)), [("acme/850".to_owned(), "is new".to_owned(), false)]);
     assert_eq!(compare(&with(GUIDE), &changed), [("acme/850".to_owned(), "has changed".to_owned(), false)]);
-    let removed = compare(&with(GUIDE), &default_files());
+    let removed = compare(&with(GUIDE), &read_shipped());
     assert!(removed.len() == 1 && removed[0].2, "{removed:?}");
 }
 
 #[test]
+#[ignore = "full: long"]
 fn a_changed_table_is_a_change_and_breaks_where_something_is_gone_that_is_used() {
     const FILE: &str = "tables/regions.csv";
     let with = |old: &str, new: &str, expr: &str| {
         let files = |table: &str| {
-            let mut files = default_files();
+            let mut files = read_shipped();
             files.insert(FILE.into(), table.into());
             replace_text(&mut files, "sources/crm.yaml", "\"body.data.CurrencyIsoCode\"", expr);
             files

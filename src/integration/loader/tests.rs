@@ -25,6 +25,7 @@ pub(super) fn problems_with(file: &str, from: &str, to: &str) -> String {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn an_id_of_a_sources_own_must_lead_somewhere() {
     let sent = |from: &str, to: &str| problems_with("sources/crm.yaml", from, to);
     let both = sent("to: {process: order, key:", "to: {process: order, alias: \"body.data.Id\", key:");
@@ -58,6 +59,7 @@ fn an_id_of_a_sources_own_must_lead_somewhere() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn what_files_say_of_one_another_is_checked() {
     for (file, from, to, expected) in [
         (
@@ -121,6 +123,7 @@ fn second(says: &str, change: impl FnOnce(&mut serde_json::Value)) -> String {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn what_a_new_version_breaks_is_reported_with_file_pointer_whom_and_fix() {
     let require = |new: &mut serde_json::Value| {
         new["properties"]["data"]["required"] = serde_json::json!(["OrderNumber__c", "Reason__c"]);
@@ -153,6 +156,7 @@ fn what_a_new_version_breaks_is_reported_with_file_pointer_whom_and_fix() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn slips_around_versions_are_reported() {
     for (says, expected) in [
         ("compatibility: backwards", "backward"),
@@ -207,6 +211,7 @@ fn a_reconciliation_shows_nothing_that_is_masked() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn what_processes_send_to_one_another_is_checked() {
     const SEND: &str = "send: {to: {process: order, key: \"'SO-1'\"}, event: order.amended}";
     let with = |send: &str| {
@@ -245,6 +250,7 @@ fn what_processes_send_to_one_another_is_checked() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn objectives_name_what_is_there_and_owners_say_where_it_is_escalated_to() {
     let order = "slos/order-booked.yaml";
     for (file, from, to, expected) in [

@@ -1,11 +1,12 @@
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use syncline_actors::rights::{Caller, DeploymentFacts};
 use syncline_model::entity::State;
 use syncline_model::time::Timestamp;
 
 use super::*;
-use crate::{Integration, compare_integrations, read, starter_files, suite};
+use crate::{Integration, compare_integrations, read, read_files, suite};
 
 const PROCESS: &str = "processes/request.yaml";
 const DESK: &str = "connectors/desk.yaml";
@@ -33,7 +34,8 @@ const BASE: &[Edit<'_>] = &[
 ];
 
 fn edit_files(edits: &[Edit<'_>]) -> Files {
-    let mut files = starter_files();
+    let starter = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/examples/start");
+    let mut files = read_files(&starter).expect("it can be read");
     for (file, from, to) in BASE.iter().chain(edits) {
         let text = files.entry((*file).to_owned()).or_default();
         assert!(text.contains(from), "{file} has no {from}");

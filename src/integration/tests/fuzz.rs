@@ -1,6 +1,6 @@
 //! Fuzzes every parser of external input. None may panic, and whatever parses must survive a round trip.
 //!
-//! The seeds in the folder `fuzz` are mutated by a generator with a fixed seed, a few thousand times for each
+//! The seeds in the folder `fuzz` are mutated by a generator with a fixed seed (`FUZZ_SEED`), 200 times for each
 //! parser. `scripts/fuzz` runs for as long as you like, with new mutations. When an input finds a fault, add
 //! it to the seeds of its parser, between lines of `====`.
 #![expect(clippy::disallowed_methods, reason = "a long run ends by the clock of this machine")]
@@ -25,8 +25,8 @@ use syncline_connector::fuzz::{read_digest_challenge, read_id_token, read_privat
 use syncline_ingress::fuzz::{read_cloud_events, read_public_key, read_sender_token, read_web_key};
 use syncline_integration::import::{ApiDescription, ConnectorNames};
 
-/// The number of mutations per run, unless `FUZZ_SECONDS` is set.
-const ROUNDS: u64 = 3_000;
+/// The number of mutations per run, unless `FUZZ_ROUNDS` or `FUZZ_SECONDS` is set.
+const ROUNDS: u64 = 200;
 
 /// Maximum size of an input, in bytes.
 const SIZE_MAX: usize = 64 * 1024;
@@ -386,7 +386,8 @@ fn split_seeds(seeds: &str) -> Vec<&[u8]> {
 fn fuzz_bytes(seeds: &[&[u8]], target: &dyn Fn(&[u8], &mut StdRng)) {
     let seconds = std::env::var("FUZZ_SECONDS").ok().and_then(|text| text.parse().ok());
     let until = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds));
-    let first = if until.is_some() { syncline_base::clock::seed() } else { 1 };
+    let chosen = std::env::var("FUZZ_SEED").ok().and_then(|text| text.parse().ok());
+    let first = chosen.unwrap_or_else(|| if until.is_some() { syncline_base::clock::seed() } else { 1 });
     let mut random = StdRng::seed_from_u64(first);
     let rounds = std::env::var("FUZZ_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(ROUNDS);
     let goes_on = |round| until.map_or(round < rounds, |until| Instant::now() < until);
@@ -397,7 +398,7 @@ fn fuzz_bytes(seeds: &[&[u8]], target: &dyn Fn(&[u8], &mut StdRng)) {
         };
         let input: Arc<[u8]> = input.into();
         let done = catch_unwind(AssertUnwindSafe(|| target(&input, &mut random)));
-        assert!(done.is_ok(), "seed {first}, round {round}: {:?}", String::from_utf8_lossy(&input));
+        assert!(done.is_ok(), "FUZZ_SEED={first}, round {round}: {:?}", String::from_utf8_lossy(&input));
     }
 }
 

@@ -42,8 +42,8 @@ static SHIPPED: LazyLock<Integration> = LazyLock::new(|| {
 /// The shipped integration with all vendors' connectors and sources, some of which replace its templates.
 static WITH_VENDORS: LazyLock<Integration> = LazyLock::new(|| {
     let mut files = integration::read_files(&root().join("config")).unwrap();
-    for text in integration::vendor_files().into_values() {
-        let path = format!("connectors/{}.yaml", integration::find_connector_name(&text).unwrap());
+    for text in read_vendor_files().into_values() {
+        let path = format!("connectors/{}.yaml", find_connector_name(&text).unwrap());
         files.insert(path, text);
     }
     files.extend(integration::read_files(&root().join("config/vendors")).unwrap());
@@ -150,6 +150,27 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
+/// Returns the connectors of `config/vendors`, by the name of the vendor.
+fn read_vendor_files() -> BTreeMap<String, String> {
+    let paths = std::fs::read_dir(root().join("config/vendors")).unwrap().map(|entry| entry.unwrap().path());
+    let read = |path: PathBuf| {
+        let name = path.file_name()?.to_str()?.strip_suffix(".yaml")?;
+        Some((name.to_owned(), std::fs::read_to_string(&path).unwrap()))
+    };
+    paths.filter_map(read).collect()
+}
+
+/// Returns the process `customer` and its source, which many vendors' connectors subscribe to.
+fn read_customer_files() -> integration::Files {
+    let mut files = integration::read_files(&root().join("config/templates/customer-sync")).unwrap();
+    files.retain(|path, _| path.starts_with("processes/") || path == "sources/customers.yaml");
+    files
+}
+
+fn find_connector_name(text: &str) -> Option<&str> {
+    text.lines().find_map(|line| line.strip_prefix("connector: "))
+}
+
 fn read_recordings() -> Vec<Vendor> {
     let text = std::fs::read_to_string(root().join("tests/vendors/calls.json")).unwrap();
     serde_json::from_str(&text).unwrap()
@@ -165,7 +186,7 @@ impl Vendor {
             return SHIPPED.connectors[&*self.name].clone();
         }
         let (file, text) = (format!("{}.yaml", self.name), self.read_file());
-        let name = integration::find_connector_name(&text).unwrap();
+        let name = find_connector_name(&text).unwrap();
         let connector = if name == self.name.as_str() {
             contract::read_with(&file, &text, syncline_protocols::PROTOCOLS)
                 .unwrap_or_else(|problems| panic!("{problems}"))
@@ -395,7 +416,7 @@ fn every_operation_and_every_probe_has_a_recorded_call() {
     let names: BTreeSet<_> = vendors.iter().map(|vendor| vendor.name.clone()).collect();
     assert_eq!(
         names,
-        integration::vendor_files().into_keys().filter(|name| name != SMTP).collect(),
+        read_vendor_files().into_keys().filter(|name| name != SMTP).collect(),
         "scripts/vendor-calls records the missing ones"
     );
     for vendor in vendors {
@@ -520,7 +541,7 @@ async fn send_notice(vendor: &Vendor, kind: NoticeKind) -> String {
     let page = std::fs::read_to_string(root().join("docs/exceptions.md")).unwrap();
     let start = format!("yaml\nnotices:\n  call: {}.", vendor.name);
     let example = page.split("```").find(|block| block.starts_with(&start)).unwrap();
-    let mut files = integration::customer_files();
+    let mut files = read_customer_files();
     files.insert("notices/notices.yaml".into(), example.trim_start_matches("yaml").into());
     files.insert(format!("connectors/{}.yaml", vendor.name), vendor.read_file());
     let read = integration::read(&files, "config");
@@ -587,9 +608,9 @@ fn no_idempotency_key_is_longer_than_the_vendor_allows() {
 
 #[test]
 fn the_connectors_fit_the_customers_that_come_with_them() {
-    let mut files = integration::customer_files();
-    for (name, text) in integration::vendor_files() {
-        if integration::find_connector_name(&text) == Some(name.as_str()) {
+    let mut files = read_customer_files();
+    for (name, text) in read_vendor_files() {
+        if find_connector_name(&text) == Some(name.as_str()) {
             files.insert(format!("connectors/{name}.yaml"), text);
         }
     }
@@ -610,7 +631,7 @@ fn the_connectors_fit_the_shipped_processes_and_keep_the_operations_of_the_templ
 #[test]
 fn the_catalog_lists_every_vendor() {
     let catalog = std::fs::read_to_string(root().join("config/systems/catalog.csv")).unwrap();
-    for name in integration::vendor_files().keys() {
+    for name in read_vendor_files().keys() {
         assert!(catalog.contains(&format!("\n{name},")), "{name} is not in the catalog");
     }
 }

@@ -46,9 +46,10 @@ macro_rules! on_every_journal {
         }
         mod redis {
             $(#[tokio::test]
+            #[ignore = "full: redis"]
             async fn $law() {
                 let server = crate::server::Server::start();
-                let redis = syncline_journal::redis::Redis::open(server.options()).await;
+                let redis = syncline_journal::redis::Redis::open(server.options_patient()).await;
                 super::suite::$law(redis.unwrap()).await;
             })*
         }
@@ -65,6 +66,7 @@ macro_rules! on_every_journal {
             }
 
             #[tokio::test]
+            #[ignore = "full: cluster"]
             async fn every_law_holds_on_a_redis_cluster() {
                 let servers = crate::server::three_masters();
                 let options = servers[0].options();
@@ -72,6 +74,7 @@ macro_rules! on_every_journal {
             }
 
             #[tokio::test]
+            #[ignore = "full: cluster"]
             async fn every_law_holds_on_a_primary_with_its_replica() {
                 let (primary, _replica) = crate::server::pair();
                 every_law(primary.options_replicated(1)).await;

@@ -11,7 +11,10 @@ use syncline_journal::redis::{DurabilityTier, RedisOptions};
 use tokio::time::Instant;
 
 /// The timeout for anything that must happen eventually.
-const PATIENCE: Duration = Duration::from_secs(20);
+const PATIENCE: Duration = Duration::from_mins(1);
+
+/// The pause between two looks at a server, which leaves the processor to it.
+const PAUSE: Duration = Duration::from_millis(10);
 
 /// A running server. It ends with the test.
 #[derive(Debug)]
@@ -80,6 +83,11 @@ impl Server {
         }
     }
 
+    /// Like `options`, but with deadlines that a busy machine does not reach.
+    pub(crate) fn options_patient(&self) -> RedisOptions {
+        RedisOptions { response_timeout: PATIENCE / 2, patience: PATIENCE, ..self.options() }
+    }
+
     /// Like `options`, but a write is acknowledged only when `replicas` replicas have it.
     pub(crate) fn options_replicated(&self, replicas: u8) -> RedisOptions {
         let wait = Duration::from_secs(2);
@@ -138,6 +146,7 @@ impl Server {
         let began = Instant::now();
         while !is(&self.say(&words)) {
             assert!(began.elapsed() < PATIENCE, "{words:?}: {}", self.say(&words));
+            std::thread::sleep(PAUSE);
         }
     }
 
@@ -186,7 +195,7 @@ impl Server {
             if answers {
                 return true;
             }
-            std::thread::yield_now();
+            std::thread::sleep(PAUSE);
         }
         false
     }
@@ -204,7 +213,8 @@ pub(crate) fn say(port: u16, words: &[&str]) -> String {
 
 fn say_to(host: IpAddr, port: u16, words: &[&str]) -> String {
     let (host, port) = (host.to_string(), port.to_string());
-    let output = Command::new("redis-cli").args(["-h", &host, "-p", &port]).args(words).output().unwrap();
+    let output = Command::new("redis-cli").args(["-h", &host, "-p", &port]).args(words).output();
+    let output = output.expect("redis-cli cannot be started: install it, e.g. `apt-get install redis-tools`");
     String::from_utf8(output.stdout).unwrap().trim_end().to_owned()
 }
 
@@ -221,10 +231,10 @@ fn free_ports() -> impl Iterator<Item = u16> {
     static ASKED: AtomicU32 = AtomicU32::new(0);
     let is_free = |port: u16| TcpListener::bind((HERE, port)).is_ok();
     let any = || {
-        let asked = ASKED.fetch_add(1, Ordering::Relaxed);
-        let mixed =
-            (u64::from(std::process::id()) << 32 | u64::from(asked)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        10_000 + u16::try_from((mixed >> 32) % 12_000).expect("a remainder of 12000 fits")
+        // Each process counts up from a port of its own, so no test gets the port of another test's killed server.
+        let first = u64::from(std::process::id()).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+        let next = first + u64::from(ASKED.fetch_add(1, Ordering::Relaxed));
+        10_000 + u16::try_from(next % 10_000).expect("a remainder of 10000 fits")
     };
     std::iter::repeat_with(any).filter(move |port| is_free(*port) && is_free(*port + 10_000))
 }
@@ -239,11 +249,12 @@ fn spawn(before: &[String], address: (IpAddr, u16), directory: &Path, settings: 
         .args(&words[1..])
         .args(["--port", &port, "--bind", &host, "--protected-mode", "no", "--save", "", "--dir"])
         .arg(directory)
+        // By default, a primary waits five seconds for further replicas before it serves the first.
+        .args(["--repl-diskless-sync-delay", "0"])
         .args(settings)
         .stdout(Stdio::null())
         .spawn();
-    started
-        .expect("redis-server cannot be started: scripts/test installs it, or `apt-get install redis-server`")
+    started.expect("redis-server cannot be started: install it, e.g. `apt-get install redis-server`")
 }
 
 /// Starts a primary and a synchronized replica.

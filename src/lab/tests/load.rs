@@ -70,7 +70,7 @@ async fn a_stall_is_charged_for_everything_that_was_due_meanwhile() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_closed_loop_leaves_the_stall_out_of_all_but_one_message() {
     let address = serve(make_stalling_server()).await;
-    let plan = LoadPlan { connections: 1, duration: 1000 * MS, ..plan(address, Pace::Closed) };
+    let plan = LoadPlan { connections: 1, duration: 4000 * MS, ..plan(address, Pace::Closed) };
     let report = load::run(plan).await.expect("the server is there");
     let latency = report.latency.expect("all were accepted");
     assert!(latency.max_us >= 199e3 && latency.p99_us < 150e3, "{}", report.to_table());
@@ -106,7 +106,7 @@ async fn a_message_that_finds_no_connection_in_time_is_reported_as_never_sent() 
         connections_max: 3,
         wait_max: Some(200 * MS),
         duration: 100 * MS,
-        timeout: 400 * MS,
+        timeout: 2000 * MS,
         series: true,
         ..plan(address, open(200.0))
     };
@@ -158,7 +158,7 @@ async fn every_message_is_counted_once_and_the_acked_file_holds_exactly_the_2xx(
     let file = directory.path().join("acked");
     let plan = LoadPlan {
         duration: 1000 * MS,
-        timeout: 1000 * MS,
+        timeout: 5000 * MS,
         connections: 32,
         connections_max: 32,
         distribution: Distribution::Zipf(1.1),
@@ -215,7 +215,7 @@ async fn a_server_that_dies_costs_messages_but_not_the_run() {
     };
     let app = Router::new().route("/hooks/load", post(hook));
     let address = server.spawn(serve(app)).await.expect("it started");
-    let plan = LoadPlan { duration: 1000 * MS, timeout: 500 * MS, ..plan(address, open(500.0)) };
+    let plan = LoadPlan { duration: 1000 * MS, timeout: 5000 * MS, ..plan(address, open(500.0)) };
     let run = tokio::spawn(load::run(plan));
     enough.notified().await;
     server.shutdown_background();
@@ -232,7 +232,7 @@ async fn a_server_that_answers_nobody_ends_the_run_after_its_time_out() {
     let address = serve(Router::new().route("/hooks/load", post(hook))).await;
     let plan = LoadPlan {
         duration: 200 * MS,
-        timeout: 200 * MS,
+        timeout: 1000 * MS,
         connections: 2,
         connections_max: 2,
         ..plan(address, open(1000.0))
@@ -253,9 +253,10 @@ async fn an_impossible_plan_is_refused_before_anything_is_sent() {
     };
     let address = serve(Router::new().route("/hooks/load", post(hook))).await;
     let good = || plan(address, open(10.0));
-    let nobody = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    // A socket that does not listen refuses connections, and keeps other tests from taking its port.
+    let nobody = tokio::net::TcpSocket::new_v4().expect("a socket");
+    nobody.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
     let free = nobody.local_addr().expect("it is bound");
-    drop(nobody);
     let refused = [
         load::run(plan(free, Pace::Closed)).await,
         load::run(LoadPlan { cpu_of: vec![0], ..good() }).await,

@@ -3,8 +3,8 @@
 //! guarantee must hold for every seed, and every planted bug must be found.
 //!
 //! ```text
-//! SIM_SEEDS=500 SIM_FIRST=300 scripts/test crate node every_seed     more seeds
-//! SIM_SEED=17 scripts/test crate node every_seed --no-capture      one seed, with all that happens in it
+//! SIM_SEEDS=500 SIM_FIRST=300 cargo test --workspace --test node every_seed     more seeds
+//! SIM_SEED=17 cargo test --workspace --test node every_seed -- --nocapture   one seed, with all that happens in it
 //! ```
 #![expect(clippy::print_stdout, reason = "what a run showed, for whoever asked for it")]
 
@@ -49,8 +49,8 @@ use bugs::Bug;
 use runner::Runs;
 use world::run;
 
-/// The default number of seeds.
-const SEEDS: u64 = 12;
+/// The number of seeds in a full run.
+const SEEDS_FULL: u64 = 12;
 
 /// Events that must occur within that many seeds: a fault that never fires tests nothing.
 const HAPPENS: &[&str] = &[
@@ -93,25 +93,33 @@ const HAPPENS: &[&str] = &[
 ];
 
 /// Runs seeds of this simulation.
-const RUNS: Runs<Bug> = Runs { test: "node", seeds: SEEDS, first: 0, run };
+const RUNS: Runs<Bug> = Runs { test: "node", seeds: 1, seeds_full: SEEDS_FULL, first: 0, run };
 
 #[test]
 fn every_seed_keeps_every_promise() {
-    RUNS.keep_every_promise(HAPPENS);
+    RUNS.keep_every_promise();
 }
 
 #[test]
+#[ignore = "full: long"]
+fn every_fault_happens_in_some_seed() {
+    RUNS.cause_every_event(HAPPENS);
+}
+
+#[test]
+#[ignore = "full: long"]
 fn the_same_seed_gives_the_same_trace() {
-    RUNS.give_the_same_trace_twice(2);
+    RUNS.give_the_same_trace_twice();
 }
 
 #[test]
+#[ignore = "full: bugs"]
 fn every_planted_bug_is_found() {
     RUNS.find_every(&Bug::SOON, Bug::first_seed, 10);
 }
 
 #[test]
-#[ignore = "it takes many minutes: scripts/test crate node eventually --run-ignored only --no-capture"]
+#[ignore = "full: bugs"]
 fn every_planted_bug_is_found_eventually() {
     RUNS.find_every(&Bug::LATER, Bug::first_seed, 200);
 }

@@ -56,7 +56,7 @@ impl Server {
             url: format!("http://{}/orders", self.at),
             headers: HeaderMap::new(),
             body: Bytes::from_static(b"{\"a\":1}"),
-            timeout: Duration::from_millis(500),
+            timeout: Duration::from_secs(30),
             response_max: 1024,
             allow_private: false,
             identity: None,
@@ -128,7 +128,8 @@ async fn an_answer_is_read_in_full_and_the_connection_is_reused() {
 async fn a_time_out_is_uncertain_wherever_it_strikes() {
     for does in [ServerBehaviour::Hangs, ServerBehaviour::HangsInBody] {
         let server = Server::start(does).await;
-        let got = HttpWire::new().unwrap().send(server.request()).await;
+        let request = WireRequest { timeout: Duration::from_secs(2), ..server.request() };
+        let got = HttpWire::new().unwrap().send(request).await;
         assert_eq!(got, Err(WireError::Lost("timed out".to_owned())));
     }
 }
@@ -148,7 +149,10 @@ async fn a_refused_connection_an_unknown_name_and_a_failed_handshake_are_surely_
     let wire = HttpWire::new().unwrap();
     let server = Server::start(answer("200 OK", "", "plain")).await;
     let mut request = server.request();
-    let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
+    // A socket that does not listen refuses connections, and keeps other tests from taking its port.
+    let nobody = tokio::net::TcpSocket::new_v4().unwrap();
+    nobody.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let free = nobody.local_addr().unwrap();
     request.url = format!("http://{free}/orders");
     let got = wire.send(request.clone()).await;
     assert!(matches!(got, Err(WireError::Unsent(_))), "{got:?}");

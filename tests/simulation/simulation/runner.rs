@@ -24,10 +24,12 @@ pub(crate) struct Report {
 
 /// The runs of a simulation.
 pub(crate) struct Runs<B: 'static> {
-    /// The crate with the test, to say how to repeat a seed.
+    /// The test program, to say how to repeat a seed.
     pub(crate) test: &'static str,
     /// The default number of seeds.
     pub(crate) seeds: u64,
+    /// The number of seeds for `SIM_SEEDS=full`.
+    pub(crate) seeds_full: u64,
     /// The first seed.
     pub(crate) first: u64,
     /// Runs one seed.
@@ -37,6 +39,14 @@ pub(crate) struct Runs<B: 'static> {
 fn setting(name: &str) -> Option<u64> {
     let text = std::env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text} is not a number")))
+}
+
+/// Returns the number of seeds that `SIM_SEEDS` asks for. It is a number, or `full`.
+pub(crate) fn count_seeds(usual: u64, full: u64) -> u64 {
+    if std::env::var("SIM_SEEDS").is_ok_and(|text| text == "full") {
+        return full;
+    }
+    setting("SIM_SEEDS").unwrap_or(usual)
 }
 
 fn on_every_core(work: impl Fn() + Sync) {
@@ -81,21 +91,28 @@ impl<B: Copy + Debug + Send + Sync + 'static> Runs<B> {
         let Report { seed, violation, lines, .. } = report;
         let (lines, test) = (lines.join("\n"), self.test);
         format!(
-            "{lines}\n\nseed {seed} fails: {}\nrepeat it with: SIM_SEED={seed} scripts/test crate {test} every_seed --no-capture",
+            "{lines}\n\nseed {seed} fails: {}\nrepeat it with: SIM_SEED={seed} cargo test --workspace --test {test} every_seed -- --nocapture",
             violation.as_deref().unwrap_or_default()
         )
     }
 
-    /// Runs the seeds that the environment asks for. With the default number of seeds, every event in
-    /// `happens` must occur.
-    pub(crate) fn keep_every_promise(&self, happens: &[&str]) {
+    /// Runs the seeds that the environment asks for.
+    pub(crate) fn keep_every_promise(&self) {
         if let Some(seed) = setting("SIM_SEED") {
             let report = (self.run)(seed, None, TraceLevel::Live);
             assert!(report.violation.is_none(), "{}", self.describe_failure(&report));
             return;
         }
-        let (first, count) =
-            (setting("SIM_FIRST").unwrap_or(self.first), setting("SIM_SEEDS").unwrap_or(self.seeds));
+        let first = setting("SIM_FIRST").unwrap_or(self.first);
+        self.check_seeds(first, count_seeds(self.seeds, self.seeds_full), &[]);
+    }
+
+    /// Checks that every event in `happens` occurs. The seeds are fixed, because others may miss a rare event.
+    pub(crate) fn cause_every_event(&self, happens: &[&str]) {
+        self.check_seeds(self.first, self.seeds_full, happens);
+    }
+
+    fn check_seeds(&self, first: u64, count: u64, happens: &[&str]) {
         #[expect(
             clippy::disallowed_methods,
             reason = "how fast a simulation runs is measured by the machine"
@@ -120,14 +137,14 @@ impl<B: Copy + Debug + Send + Sync + 'static> Runs<B> {
             panic!("{}", self.describe_failure(report));
         }
         let missing: Vec<_> = happens.iter().filter(|what| !counts.contains_key(*what)).collect();
-        assert!(count < self.seeds || missing.is_empty(), "in {count} seeds these never happen: {missing:?}");
+        assert!(missing.is_empty(), "in {count} seeds these never happen: {missing:?}");
     }
 
     /// Checks that running a seed twice gives the same trace.
-    pub(crate) fn give_the_same_trace_twice(&self, usual: u64) {
+    pub(crate) fn give_the_same_trace_twice(&self) {
         let (first, count) = (
             setting("SIM_FIRST").unwrap_or(self.first),
-            setting("SIM_SEEDS").map_or(usual, |seeds| seeds.div_ceil(10)),
+            count_seeds(self.seeds, self.seeds_full).div_ceil(10),
         );
         let all = || self.all(first, count, TraceLevel::All, |_| false);
         for (one, other) in all().iter().zip(&all()) {
@@ -143,13 +160,13 @@ impl<B: Copy + Debug + Send + Sync + 'static> Runs<B> {
         }
     }
 
-    /// Checks that each of `bugs` is found in `within` seeds, starting at its `first` seed or at `SIM_FIRST`.
+    /// Checks that each of `bugs` is found in `within` seeds, starting at its `first` seed or at `SIM_BUGS_FIRST`.
     pub(crate) fn find_every(&self, bugs: &[B], first: impl Fn(B) -> u64 + Sync, within: u64) {
         let next = AtomicUsize::new(0);
         let missed = Mutex::new(Vec::new());
         on_every_core(|| {
             while let Some(bug) = bugs.get(next.fetch_add(1, Ordering::Relaxed)) {
-                let from = setting("SIM_FIRST").unwrap_or_else(|| first(*bug));
+                let from = setting("SIM_BUGS_FIRST").unwrap_or_else(|| first(*bug));
                 let found = (from..from + within)
                     .map(|seed| (self.run)(seed, Some(*bug), TraceLevel::Tail))
                     .find_map(|report| Some((report.seed, report.violation?)));

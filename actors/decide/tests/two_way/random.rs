@@ -70,7 +70,7 @@ impl SyncRun {
             world.add(rng.random_range(0..count), key, &format!("{key} Trading Company Limited"));
         }
         world.settle();
-        world.is_traced = read_setting("SIM_SEEDS", 0) == 1;
+        world.is_traced = count_seeds() == 1;
         Self {
             world,
             rng,
@@ -330,10 +330,16 @@ fn read_setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |text| text.parse().unwrap())
 }
 
+/// Returns the number of seeds that `SIM_SEEDS` asks for. It is a number, or `full`.
+fn count_seeds() -> u64 {
+    let is_full = std::env::var("SIM_SEEDS").is_ok_and(|text| text == "full");
+    if is_full { 200 } else { read_setting("SIM_SEEDS", 20) }
+}
+
 #[test]
 fn systems_end_equal_and_every_edit_is_accounted_for() {
     let first = read_setting("SIM_FIRST", 0);
-    let seeds = first..first + read_setting("SIM_SEEDS", 200);
+    let seeds = first..first + count_seeds();
     let failed: Vec<_> =
         seeds.filter_map(|seed| Some((seed, SyncRun::new(seed, None).play().err()?))).collect();
     assert!(failed.is_empty(), "again with SIM_SEEDS=1 and SIM_FIRST=…: {failed:#?}");

@@ -15,6 +15,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::system::{Channel, FIELDS, PlayedSystem};
+use crate::decide::tests::read_shipped;
 use crate::process::Process;
 use crate::testing::{TestEntity, json, process};
 
@@ -46,8 +47,7 @@ anywhere:
 "#;
 
 /// The process of the entities whose key has a colon.
-static BRAKE: LazyLock<Process> =
-    LazyLock::new(|| process(include_str!("../../../../config/builtin/record_brake.yaml")));
+static BRAKE: LazyLock<Process> = LazyLock::new(|| process(&read_shipped("builtin/record_brake.yaml")));
 
 /// A message of a system that is on its way.
 #[derive(Debug, Clone)]

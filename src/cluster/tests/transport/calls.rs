@@ -85,7 +85,7 @@ async fn bytes_in_flight_are_bounded_too() {
     let (one, two) = (plan("n1").with(small).start(net.clone()).await, plan("n2").start(net).await);
     let one = Arc::new(one);
     let held = one.begin(&two, "hold").await;
-    let call = |bytes| one.transport.call(&two.peer, vec![b'x'; bytes].into(), SECOND);
+    let call = |bytes| one.transport.call(&two.peer, vec![b'x'; bytes].into(), 30 * SECOND);
     assert!(matches!(call(97).await, Err(Error::Busy { .. })), "4 bytes are held");
     assert!(matches!(call(101).await, Err(Error::TooLarge { bytes: 101, max: 100 })));
     two.desk.gate.add_permits(1);
@@ -223,7 +223,7 @@ async fn a_node_that_has_moved_is_asked_at_its_new_address_at_once() {
     let net = Net::new();
     let (one, two) = pair(&net).await;
     let wrong = Peer { address: "127.0.0.1:9".parse().unwrap(), ..two.peer.clone() };
-    one.ask_within(&wrong, "x", SECOND).await.unwrap_err();
+    one.ask_within(&wrong, "x", 30 * SECOND).await.unwrap_err();
     one.ask(&two, "x").await.unwrap();
 }
 
@@ -284,7 +284,7 @@ async fn the_smaller_payload_limit_of_two_nodes_holds() {
     let net = Net::new();
     let one = plan("n1").start(net.clone()).await;
     let two = plan("n2").with(|config| config.limits.payload_max = 1_000).start(net).await;
-    let call = |bytes: usize| one.transport.call(&two.peer, Bytes::from(vec![0; bytes]), SECOND);
+    let call = |bytes: usize| one.transport.call(&two.peer, Bytes::from(vec![0; bytes]), 30 * SECOND);
     assert_eq!(call(1_001).await, Err(Error::TooLarge { bytes: 1_001, max: 1_000 }));
     assert_eq!(call(2 << 20).await, Err(Error::TooLarge { bytes: 2 << 20, max: 1 << 20 }));
     call(900).await.unwrap();

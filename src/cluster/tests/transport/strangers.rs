@@ -81,7 +81,7 @@ async fn another_node_at_the_address_is_not_asked() {
     let net = Net::new();
     let (one, three) = (plan("n1").start(net.clone()).await, plan("n3").start(net).await);
     let wrong = Peer { node: NodeId("n2".into()), address: three.peer.address };
-    let (kind, why) = refusal(one.ask_within(&wrong, "x", SECOND).await);
+    let (kind, why) = refusal(one.ask_within(&wrong, "x", 30 * SECOND).await);
     assert_eq!(kind, HandshakeRefusal::Name);
     assert!(why.contains("n3") && why.contains("n2"), "{why}");
 }
@@ -117,7 +117,7 @@ async fn an_old_incarnation_is_refused_and_a_newer_one_ends_its_connections() {
     again.ask(&one, "x").await.expect("the living node is heard");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn garbage_bytes_end_their_connection_and_nothing_else() {
     let net = Net::new();
     let (one, two) = (plan("n1").start(net.clone()).await, plan("n2").start(net.clone()).await);

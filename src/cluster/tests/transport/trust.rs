@@ -99,7 +99,7 @@ async fn the_server_must_be_the_node_that_was_called() {
     let places = ["n1", "n3"].map(|name| ca.files(name));
     let (one, three) = (start("n1", &places[0]).await, start("n3", &places[1]).await);
     let old_address = Peer { node: NodeId("n2".into()), address: three.peer.address };
-    let (kind, why) = refusal(one.ask_within(&old_address, "x", SECOND).await);
+    let (kind, why) = refusal(one.ask_within(&old_address, "x", 30 * SECOND).await);
     assert_eq!(kind, HandshakeRefusal::Certificate);
     assert!(why.contains("n3.prod") && why.contains("`n2.prod`"), "{why}");
 }
@@ -176,7 +176,7 @@ async fn plain_bytes_never_leave_the_machine() {
     assert!(matches!(&refused, Err(StartError::Plain(_))), "{refused:?}");
     let one = plan("n1").start(Arc::new(Tcp)).await;
     let far = Peer { node: NodeId("n2".into()), address: "192.0.2.1:7000".parse().unwrap() };
-    let (kind, why) = refusal(one.ask_within(&far, "x", SECOND).await);
+    let (kind, why) = refusal(one.ask_within(&far, "x", 30 * SECOND).await);
     assert_eq!(kind, HandshakeRefusal::Plain);
     assert!(why.contains("192.0.2.1:7000"), "{why}");
 }

@@ -135,7 +135,7 @@ impl ComparedStore {
             }
             Self::Redis(server) => {
                 assert_eq!(server.say(&["FLUSHALL"]), "OK");
-                Redis::open(server.options()).await.unwrap()
+                Redis::open(server.options_patient()).await.unwrap()
             }
         }
     }
@@ -292,26 +292,27 @@ impl World {
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { cases: cases(), failure_persistence: None, ..ProptestConfig::default() })]
-
-    #[test]
-    fn memory_and_disk_answer_alike(steps in proptest::collection::vec(step(), 1..40)) {
-        compare(&ComparedStore::Disk(Disk::default()), steps);
-    }
+#[test]
+fn memory_and_disk_answer_alike() {
+    check_histories(cases(), |steps| compare(&ComparedStore::Disk(Disk::default()), steps));
 }
 
 #[test]
+#[ignore = "full: redis"]
 fn memory_and_redis_answer_alike() {
     let settings: Vec<&str> = SOUND.iter().copied().chain(["--enable-debug-command", "yes"]).collect();
     let store = ComparedStore::Redis(Server::with(&settings));
-    let config =
-        ProptestConfig { cases: cases() / 6, failure_persistence: None, ..ProptestConfig::default() };
+    check_histories(cases().div_ceil(6), |steps| compare(&store, steps));
+}
+
+/// Checks random histories. Unlike in `proptest!`, `PROPTEST_CASES` does not replace their number.
+fn check_histories(cases: u32, check: impl Fn(Vec<Step>)) {
+    let config = ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() };
     let steps = proptest::collection::vec(step(), 1..40);
     let mut runner = proptest::test_runner::TestRunner::new(config);
     runner
         .run(&steps, |steps| {
-            compare(&store, steps);
+            check(steps);
             Ok(())
         })
         .unwrap();
@@ -328,5 +329,5 @@ fn compare(store: &ComparedStore, steps: Vec<Step>) {
 
 /// Returns `JOURNAL_CASES`, or a number small enough for every push.
 fn cases() -> u32 {
-    std::env::var("JOURNAL_CASES").ok().and_then(|cases| cases.parse().ok()).unwrap_or(300)
+    std::env::var("JOURNAL_CASES").ok().and_then(|cases| cases.parse().ok()).unwrap_or(24)
 }

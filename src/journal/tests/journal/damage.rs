@@ -165,12 +165,14 @@ async fn an_intact_store_is_reported_as_intact() {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn one_flipped_bit_is_harmless_or_named_and_costs_no_entity() {
     let found = flip_bits(RedbOptions::default()).await;
     assert!(found > 20, "{found} flips hit something");
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn one_flipped_bit_in_sorted_runs_costs_no_entity_either() {
     // More pages are unused here, and which ones depends on the timing of the merges.
     let found = flip_bits(super::sim::small()).await;
@@ -264,6 +266,7 @@ fn find_blocks(bytes: &[u8]) -> Vec<usize> {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn a_destroyed_block_costs_only_its_entities_and_none_starts_over() {
     const ENTITIES: i64 = 120;
     let place = tempfile::tempdir().unwrap();

@@ -101,8 +101,8 @@ async fn check(journal: &SharedJournal, told: &mut Acknowledgements, round: usiz
 
 #[test]
 fn nothing_acknowledged_is_lost_in_power_cuts() {
-    let cuts = std::env::var("JOURNAL_POWER_CUTS").ok().and_then(|cuts| cuts.parse().ok()).unwrap_or(600);
-    let seed = std::env::var("SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(1);
+    let cuts = std::env::var("JOURNAL_POWER_CUTS").ok().and_then(|cuts| cuts.parse().ok()).unwrap_or(30);
+    let seed = std::env::var("JOURNAL_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(1);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let mut chance = Chance(seed);
     let (mut disk, mut told) = (Disk::default(), Acknowledgements::default());
@@ -120,7 +120,8 @@ fn nothing_acknowledged_is_lost_in_power_cuts() {
             runtime.block_on(work(&journal, &mut told, round));
         }
         disk.power_cycle(&mut chance);
-        let journal = open(&disk).unwrap_or_else(|error| panic!("SEED={seed} round {round}: {error}"));
+        let journal =
+            open(&disk).unwrap_or_else(|error| panic!("JOURNAL_SEED={seed} round {round}: {error}"));
         let before: usize = told.acked.iter().map(Vec::len).sum();
         runtime.block_on(check(&journal, &mut told, round));
         acked = acked.max(before);

@@ -115,12 +115,14 @@ async fn go_there_and_back(options: RedisOptions) {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_store_goes_into_redis_and_back_unchanged() {
     let server = Server::start();
-    go_there_and_back(server.options()).await;
+    go_there_and_back(server.options_patient()).await;
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_store_goes_into_a_redis_cluster_and_back_unchanged() {
     let servers = three_masters();
     go_there_and_back(RedisOptions { cluster_mode: true, ..servers[0].options() }).await;

@@ -15,6 +15,7 @@ fn options(servers: &[Server]) -> RedisOptions {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn data_on_several_masters_forms_one_store() {
     let servers = three_masters();
     let journal: SharedJournal = Redis::open(options(&servers)).await.unwrap();
@@ -42,6 +43,7 @@ async fn data_on_several_masters_forms_one_store() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn slots_that_move_are_followed() {
     let servers = three_masters();
     let journal: SharedJournal = Redis::open(options(&servers)).await.unwrap();
@@ -73,6 +75,7 @@ async fn slots_that_move_are_followed() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn an_append_is_whole_or_absent_whichever_key_of_its_slot_has_moved() {
     let servers = three_masters();
     let patience = Duration::from_millis(100);
@@ -125,6 +128,7 @@ async fn until_answered<T>(call: impl AsyncFn() -> Result<T, syncline_journal::E
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn replicated_writes_survive_the_loss_of_the_master() {
     let mut servers = three_masters_with_replicas();
     let options = RedisOptions { cluster_mode: true, ..servers[0].options_replicated(1) };

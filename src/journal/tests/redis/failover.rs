@@ -1,11 +1,13 @@
 //! Failover to a replica that lacks the last writes. Acknowledged records are written again, or the loss is
 //! reported; it is never silent.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use syncline_journal::redis::{DurabilityTier, Redis, RedisOptions};
 use syncline_journal::{AppendResult, Error, Grant, SharedJournal};
 use syncline_model::id::{Epoch, NodeId, ShardId};
+use tokio::net::TcpSocket;
 
 use crate::kit::{Chain, take_all};
 use crate::server::Server;
@@ -18,9 +20,14 @@ fn group() -> (Server, Server) {
     (primary, replica)
 }
 
-/// Disconnects a replica from its primary: nobody listens at port 1.
+/// Disconnects a replica from its primary, by pointing it to a socket that does not listen.
 fn cut_off(replica: &Server) {
-    replica.say(&["REPLICAOF", "127.0.0.1", "1"]);
+    static NOBODY: LazyLock<TcpSocket> = LazyLock::new(|| {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        socket
+    });
+    replica.say(&["REPLICAOF", "127.0.0.1", &NOBODY.local_addr().unwrap().port().to_string()]);
 }
 
 fn promote(primary: &mut Server, replica: &Server) {
@@ -58,9 +65,11 @@ async fn assert_written_once(journal: &SharedJournal, chain: &Chain) {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
     let (mut primary, replica) = group();
-    let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
+    let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
+    let journal: SharedJournal = Redis::open(options).await.unwrap();
     take_all(&*journal).await;
     let mut chains: Vec<_> = (0..20).map(|n| Chain::new(&format!("order/{n}"))).collect();
     for chain in &mut chains {
@@ -83,6 +92,7 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
     let (mut primary, replica) = group();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
@@ -106,6 +116,7 @@ async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn no_node_uses_either_of_two_primaries() {
     let (primary, replica) = group();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
@@ -135,6 +146,7 @@ async fn no_node_uses_either_of_two_primaries() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_planned_switchover_behind_one_address_is_followed() {
     let (primary, replica) = group();
     // Like a Kubernetes Service: new connections go to the current primary, and old ones stay where they are.
@@ -166,6 +178,7 @@ async fn a_planned_switchover_behind_one_address_is_followed() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn an_epoch_that_a_promoted_replica_lacks_is_replaced_by_a_higher_one() {
     let (mut primary, replica) = group();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
@@ -192,6 +205,7 @@ async fn an_epoch_that_a_promoted_replica_lacks_is_replaced_by_a_higher_one() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_wiped_store_accepts_no_writes_until_a_person_accepts_the_loss() {
     let mut server = Server::start();
     let journal: SharedJournal = Redis::open(server.options()).await.unwrap();
@@ -216,6 +230,7 @@ async fn a_wiped_store_accepts_no_writes_until_a_person_accepts_the_loss() {
 
 /// The server process stays the same, so only its answers reveal that the data is gone.
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_store_wiped_under_its_nodes_is_noticed_by_a_shards_holder_and_by_its_next_owner() {
     let server = Server::start();
     let journal: SharedJournal = Redis::open(server.options()).await.unwrap();
@@ -247,6 +262,7 @@ async fn a_store_wiped_under_its_nodes_is_noticed_by_a_shards_holder_and_by_its_
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_write_that_replicas_lack_is_not_acknowledged() {
     let (primary, replica) = group();
     let tier = DurabilityTier::Replicated { replicas: 1, wait: Duration::from_millis(200), flushed: false };
@@ -305,6 +321,7 @@ async fn until_records(nodes: [&SharedJournal; 2], chain: &Chain, count: usize) 
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn an_epoch_granted_twice_belongs_to_the_second_node_and_the_firsts_tail_is_not_lost() {
     let (mut primary, replica) = group();
     let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
@@ -325,6 +342,7 @@ async fn an_epoch_granted_twice_belongs_to_the_second_node_and_the_firsts_tail_i
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_former_holder() {
     for is_taken in [true, false] {
         let (mut primary, replica) = group();
@@ -349,6 +367,7 @@ async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_form
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
     let (mut primary, replica) = group();
     let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();

@@ -28,9 +28,10 @@ fn say(connection: &mut redis::Connection, function: &str, key: &str, words: &[S
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn the_library_handles_leases_as_the_rules_do() {
     let server = Server::start();
-    let _loaded = Redis::open(server.options()).await.unwrap();
+    let _loaded = Redis::open(server.options_patient()).await.unwrap();
     let mut connection = redis::Client::open(server.url()).unwrap().get_connection().unwrap();
     let mut some = [0_u32; 5];
     for seed in 0..HISTORIES {
@@ -78,9 +79,10 @@ async fn the_library_handles_leases_as_the_rules_do() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn an_accepted_loss_leaves_a_shard_with_archived_entities_closed_to_older_releases() {
     let server = Server::start();
-    let _loaded = Redis::open(server.options()).await.unwrap();
+    let _loaded = Redis::open(server.options_patient()).await.unwrap();
     let mut connection = redis::Client::open(server.url()).unwrap().get_connection().unwrap();
     let library = Library::default();
     let mark = library.text().split("HAS_STUBS = '").nth(1).unwrap().split('\'').next().unwrap();

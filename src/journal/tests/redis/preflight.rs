@@ -16,6 +16,7 @@ async fn refusal(options: RedisOptions) -> String {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_server_that_could_lose_writes_is_refused_with_the_setting_to_change() {
     for (settings, said) in [
         (&["--appendonly", "no"][..], "`appendonly` is off"),
@@ -37,6 +38,7 @@ async fn a_server_that_could_lose_writes_is_refused_with_the_setting_to_change()
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_replica_is_refused_as_a_store_and_required_replicas_must_exist() {
     let primary = Server::start();
     let replica = Server::start();
@@ -64,6 +66,7 @@ async fn a_replica_is_refused_as_a_store_and_required_replicas_must_exist() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_user_who_may_not_load_the_functions_learns_how_an_admin_can() {
     let server = Server::start();
     server.say(&["ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-function", "-config", "-eval"]);
@@ -87,6 +90,7 @@ async fn a_user_who_may_not_load_the_functions_learns_how_an_admin_can() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn different_code_under_the_librarys_name_is_refused() {
     let server = Server::start();
     let own = Library::default();
@@ -98,6 +102,7 @@ async fn different_code_under_the_librarys_name_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn an_unreachable_server_is_named() {
     let server = Server::with(SOUND);
     let options = server.options();
@@ -109,6 +114,7 @@ async fn an_unreachable_server_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_full_server_refuses_appends_and_is_still_held_read_and_cleaned() {
     let server = Server::start();
     let journal: SharedJournal = Redis::open(server.options()).await.unwrap();

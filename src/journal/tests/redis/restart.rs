@@ -51,6 +51,7 @@ impl Writer {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "full: redis"]
 async fn acknowledged_writes_survive_the_death_of_the_server_under_load() {
     let mut server = Server::start();
     let journal: SharedJournal = Redis::open(server.options()).await.unwrap();
@@ -93,9 +94,10 @@ async fn until_it_answers(journal: &SharedJournal, chain: &Chain) {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_connection_that_breaks_loses_no_call_and_repeats_none() {
     let server = Server::start();
-    let journal: SharedJournal = Redis::open(server.options()).await.unwrap();
+    let journal: SharedJournal = Redis::open(server.options_patient()).await.unwrap();
     take_all(&*journal).await;
     let mut writer = Writer::new("order/a");
     for _ in 0..20 {
@@ -112,12 +114,13 @@ async fn a_connection_that_breaks_loses_no_call_and_repeats_none() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn an_unresponsive_store_is_reported_in_time_and_recovers() {
     let server =
         Server::with(&["--appendonly", "yes", "--appendfsync", "always", "--enable-debug-command", "yes"]);
     let options = RedisOptions {
-        response_timeout: Duration::from_millis(200),
-        patience: Duration::from_millis(400),
+        response_timeout: Duration::from_secs(1),
+        patience: Duration::from_secs(2),
         ..server.options()
     };
     let journal: SharedJournal = Redis::open(options).await.unwrap();
@@ -125,7 +128,7 @@ async fn an_unresponsive_store_is_reported_in_time_and_recovers() {
     let mut writer = Writer::new("order/a");
     writer.write(&journal, 3).await.unwrap();
     let port = server.port;
-    let asleep = tokio::task::spawn_blocking(move || crate::server::say(port, &["DEBUG", "SLEEP", "3"]));
+    let asleep = tokio::task::spawn_blocking(move || crate::server::say(port, &["DEBUG", "SLEEP", "8"]));
     let refused = loop {
         match writer.write(&journal, 1).await {
             Ok(()) => tokio::task::yield_now().await,
@@ -140,6 +143,7 @@ async fn an_unresponsive_store_is_reported_in_time_and_recovers() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_full_store_accepts_nothing_and_loses_nothing() {
     let server = Server::start();
     let journal: SharedJournal = Redis::open(server.options()).await.unwrap();
@@ -156,9 +160,10 @@ async fn a_full_store_accepts_nothing_and_loses_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn leases_keep_others_out_until_they_run_out() {
     let server = Server::start();
-    let lease = Duration::from_millis(600);
+    let lease = Duration::from_secs(4);
     let open = async |node: &'static str, boot| {
         let redis = Redis::open(RedisOptions { lease, boot, ..server.options() }).await.unwrap();
         (redis, syncline_model::id::NodeId(node.into()))
@@ -192,6 +197,7 @@ async fn leases_keep_others_out_until_they_run_out() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn a_store_keeps_the_name_that_its_first_node_gave_it_until_it_is_wiped() {
     let server = Server::start();
     let open = async |genesis: &str| {

@@ -56,9 +56,10 @@ fn call(connection: &mut redis::Connection, key: &str, ask: &ShareRequest, now: 
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn the_library_shares_a_budget_as_the_rules_do() {
     let server = Server::start();
-    let journal = Redis::open(server.options()).await.unwrap();
+    let journal = Redis::open(server.options_patient()).await.unwrap();
     let mut connection = redis::Client::open(server.url()).unwrap().get_connection().unwrap();
     let mut some = [0_u32; 4];
     for seed in 0..HISTORIES {

@@ -19,11 +19,13 @@ fn next_release() -> Library {
 
 /// Opens the journal of a node with long leases.
 async fn node(server: &Server, name: &str, library: Library) -> (SharedJournal, NodeId) {
-    let options = RedisOptions { lease: Duration::from_mins(1), boot: 1, library, ..server.options() };
+    let options =
+        RedisOptions { lease: Duration::from_mins(1), boot: 1, library, ..server.options_patient() };
     (Redis::open(options).await.unwrap(), NodeId(name.into()))
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn nodes_of_two_releases_hand_a_shard_to_each_other_and_keep_one_journal() {
     let server = Server::start();
     let (old, a) = node(&server, "a", Library::default()).await;
@@ -71,6 +73,7 @@ async fn nodes_of_two_releases_hand_a_shard_to_each_other_and_keep_one_journal()
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
 async fn the_older_functions_may_be_deleted_once_all_nodes_are_upgraded() {
     let server = Server::start();
     let (old, a) = node(&server, "a", Library::default()).await;

@@ -124,7 +124,7 @@ async fn transient_errors_of_the_system_are_retried() {
 async fn a_call_that_is_answered_after_its_timeout_is_applied_once() {
     let world = World::with(|connectors| {
         for name in ["erp", "support", "warehouse"] {
-            connectors.get(name).timeout = Duration::from_millis(200);
+            connectors.get(name).timeout = Duration::from_secs(2);
         }
     })
     .await;
@@ -183,7 +183,7 @@ async fn a_system_that_asks_for_a_delay_is_not_called_until_it_is_over() {
 #[tokio::test]
 async fn a_rate_limit_slows_but_loses_nothing() {
     let world = World::new().await;
-    world.faults("notify", FaultPlan::always(VendorFault::RateLimit { calls: 2, per_ms: 400 }));
+    world.faults("notify", FaultPlan::always(VendorFault::RateLimit { calls: 2, per_ms: 1500 }));
     let orders: Vec<_> = (0..5).map(|n| world.order(&format!("SO-{n}"))).collect();
     let calls = orders.iter().map(|order| {
         let input = format!(r#"{{"to":"{}@customer.example","subject":"s","text":"t"}}"#, order.key);

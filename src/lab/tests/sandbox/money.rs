@@ -70,6 +70,7 @@ async fn prepare(world: &World) -> Vec<(&'static str, String)> {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn every_change_is_applied_once_whatever_happens_to_its_answer() {
     for fault in
         [VendorFault::CommitThenCut, VendorFault::CommitThenStatus { code: 500 }, VendorFault::CutBefore]

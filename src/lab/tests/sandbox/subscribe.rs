@@ -111,6 +111,7 @@ async fn a_call_whose_answer_is_cut_off_is_applied_once() {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn a_call_that_fails_before_or_after_it_was_applied_is_applied_once() {
     let retry_after = RetryAfter::Absent;
     for fault in [

@@ -231,7 +231,9 @@ async fn an_emitter_says_what_it_cannot_do() {
     assert!(matches!(new("node", SECRET), Err(Error::Target(_))));
     let secret = new("http://127.0.0.1:1", "whsec_not base64").unwrap_err();
     assert!(matches!(secret, Error::Secret(_)) && !format!("{secret} {secret:?}").contains("base64 "));
-    let emitter = new("http://127.0.0.1:1", SECRET).unwrap();
+    let nobody = tokio::net::TcpSocket::new_v4().unwrap();
+    nobody.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let emitter = new(&format!("http://{}", nobody.local_addr().unwrap()), SECRET).unwrap();
     let body = serde_json::json!({});
     assert!(matches!(emitter.send("erp", &body, "m").await, Err(Error::UnknownSource(_))));
     assert!(matches!(emitter.send("crm", &body, "a\nb").await, Err(Error::MessageId(_))));

@@ -49,7 +49,8 @@ pub(crate) fn connector_files() -> BTreeMap<String, String> {
 /// Reads the text of a shipped connector file, which may use the shipped tables.
 pub(crate) fn read_connector(name: &str, text: &str) -> (Option<ConnectorDef>, Problems) {
     static TABLES: LazyLock<Tables> = LazyLock::new(|| {
-        let shipped = integration::read(&integration::default_files(), "");
+        let files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config"));
+        let shipped = integration::read(&files.unwrap(), "");
         shipped.integration.unwrap_or_else(|| panic!("{}", shipped.problems)).tables
     });
     let reader = Reader::with_tables(TABLES.clone());
@@ -60,6 +61,11 @@ pub(crate) fn read_connector(name: &str, text: &str) -> (Option<ConnectorDef>, P
 
 /// Returns every shipped connector, with short retry pauses to keep the tests fast.
 pub(crate) fn connectors() -> Vec<ConnectorDef> {
+    static ALL: LazyLock<Vec<ConnectorDef>> = LazyLock::new(read_connectors);
+    ALL.clone()
+}
+
+fn read_connectors() -> Vec<ConnectorDef> {
     let read = |(name, text): (String, String)| {
         let (connector, problems) = read_connector(&name, &text);
         let mut connector = connector.unwrap_or_else(|| panic!("{name}: {problems}"));

@@ -61,7 +61,7 @@ impl Bug {
         Self::NobodyIsAcked,
     ];
 
-    /// Bugs that need more seeds than CI can afford on every push.
+    /// Bugs that need many seeds.
     pub(crate) const LATER: [Self; 5] = [
         Self::EpochFromTheStoreOnly,
         Self::RollbackTriedAgain,
@@ -70,7 +70,7 @@ impl Bug {
         Self::NoAnnouncement,
     ];
 
-    /// Returns the seed at which the search starts. For bugs checked on every push, it is one that finds the
+    /// Returns the seed at which the search starts. For the bugs in `SOON`, it is one that finds the
     /// bug.
     pub(crate) fn first_seed(self) -> u64 {
         match self {

@@ -24,6 +24,7 @@ async fn assert_even_shares_soon(ground: &Simulation) {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn others_serve_all_shards_for_as_long_as_a_node_is_cut_from_the_store() {
     let ground = Simulation::new(0, None, TraceLevel::Tail);
     ground.be_quiet();

@@ -65,6 +65,7 @@ async fn find_reused_keys(seed: u64, is_noted: bool) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn after_a_restore_all_work_ends_and_no_key_stands_for_two_requests() {
     for seed in list_seeds() {
         assert_eq!(find_reused_keys(seed, true), Vec::<String>::new(), "seed {seed}");
@@ -72,6 +73,7 @@ fn after_a_restore_all_work_ends_and_no_key_stands_for_two_requests() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn a_restore_that_is_not_noted_uses_keys_again() {
     assert!(list_seeds().any(|seed| !find_reused_keys(seed, false).is_empty()));
 }

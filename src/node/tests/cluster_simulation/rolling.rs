@@ -76,7 +76,7 @@ async fn list_failures(seed: u64) -> Vec<String> {
 
 #[test]
 fn a_rolling_restart_fails_no_request() {
-    let seeds = std::env::var("SIM_SEEDS").map_or(3, |seeds| seeds.parse().expect("a number"));
+    let seeds = super::runner::count_seeds(1, 3);
     let failed = (0..seeds).map(|seed| (seed, list_failures(seed))).filter(|(_, failed)| !failed.is_empty());
     assert_eq!(failed.collect::<Vec<_>>(), []);
 }

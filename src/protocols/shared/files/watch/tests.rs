@@ -58,7 +58,7 @@ async fn files_are_read_in_turn_and_archived_only_after_they_are_stored() {
     assert!(folder.path().join("b.csv").exists(), "what cannot be read stays");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_file_that_is_still_written_is_left_alone() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.csv");
