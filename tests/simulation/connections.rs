@@ -470,6 +470,7 @@ async fn a_crash_at_any_write_keeps_the_connection_if_the_vendor_accepts_the_old
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn a_crash_asks_a_person_only_if_the_vendor_revoked_what_was_not_yet_stored() {
     let (mut step, mut again) = (0, 0);
     loop {

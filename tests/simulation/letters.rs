@@ -418,6 +418,7 @@ async fn a_crash_between_any_two_steps_loses_and_duplicates_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn a_crash_of_two_nodes_between_any_two_steps_loses_and_duplicates_nothing() {
     let nodes = |key: &str| id(key).shard().0 % 2;
     assert_ne!(nodes("customer/C-1"), nodes("order/SO-1"), "messages must go from node to node");

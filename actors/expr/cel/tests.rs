@@ -377,6 +377,7 @@ fn eval_on(source: &str, body: &Value) -> Result<Value, ExprError> {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn an_expression_that_takes_too_many_steps_is_stopped() {
     let body = large(7_000, 100_000);
     for source in [
@@ -469,6 +470,7 @@ fn many_expressions_of_one_message_have_one_budget() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn the_same_input_is_stopped_at_the_same_step() {
     // The largest list that passes, found by bisection, does not depend on what ran before on the thread.
     let passes = |items: i64| {

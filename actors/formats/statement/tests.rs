@@ -509,6 +509,7 @@ fn an_account_has_one_key_however_it_is_written() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn fifty_thousand_equal_transfers_are_recognized() {
     let transfers = vec![transfer(2, 5, "", "A"); 50_000];
     let mut books = TestBooks::default();

@@ -21,6 +21,7 @@ async fn open_site() -> (TempDir, ArchiveSite) {
 }
 
 #[tokio::test]
+#[ignore = "full: long"]
 async fn a_round_that_ends_at_any_call_loses_nothing() {
     for calls in 0.. {
         let (_place, site) = open_site().await;
@@ -152,6 +153,7 @@ async fn a_salvage_keeps_stubs_and_the_archive_replaces_lost_ones() {
 }
 
 #[tokio::test]
+#[ignore = "full: cluster"]
 async fn a_failover_that_loses_the_return_of_an_entity_loses_no_message() {
     let (mut primary, replica) = pair();
     let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options() };

@@ -32,6 +32,7 @@ fn measure_wait_ms(world: &World, key: &str, since: i64) -> i64 {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "full: long"]
 async fn a_backlog_of_a_hundred_thousand_does_not_delay_urgent_calls() {
     let world = world("").await;
     for n in 0..100_000 {
