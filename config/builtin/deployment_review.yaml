@@ -1,5 +1,5 @@
 # A deployment that waits for approvals or for its time window: `deployment_review/<hash>-<number>`. Part of the program. The node holds
-# each step against the policy: src/node/operations/deployment/approval.rs.
+# each step against the policy: src/operations/deployment/approval.rs.
 
 process: deployment_review
 version: 1

@@ -189,6 +189,7 @@ impl OverrideStore {
     }
 
     /// Passes the sign-outs of all nodes to `guard` with each read.
+    #[must_use]
     pub fn with_guard(self, guard: &Guard) -> Self {
         Self { guard: Some(guard.clone()), ..self }
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use serde::Deserialize as _;
 use syncline_model::document::suggest;
@@ -364,7 +365,9 @@ fn suggest_variable(rest: &str) -> Option<String> {
 }
 
 pub(super) fn defaults() -> Table {
-    toml::from_str(DEFAULT).expect("a test reads config/syncline.toml")
+    static PARSED: LazyLock<Table> =
+        LazyLock::new(|| toml::from_str(DEFAULT).expect("a test reads config/syncline.toml"));
+    PARSED.clone()
 }
 
 /// Checks a value: sets only this key in the defaults, and returns the error if the result is invalid.

@@ -1,6 +1,7 @@
 //! Presets: settings shared by all sources of one vendor or standard, from `config/sources/presets/<name>.yaml`.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use include_dir::{Dir, include_dir};
@@ -162,6 +163,11 @@ pub(crate) const ADJUSTABLE: [&str; 5] = ["verify", "identify", "ack", "handshak
 impl Presets {
     /// Returns the built-in presets.
     pub fn builtin() -> Self {
+        static PARSED: LazyLock<Presets> = LazyLock::new(Presets::parse_builtin);
+        PARSED.clone()
+    }
+
+    fn parse_builtin() -> Self {
         let mut presets = Self::default();
         let reader = Reader::default();
         for file in BUILTIN.files() {
