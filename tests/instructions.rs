@@ -12,18 +12,16 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::sync::Arc;
 
 use http::HeaderMap;
 use syncline::clock::{Clock as _, SystemClock};
-use syncline::config::Settings;
 use syncline::ingress::preset::Presets;
 use syncline::ingress::sign::Signer;
 use syncline::ingress::verify;
 use syncline::integration;
-use syncline::journal::redb::{Redb, RedbOptions};
-use syncline::node::{Node, NodeDeps, ReferenceResolver};
-use syncline::outbox::wire::HttpWire;
+use syncline::node::Node;
+
+use crate::support::node::NodeBuilder;
 
 /// The variable that tells the process under callgrind how many messages to send.
 const MESSAGES: &str = "SYNCLINE_COUNTED_MESSAGES";
@@ -124,26 +122,10 @@ fn a_node_takes_messages_and_ends() {
 }
 
 async fn start(directory: &Path) -> Node {
-    let read =
-        integration::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).expect("it is there");
+    let files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
     // Callgrind is slow: keep leases from expiring and entities from being put to rest.
-    let lease =
-        ["journal.lease.ttl=10m", "journal.lease.give_up=9m", "passivation.rest=5m"].map(str::to_owned);
-    let place = ["http.listen=127.0.0.1:0".to_owned(), format!("node.data_dir={}", directory.display())];
-    let set = [&place[..], &lease].concat();
-    let settings = Settings::load(None, [], &set).expect("the settings are right");
-    let ground = NodeDeps {
-        integration: read.integration.expect("it has no mistake"),
-        journal: Arc::new(Redb::open(settings.journal_path(), RedbOptions::default()).expect("a new store")),
-        clock: Arc::new(SystemClock),
-        wire: Arc::new(HttpWire::new().expect("outgoing HTTP can be set up")),
-        seed: 1,
-        lookup: ReferenceResolver(Arc::new(|name| {
-            (name == "env:SYNCLINE_LOAD_SECRET").then(|| SECRET.to_owned())
-        })),
-        directory: None,
-    };
-    Node::start(&settings, ground).await.expect("the node starts")
+    let patience = ["journal.lease.ttl=10m", "journal.lease.give_up=9m", "passivation.rest=5m"];
+    NodeBuilder::new(directory, &files).set(&patience).env("SYNCLINE_LOAD_SECRET", SECRET).start().await
 }
 
 /// Sends messages one after the other on one connection, to twenty entities in turn.

@@ -35,6 +35,7 @@ fn a_store_is_sealed_moved_to_a_cluster_and_erased_there() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn a_receipt_names_the_receivers_of_streams_and_no_replay_uses_erased_data() {
     run("Erasure.test_streams_and_replays");
 }

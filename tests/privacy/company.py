@@ -88,11 +88,14 @@ class Company(unittest.TestCase):
     def write_settings(self, name: str = "a") -> str:
         own: Json = {"node.name": name, "node.data_dir": name, "node.config_dir": str(HERE / "config")}
         own["http.listen"] = f"127.0.0.1:{self.ports[name][0]}"
+        own["http.request_timeout"] = "60s"
         if self.settings.get("journal.store") == "redis":
             own["cluster.listen"] = f"127.0.0.1:{self.ports[name][1]}"
             own["cluster.seeds"] = [f"127.0.0.1:{port}" for _, port in self.ports.values()]
             own |= {"cluster.keys": "env:GOSSIP", "cluster.linger": "100ms", "cluster.placement.moves_max": 128}
             own |= {"cluster.placement.settle": "300ms", "cluster.placement.warm_up_step": "200ms"}
+        else:
+            own |= {"journal.lease.ttl": "60s", "journal.lease.give_up": "45s"}
         lines = [f"{key} = {json.dumps(value)}" for key, value in (own | self.settings).items() if value is not None]
         for who, role in ROLES.items():
             lines.append(f'[[auth.tokens]]\nname = "{who}"\nrole = "{role}"\ntoken = "env:{who.replace("-", "_")}"')

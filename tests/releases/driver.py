@@ -191,7 +191,7 @@ class Site(contextlib.ExitStack):
         # Paths are relative, so that none of this machine gets into a recording.
         settings = ("node.data_dir=data", *settings, 'auth.tokens=[{name="ada",role="admin",token="env:SYNCLINE_TOKEN"}]')
         # These tests do not judge speed, and may share their cores.
-        settings += ("http.request_timeout=60s", "http.header_timeout=60s")
+        settings += ("http.request_timeout=60s", "http.header_timeout=60s", "journal.lease.give_up=60s", "journal.lease.ttl=70s")
         if "redis" in self.processes:
             settings += (
                 "journal.store=redis",
@@ -199,8 +199,6 @@ class Site(contextlib.ExitStack):
                 # A busy machine must not look like a failed store.
                 "journal.redis.response_timeout=40s",
                 "journal.redis.patience=50s",
-                "journal.lease.give_up=60s",
-                "journal.lease.ttl=70s",
                 f"cluster.listen=127.0.0.1:{self.cluster_port}",
                 f"cluster.keys=file:{self.folder}/gossip.key",
             )

@@ -4,6 +4,7 @@ import json
 import re
 import tomllib
 from collections.abc import Iterable, Iterator
+from itertools import takewhile
 from typing import Any
 
 from tests.releases.driver import TOKEN, Answer, Site
@@ -20,10 +21,13 @@ def describe_command(site: Site, command: str) -> Facts:
     answer = site.run(*command.split()[1:], "--help")
     if answer.status != 0:
         return {}
-    sections = dict(re.findall(r"^(Commands|Arguments|Options):\n(.*?)(?=^\S|\Z)", answer.text, re.M | re.S))
+    sections = dict(re.findall(r"^(\w[\w ]*):\n(.*?)(?=^\S|\Z)", answer.text, re.M | re.S))
+    # The first page lists its commands under several headings.
+    headings = takewhile(lambda heading: heading not in ("Arguments", "Options"), sections)
+    commands = "".join(sections[heading] for heading in headings)
     usage = re.findall(r"^Usage: .*", answer.text, re.M)[0]
     facts = {
-        "subcommands": [name for name in re.findall(r"^  (\S+)", sections.get("Commands", ""), re.M) if name != "help"],
+        "subcommands": [name for name in re.findall(r"^  (\S+)", commands, re.M) if name != "help"],
         "required flags": re.findall(r" (--[\w-]+)", usage),
     }
     for position, (bracket, text) in enumerate(split_entries(r"^  ([<\[])", sections.get("Arguments", "")), 1):
@@ -43,9 +47,10 @@ def split_entries(head: str, section: str) -> Iterator[tuple[str, str]]:
 
 def list_annotations(text: str) -> list[str]:
     """Returns the environment variable and the allowed values in the help of one flag or argument."""
-    values = [value for listed in re.findall(r"\[possible values: (.*?)]", text) for value in listed.split(", ")]
+    line = " ".join(text.split())
+    values = [value for listed in re.findall(r"\[possible values: (.*?)]", line) for value in listed.split(", ")]
     values += re.findall(r"^ +- ([\w-]+)(?::|$)", text.partition("Possible values:")[2], re.M)
-    return [f"env {name}" for name in re.findall(r"\[env: (\w+)", text)] + [f"value {value}" for value in values]
+    return [f"env {name}" for name in re.findall(r"\[env: (\w+)", line)] + [f"value {value}" for value in values]
 
 
 def describe_settings(site: Site) -> Facts:

@@ -119,7 +119,7 @@ fn every_planted_bug_is_found() {
 }
 
 #[test]
-#[ignore = "full: bugs"]
+#[ignore = "full: mutants"]
 fn every_planted_bug_is_found_eventually() {
     RUNS.find_every(&Bug::LATER, Bug::first_seed, 200);
 }

@@ -156,7 +156,8 @@ async fn a_refused_connection_an_unknown_name_and_a_failed_handshake_are_surely_
     request.url = format!("http://{free}/orders");
     let got = wire.send(request.clone()).await;
     assert!(matches!(got, Err(WireError::Unsent(_))), "{got:?}");
-    request.url = "http://no-such-host.invalid/".to_owned();
+    // The label is too long for DNS, so the resolver fails without asking a server.
+    request.url = format!("http://{}.invalid/", "x".repeat(64));
     let got = wire.send(request.clone()).await;
     assert!(matches!(got, Err(WireError::Unsent(_))), "{got:?}");
     // A server that answers a TLS handshake with plain HTTP.

@@ -175,10 +175,13 @@ async fn plain_bytes_never_leave_the_machine() {
     let refused = plan("n1").with(open).try_start(Arc::new(Tcp)).await.map(|_| ());
     assert!(matches!(&refused, Err(StartError::Plain(_))), "{refused:?}");
     let one = plan("n1").start(Arc::new(Tcp)).await;
-    let far = Peer { node: NodeId("n2".into()), address: "192.0.2.1:7000".parse().unwrap() };
+    // This is no loopback address, but without the guard it would only lead to the test's own socket.
+    let own = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = format!("0.0.0.0:{}", own.local_addr().unwrap().port());
+    let far = Peer { node: NodeId("n2".into()), address: address.parse().unwrap() };
     let (kind, why) = refusal(one.ask_within(&far, "x", 30 * SECOND).await);
     assert_eq!(kind, HandshakeRefusal::Plain);
-    assert!(why.contains("192.0.2.1:7000"), "{why}");
+    assert!(why.contains(&address), "{why}");
 }
 
 #[tokio::test]
