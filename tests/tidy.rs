@@ -121,6 +121,14 @@ fn the_architecture_diagram_matches_the_manifests() {
 }
 
 #[test]
+fn the_readme_is_short_and_its_example_is_what_init_writes() {
+    let readme = read("README.md");
+    assert!(readme.len() < 8_000, "the README has {} bytes: move a topic into docs/", readme.len());
+    let example = readme.split("```").find_map(|block| block.strip_prefix("yaml\n")).expect("it has one");
+    assert!(syncline::integration::starter_files()["processes/request.yaml"].contains(example));
+}
+
+#[test]
 fn only_the_program_names_the_protocols() {
     for (name, manifest) in manifests() {
         let uses = dependencies(&manifest);

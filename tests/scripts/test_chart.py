@@ -1,6 +1,6 @@
 """Tests the Helm chart with Helm, with the Kubernetes schemas, and by starting the program as its pods would be started.
 
-No Kubernetes runs here: `Pod` fills the volumes and the environment in its place. `scripts/tools tests lints` installs the tools.
+No Kubernetes runs here: `Pod` fills the volumes and the environment in its place. `scripts/test full tools` runs these tests.
 """
 
 import base64
@@ -12,7 +12,6 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
@@ -58,12 +57,8 @@ EVERYTHING = CLUSTER | {
 
 def find_tool(name):
     found = shutil.which(name, path=PATH)
-    if found:
-        return found
-    if os.environ.get("CI"):
-        raise AssertionError(f"{name} is missing: build the program, and run `scripts/tools tests lints`")
-    print(f"SKIPPED: a test of the chart needs {name}", file=sys.stderr)
-    raise unittest.SkipTest(f"{name} is missing")
+    assert found, f"{name} is missing: run `scripts/test full tools`"
+    return found
 
 
 def call(tool, *arguments, **options):

@@ -1,0 +1,101 @@
+"""The groups of `scripts/test full`. A Rust test joins one with `#[ignore = "full: NAME"]`."""
+
+from dataclasses import dataclass, field
+
+UNITTEST = "python3 -m unittest discover --start-directory"
+USUAL_COMMANDS = {
+    "the runner of tests": f"{UNITTEST} tests/runner --top-level-directory .",
+    "order in the sources": f"{UNITTEST} tests/tidy",
+}
+
+
+@dataclass
+class Group:
+    """The Rust tests with the group's mark, and then its commands."""
+
+    about: str
+    minutes: int
+    # Sets of scripts/tools.
+    tools: tuple[str, ...] = ()
+    commands: dict[str, str] = field(default_factory=dict)
+    # `{seed}` is new for each run, unless SEED is set.
+    environment: dict[str, str] = field(default_factory=dict)
+    is_serial: bool = False
+    repeats_usual: bool = False
+    also_marked: tuple[str, ...] = ()
+
+
+NEW_SEED = dict.fromkeys(["KILL_SEED", "SIGN_IN_SEED", "CLUSTER_SEED", "PARTITION_SEED"], "{seed}")
+MANY_SEEDS = {
+    **NEW_SEED,
+    **dict.fromkeys(["SIM_FIRST", "FUZZ_SEED", "JOURNAL_SEED", "PROPTEST_RNG_SEED"], "{seed}"),
+    "SIM_SEEDS": "full",
+    "GOSSIP_SEEDS": "100",
+    "FUZZ_ROUNDS": "3000",
+    "JOURNAL_CASES": "300",
+    "JOURNAL_POWER_CUTS": "600",
+    "PROPTEST_CASES": "600",
+    "KILLS": "20",
+    "SIGN_IN_KILLS": "5",
+}
+
+GROUPS = {
+    "releases": Group("files, stores and interfaces of each release", 2, ("redis",), {"releases": f"{UNITTEST} tests/releases"}),
+    "redis": Group("the store in Redis, and one failover", 2, ("redis",)),
+    "real-order": Group(
+        "orders from a real Vendure into a real Tryton", 5, ("python", "node"), {"real order": "scripts/real-order --short"}
+    ),
+    "seeds": Group(
+        "the usual tests and `redis`, with many new seeds",
+        12,
+        ("redis",),
+        environment=MANY_SEEDS,
+        repeats_usual=True,
+        also_marked=("redis",),
+    ),
+    "long": Group("tests that need nothing but time", 8, environment={"SIM_SEEDS": "full"}),
+    "cluster": Group("real clusters, replicas and leases", 10, ("redis",), environment=NEW_SEED, is_serial=True),
+    "partitions": Group("cut networks; needs root", 3, ("redis", "network"), environment=NEW_SEED, is_serial=True),
+    "tools": Group(
+        "with sshd, gpg, promtool, helm and an OpenID provider",
+        2,
+        ("tools", "node", "redis", "lints"),
+        {"chart": f"{UNITTEST} tests/scripts"},
+    ),
+    "browser": Group("the console in Chromium", 5, ("browser",), is_serial=True),
+    "package": Group("the Debian package and the tarball", 2, ("package",)),
+    "instructions": Group("instructions of a message and an order", 2, ("valgrind",)),
+    "contracts": Group("the API, judged by other people's programs", 3, ("python", "node"), {"contracts": "scripts/contracts"}),
+    "described": Group("connectors, judged by the vendors' libraries", 4, ("python",), {"described": "scripts/systems"}),
+    "real-sync": Group(
+        "two-way sync of a real Vendure and a real Tryton", 6, ("python", "node"), {"real sync": "scripts/real-sync"}
+    ),
+    "tryton": Group(
+        "the connector for Tryton, on the real one",
+        5,
+        ("python",),
+        {"tryton": "scripts/systems tests/systems/real/tryton_test.py"},
+    ),
+    "odoo": Group(
+        "the connector for Odoo, on the real one",
+        10,
+        ("python", "postgres"),
+        {"odoo": "scripts/systems tests/systems/real/odoo_test.py"},
+    ),
+    "bugs": Group("bugs planted from outside the simulations", 2),
+    # These three build the program again. With CI set, a missing server fails its tests.
+    "servers": Group(
+        "real brokers, databases, file and mail servers",
+        15,
+        ("kafka", "servers"),
+        {"servers": "env -u SYNCLINE CI=true scripts/servers"},
+    ),
+    "upgrade": Group(
+        "a cluster, to the next release and from the last",
+        25,
+        ("redis",),
+        {"to the next": "scripts/upgrade", "from the last": "scripts/upgrade 9902ab9d"},
+        is_serial=True,
+    ),
+    "mutants": Group("rare bugs, and those planted by patches and a build", 45, ("redis",), {"mutants": "scripts/mutants"}),
+}
