@@ -19,6 +19,9 @@ Examples:
   syncline audit export order/SO-1001 --to order.zip
   syncline audit export --since 2026-12-01 --until 2027-01-01 --to december.zip
   syncline audit export --heads --to heads.zip")]
+    #[command(
+        override_usage = "syncline audit export [OPTIONS] --to <FILE>\n       <RECORD|--since <TIME>|--heads>"
+    )]
     Export(AuditExportArgs),
     /// Print the public key that verifies a node's evidence.
     #[command(after_help = "Examples:\n  syncline audit key > syncline-audit.pem")]

@@ -53,6 +53,9 @@ pub(super) enum WebhookCommand {
         at: Option<String>,
     },
     /// Check step by step whether a request is authentic, and show which step failed.
+    #[command(
+        override_usage = "syncline webhook verify [OPTIONS] --source <SOURCE> --body <FILE>\n       --headers <FILE>"
+    )]
     Verify {
         #[command(flatten)]
         of: MessageOptions,

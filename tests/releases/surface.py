@@ -25,7 +25,7 @@ def describe_command(site: Site, command: str) -> Facts:
     # The first page lists its commands under several headings.
     headings = takewhile(lambda heading: heading not in ("Arguments", "Options"), sections)
     commands = "".join(sections[heading] for heading in headings)
-    usage = re.findall(r"^Usage: .*", answer.text, re.M)[0]
+    usage = re.findall(r"^Usage: .*(?:\n +[-<].*)?", answer.text, re.M)[0]
     facts = {
         "subcommands": [name for name in re.findall(r"^  (\S+)", commands, re.M) if name != "help"],
         "required flags": re.findall(r" (--[\w-]+)", usage),
