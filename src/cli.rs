@@ -80,13 +80,13 @@ use progress::ProgressLine;
 #[command(name = "syncline", version, long_version = LONG_VERSION, propagate_version = true, after_help = help::EXAMPLES, max_term_width = 80)]
 pub struct Cli {
     /// Output format: a table for people, JSON for programs, or CSV for spreadsheets (lists of records, exceptions and acts, and search results).
-    #[arg(short, long, global = true, value_enum, default_value_t = OutputFormat::Table)]
+    #[arg(short, long, global = true, display_order = 900, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
     /// Short for `--output json`. Errors are JSON too, as the last line of standard error.
-    #[arg(long, global = true, conflicts_with = "output")]
+    #[arg(long, global = true, display_order = 900, conflicts_with = "output")]
     json: bool,
     /// Read integrations with this overlay of `environments/`.
-    #[arg(long, global = true, value_name = "NAME", env = "SYNCLINE_ENVIRONMENT")]
+    #[arg(long, global = true, display_order = 900, value_name = "NAME", env = "SYNCLINE_ENVIRONMENT")]
     environment: Option<String>,
     #[command(subcommand)]
     command: CliCommand,
