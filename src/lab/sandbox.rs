@@ -245,7 +245,7 @@ impl Sandbox {
     }
 
     /// Returns the number of changes so far, without messages in the chat, whose reminders never end.
-    pub(crate) fn count_changes(&self) -> u64 {
+    pub fn count_changes(&self) -> u64 {
         self.simulated.state().ledger.changes
     }
 

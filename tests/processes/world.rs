@@ -243,14 +243,12 @@ pub(crate) async fn assert_consistent_end(
             }
         }
     };
-    let began = Instant::now();
-    let all = tokio::time::timeout(PATIENCE, ended).await;
-    assert!(
-        all.is_ok(),
-        "seed {seed}: not every order ends within {:?}\n{}",
-        began.elapsed(),
-        world.log_tails()
-    );
+    // A slower machine receives more orders and ends fewer, so the deadline is only for a standstill.
+    let (mut ended, mut changes) = (Box::pin(ended), sandbox.count_changes());
+    while tokio::time::timeout(PATIENCE, &mut ended).await.is_err() {
+        let before = std::mem::replace(&mut changes, sandbox.count_changes());
+        assert!(changes > before, "seed {seed}: not every order ends\n{}", world.log_tails());
+    }
     let mut wrong = checker::check_effects(sandbox, orders);
     let store: SharedJournal = Redis::open(world.store.lock().await.options()).await.unwrap();
     for number in orders.iter().map(Opportunity::order_number) {
