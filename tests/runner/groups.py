@@ -54,7 +54,7 @@ GROUPS = {
         also_marked=("redis",),
     ),
     "long": Group("tests that need nothing but time", 8, environment={"SIM_SEEDS": "full"}),
-    "cluster": Group("real clusters, replicas and leases", 10, ("redis",), environment=NEW_SEED, is_serial=True),
+    "cluster": Group("real clusters, replicas and leases", 15, ("redis",), environment=NEW_SEED, is_serial=True),
     "partitions": Group("cut networks; needs root", 3, ("redis", "network"), environment=NEW_SEED, is_serial=True),
     "tools": Group(
         "with sshd, gpg, promtool, helm and an OpenID provider",

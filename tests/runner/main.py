@@ -9,7 +9,7 @@
   scripts/test full [GROUP…]   everything else; asks before it installs system
                                packages, unless you add --yes
 
-Groups, with their minutes on two cores after the build:
+Groups, with their estimated minutes on two cores after the build:
 """
 
 import os
