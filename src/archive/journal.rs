@@ -1,9 +1,11 @@
 //! The journal's traits. A call goes to the store, and to the archive only if it meets a stub or searches.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use syncline_base::intake::IntakeStore;
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
     ExceptionFilter, Grant, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth, ShardOwnership,
@@ -176,6 +178,10 @@ impl TimerStore for ArchivedJournal {
 #[async_trait]
 #[expect(clippy::missing_trait_methods, reason = "`search_exact` uses `search`, which reads the archive too")]
 impl OperationsStore for ArchivedJournal {
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        self.store.clone().open_intake()
+    }
+
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         self.store.exceptions(filter).await
     }

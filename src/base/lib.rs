@@ -9,6 +9,7 @@ pub mod decision_link;
 pub mod deliver;
 pub mod folder;
 pub mod guard;
+pub mod intake;
 pub mod jose;
 pub mod opaque;
 pub mod outcome;

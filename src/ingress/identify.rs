@@ -147,6 +147,9 @@ pub enum IdentifyError {
     Control(String),
 }
 
+/// The header in which a request carries its own random number for `dedupe: [arrival]`.
+pub(crate) const ARRIVAL: &str = "syncline-arrival";
+
 /// Identifies the messages of one source.
 #[derive(Debug, Clone)]
 pub struct Identifier {
@@ -236,6 +239,21 @@ impl Identifier {
         }
     }
 
+    /// Gives a request that has just arrived its random number, if ids need one. Read again from the intake, it then has the same ids.
+    pub(crate) fn mark_arrival(&self, headers: &mut HeaderMap) {
+        if self.dedupe.contains(&KeyPart::Arrival) {
+            headers.insert(ARRIVAL, clock::seed().into());
+        }
+    }
+
+    /// Returns true if ids or types depend on this header.
+    pub(crate) fn reads_header(&self, name: &HeaderName) -> bool {
+        let is_it = |place: &ValuePlace| matches!(place, ValuePlace::Header(header) if header == name);
+        name == ARRIVAL
+            || self.id.iter().chain(&self.event_type).any(is_it)
+            || self.dedupe.iter().any(|part| matches!(part, KeyPart::Place(place) if is_it(place)))
+    }
+
     /// Returns the messages of a request, in order; only one unless the source has `each`.
     ///
     /// # Errors
@@ -311,7 +329,7 @@ impl Identifier {
         if self.each.is_some() {
             return None;
         }
-        self.build_identity(|place| match place {
+        self.build_identity((headers, None), |place| match place {
             ValuePlace::Json(pointer) => {
                 let text = pointer
                     .find_parsed_scalar(json)
@@ -330,11 +348,12 @@ impl Identifier {
         json: Option<&RawValue>,
         element: Option<&ListElement<'_>>,
     ) -> Result<MessageIdentity, IdentifyError> {
-        self.build_identity(|place| place.read(headers, raw, json, element))
+        self.build_identity((headers, element), |place| place.read(headers, raw, json, element))
     }
 
     fn build_identity(
         &self,
+        (headers, element): (&HeaderMap, Option<&ListElement<'_>>),
         read: impl Fn(&ValuePlace) -> Result<String, IdentifyError>,
     ) -> Result<MessageIdentity, IdentifyError> {
         let read = &read;
@@ -343,7 +362,11 @@ impl Identifier {
         let parts = self.dedupe.iter().map(|part| match part {
             KeyPart::Id => Ok(id.clone()),
             KeyPart::Type => Ok(event_type.clone().unwrap_or_default()),
-            KeyPart::Arrival => Ok(format!("{:016x}", clock::seed())),
+            KeyPart::Arrival => {
+                let marked = headers.get(ARRIVAL).and_then(|number| number.to_str().ok()?.parse().ok());
+                let place = element.map_or(0, ListElement::find_offset) as u64;
+                Ok(format!("{:016x}", marked.unwrap_or_else(clock::seed).wrapping_add(place)))
+            }
             KeyPart::Place(place) => read(place),
         });
         let dedupe = join_parts(parts.collect::<Result<_, _>>()?, "the deduplication key")?;

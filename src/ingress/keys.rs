@@ -35,6 +35,7 @@ pub static SOURCE: KeyTable = KeyTable {
         Key::optional("region", "the [region](cluster.md#regions) that keeps messages in quarantine"),
         Key::optional("retention", "how long message ids are remembered"),
         Key::optional("body_max", "maximum size of its bodies, e.g. `20 MiB`; `http.body_max` by default, at most half of `limits.in_flight_bytes`"),
+        Key::optional("intake", "maximum size of the webhooks that wait in its [intake](intake.md) during a spike, e.g. `256 MiB`. With `off`, or without the key, they are refused"),
         Key::optional("batch", "how rows of [files](files.md#importing-a-file) are read").members(&[
             Key::mandatory("message", "the type of a row"),
             Key::optional("id", "expression that identifies it"),
@@ -211,6 +212,7 @@ pub static PRESET: KeyTable = KeyTable {
         ]),
         Key::optional("ack", "the answer to a stored message").members(&[
             Key::mandatory("status", "200 to 299"),
+            Key::optional("queued", "the status if it waits in the [intake](intake.md); `status` by default"),
             Key::optional("body", ""),
         ]),
         Key::optional("format", "the [format](#format) of its requests").or_type("string").table(&FORMAT),

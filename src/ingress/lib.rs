@@ -5,8 +5,8 @@
 //! POST /v1/commands      token ─► Idempotency-Key ─► entity ─► the entity's answer
 //! POST /v1/events        token ─► CloudEvents (binary, structured, batch) ─► entity ─► the answers
 //! ```
-//! Success is reported only after the durable append. An authenticated message that cannot be understood is stored whole in quarantine
-//! before it is acknowledged. An unauthenticated request leaves only a metric and a log line.
+//! Success is reported only once a message is durable, in its entity or in the intake. An authenticated message that cannot be understood
+//! is stored whole in quarantine before it is acknowledged. An unauthenticated request leaves only a metric and a log line.
 //!
 //! `source` reads the files of sources, `verify` authenticates requests, `inputs` has the ways in which messages arrive, and `pipeline` is
 //! the path that they share from there.
@@ -221,6 +221,8 @@ pub struct Ingress {
     clicks: OnceLock<Arc<dyn ClickHandler>>,
     /// Converts Avro and Protobuf. Set after the start, because it needs the connectors.
     decoder: OnceLock<Arc<dyn decode::MessageDecoder>>,
+    /// Keeps the webhooks of a spike. Set after the start, because it reads the store.
+    intake: OnceLock<Arc<syncline_intake::Intake>>,
     folders: Opaque<watch::WatchedFolders>,
 }
 
@@ -294,6 +296,7 @@ impl Ingress {
             ignored: ignored::IgnoredMessages::default(),
             clicks: OnceLock::new(),
             decoder: OnceLock::new(),
+            intake: OnceLock::new(),
             folders: Opaque::new(watch::WatchedFolders::default()),
         };
         Ok(Arc::new(ingress))

@@ -71,6 +71,8 @@ pub struct SourceDef {
     pub retention: Duration,
     /// Maximum size of its bodies in bytes, instead of `http.body_max`.
     pub body_max: Option<usize>,
+    /// The most bytes of its webhooks that may wait in the store; zero for `off`, and `None` if the file does not say.
+    pub intake: Option<usize>,
     /// The polling settings, if the source is polled.
     pub poll: Option<PollRule>,
     /// The folder that it watches, if it does.
@@ -265,6 +267,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let retention = top.optional_duration("retention");
     let encoding = top.optional_map("encoding").and_then(|fields| EncodingRule::read(fields, item));
     let body_max = top.optional("body_max").and_then(|item| parse_size(&item));
+    let intake = top.optional("intake").and_then(|item| parse_intake(&item, !asked_only));
     let names = Names::new(NAMES);
     let messages = top.entries("messages").unwrap_or_default();
     let messages: BTreeMap<_, _> = messages
@@ -310,6 +313,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         region,
         retention,
         body_max,
+        intake,
         poll,
         watch,
         consume,
@@ -352,6 +356,25 @@ fn parse_size(item: &Item<'_>) -> Option<usize> {
             item.reader(),
             format!("`{}` is not a size", text.value),
             "write e.g. `body_max: 20 MiB`",
+        );
+    }
+    size
+}
+
+fn parse_intake(item: &Item<'_>, takes_webhooks: bool) -> Option<usize> {
+    let text = item.text()?;
+    if text.value == "off" {
+        return Some(0);
+    }
+    let size = text.value.parse().ok().map(ByteSize::bytes).filter(|bytes| *bytes >= 1 << 10);
+    if size.is_none() {
+        let message = format!("`{}` is not a size of 1 KiB or more", text.value);
+        text.refuse(item.reader(), message, "write e.g. `intake: 256 MiB`, or `intake: off`");
+    } else if !takes_webhooks {
+        text.refuse(
+            item.reader(),
+            "only webhooks wait in an intake, and this source takes none",
+            "delete `intake`",
         );
     }
     size

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use syncline_base::intake::IntakeStore;
 use syncline_model::decision::Answer;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::envelope::Envelope;
@@ -23,6 +24,7 @@ use tokio::sync::mpsc;
 pub mod archive;
 mod history;
 mod index;
+mod intake;
 mod keys;
 pub mod listed;
 pub mod recovery;
@@ -491,6 +493,11 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     /// Accepts the loss in a suspect shard, at an operator's request. The shard accepts messages again and continues from what is left.
     async fn accept_data_loss(&self, _shard: ShardId) -> Result<(), Error> {
         Ok(())
+    }
+
+    /// Returns the part that keeps the requests of a spike, if the store has one.
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        None
     }
 
     /// Returns true if nodes on other machines may use the same store.

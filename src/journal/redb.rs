@@ -16,6 +16,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
+use syncline_base::intake::IntakeStore;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
 use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
@@ -39,6 +40,7 @@ mod control;
 mod copy;
 mod cursor;
 mod inline;
+mod intake;
 mod layers;
 mod log;
 mod offline;
@@ -466,6 +468,10 @@ impl TimerStore for Redb {
 
 #[async_trait]
 impl OperationsStore for Redb {
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        Some(self)
+    }
+
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         let (mut filter, mut rows, mut after) = (filter.clone(), Vec::new(), None);
         loop {

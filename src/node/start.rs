@@ -146,6 +146,7 @@ pub(crate) async fn assemble(
     };
     let edges = startup.open_edges(systems, &entities, &background, &entrance.guard)?;
     let operator = startup.build_operations(&entrance, &entities, edges, &background, (hash, deployments));
+    Box::pin(startup.start_intake(&operator)).await?;
     Ok(startup.launch(entrance, entities, operator, background, notice_plan, remembered.number))
 }
 

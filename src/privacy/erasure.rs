@@ -45,6 +45,7 @@ const ROUNDS_MAX: usize = 5;
 
 /// Time after which an erasure that waits is tried again.
 const WAIT: Duration = Duration::from_hours(24);
+const WAIT_FOR_INTAKE: Duration = Duration::from_mins(1);
 
 /// An erasure and its progress. It is kept with the keys, so no restore of the store takes it back.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -152,13 +153,15 @@ impl Eraser {
         }
         if survey.is_blocked() {
             merge_items(&mut case.report, &survey, &[PersonItemFate::Open]);
-            (case.report.status, case.due) = (ErasureStatus::Waiting, Some(self.clock.now().plus(WAIT)));
+            let wait = if survey.has_backlog { WAIT_FOR_INTAKE } else { WAIT };
+            (case.report.status, case.due) = (ErasureStatus::Waiting, Some(self.clock.now().plus(wait)));
             return self.save(case).await;
         }
         case.entities.extend(found);
         merge_items(&mut case.report, &survey, &[PersonItemFate::Cleaned, PersonItemFate::Stays]);
         case.report.status = ErasureStatus::Running;
         self.save(case).await?;
+        self.store.shred_intake().await?;
         self.erase_surveyed(&survey).await?;
         merge_items(&mut case.report, &survey, &[PersonItemFate::Erased, PersonItemFate::Retained]);
         if is_first {

@@ -2,6 +2,7 @@
 
 mod calls;
 mod existing;
+mod intake;
 mod keys;
 mod outline;
 mod remains;

@@ -11,6 +11,7 @@ pub mod deployment;
 mod error;
 pub mod findings;
 pub mod indexer;
+pub mod intake;
 pub mod links;
 pub mod maintenance;
 pub mod memory;

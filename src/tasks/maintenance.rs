@@ -132,11 +132,25 @@ impl Maintenance {
     /// Deletes expired data if the time is certain.
     async fn delete_once(&self) -> Result<(), Error> {
         let Some(now) = self.check_clocks(false).await? else { return Ok(()) };
+        // A request in the intake is judged by its arrival, so the ids that were known then must stay.
+        let now = self.find_oldest_request().await?.map_or(now, |oldest| oldest.min(now));
         let compacted = self.journal.compact(now, now.minus(self.ended_for)).await?;
         if compacted.dedup + compacted.records > 0 {
             tracing::info!(ids = compacted.dedup, records = compacted.records, "expired data deleted");
         }
         Ok(())
+    }
+
+    /// Returns the arrival of the oldest request in the intake.
+    async fn find_oldest_request(&self) -> Result<Option<Timestamp>, Error> {
+        let Some(store) = self.journal.clone().open_intake() else { return Ok(None) };
+        let regions: Vec<_> =
+            self.router.iter().flat_map(|router| router.regions().names()).map(Arc::from).collect();
+        let queues = store
+            .list_queues(&syncline_intake::list_homes(&regions))
+            .await
+            .map_err(|error| Error::Unavailable(error.0))?;
+        Ok(queues.iter().filter_map(|(_, depth)| Some(depth.first?.1)).min())
     }
 
     /// Returns the time by which old data may be deleted; `None` while clocks disagree. Raises an alarm when the

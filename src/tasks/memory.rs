@@ -42,6 +42,10 @@ impl MemoryWatch {
         [("used", used)].into_iter().chain(limit.map(|limit| ("limit", limit / 100 * REFUSE_FROM))).collect()
     }
 
+    pub(crate) fn read_last(&self) -> Option<StoreMemory> {
+        *self.last.lock()
+    }
+
     /// Looks until it is cancelled; returns at once for a store on disk.
     pub async fn run(self: Arc<Self>) {
         // The key of the exception, and whether it is open yet: a server that is quite full does not take it.

@@ -82,6 +82,11 @@ impl fmt::Display for ListPointer {
 }
 
 impl<'j> ListElement<'j> {
+    /// Returns the place at which the element begins in its document, in bytes.
+    pub(super) fn find_offset(&self) -> usize {
+        self.text().as_ptr().addr() - self.document.as_ptr().addr()
+    }
+
     /// Returns the element's text as received.
     pub fn text(&self) -> &'j str {
         self.lists.last().map_or(self.document, |(_, item)| *item)

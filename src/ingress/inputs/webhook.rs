@@ -1,7 +1,10 @@
 //! `POST /hooks/{source}`: receives webhooks. A request is verified, split into messages and stored before the sender gets its ack.
 
 mod ask_sender;
+mod backlog;
 mod clicks;
+mod intake;
+mod kept;
 
 use axum::body::Body;
 use axum::extract::rejection::PathRejection;
@@ -22,6 +25,7 @@ use crate::pipeline::receiver::SourceReceiver;
 use crate::source::handshake::{HandshakeReply, HandshakeRequest};
 use crate::verify::{KeyRequest, RawRequest, Verification, VerifyError, VerifyScheme};
 use crate::{Ingress, IngressState};
+use intake::KeptIn;
 
 pub use ask_sender::SenderApi;
 pub use clicks::ClickHandler;
@@ -104,12 +108,9 @@ pub(crate) async fn receive(
     };
     if let Some(clicks) = ingress.find_click_handler(receiver) {
         Box::pin(ingress.handle_click(receiver, &**clicks, (&parts, &body.bytes))).await?;
-        return Ok(receiver.ack());
+        return Ok(receiver.ack(KeptIn::Entities));
     }
-    let _admitted = ingress
-        .admission
-        .admit(&receiver.source.name, receiver.source.class.criticality)
-        .inspect_err(|_| telemetry::count_ingress_event(&receiver.source.name, "unknown", "throttled"))?;
+    receiver.identifier.mark_arrival(&mut parts.headers);
     if receiver.source.preset.verify.scheme == VerifyScheme::BodyToken
         && let Some(clean) = receiver.verifier.get().remove_tokens(&body.bytes)
     {
@@ -132,12 +133,7 @@ pub(crate) async fn receive(
         priority,
         by: None,
     };
-    if request.is_packed(&body.bytes) {
-        Box::pin(request.store_packed(&body.bytes)).await?;
-    } else {
-        request.store(&body.bytes).await?;
-    }
-    Ok(receiver.ack())
+    Ok(receiver.ack(request.keep(&body.bytes).await?))
 }
 
 /// Returns the criticality configured for the source. The request is not authenticated yet, so it must not claim a higher one.
@@ -275,9 +271,10 @@ impl IntoResponse for HandshakeReply {
 
 impl SourceReceiver {
     /// Returns the ack that the source expects once its messages are stored.
-    fn ack(&self) -> Response {
+    fn ack(&self, kept: KeptIn) -> Response {
         let ack = &self.source.preset.ack;
-        let status = StatusCode::from_u16(ack.status).unwrap_or(StatusCode::OK);
+        let status = ack.queued.filter(|_| kept == KeptIn::Intake).unwrap_or(ack.status);
+        let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
         let xml = [(header::CONTENT_TYPE, "text/xml; charset=utf-8")];
         match &ack.body {
             Some(body) if self.source.preset.acknowledges_with_xml() => {

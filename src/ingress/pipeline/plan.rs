@@ -37,7 +37,7 @@ impl VerifiedRequest<'_> {
     }
 
     /// Splits a body into messages and returns the steps for each, with its type.
-    pub(super) fn plan(&self, body: &Bytes) -> Vec<(Arc<str>, IngressStep)> {
+    pub(crate) fn plan(&self, body: &Bytes) -> Vec<(Arc<str>, IngressStep)> {
         let headers = (self.receiver, self.headers);
         let context = WebhookContext {
             headers: LazyVariable::new(&headers, |(receiver, headers)| receiver.headers(headers)),

@@ -1,12 +1,15 @@
 //! A source that is ready to receive: its secrets are loaded and its configuration is compiled.
 
+use std::sync::{Arc, OnceLock};
+
 use axum::http::{HeaderMap, HeaderName};
 use sha2::{Digest as _, Sha256};
 use syncline_base::secret::renew::Renewable;
+use syncline_intake::SourceIntake;
 use syncline_model::value::Value;
 
 use super::turns::MappingLimiter;
-use crate::identify::Identifier;
+use crate::identify::{ARRIVAL, Identifier};
 use crate::source::SourceDef;
 use crate::source::handshake::{HandshakeReply, HandshakeRequest, Handshakes};
 use crate::verify::{Secret, Verifier, VerifyScheme};
@@ -23,11 +26,21 @@ pub(crate) struct SourceReceiver {
     pub(crate) asking: tokio::sync::Mutex<()>,
     /// Held while a packed request is stored, since unpacked it takes more memory than it was admitted with.
     pub(crate) unpacking: tokio::sync::Mutex<()>,
+    /// Set at the start if its webhooks may wait in the store.
+    pub(crate) intake: OnceLock<ReceiverIntake>,
     handshakes: Handshakes,
     /// The hashes of the secrets that only answer handshakes.
     handshake_tokens: Renewable<Vec<[u8; 32]>>,
     /// Headers with credentials. They are neither mapped nor stored.
     hidden: Vec<HeaderName>,
+}
+
+/// The intake of a source on this node.
+#[derive(Debug)]
+pub(crate) struct ReceiverIntake {
+    pub(crate) queue: Arc<SourceIntake>,
+    /// True if a request may be bound to a region, so that it must be mapped before it is stored.
+    pub(crate) checks_regions: bool,
 }
 
 impl SourceReceiver {
@@ -49,6 +62,7 @@ impl SourceReceiver {
                     turns: MappingLimiter::default(),
                     asking: tokio::sync::Mutex::default(),
                     unpacking: tokio::sync::Mutex::default(),
+                    intake: OnceLock::new(),
                     // Mistakes were reported when the source was read.
                     handshakes: Handshakes::compile(&source.preset.handshake, &mut Vec::new()),
                     handshake_tokens: Renewable::new(hash_handshake_secrets(&source, lookup)),
@@ -85,6 +99,11 @@ impl SourceReceiver {
         source.optional && !secrets.any(|def| is_there(&def.reference.value))
     }
 
+    /// Returns true if a header is read after the verification.
+    pub(crate) fn needs_header(&self, name: &HeaderName) -> bool {
+        !self.hidden.contains(name) || self.identifier.reads_header(name)
+    }
+
     /// Returns the headers as a map, without credentials. The value of a repeated header is a list.
     pub(crate) fn headers(&self, headers: &HeaderMap) -> Value {
         let visible = headers.keys().filter(|name| !self.hidden.contains(name));
@@ -102,7 +121,8 @@ impl SourceReceiver {
 }
 
 fn credential_headers(source: &SourceDef) -> Vec<HeaderName> {
-    let always = ["authorization", "proxy-authorization", "cookie"].into_iter().map(HeaderName::from_static);
+    let always =
+        ["authorization", "proxy-authorization", "cookie", ARRIVAL].into_iter().map(HeaderName::from_static);
     // Nobody needs a signature later, and a token must not be stored.
     let signature = source.preset.verify.signature.headers.iter().filter_map(|name| name.parse().ok());
     // Proxies repeat the address in these headers, with its token.

@@ -65,12 +65,7 @@ impl VerifiedRequest<'_> {
         let why;
         let (outcome, reply) = match step {
             IngressStep::Ignore => {
-                telemetry::count_ingress_event(
-                    &self.receiver.source.name,
-                    self.metric_label(&event_type),
-                    "ignored",
-                );
-                self.ingress.ignored.count(&self.receiver.source.name, &event_type);
+                self.count_ignored(&event_type);
                 return Ok((Fate::Ignored, None));
             }
             IngressStep::Keep(message) => {
@@ -121,6 +116,10 @@ impl VerifiedRequest<'_> {
                 sampled!(warn, source, %source, "message refused and not kept: {why}");
                 "invalid"
             }
+            // The request is queued, or counted if that fails.
+            Err(error) if error.is_transient() && self.receiver.intake.get().is_some() => {
+                return Err(error.clone());
+            }
             Err(_) => "throttled",
         };
         telemetry::count_ingress_event(&self.receiver.source.name, self.metric_label(&event_type), outcome);
@@ -130,6 +129,13 @@ impl VerifiedRequest<'_> {
             (Verdict::Rejected(rejection), _) => (Fate::Rejected, Some(rejection.to_string())),
             _ => (Fate::Accepted, None),
         })
+    }
+
+    /// Counts a message that the source's file says to ignore.
+    pub(crate) fn count_ignored(&self, event_type: &str) {
+        let source = &self.receiver.source.name;
+        telemetry::count_ingress_event(source, self.metric_label(event_type), "ignored");
+        self.ingress.ignored.count(source, event_type);
     }
 
     /// Returns why the person who uploaded a message may not send it, if the rights forbid it.

@@ -52,10 +52,13 @@ pub struct Preset {
 
 /// The response to a stored message.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, expecting = "a map with `status`, and perhaps `body`")]
+#[serde(deny_unknown_fields, expecting = "a map with `status`, and perhaps `queued` and `body`")]
 pub struct AckResponse {
     /// The status, 200 to 299.
     pub status: u16,
+    /// The status for a request that waits in the intake, if the sender takes another than `status`.
+    #[serde(default)]
+    pub queued: Option<u16>,
     /// The body, if the sender expects one.
     #[serde(default)]
     pub body: Option<String>,
@@ -63,7 +66,7 @@ pub struct AckResponse {
 
 impl Default for AckResponse {
     fn default() -> Self {
-        Self { status: 200, body: None }
+        Self { status: 200, queued: Some(202), body: None }
     }
 }
 
@@ -104,11 +107,12 @@ impl Preset {
         let mut mistakes = self.verify.find_mistakes();
         mistakes.extend(Identifier::compile(&self.identify).err().unwrap_or_default());
         Handshakes::compile(&self.handshake, &mut mistakes);
-        if !(200..300).contains(&self.ack.status) {
-            mistakes.push(format!(
-                "`ack.status`: {} does not mean success, so the sender would repeat the message; use 200 to 299",
-                self.ack.status
-            ));
+        for (key, status) in [("status", Some(self.ack.status)), ("queued", self.ack.queued)] {
+            if let Some(status) = status.filter(|status| !(200..300).contains(status)) {
+                mistakes.push(format!(
+                    "`ack.{key}`: {status} does not mean success, so the sender would repeat the message; use 200 to 299"
+                ));
+            }
         }
         if self.retention < self.retry_span {
             mistakes.push(format!(
@@ -216,7 +220,12 @@ impl Presets {
                 );
             }
         }
-        Preset::read(&Item::root(&node, source.reader()))
+        let mut preset = Preset::read(&Item::root(&node, source.reader()))?;
+        // A source that names a status knows what its sender needs.
+        let states =
+            |part| changes.iter().any(|(key, item)| *key == "ack" && item.node().get(part).is_some());
+        preset.ack.queued.take_if(|_| states("status") && !states("queued"));
+        Some(preset)
     }
 
     /// Returns the preset with this name.

@@ -4,6 +4,7 @@ mod api;
 mod drift;
 mod formats;
 mod handshakes;
+mod intake;
 mod lists;
 mod named_handshakes;
 mod notation;

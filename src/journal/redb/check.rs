@@ -451,6 +451,9 @@ fn check_row(tables: &CheckedTables<'_>, name: TableName, key: &[u8], value: &[u
             }
             _ => true,
         },
+        TableName::Meta if crate::intake::is_damaged_row(key, value) => {
+            return Err(damaged("a row of the intake"));
+        }
         TableName::Epochs => keys::read_holder(value).is_some() && key.len() == 2,
         TableName::Definitions => {
             std::str::from_utf8(value).is_ok()

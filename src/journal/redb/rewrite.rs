@@ -1,10 +1,11 @@
 //! Copies a store with the content of its rows replaced, as encryption needs.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 
 use bytes::Bytes;
 use syncline_base::codec::{self, FrameSchema};
+use syncline_base::intake::IntakeQueue;
 use syncline_model::decision::Answer;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::EntityId;
@@ -15,6 +16,7 @@ use super::backup::TargetStore;
 use super::tables::TableName;
 use super::{StoreFile, TransactionFailure, VerifyReport};
 use crate::index::{encode_list, read_list};
+use crate::intake::{self, IntakeSummary};
 use crate::rows::{self, StoredEffect, StoredHead};
 use crate::{EntitySnapshot, Error, IndexRow, keys};
 
@@ -47,6 +49,10 @@ pub trait RewriteRows {
     fn rewrite_term(&self, term: &str) -> String;
     /// Rewrites an entity's entries in the search index.
     fn rewrite_index(&self, entity: &EntityId, entries: &[IndexEntry]) -> Vec<IndexEntry>;
+    /// Rewrites the payload of a batch in the intake.
+    fn rewrite_requests(&self, payload: Bytes) -> Bytes {
+        payload
+    }
     /// Rewrites the text of a process.
     fn rewrite_definition(&self, text: &str) -> String;
 }
@@ -72,9 +78,17 @@ impl StoreFile {
             hashes.insert(hash.0, hash);
             Ok(())
         })?;
-        let mut copy =
-            RewrittenCopy { target: TargetStore::create(path)?, with, hashes, last: Default::default() };
+        let mut copy = RewrittenCopy {
+            target: TargetStore::create(path)?,
+            with,
+            hashes,
+            last: Default::default(),
+            queues: BTreeMap::new(),
+        };
         self.visit(|name, key, value| copy.add(name, key, value))?;
+        for (queue, summary) in std::mem::take(&mut copy.queues) {
+            copy.put(TableName::Meta, &intake::build_summary_key(&queue), &summary.encode())?;
+        }
         copy.put(TableName::Meta, &keys::note(note), text.as_bytes())?;
         copy.target.finish()
     }
@@ -87,6 +101,7 @@ struct RewrittenCopy<'w> {
     hashes: HashMap<[u8; 32], Hash>,
     /// The old and the new hash of the last record.
     last: (Hash, Hash),
+    queues: BTreeMap<IntakeQueue, IntakeSummary>,
 }
 
 impl RewrittenCopy<'_> {
@@ -127,8 +142,8 @@ impl RewrittenCopy<'_> {
             TableName::Dedup => return self.add_dedup(key, value),
             TableName::DedupExpiry => return Ok(()),
             TableName::Terms => return self.add_term(key, value),
-            TableName::Meta
-            | TableName::Epochs
+            TableName::Meta => return self.add_meta(key, value),
+            TableName::Epochs
             | TableName::OutboxDue
             | TableName::TimersDue
             | TableName::Ended
@@ -136,6 +151,18 @@ impl RewrittenCopy<'_> {
             | TableName::Depths => value.to_vec(),
         };
         self.put(name, key, &value)
+    }
+
+    /// Copies a property. The batches of the intake change their size, so their summaries are counted anew.
+    fn add_meta(&mut self, key: &[u8], value: &[u8]) -> Result<(), Error> {
+        let Some((queue, position)) = intake::read_batch_key(key) else {
+            return self.put(TableName::Meta, key, value);
+        };
+        let mut batch = intake::read_batch(position, value).batch;
+        batch.payload = self.with.rewrite_requests(batch.payload);
+        let value = intake::encode_batch(&batch);
+        self.queues.entry(queue).or_default().add(position, &value);
+        self.put(TableName::Meta, key, &value)
     }
 
     fn rewrite_record(&mut self, frame: &[u8]) -> Result<Bytes, Error> {

@@ -26,6 +26,7 @@ use super::offline::{self, OfflineStore, VerifyReport, catch_panic, read_tables}
 use super::prepared::{DedupRow, EffectRow, PreparedAppend};
 use super::tables::{TableBatch, TableName, read_count, write};
 use super::{TransactionFailure, apply, pages, runs};
+use crate::intake::{self, IntakeSummary};
 use crate::rollback::{BACKUP_MARK, Rollback};
 use crate::rows::{self, StoredEffect, StoredHead, decode_error};
 use crate::{Append, DamageFinding, DedupKey, EntitySnapshot, Error, FLOW, History, INDEX, keys};
@@ -163,6 +164,13 @@ fn repair_row(name: TableName, key: &[u8], value: &[u8]) -> Option<ValidRow> {
         TableName::Census => {
             let is_counter = keys::is_own_counter(key) && value.len() == 8;
             is_counter.then(|| (key.to_vec(), value.to_vec(), read_count(value)))
+        }
+        TableName::Meta if intake::read_batch_key(key).is_some() => {
+            intake::is_whole(value).then(|| (key.to_vec(), value.to_vec(), 0))
+        }
+        TableName::Meta if intake::read_summary_key(key).is_some() => {
+            let summary = IntakeSummary::read(value)?;
+            Some((key.to_vec(), value.to_vec(), summary.last.saturating_add(summary.drained)))
         }
         TableName::Meta => {
             // The search index is left out, so the node builds it anew.
@@ -377,10 +385,18 @@ impl Salvage {
 
     fn build(&mut self, target: &mut TargetStore, order: &SalvageRequest) -> Result<(), TransactionFailure> {
         for name in [TableName::Meta, TableName::Epochs, TableName::Definitions, TableName::Census] {
-            let rows = read_tables(&self.found.database, |view| {
+            let mut rows = read_tables(&self.found.database, |view| {
                 view.table(name)?
                     .scan(&[], None, usize::MAX, |key, value| Ok(Some((key.to_vec(), value.to_vec()))))
             })?;
+            if name == TableName::Meta {
+                for (source, count) in intake::recount(&mut rows) {
+                    self.report_lost(
+                        None,
+                        format!("{count} requests of `{source}` that waited in the intake"),
+                    );
+                }
+            }
             for (key, value) in rows {
                 target.put(name, &key, Some(&value))?;
             }

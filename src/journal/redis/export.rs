@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 use redis::Value;
 use syncline_base::codec;
+use syncline_base::intake::IntakeStore as _;
 use syncline_model::id::{EntityId, ShardId};
 use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64;
@@ -17,6 +18,7 @@ use super::functions::FunctionCall;
 use super::lists::heads_range;
 use super::{Redis, names, reply};
 use crate::index::read_list;
+use crate::intake::{self, IntakeSummary};
 use crate::redb::{BackupWriter, TableName};
 use crate::rows::{self, StoredEffect, StoredHead};
 use crate::{EntityStore as _, Error, OperationsStore as _, keys};
@@ -146,6 +148,7 @@ impl RedisExport<'_> {
         for (key, value) in self.redis.notes().await? {
             self.writer.put(TableName::Meta, &keys::note(&key), value.as_bytes());
         }
+        self.add_intake().await?;
         for kind in FIRST {
             self.add_entities(heads_range(kind, None), PAGE, |_| true).await?;
         }
@@ -182,6 +185,28 @@ impl RedisExport<'_> {
             Some(part) => send(self.out, part).await,
             None => Ok(()),
         }
+    }
+
+    /// Adds the requests that wait now. One that is drained meanwhile is in its entity, which is read later.
+    async fn add_intake(&mut self) -> Result<(), Error> {
+        let homes: Vec<_> = ShardId::all().collect();
+        let queues = self.redis.list_queues(&homes).await.map_err(|error| Error::Unavailable(error.0))?;
+        for (queue, depth) in queues {
+            let mut summary = IntakeSummary::default();
+            while summary.last < depth.last {
+                let rows = self.redis.read_queue(&queue, summary.last, 4_096, 1 << 20).await?;
+                if rows.is_empty() {
+                    break;
+                }
+                for (position, value) in rows {
+                    summary.add(position, &value);
+                    self.writer.put(TableName::Meta, &intake::build_batch_key(&queue, position), &value);
+                }
+                self.send_part().await?;
+            }
+            self.writer.put(TableName::Meta, &intake::build_summary_key(&queue), &summary.encode());
+        }
+        Ok(())
     }
 
     async fn add_entities(

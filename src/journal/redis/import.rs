@@ -11,6 +11,7 @@ use tokio::sync::mpsc;
 
 use super::functions::FunctionCall;
 use super::{Redis, names, reply};
+use crate::intake::{self, IntakeSummary};
 use crate::redb::{StoreFile, TableName};
 use crate::rollback::CLOSED_MARK;
 use crate::rows::{self, StoredEffect, StoredHead};
@@ -90,6 +91,8 @@ impl Redis {
         for shard in ShardId::all() {
             let call = Arc::new(FunctionCall::writing("wipe", self.shared.names.lease(shard)));
             while self.write_in_doubt(shard, call.clone()).await? == Value::Int(1) {}
+            let call = FunctionCall::writing("intake_wipe", self.shared.names.lease(shard));
+            self.write_in_doubt(shard, Arc::new(call)).await?;
         }
         for what in ["definitions", "orders"] {
             let call = FunctionCall::writing("clear", self.shared.names.global_key(what)).arg(CLOSED_MARK);
@@ -141,6 +144,7 @@ impl RowConverter {
                 if let Some(name) = keys::read_note(key).filter(|name| *name != CLOSED_MARK.as_bytes()) {
                     self.add_global("orders", name, value);
                 }
+                return self.add_intake_row(key, value);
             }
             TableName::Definitions => self.add_global("definitions", key, value),
             TableName::Epochs => {
@@ -205,6 +209,21 @@ impl RowConverter {
             | TableName::DedupExpiry
             | TableName::OutboxDue
             | TableName::TimersDue => {}
+        }
+        Some(())
+    }
+
+    /// Adds the commands for a row of `meta`, if it belongs to the intake.
+    fn add_intake_row(&mut self, key: &[u8], value: &[u8]) -> Option<()> {
+        if let Some((queue, position)) = intake::read_batch_key(key) {
+            let (stream, id) = (format!("i:{}", queue.source), format!("{position}-0"));
+            self.add(queue.home, "XADD", stream.as_bytes(), &[id.as_bytes(), b"b", value]);
+        } else if let Some(queue) = intake::read_summary_key(key) {
+            let IntakeSummary { requests, bytes, drained, last, .. } = IntakeSummary::read(value)?;
+            for (letter, count) in [('r', requests), ('b', bytes), ('d', drained), ('l', last)] {
+                let field = format!("{letter}{}", queue.source);
+                self.add(queue.home, "HSET", b"I", &[field.as_bytes(), count.to_string().as_bytes()]);
+            }
         }
         Some(())
     }

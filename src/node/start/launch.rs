@@ -7,8 +7,10 @@ use syncline_base::secret::renew::{Renewal, keep_fresh};
 use syncline_base::serve::{HttpListener, ShutdownPhase};
 use syncline_console as console;
 use syncline_host::timer::{self, TimerDriver};
+use syncline_intake::IntakeDeps;
 use syncline_operations::OperationsService;
 use syncline_tasks::deployment::DeploymentFollower;
+use syncline_tasks::intake::IntakeNode;
 use syncline_tasks::monitor::Monitor;
 use syncline_tasks::notices::{NoticePlan, Notifier};
 use syncline_tasks::queues::QueueConsumers;
@@ -20,6 +22,33 @@ use super::{BackgroundTasks, DataDirectory, EntityRuntime, Entrance, Startup, ac
 use crate::Node;
 
 impl Startup<'_> {
+    /// Opens the intakes of the sources, and starts to drain what waits in them.
+    pub(super) async fn start_intake(
+        &self,
+        operator: &OperationsService,
+    ) -> Result<(), syncline_journal::Error> {
+        let Some(store) = self.journal.clone().open_intake() else { return Ok(()) };
+        let (settings, router, is_shared) = (self.settings, &operator.router, self.journal.is_shared());
+        let site = IntakeNode {
+            router: router.clone(),
+            clock: self.clock.clone(),
+            memory: operator.memory.clone(),
+            file: (!is_shared).then(|| settings.journal_path()),
+        };
+        let deps = IntakeDeps {
+            store,
+            is_shared,
+            site: Arc::new(site),
+            node: settings.node.name.as_str().into(),
+            run: syncline_base::clock::seed(),
+            regions: router.regions().names().map(Arc::from).collect(),
+        };
+        let opened = operator.ingress.open_intake(deps, settings.cluster.region.as_deref()).await;
+        let intake = opened.map_err(|error| syncline_journal::Error::Unavailable(error.0))?;
+        self.tasks.spawn_cancellable("intake", intake.run(operator.ingress.clone()));
+        Ok(())
+    }
+
     /// Starts the background tasks and the server. Nothing can fail any more.
     pub(super) fn launch(
         mut self,

@@ -35,6 +35,8 @@ pub struct PersonSurvey {
     /// Each entity, with what an erasure would do to it now.
     pub items: BTreeMap<EntityId, PersonItem>,
     pub(super) values: PersonValues,
+    /// True if requests wait in the intake, which cannot be searched.
+    pub(super) has_backlog: bool,
     /// The entities of others that name the person only in comments and other sentences.
     pub(super) commented: BTreeSet<EntityId>,
     /// The hashes of the files that have data of the person.
@@ -107,6 +109,7 @@ impl Eraser {
     ) -> Result<PersonSurvey, Error> {
         self.store.refresh_keys().await?;
         let mut survey = PersonSurvey::default();
+        let backlogs = self.store.wait_for_intake().await?;
         let own = if follows_links { follow_links(&self.read_links().await?, named) } else { named };
         for entity in own.iter().rev() {
             self.survey_own(entity, &own, &mut survey).await?;
@@ -129,6 +132,14 @@ impl Eraser {
             if survey.values.is_named_in(entity.key()) {
                 item.note.push_str("; its key names the person, and stays");
             }
+        }
+        survey.has_backlog = !backlogs.is_empty();
+        for intake in backlogs.iter().filter_map(|source| EntityId::new("intake", source).ok()) {
+            survey.add(
+                &intake,
+                PersonItemFate::Open,
+                "requests of this source still wait, and may name the person",
+            );
         }
         Ok(survey)
     }

@@ -1,6 +1,7 @@
 //! The traits of a store. Calls without business data are passed on as they are. The search index is sorted by its stored texts.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -8,6 +9,7 @@ use syncline_actors::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
 use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
 use syncline_actors::search::IndexEntry;
 use syncline_actors::time::Timestamp;
+use syncline_base::intake::IntakeStore;
 use syncline_journal::listed::ExceptionListBuilder;
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
@@ -16,6 +18,7 @@ use syncline_journal::{
 };
 use tokio::sync::mpsc;
 
+use super::intake::SealedIntake;
 use super::keys::{blind_prefix, blind_term};
 use super::{DEFINITION_PREFIX, SealedJournal};
 
@@ -165,6 +168,10 @@ impl TimerStore for SealedJournal {
 
 #[async_trait]
 impl OperationsStore for SealedJournal {
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        Some(Arc::new(SealedIntake { inner: self.inner.clone().open_intake()?, journal: self }))
+    }
+
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         let ExceptionFilter { kind, class, shards, after, .. } = filter.clone();
         let mut page =

@@ -77,6 +77,10 @@ impl RewriteRows for KeyFolder {
         EntityKeys::new(self, entity).seal_entries(self, entries)
     }
 
+    fn rewrite_requests(&self, payload: Bytes) -> Bytes {
+        super::intake::seal_payload(self, &payload)
+    }
+
     fn rewrite_definition(&self, text: &str) -> String {
         format!("{DEFINITION_PREFIX}{text}")
     }

@@ -1,0 +1,174 @@
+//! Puts a verified webhook into the intake of its source, if its entities cannot take it now or earlier ones still wait.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use bytes::Bytes;
+use syncline_base::clock;
+use syncline_base::intake::{IntakeBacklog, IntakeStoreError};
+use syncline_base::problem::HttpProblem;
+use syncline_base::telemetry::{self, sample::sampled};
+use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource};
+
+use super::kept;
+use crate::pipeline::receiver::{ReceiverIntake, SourceReceiver};
+use crate::pipeline::{IngressStep, VerifiedRequest};
+use crate::{Ingress, RETRY_SPREAD_SECONDS};
+
+/// The time for which a request waits for its entities before it is queued. Shopify, for one, gives up after five seconds.
+const DIRECT_MAX: Duration = Duration::from_secs(3);
+
+/// The place in which an acknowledged request is durable.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum KeptIn {
+    Entities,
+    Intake,
+}
+
+impl Ingress {
+    /// Opens the intakes of the sources, on a node in `region`. Has an effect once, before the first request. The caller runs the result.
+    ///
+    /// # Errors
+    /// If the store does not answer.
+    pub async fn open_intake(
+        &self,
+        deps: IntakeDeps,
+        region: Option<&str>,
+    ) -> Result<Arc<Intake>, IntakeStoreError> {
+        let describe = |SourceReceiver { source, .. }: &SourceReceiver| {
+            let bytes_max = source.intake.filter(|bytes| *bytes > 0)? as u64;
+            Some(IntakeSource { name: source.name.clone(), region: source.region.clone(), bytes_max })
+        };
+        let (sources, has_regions) =
+            (self.receivers.values().filter_map(describe).collect(), !deps.regions.is_empty());
+        let intake = Intake::open(deps, sources).await?;
+        for SourceReceiver { source, intake: place, .. } in self.receivers.values() {
+            let Some(queue) = intake.find_source(&source.name) else { continue };
+            if source.region.is_some() && source.region.as_deref() != region {
+                tracing::warn!(source = %source.name, "intake not used on this node, which is outside the source's region");
+                continue;
+            }
+            let mut sends = source.messages.values().flat_map(|rule| &rule.send);
+            let checks_regions = has_regions || sends.any(|send| send.key.source().contains('@'));
+            let _ = place.set(ReceiverIntake { queue: queue.clone(), checks_regions });
+        }
+        Ok(self.intake.get_or_init(|| intake).clone())
+    }
+
+    /// Returns the backlog of each source that has an intake or waiting requests, in the whole cluster.
+    ///
+    /// # Errors
+    /// If the store does not answer.
+    pub async fn load_backlogs(&self) -> Result<BTreeMap<String, IntakeBacklog>, IntakeStoreError> {
+        match self.intake.get() {
+            Some(intake) => intake.load_backlogs().await,
+            None => Ok(BTreeMap::new()),
+        }
+    }
+}
+
+/// Returns true if the sender would be asked to repeat its request.
+pub(super) fn is_temporary(problem: &HttpProblem) -> bool {
+    matches!(problem.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE)
+}
+
+impl VerifiedRequest<'_> {
+    /// Makes a webhook durable, in its entities or in the intake.
+    ///
+    /// # Errors
+    /// It is in neither, or only in part; the sender must send it again.
+    pub(super) async fn keep(&self, body: &Bytes) -> Result<KeptIn, HttpProblem> {
+        let (source, intake) = (&self.receiver.source, self.receiver.intake.get());
+        if let Some(intake) = intake
+            && intake.queue.must_queue().await
+            && self.may_queue(intake, body)
+        {
+            return self.queue(intake, body, None).await;
+        }
+        let problem = match self.ingress.admission.admit(&source.name, source.class.criticality) {
+            Ok(_admitted) => {
+                let storing = std::pin::pin!(self.store_whole(body));
+                let stored = match intake {
+                    Some(intake) => self.limit_wait(intake, body, storing).await,
+                    None => storing.await,
+                };
+                match stored {
+                    Err(problem) if intake.is_some() && is_temporary(&problem) => problem,
+                    stored => return stored.map(|()| KeptIn::Entities),
+                }
+            }
+            Err(problem) => problem,
+        };
+        if let Some(intake) = intake.filter(|intake| self.may_queue(intake, body)) {
+            return self.queue(intake, body, Some(problem)).await;
+        }
+        telemetry::count_ingress_event(&source.name, "unknown", "throttled");
+        Err(problem)
+    }
+
+    /// Waits for `storing`, but not long if the request can queue. Its messages that are stored by then will count as duplicates.
+    async fn limit_wait(
+        &self,
+        intake: &ReceiverIntake,
+        body: &Bytes,
+        mut storing: impl Future<Output = Result<(), HttpProblem>> + Unpin,
+    ) -> Result<(), HttpProblem> {
+        match tokio::time::timeout(DIRECT_MAX, &mut storing).await {
+            Ok(stored) => stored,
+            Err(_elapsed) if self.may_queue(intake, body) => Err(HttpProblem::busy(
+                StatusCode::SERVICE_UNAVAILABLE,
+                1,
+                "the message was not stored in time",
+            )),
+            Err(_elapsed) => storing.await,
+        }
+    }
+
+    /// Stores the messages of a body in their entities, opening it first if it is packed.
+    pub(super) async fn store_whole(&self, body: &Bytes) -> Result<(), HttpProblem> {
+        if self.is_packed(body) { Box::pin(self.store_packed(body)).await } else { self.store(body).await }
+    }
+
+    /// Returns true if the steps for a body can be planned without storing anything.
+    pub(super) fn is_plain(&self, body: &[u8]) -> bool {
+        !(self.format.has_statements()
+            || self.format.has_blobs()
+            || body.len() > self.ingress.limits.body_max
+            || self.is_packed(body))
+    }
+
+    /// Returns false if the request may have data of another region than that of its source, where the intake lies.
+    fn may_queue(&self, intake: &ReceiverIntake, body: &Bytes) -> bool {
+        if !intake.checks_regions {
+            return true;
+        }
+        let region = self.receiver.source.region.as_deref();
+        let is_foreign = |(_, step): &(_, IngressStep)| matches!(step, IngressStep::Deliver(message) if message.subject.region().is_some_and(|bound| Some(bound) != region));
+        if self.is_plain(body) { !self.plan(body).iter().any(is_foreign) } else { region.is_some() }
+    }
+
+    /// Stores the request in the intake. If that fails, the answer is the `problem` that led here, if one did.
+    async fn queue(
+        &self,
+        intake: &ReceiverIntake,
+        body: &[u8],
+        problem: Option<HttpProblem>,
+    ) -> Result<KeptIn, HttpProblem> {
+        let headers = self.headers.iter().filter(|(name, _)| self.receiver.needs_header(name));
+        let bytes = kept::encode(self.now, self.verified.key_id.as_deref(), headers, body);
+        let Err(refusal) = intake.queue.accept(bytes, self.now).await else { return Ok(KeptIn::Intake) };
+        let source = &self.receiver.source.name;
+        telemetry::count_ingress_event(source, "unknown", "throttled");
+        sampled!(warn, source, %source, "webhook refused: {refusal}");
+        let (seconds, why) = (1 + clock::seed() % RETRY_SPREAD_SECONDS, refusal.to_string());
+        Err(match (refusal, problem) {
+            (IntakeRefusal::Full, _) | (IntakeRefusal::NoRoom, None) => HttpProblem::shed(seconds, why),
+            (_, Some(problem)) => problem,
+            (IntakeRefusal::Unavailable(_), None) => {
+                HttpProblem::busy(StatusCode::SERVICE_UNAVAILABLE, seconds, why)
+            }
+        })
+    }
+}

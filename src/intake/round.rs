@@ -1,0 +1,141 @@
+//! Delivers the steps of some batches: many entities at a time, and each entity's batches in order.
+//!
+//! The requests of one batch for one entity go together, so that they share an append. If an entity cannot be reached, all later steps for
+//! its shard are left for another pass, and those for other shards go on.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use futures::future::join_all;
+use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
+use syncline_base::clock::Backoff;
+use syncline_base::deliver::DeliverError;
+use syncline_base::intake::IntakeBatchId;
+use syncline_model::id::{EntityId, ShardId};
+use tokio::time::Instant;
+
+use crate::deps::IntakeStep;
+use crate::pressure::SenderPressure;
+
+/// The number of entities that get steps at the same time. The backlog thus takes few permits and a short place in the runtime's queues,
+/// so requests, timers and outcomes wait for little of it.
+const ENTITIES_MAX: usize = 256;
+
+/// While senders are pressing, this many entities get their steps, and then the drain pauses.
+const ENTITIES_PRESSED: usize = 16;
+const PRESSED_PAUSE: Duration = Duration::from_millis(10);
+
+/// The number of steps that one entity gets at a time; fewer than its mailbox takes.
+const TOGETHER_MAX: usize = 32;
+
+/// The time for which a step is tried before its shard is passed over.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// A step with its origin.
+pub(crate) struct RoundStep {
+    pub(crate) batch: IntakeBatchId,
+    /// Its place among the steps of the batch.
+    pub(crate) place: usize,
+    /// Differs for the requests of the batch.
+    pub(crate) request: usize,
+    pub(crate) step: Box<dyn IntakeStep>,
+}
+
+impl RoundStep {
+    pub(crate) fn find_shard(&self) -> Option<ShardId> {
+        self.step.entity().map(EntityId::shard)
+    }
+}
+
+/// The shards for which a pass has left a step behind.
+#[derive(Debug, Default, Clone)]
+pub(crate) struct BlockedShards {
+    /// `None` stands for a step that may reach any shard.
+    shards: BTreeSet<Option<ShardId>>,
+    /// The last failure.
+    pub(crate) cause: Option<DeliverError>,
+}
+
+impl BlockedShards {
+    /// Returns true if a step for this shard, or for any, would overtake one that was left behind. Then it is left behind too.
+    pub(crate) fn hold_back(&mut self, shard: Option<ShardId>) -> bool {
+        if shard.is_none() && !self.shards.is_empty() {
+            self.shards.insert(None);
+        }
+        self.has_all() || self.shards.contains(&shard)
+    }
+
+    pub(crate) fn has(&self, shard: ShardId) -> bool {
+        self.shards.contains(&Some(shard))
+    }
+
+    pub(crate) fn has_all(&self) -> bool {
+        self.shards.contains(&None)
+    }
+}
+
+/// Delivers the steps, and returns those that are left.
+pub(crate) async fn deliver_round<'s>(
+    steps: &'s [RoundStep],
+    blocked: &Mutex<BlockedShards>,
+    pressure: &SenderPressure,
+) -> Vec<&'s RoundStep> {
+    let parts: Vec<_> =
+        steps.chunk_by(|one, next| one.step.entity().and(next.step.entity()).is_some()).collect();
+    let mut left = Vec::new();
+    for part in parts {
+        let mut by_entity = BTreeMap::<_, Vec<_>>::new();
+        for step in part {
+            by_entity.entry(step.step.entity()).or_default().push(step);
+        }
+        let mut running = FuturesUnordered::new();
+        for steps in by_entity.into_values() {
+            if running.len() >= ENTITIES_PRESSED && pressure.is_high() {
+                left.extend(running.by_ref().concat().await);
+                tokio::time::sleep(PRESSED_PAUSE).await;
+            } else if running.len() == ENTITIES_MAX {
+                left.extend(running.next().await.into_iter().flatten());
+            }
+            running.push(deliver_to_entity(steps, blocked));
+        }
+        left.extend(running.concat().await);
+    }
+    left
+}
+
+/// Returns the number of steps at the beginning that have no order among each other.
+fn count_together(steps: &[&RoundStep]) -> usize {
+    let pairs = steps.windows(2).take(TOGETHER_MAX - 1);
+    1 + pairs.take_while(|pair| pair[0].batch == pair[1].batch && pair[0].request != pair[1].request).count()
+}
+
+/// Delivers the steps of one entity, and returns those that are left.
+async fn deliver_to_entity<'s>(
+    mut steps: Vec<&'s RoundStep>,
+    blocked: &Mutex<BlockedShards>,
+) -> Vec<&'s RoundStep> {
+    let (shard, mut failing) = (steps[0].find_shard(), None);
+    while !steps.is_empty() && !blocked.lock().hold_back(shard) {
+        let began = Instant::now();
+        let count = count_together(&steps);
+        let attempts: Vec<_> = steps[..count].iter().map(|step| step.step.deliver()).collect();
+        let results = join_all(attempts).await;
+        let mut outcomes = results.iter();
+        steps.retain(|_| outcomes.next().is_none_or(Result::is_err));
+        if results.iter().any(Result::is_ok) {
+            failing = None;
+        } else if let Some(error) = results.into_iter().find_map(Result::err) {
+            let (since, backoff) = failing.get_or_insert((began, Backoff::new(PATIENCE / 100, PATIENCE / 4)));
+            if since.elapsed() < PATIENCE {
+                backoff.wait().await;
+            } else {
+                let mut blocked = blocked.lock();
+                blocked.shards.insert(shard);
+                blocked.cause = Some(error);
+            }
+        }
+    }
+    steps
+}

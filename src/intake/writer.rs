@@ -1,0 +1,140 @@
+//! Writes a node's batches to one queue, and writes the newest again if a failover of the store has lost them.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use syncline_base::intake::{IntakeBatch, IntakeQueue, IntakeStoreError, PushMark, PushResult};
+use syncline_model::time::Timestamp;
+use tokio::time::Instant;
+
+use crate::deps::IntakeDeps;
+
+/// The time for which a batch is kept so that it can be written again, as for appends.
+const KEPT_FOR: Duration = Duration::from_secs(30);
+
+/// Maximum size of the batches kept, in bytes.
+const KEPT_BYTES_MAX: usize = 32 << 20;
+
+/// The pushes of this run of the node to one queue.
+#[derive(Debug)]
+pub(crate) struct QueueWriter {
+    deps: Arc<IntakeDeps>,
+    queue: IntakeQueue,
+    /// The number of the last attempt.
+    attempted: u64,
+    /// The number of the last push that was acknowledged.
+    acknowledged: u64,
+    kept: VecDeque<KeptBatch>,
+    kept_bytes: usize,
+    /// The number and the time of the newest acknowledged batch that is no longer kept.
+    dropped: Option<(u64, Timestamp)>,
+    /// The time of the newest batch that is lost for good, until that is reported.
+    pub(crate) lost_until: Option<Timestamp>,
+}
+
+#[derive(Debug)]
+struct KeptBatch {
+    at: Instant,
+    number: u64,
+    batch: IntakeBatch,
+}
+
+impl QueueWriter {
+    pub(crate) fn new(deps: Arc<IntakeDeps>, queue: IntakeQueue) -> Self {
+        let kept = VecDeque::new();
+        Self {
+            deps,
+            queue,
+            attempted: 0,
+            acknowledged: 0,
+            kept,
+            kept_bytes: 0,
+            dropped: None,
+            lost_until: None,
+        }
+    }
+
+    /// Stores a batch and returns its position; `None` if the queue is full.
+    pub(crate) async fn push(
+        &mut self,
+        batch: &IntakeBatch,
+        bytes_max: u64,
+    ) -> Result<Option<u64>, IntakeStoreError> {
+        self.attempted += 1;
+        loop {
+            match self.send(self.acknowledged, self.attempted, Some(batch), bytes_max).await? {
+                PushResult::Stored(position) => {
+                    self.keep(batch);
+                    return Ok(Some(position));
+                }
+                PushResult::Full => return Ok(None),
+                PushResult::Behind(last) => self.write_again(last).await?,
+            }
+        }
+    }
+
+    /// Checks that the store still has the batches that are kept, and forgets the old ones.
+    pub(crate) async fn check(&mut self) -> Result<(), IntakeStoreError> {
+        if self.kept.is_empty() {
+            return Ok(());
+        }
+        if let PushResult::Behind(last) = self.send(self.acknowledged, self.acknowledged, None, 0).await? {
+            self.write_again(last).await?;
+        }
+        self.trim();
+        Ok(())
+    }
+
+    async fn send(
+        &self,
+        after: u64,
+        number: u64,
+        batch: Option<&IntakeBatch>,
+        bytes_max: u64,
+    ) -> Result<PushResult, IntakeStoreError> {
+        let mark = PushMark { node: self.deps.node.clone(), run: self.deps.run, after, number };
+        self.deps.store.push_batch(&self.queue, &mark, batch, bytes_max).await
+    }
+
+    /// Writes the batches after number `last` again. They were acknowledged, so the limit of the queue does not count.
+    async fn write_again(&mut self, mut last: u64) -> Result<(), IntakeStoreError> {
+        tracing::error!(alarm = true, source = %self.queue.source, "store has lost acknowledged requests; writing them again");
+        if let Some((_, time)) = self.dropped.take_if(|(number, _)| *number > last) {
+            self.lost_until = Some(time);
+        }
+        for place in self.kept.partition_point(|kept| kept.number <= last)..self.kept.len() {
+            let KeptBatch { number, batch, .. } = &self.kept[place];
+            let PushResult::Stored(_) = self.send(last, *number, Some(batch), u64::MAX).await? else {
+                return Err(IntakeStoreError("the store has gone back once more".to_owned()));
+            };
+            last = *number;
+            self.kept[place].at = Instant::now();
+        }
+        self.acknowledged = last;
+        Ok(())
+    }
+
+    fn keep(&mut self, batch: &IntakeBatch) {
+        self.acknowledged = self.attempted;
+        if self.deps.is_shared {
+            self.kept_bytes += batch.payload.len();
+            self.kept.push_back(KeptBatch {
+                at: Instant::now(),
+                number: self.attempted,
+                batch: batch.clone(),
+            });
+            self.trim();
+        }
+    }
+
+    fn trim(&mut self) {
+        while let Some(oldest) = self.kept.front()
+            && (oldest.at.elapsed() > KEPT_FOR || (self.kept_bytes > KEPT_BYTES_MAX && self.kept.len() > 1))
+        {
+            self.kept_bytes -= oldest.batch.payload.len();
+            self.dropped = Some((oldest.number, oldest.batch.oldest));
+            self.kept.pop_front();
+        }
+    }
+}

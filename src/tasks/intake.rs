@@ -1,0 +1,54 @@
+//! The node as its intake sees it: the shards that it holds, the room in its store, and its way to report a loss.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use syncline_actors::id::ShardId;
+use syncline_base::clock::SharedClock;
+use syncline_base::deliver::DeliverError;
+use syncline_intake::IntakeSite;
+use syncline_journal::StoreMemory;
+use syncline_routing::Router;
+
+use crate::memory::MemoryWatch;
+use crate::upkeep;
+
+/// The percentage of Redis' memory, or of a small disk, up to which requests are queued. The rest is for their records.
+const FILLED_MAX: u64 = 75;
+
+/// The bytes that stay free on a larger disk.
+const DISK_RESERVE: u64 = 1 << 30;
+
+/// Implements [`IntakeSite`].
+#[derive(Debug)]
+pub struct IntakeNode {
+    pub router: Router,
+    pub clock: SharedClock,
+    pub memory: Arc<MemoryWatch>,
+    /// The file of the embedded store, if the node has one.
+    pub file: Option<PathBuf>,
+}
+
+#[syncline_macros::async_impl]
+impl IntakeSite for IntakeNode {
+    fn holds(&self, shard: ShardId) -> bool {
+        self.router.host().epoch(shard).is_some()
+    }
+
+    fn measure_room(&self) -> u64 {
+        if let Some(StoreMemory { used, limit: Some(limit) }) = self.memory.read_last() {
+            return (limit / 100 * FILLED_MAX).saturating_sub(used);
+        }
+        let Some(disk) = self.file.as_ref().and_then(|file| rustix::fs::statvfs(file).ok()) else {
+            return u64::MAX;
+        };
+        let (size, free) =
+            (disk.f_blocks.saturating_mul(disk.f_frsize), disk.f_bavail.saturating_mul(disk.f_frsize));
+        free.saturating_sub(DISK_RESERVE.min(size / 100 * (100 - FILLED_MAX)))
+    }
+
+    async fn report_loss(&self, key: &str, problem: &str) -> Result<(), DeliverError> {
+        tracing::error!(alarm = true, "{problem}");
+        upkeep::report(&self.router, key, Some(problem), self.clock.now()).await
+    }
+}
