@@ -214,7 +214,7 @@ impl<'v> StoreView<'v> {
 pub(super) struct TableView<'v> {
     /// Newest first.
     layers: [Option<&'v TableWrites>; 3],
-    runs: Option<RunReader>,
+    runs: Option<RunReader<'v>>,
     tree: ReadOnlyTable<&'static [u8], &'static [u8]>,
 }
 

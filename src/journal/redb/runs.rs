@@ -12,7 +12,7 @@
 //! run u64 | 1 | last key of a block         the block: compressed rows that fill a page
 //! ```
 //! A *segment* is what one transaction adds to a run. The runs are valid after every transaction, so a merge continues after a restart, and
-//! deletes the blocks of its sources as it goes.
+//! deletes the blocks of its sources as it goes. Filters stay in memory within a budget (`cache`), so most look-ups of a new key read no run.
 //!
 //! Inside redb, runs need no files, recovery or backup of their own. A separate engine such as fjall would bring all three, and its merges
 //! cannot be paced. Since the B-tree stays below the runs, a store of an earlier release, a backup and a salvaged store need no migration.
@@ -25,6 +25,7 @@ use super::tables::{Definition, TableName};
 use crate::{keys, rows};
 
 mod block;
+mod cache;
 mod filter;
 mod list;
 mod read;

@@ -1,10 +1,11 @@
 //! The list of a table's runs, and the choice of those to merge. No I/O.
 //!
-//! Large runs of message ids and of heads are merged early (leveled), because every append asks each of them. All other runs are merged by
-//! size: records are most of the bytes, and only the loading of an entity reads them.
+//! Runs are merged by size. Large runs of heads are merged early (leveled), because every append asks each of them, and so are those of
+//! message ids once their filters no longer fit into memory.
 
 use std::ops::Range;
 
+use super::cache::CACHED_IDS_MAX;
 use super::{append_checksum, strip_checksum};
 use crate::keys;
 use crate::redb::tables::TableName;
@@ -15,7 +16,7 @@ const SOURCES_MAX: usize = 32;
 /// All runs are merged when one in this many of their rows is a removal. Only then is the space of the removed rows freed.
 const REMOVALS_SHARE: u64 = 4;
 
-/// A run with more rows is large: its filters, above 2.5 MB, do not stay in memory. Asking it costs several times as much.
+/// A run with more rows is large: its filters, above 2.5 MB, are among the first to leave memory. Asking it then costs several times as much.
 const SMALL_ROWS_MAX: u64 = 1 << 21;
 
 /// Under [`MergePolicy::is_leveled`], a large run is merged when the newer large ones reach one part in this many of its size.
@@ -33,8 +34,13 @@ pub(super) struct MergePolicy {
 }
 
 impl MergePolicy {
-    pub(super) fn of(name: TableName) -> Self {
+    /// Returns the policy for the table `name` while it has the runs in `list`.
+    pub(super) fn of(name: TableName, list: &RunList) -> Self {
         match name {
+            // With all filters in memory another run costs little, so a merge is neither early nor urgent.
+            TableName::Dedup if list.count_rows() <= CACHED_IDS_MAX => {
+                Self { width: 4, is_leveled: false, factor: 8 }
+            }
             // Every append looks into each of these runs. Their rows are small: a look-up in a large run costs as much as merging ten.
             TableName::Dedup | TableName::Heads => Self { width: 4, is_leveled: true, factor: 16 },
             // Most of the bytes, and only a load reads them.
@@ -68,8 +74,8 @@ pub(super) struct SortedRun {
 }
 
 impl SortedRun {
-    /// Returns true if it has too many rows for its filters to stay in memory.
-    pub(super) fn is_large(&self) -> bool {
+    /// Returns true if it has so many rows that its filters may not stay in memory.
+    fn is_large(&self) -> bool {
         self.rows > SMALL_ROWS_MAX
     }
 }
@@ -88,6 +94,17 @@ impl RunList {
         self.last_id += 1;
         self.runs.insert(place, SortedRun { id: self.last_id, ..SortedRun::default() });
         self.last_id
+    }
+
+    /// Returns true if the run `id` was added after this version of the list.
+    pub(super) fn is_older_than(&self, id: u64) -> bool {
+        self.last_id < id
+    }
+
+    /// Returns the number of rows. Those of a merge are counted in its sources only.
+    fn count_rows(&self) -> u64 {
+        let targets = self.list_targets();
+        self.runs.iter().filter(|run| !targets.contains(&run.id)).map(|run| run.rows).sum()
     }
 
     /// Starts every merge that is due.
@@ -223,7 +240,7 @@ mod tests {
             let id = list.insert_run(place);
             list.runs[place] = SortedRun { id, rows, removals, bytes: rows, ..SortedRun::default() };
         }
-        list.start_merges(MergePolicy::of(TableName::Dedup));
+        list.start_merges(MergePolicy::of(TableName::Heads, &list));
         let sources = list.list_targets().into_iter().map(|target| list.find_sources(target).unwrap());
         sources.map(|sources| list.runs[sources].iter().map(|run| run.rows).collect()).collect()
     }
@@ -244,11 +261,12 @@ mod tests {
         assert_eq!(choose(&sizes.map(|rows| (rows, 0))), [&sizes[..3]]);
     }
 
-    /// Adds a run of 20,000 rows, and merges as much as the policy allows for it.
-    fn add_region(list: &mut RunList, policy: MergePolicy) {
+    /// Adds a run of 20,000 rows, and merges as much as the policy allows for it. Returns the rows merged.
+    fn add_region(list: &mut RunList, policy: MergePolicy) -> u64 {
         let id = list.insert_run(0);
         list.runs[0] = SortedRun { id, rows: 20_000, bytes: 20_000, ..SortedRun::default() };
         let mut allowed = policy.allow_bytes(20_000, list.runs.len());
+        let allowed_at_first = allowed;
         list.start_merges(policy);
         for target in list.list_targets() {
             let sources = list.find_sources(target).unwrap();
@@ -261,18 +279,39 @@ mod tests {
                 list.runs.drain(sources);
             }
         }
+        allowed_at_first - allowed
     }
 
     #[test]
-    fn on_the_way_to_a_billion_message_ids_an_append_asks_few_large_runs() {
+    fn on_the_way_to_a_billion_message_ids_an_append_asks_few_large_runs_on_disk() {
         let (mut list, mut asked) = (RunList::default(), Vec::new());
         for _ in 0..50_000 {
-            add_region(&mut list, MergePolicy::of(TableName::Dedup));
-            asked.push(list.runs.iter().filter(|run| run.is_complete && run.is_large()).count());
+            let policy = MergePolicy::of(TableName::Dedup, &list);
+            add_region(&mut list, policy);
+            let is_over_budget = list.count_rows() > CACHED_IDS_MAX;
+            asked.push(
+                list.runs.iter().filter(|run| is_over_budget && run.is_complete && run.is_large()).count(),
+            );
         }
         let mean = |regions: usize| asked[..regions].iter().sum::<usize>().div_ceil(regions);
         assert!(mean(2_000) <= 2, "{} up to 40 million", mean(2_000));
         assert!(mean(50_000) <= 5, "{} up to a billion", mean(50_000));
+    }
+
+    #[test]
+    fn message_ids_whose_filters_are_in_memory_are_merged_less_and_still_have_few_runs() {
+        const REGIONS: usize = 2_000;
+        let [cached, leveled] = [TableName::Dedup, TableName::Heads].map(|name| {
+            let (mut list, mut merged, mut runs) = (RunList::default(), 0, 0);
+            for _ in 0..REGIONS {
+                let policy = MergePolicy::of(name, &list);
+                merged += add_region(&mut list, policy);
+                runs += list.runs.len() - list.list_targets().len();
+            }
+            (merged, runs)
+        });
+        assert!(cached.0 < leveled.0 * 4 / 5, "{} rows merged against {}", cached.0, leveled.0);
+        assert!(cached.1 <= 10 * REGIONS, "{} runs on average", cached.1 / REGIONS);
     }
 
     #[test]
@@ -283,7 +322,7 @@ mod tests {
             list.runs[0].bytes = bytes;
         }
         assert_eq!(list.count_unmerged_bytes(), 0);
-        list.start_merges(MergePolicy::of(TableName::Dedup));
+        list.start_merges(MergePolicy::of(TableName::Dedup, &list));
         list.runs[0].bytes = 15;
         assert_eq!(list.count_unmerged_bytes(), 25);
     }

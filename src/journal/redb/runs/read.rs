@@ -1,10 +1,11 @@
 //! Reads the runs of a table.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use ::redb::{Range, ReadOnlyTable, ReadTransaction, ReadableTable, TableError};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 
+use super::cache::{AbbreviatedKey, FilterCache, SegmentFilter};
 use super::filter::KeyHash;
 use super::list::{RunList, SortedRun};
 use super::{
@@ -17,53 +18,63 @@ use crate::redb::open::is_without_runs;
 use crate::redb::tables::TableName;
 use crate::{keys, rows};
 
-/// The filters of a run in the order of its segments, each after the last key of its segment.
-type RunFilters = Vec<(Box<[u8]>, Box<[u8]>)>;
-
-/// A decoded list of runs, with the filters of the small ones. Those of large runs are read through the page cache, so that memory does not
-/// grow with the store.
-#[derive(Debug, Default)]
-struct CachedList {
-    encoded: Vec<u8>,
-    decoded: RunList,
-    /// For each run. They are loaded at their first use; `None` if that failed.
-    filters: Vec<Arc<OnceLock<Option<RunFilters>>>>,
+/// The parts of a table's runs that are kept in memory.
+#[derive(Debug)]
+pub(super) struct CachedRuns {
+    /// The list of runs that was read last, encoded and decoded.
+    list: Mutex<(Vec<u8>, Arc<RunList>)>,
+    pub(super) filters: RwLock<FilterCache>,
+    #[cfg(test)]
+    pub(super) filter_reads: std::sync::atomic::AtomicUsize,
 }
 
-/// For each table, the list of runs that was read last. It belongs to one opening of a database: after a crash, ids of runs are used again.
-#[derive(Debug, Default)]
-pub(crate) struct RunCache([Mutex<Arc<CachedList>>; TableName::ALL.len()]);
+impl CachedRuns {
+    /// Returns the list whose bytes are `encoded`.
+    fn decode_list(&self, encoded: &[u8]) -> Option<Arc<RunList>> {
+        let (known, list) = &mut *self.list.lock();
+        if known != encoded || encoded.is_empty() {
+            (*list, *known) = (Arc::new(RunList::decode(encoded)?), encoded.to_vec());
+            self.filters.write().drop_merged(list);
+        }
+        Some(list.clone())
+    }
+}
+
+/// The lists and filters of all tables. It belongs to one opening of a database: after a crash, ids of runs are used again.
+#[derive(Debug)]
+pub(crate) struct RunCache([CachedRuns; TableName::ALL.len()]);
+
+impl Default for RunCache {
+    fn default() -> Self {
+        Self(TableName::ALL.map(|name| CachedRuns {
+            list: Mutex::default(),
+            filters: RwLock::new(FilterCache::new(name)),
+            #[cfg(test)]
+            filter_reads: 0.into(),
+        }))
+    }
+}
 
 impl RunCache {
-    /// Returns the list whose bytes are `encoded`. It keeps the filters of the runs that the list before it had too.
-    fn decode_list(&self, name: TableName, encoded: &[u8]) -> Option<Arc<CachedList>> {
-        let mut cached = self.0[name as usize].lock();
-        if cached.encoded != encoded || encoded.is_empty() {
-            let find_filters = |run: &SortedRun| {
-                let place = cached.decoded.runs.iter().position(|known| known.id == run.id);
-                place.map(|place| cached.filters[place].clone()).unwrap_or_default()
-            };
-            let decoded = RunList::decode(encoded)?;
-            let filters = decoded.runs.iter().map(find_filters).collect();
-            *cached = Arc::new(CachedList { encoded: encoded.to_vec(), decoded, filters });
-        }
-        Some(cached.clone())
+    pub(super) fn table(&self, name: TableName) -> &CachedRuns {
+        &self.0[name as usize]
     }
 }
 
 /// The runs of one table, as one transaction sees them.
-pub(crate) struct RunReader {
+pub(crate) struct RunReader<'c> {
     name: TableName,
     table: ReadOnlyTable<&'static [u8], &'static [u8]>,
-    list: Arc<CachedList>,
+    list: Arc<RunList>,
+    cache: &'c CachedRuns,
 }
 
-impl RunReader {
+impl<'c> RunReader<'c> {
     /// Opens the runs of a table; `None` if it has none.
     pub(crate) fn open(
         disk: &ReadTransaction,
         name: TableName,
-        cache: &RunCache,
+        cache: &'c RunCache,
     ) -> Result<Option<Self>, TransactionFailure> {
         let Some(definition) = find_run_table(name) else { return Ok(None) };
         let table = match disk.open_table(definition) {
@@ -72,16 +83,17 @@ impl RunReader {
             Err(TableError::TableDoesNotExist(_)) => return Err(list_corruption_error()),
             Err(error) => return Err(error.into()),
         };
-        let list = table.get(LIST)?.and_then(|list| cache.decode_list(name, list.value()));
+        let cache = cache.table(name);
+        let list = table.get(LIST)?.and_then(|list| cache.decode_list(list.value()));
         let list = list.ok_or_else(list_corruption_error)?;
-        Ok((!list.decoded.runs.is_empty()).then_some(Self { name, table, list }))
+        Ok((!list.runs.is_empty()).then_some(Self { name, table, list, cache }))
     }
 
     /// Returns a cursor that stands at the newest write to `key`, if any run has one.
     pub(crate) fn find(&self, key: &[u8]) -> Result<Option<RunCursor<'_>>, TransactionFailure> {
-        let hash = KeyHash::new(key);
-        for (place, run) in self.list.decoded.runs.iter().enumerate() {
-            if *key >= *run.first && self.passes_filter(place, key, hash)? {
+        let (hash, from) = (KeyHash::new(key), AbbreviatedKey::new(key));
+        for (place, run) in self.list.runs.iter().enumerate() {
+            if *key >= *run.first && self.passes_filter(place, &from, hash)? {
                 let cursor = RunCursor::seek(&self.table, run, key)?;
                 if cursor.row().is_some_and(|(found, _)| found == key) {
                     return Ok(Some(cursor));
@@ -101,10 +113,11 @@ impl RunReader {
             |owner: &&[u8]| to.zip(keys::prefix_end(owner)).is_some_and(|(to, end)| *to <= *end);
         let owner = find_owner(self.name, from).filter(is_only_owner).map(KeyHash::new);
         let mut cursors = Vec::new();
-        for (place, run) in self.list.decoded.runs.iter().enumerate() {
+        for (place, run) in self.list.runs.iter().enumerate() {
             let from = from.max(&run.first);
             if to.is_none_or(|to| from < to)
-                && owner.map_or(Ok(true), |hash| self.passes_filter(place, from, hash))?
+                && owner
+                    .map_or(Ok(true), |hash| self.passes_filter(place, &AbbreviatedKey::new(from), hash))?
             {
                 cursors.push(RunCursor::seek(&self.table, run, from)?);
             }
@@ -114,32 +127,60 @@ impl RunReader {
 
     /// Returns false if the run at `place` certainly lacks the key or owner with `hash`. `from` selects the filter: it is the key, or the
     /// smallest key of the owner that is wanted.
-    fn passes_filter(&self, place: usize, from: &[u8], hash: KeyHash) -> Result<bool, TransactionFailure> {
-        if self.list.decoded.is_unreached_by_merge(place, from) {
+    fn passes_filter(
+        &self,
+        place: usize,
+        from: &AbbreviatedKey<&[u8]>,
+        hash: KeyHash,
+    ) -> Result<bool, TransactionFailure> {
+        if self.list.is_unreached_by_merge(place, from.bytes) {
             return Ok(false);
         }
-        let (run, filters) = (&self.list.decoded.runs[place], &self.list.filters[place]);
-        // Other transactions use the same copy, so it must be made while the run has all its segments.
-        let can_load = run.is_complete && run.first.is_empty() && !run.is_large();
-        let filters =
-            if can_load { Some(filters.get_or_init(|| self.load_filters(run))) } else { filters.get() };
-        if let Some(Some(filters)) = filters {
-            let segment = filters.get(filters.partition_point(|(last, _)| **last < *from));
-            return Ok(segment.is_some_and(|(_, bits)| hash.may_be_in(bits)));
-        }
-        let filter = iter_items(&self.table, run, RunItem::Filters, from)?.next().transpose()?;
-        // If the filter is damaged, the blocks still give the answer.
-        Ok(filter.is_some_and(|(_, filter)| {
-            strip_checksum(filter.value()).is_none_or(|bits| hash.may_be_in(bits))
-        }))
+        let cached = self.cache.filters.read().ask(&self.list.runs[place], from, hash);
+        cached.map_or_else(|| self.ask_stored_filter(place, from.bytes, hash), Ok)
     }
 
-    fn load_filters(&self, run: &SortedRun) -> Option<RunFilters> {
-        let filters = iter_items(&self.table, run, RunItem::Filters, &[]).ok()?.map(|row| {
-            let (key, filter) = row.ok()?;
-            Some((key.value().get(KEY_PREFIX..)?.into(), strip_checksum(filter.value())?.into()))
-        });
-        filters.collect()
+    /// Answers [`Self::passes_filter`] from the database, and caches the filter if there is room.
+    fn ask_stored_filter(
+        &self,
+        place: usize,
+        from: &[u8],
+        hash: KeyHash,
+    ) -> Result<bool, TransactionFailure> {
+        #[cfg(test)]
+        self.cache.filter_reads.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        let (run, older) = (&self.list.runs[place], &self.list.runs[place + 1..]);
+        let stored = iter_items(&self.table, run, RunItem::Filters, from)?.next().transpose()?;
+        let Some((key, filter)) = stored else {
+            let end = self.find_segment_start(run, from)?;
+            self.cache.filters.write().set_end(run, end);
+            return Ok(false);
+        };
+        // If the filter is damaged, the blocks still give the answer.
+        let Some((last, bits)) = key.value().get(KEY_PREFIX..).zip(strip_checksum(filter.value())) else {
+            return Ok(true);
+        };
+        // The first key costs another read, so it is taken to be as long as the last one.
+        if self
+            .cache
+            .filters
+            .read()
+            .has_room(size_of::<SegmentFilter>() + 2 * last.len() + 1 + bits.len(), older)
+        {
+            let filter = SegmentFilter::new(&self.find_segment_start(run, from)?, last, bits);
+            self.cache.filters.write().insert(run, older, filter);
+        }
+        Ok(hash.may_be_in(bits))
+    }
+
+    /// Returns the smallest key that is known to select the same filter of `run` as `key` does.
+    fn find_segment_start(&self, run: &SortedRun, key: &[u8]) -> Result<Vec<u8>, TransactionFailure> {
+        let [start, end] = [&[], key].map(|key| RunItem::Filters.build_key(run.id, key));
+        Ok(match self.table.range(start.as_slice()..end.as_slice())?.next_back().transpose()? {
+            Some((before, _)) => [before.value().get(KEY_PREFIX..).unwrap_or(key), &[0]].concat(),
+            // A merge may have deleted earlier segments, which an older transaction still sees.
+            None => run.first.clone(),
+        })
     }
 }
 

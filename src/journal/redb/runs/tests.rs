@@ -10,6 +10,8 @@ use super::*;
 use crate::redb::layers::{Layer, PendingLayers, StoreView};
 use crate::redb::{RedbOptions, open, tables};
 
+mod cached;
+
 const NAME: TableName = TableName::Records;
 
 type RowMap = BTreeMap<Vec<u8>, Vec<u8>>;

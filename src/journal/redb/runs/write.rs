@@ -162,7 +162,7 @@ pub(crate) fn plan_merges(
 ) -> Result<Option<MergePlan>, TransactionFailure> {
     let Some(definition) = find_run_table(name) else { return Ok(None) };
     let mut list = read_list(&transaction.open_table(definition)?)?;
-    let (runs, policy) = (list.runs.len(), MergePolicy::of(name));
+    let (runs, policy) = (list.runs.len(), MergePolicy::of(name, &list));
     if added > 0 {
         list.insert_run(0);
         list.runs[0].bytes = added;
@@ -180,7 +180,7 @@ pub(crate) fn start_merges(
     let mut table = open_runs(transaction, name)?;
     let mut list = read_list(&table)?;
     let before = list.runs.len();
-    list.start_merges(MergePolicy::of(name));
+    list.start_merges(MergePolicy::of(name, &list));
     if list.runs.len() > before {
         table.insert(LIST, list.encode().as_slice())?;
     }
