@@ -45,7 +45,8 @@ const CONNECTIONS_MAX: usize = 1000;
 /// The settings of a run.
 #[derive(Debug, Clone)]
 pub struct LoadPlan {
-    /// The target, `http://host:port/hooks/SOURCE`.
+    /// The target, `http://host:port/hooks/SOURCE`, or several with commas between them, which get the messages in turn.
+    /// `{key}` in a path stands for the entity's key; such a request also has its id in `Idempotency-Key`.
     pub url: String,
     /// The secret that signs requests: `whsec_` and base64.
     pub secret: SecretString,

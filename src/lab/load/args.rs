@@ -11,7 +11,7 @@ use super::{CONNECTIONS_MAX, Distribution, Error, LoadPlan, LoadReport, Pace, Ra
 /// Send signed webhooks at a fixed rate and measure each latency from the time the message was due.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Args {
-    /// Target of the webhooks.
+    /// Target of the webhooks, or several with commas between them. `{key}` in a path stands for the entity's key.
     #[arg(default_value = "http://127.0.0.1:7171/hooks/load")]
     pub url: String,
     /// The source's secret, as a reference: `env:NAME` or `file:/path`. It contains `whsec_` and base64.

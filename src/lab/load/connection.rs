@@ -21,6 +21,8 @@ const READ_ROOM: usize = 1024;
 /// Sends one request at a time to one address.
 #[derive(Debug)]
 pub(super) struct Connection {
+    /// The index of its target in the plan.
+    pub target: usize,
     address: SocketAddr,
     timeout: Duration,
     live: Option<OpenConnection>,
@@ -37,8 +39,8 @@ struct OpenConnection {
 
 impl Connection {
     /// Returns a connection that is not open yet. `timeout` limits connecting, and each exchange.
-    pub(super) fn new(address: SocketAddr, timeout: Duration) -> Self {
-        Self { address, timeout, live: None, made: 0 }
+    pub(super) fn new(target: usize, address: SocketAddr, timeout: Duration) -> Self {
+        Self { target, address, timeout, live: None, made: 0 }
     }
 
     /// Connects, unless the connection is open and can be used.

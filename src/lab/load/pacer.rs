@@ -10,9 +10,12 @@ use tokio::time::Instant;
 
 use super::tally::Latencies;
 
-/// The shortest pause. Above 5,000 messages a second, they leave in small groups: a wake-up for each would cost a sixth of a core. The
-/// delay is part of their latency.
-const PAUSE_MIN: Duration = Duration::from_micros(200);
+/// Messages that follow each other more closely than this, above 5,000 a second, leave in groups: waking two threads for each would
+/// cost more than sending it.
+const GAP_MIN: Duration = Duration::from_micros(200);
+
+/// The time between two such groups. The delay is part of the messages' latency.
+const GROUP_EVERY: Duration = Duration::from_millis(1);
 
 /// A message that is due.
 #[derive(Debug, Clone, Copy)]
@@ -48,15 +51,16 @@ pub(super) fn pace(
 ) -> Latencies {
     sleep_precisely();
     let mut late = Latencies::default();
-    let mut pause_until = window.start;
+    let (mut pause_until, mut previous) = (window.start, window.start);
     for (place, time) in (0..).zip(times) {
         let at = window.start + time;
         let mut now = Instant::now();
         if now < at {
             // Counted from the planned end of the last pause, so that waking late does not delay the next message too.
-            let wake_at = at.max(pause_until);
-            (now, pause_until) = (wait_until(wake_at), wake_at + PAUSE_MIN);
+            let wake_at = if at - previous < GAP_MIN { at.max(pause_until) } else { at };
+            (now, pause_until) = (wait_until(wake_at), wake_at + GROUP_EVERY);
         }
+        previous = at;
         let is_measured = at >= window.measured_from;
         if is_measured {
             late.record(now - at);

@@ -15,6 +15,7 @@ use super::Error;
 use super::traffic::LoadMessage;
 
 const ID: HeaderName = HeaderName::from_static("webhook-id");
+const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// Room for the headers that differ between requests, in bytes.
 const HEADERS_ROOM: usize = 256;
@@ -32,12 +33,25 @@ pub(super) struct LoadTarget {
 #[derive(Debug)]
 pub(super) struct WebhookBuilder {
     signer: Signer,
-    /// The request line, and the headers that all requests have.
+    /// The request line, and the headers that all requests have; only up to `{key}` if the path has that.
     head: String,
+    /// The rest after `{key}`.
+    after_key: Option<String>,
     run_id: String,
 }
 
 impl LoadTarget {
+    /// Parses one or more URLs with commas between them. Other commas are part of a URL.
+    pub(super) fn parse_all(mut urls: &str) -> Result<Vec<Self>, Error> {
+        let mut targets = Vec::new();
+        while let Some(comma) = [",http://", ",https://"].iter().filter_map(|next| urls.find(next)).min() {
+            targets.push(Self::parse(&urls[..comma])?);
+            urls = &urls[comma + 1..];
+        }
+        targets.push(Self::parse(urls)?);
+        Ok(targets)
+    }
+
     /// Parses `http://host:port/path`.
     ///
     /// # Errors
@@ -67,7 +81,11 @@ impl WebhookBuilder {
             .map_err(|mistakes| Error::Secret(mistakes.join("; ")))?;
         let LoadTarget { authority, path } = target;
         let head = format!("POST {path} HTTP/1.1\r\nhost: {authority}\r\ncontent-type: application/json\r\n");
-        Ok(Self { signer, head, run_id })
+        let (head, after_key) = match head.split_once("{key}") {
+            Some((before, after)) => (before.to_owned(), Some(after.to_owned())),
+            None => (head, None),
+        };
+        Ok(Self { signer, head, after_key, run_id })
     }
 
     /// Returns the id of a message.
@@ -92,6 +110,12 @@ impl WebhookBuilder {
         headers.insert(CONTENT_LENGTH, HeaderValue::from(message.body.len()));
         let mut request = Vec::with_capacity(self.head.len() + HEADERS_ROOM + message.body.len());
         request.extend_from_slice(self.head.as_bytes());
+        if let Some(rest) = &self.after_key {
+            request.extend_from_slice(message.key.as_bytes());
+            request.extend_from_slice(rest.as_bytes());
+            // Restate, which needs the key in the address, recognizes a repeated message by this header.
+            headers.insert(IDEMPOTENCY_KEY, headers[ID].clone());
+        }
         for (name, value) in &headers {
             request.extend_from_slice(name.as_str().as_bytes());
             request.extend_from_slice(b": ");
@@ -177,6 +201,24 @@ mod tests {
             body: body.as_bytes(),
         };
         verifier.verify(&received, NOW).expect("it is authentic");
+    }
+
+    #[test]
+    fn a_path_can_name_the_entity() {
+        let message = Traffic::new(1, 1, Distribution::Uniform, 0.0).expect("in range").message_at(3);
+        let builder = webhook("http://localhost/touch/{key}/send").expect("the target is right");
+        let request = builder.build_request(&message, NOW).expect("it can be signed");
+        let request = String::from_utf8(request).expect("it is text");
+        assert!(request.starts_with("POST /touch/LOAD-0000000/send HTTP/1.1\r\n"), "{request}");
+        assert!(request.contains("\r\nidempotency-key: run-1-3\r\n"), "{request}");
+    }
+
+    #[test]
+    fn only_a_comma_before_a_url_separates_targets() {
+        let targets = LoadTarget::parse_all("http://a/x?y=1,2,http://b/z").expect("two targets");
+        let paths: Vec<&str> = targets.iter().map(|target| target.path.as_str()).collect();
+        assert_eq!(paths, ["/x?y=1,2", "/z"]);
+        assert!(LoadTarget::parse_all("http://a/x,https://b/z").is_err());
     }
 
     #[test]

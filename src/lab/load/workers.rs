@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
@@ -28,12 +28,14 @@ const RECONNECT_AFTER: Duration = Duration::from_millis(10);
 /// The state shared by all connections.
 #[derive(Debug)]
 pub(super) struct Workers {
-    address: SocketAddr,
+    /// At least one.
+    targets: Vec<(SocketAddr, WebhookBuilder)>,
+    /// Number of connections that the threads have created before the start.
+    created: AtomicUsize,
     timeout: Duration,
     wait_max: Option<Duration>,
     is_open: bool,
     has_series: bool,
-    webhook: WebhookBuilder,
     traffic: Traffic,
     acked: Option<AckedFile>,
     /// Closed loop: the index of the next message.
@@ -70,19 +72,21 @@ struct AckedFile {
 }
 
 impl Workers {
-    /// Checks the settings, and that something listens at the target.
+    /// Checks the settings, and that something listens at each target.
     pub(super) async fn new(
         plan: &LoadPlan,
         queue: mpsc::UnboundedReceiver<DueMessage>,
     ) -> Result<Self, Error> {
-        let target = LoadTarget::parse(&plan.url)?;
-        let unreachable = |error| Error::Unreachable(target.authority.clone(), error);
-        let probe = timeout(plan.timeout, TcpStream::connect(&target.authority)).await;
-        let probe = probe.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).map_err(unreachable)?;
-        let address = probe.peer_addr().map_err(unreachable)?;
+        let mut targets = Vec::new();
+        for target in LoadTarget::parse_all(&plan.url)? {
+            let unreachable = |error| Error::Unreachable(target.authority.clone(), error);
+            let probe = timeout(plan.timeout, TcpStream::connect(&target.authority)).await;
+            let probe = probe.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).map_err(unreachable)?;
+            let address = probe.peer_addr().map_err(unreachable)?;
+            targets.push((address, WebhookBuilder::new(target, &plan.secret, plan.run_id.clone())?));
+        }
         let traffic = Traffic::new(plan.seed, plan.entities, plan.distribution, plan.duplicates);
         let traffic = traffic.map_err(Error::Plan)?;
-        let webhook = WebhookBuilder::new(target, &plan.secret, plan.run_id.clone())?;
         let acked = plan.acked.clone().map(|path| match File::create(&path) {
             Ok(file) => Ok(AckedFile { path, file, failed: Mutex::new(None) }),
             Err(error) => Err(Error::Acked(path, error)),
@@ -90,12 +94,12 @@ impl Workers {
         let (next, queue) = (AtomicU64::new(0), tokio::sync::Mutex::new(queue));
         let is_open = plan.pace != Pace::Closed;
         Ok(Self {
-            address,
+            targets,
+            created: AtomicUsize::new(0),
             timeout: plan.timeout,
             wait_max: plan.wait_max,
             is_open,
             has_series: plan.series,
-            webhook,
             traffic,
             acked: acked.transpose()?,
             next,
@@ -113,7 +117,8 @@ impl Workers {
     ) -> LoadTally {
         let mut opening = JoinSet::new();
         for _ in 0..share.initial {
-            let mut connection = Connection::new(self.address, self.timeout);
+            let target = self.created.fetch_add(1, Ordering::Relaxed) % self.targets.len();
+            let mut connection = self.create_connection(target);
             opening.spawn(async move {
                 let _ = connection.connect().await; // on failure the first message tries again
                 connection
@@ -140,6 +145,10 @@ impl Workers {
         tally
     }
 
+    fn create_connection(&self, target: usize) -> Connection {
+        Connection::new(target, self.targets[target].0, self.timeout)
+    }
+
     /// Open loop: waits for the next message that is due, or returns `None` after the last one.
     async fn next_due(&self) -> Option<DueMessage> {
         self.queue.lock().await.recv().await
@@ -161,26 +170,38 @@ impl Workers {
 
 impl LoadThread {
     /// Sends each message when it is due, on an idle connection or on a new one, and returns all connections at the end. Takes the
-    /// connection that was used last, so that those added in a spike stay idle afterwards.
-    async fn run_open_loop(self: Arc<Self>, mut idle: Vec<Connection>, max: usize) -> Vec<Connection> {
+    /// connection that was used last, so that those added in a spike stay idle afterwards. The targets take turns, unless no
+    /// connection can be added and only another target has an idle one.
+    async fn run_open_loop(self: Arc<Self>, initial: Vec<Connection>, max: usize) -> Vec<Connection> {
+        let (mut count, mut target) = (initial.len(), 0);
+        let mut idle: Vec<Vec<Connection>> = self.workers.targets.iter().map(|_| Vec::new()).collect();
+        for connection in initial {
+            idle[connection.target].push(connection);
+        }
         let mut busy: JoinSet<Connection> = JoinSet::new();
         while self.begun.has_changed().is_ok() {
             let Some(due) = self.workers.next_due().await else { break };
-            while let Some(finished) = busy.try_join_next() {
-                idle.push(expect_finished(finished));
+            while let Some(connection) = busy.try_join_next().map(expect_finished) {
+                idle[connection.target].push(connection);
             }
             if busy.len() >= max {
                 lock(&self.tally).was_full |= due.is_measured;
-                let finished = busy.join_next().await;
-                idle.extend(finished.map(expect_finished));
+                if let Some(connection) = busy.join_next().await.map(expect_finished) {
+                    idle[connection.target].push(connection);
+                }
             }
             let now = Instant::now();
             if now >= self.window.give_up || self.workers.wait_max.is_some_and(|most| now - due.at > most) {
                 self.record(due, false, SendOutcome::Unsent, None, now);
                 continue;
             }
-            let mut connection =
-                idle.pop().unwrap_or_else(|| Connection::new(self.workers.address, self.workers.timeout));
+            target = (target + 1) % idle.len();
+            let mut found = idle[target].pop();
+            if found.is_none() && count >= max {
+                found = idle.iter_mut().find_map(Vec::pop);
+            }
+            count += usize::from(found.is_none());
+            let mut connection = found.unwrap_or_else(|| self.workers.create_connection(target));
             let thread = self.clone();
             busy.spawn(async move {
                 thread.send(due, &mut connection).await;
@@ -188,8 +209,7 @@ impl LoadThread {
             });
         }
         let rest = busy.join_all().await;
-        idle.extend(rest);
-        idle
+        idle.into_iter().flatten().chain(rest).collect()
     }
 
     /// Sends one message after the other on one connection, and returns it at the end.
@@ -204,13 +224,14 @@ impl LoadThread {
     async fn send(&self, due: DueMessage, connection: &mut Connection) {
         let workers = &self.workers;
         let message = workers.traffic.message_at(due.place);
-        let request = workers.webhook.build_request(&message, SystemClock.now().0);
+        let (_, webhook) = &workers.targets[connection.target];
+        let request = webhook.build_request(&message, SystemClock.now().0);
         let request = request.expect("the id is set and the secret always valid");
         let sent = Instant::now();
         let end = connection.send(&request).await;
         let ended = Instant::now();
         if let (Some(acked), SendOutcome::Answered(200..300)) = (&workers.acked, end) {
-            acked.write(&workers.webhook.id(message.number), &message);
+            acked.write(&webhook.id(message.number), &message);
         }
         self.record(due, message.number != due.place, end, Some(sent), ended);
         if end == SendOutcome::Failed(SendFailure::Connect) {

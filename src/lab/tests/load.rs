@@ -76,6 +76,23 @@ async fn a_closed_loop_leaves_the_stall_out_of_all_but_one_message() {
     assert!(latency.max_us >= 199e3 && latency.p99_us < 150e3, "{}", report.to_table());
 }
 
+#[tokio::test]
+async fn several_targets_get_the_messages_in_turn() {
+    let mut addresses = Vec::new();
+    for status in [StatusCode::OK, StatusCode::CREATED, StatusCode::ACCEPTED] {
+        addresses.push(serve(Router::new().route("/hooks/load", post(move || async move { status }))).await);
+    }
+    let urls: Vec<String> = addresses.iter().map(|address| format!("http://{address}/hooks/load")).collect();
+    let plan = LoadPlan {
+        url: urls.join(","),
+        connections: 1,
+        duration: 100 * MS,
+        ..plan(addresses[0], open(300.0))
+    };
+    let report = load::run(plan).await.expect("the servers are there");
+    assert_eq!((report.acked, report.statuses), (30, [(200, 10), (201, 10), (202, 10)].into()));
+}
+
 /// The server answers only when it holds all twenty requests at once.
 #[tokio::test]
 async fn an_open_loop_adds_connections_while_all_are_busy() {
