@@ -1,14 +1,16 @@
 """Measures on this machine, and rewrites the marked sections of docs/performance.md. Keep the machine idle meanwhile:
-about four hours, two of them for the soak. Needs redis-server, and npm for Restate.
+about four hours, two of them for the soak. Needs `scripts/tools redis prometheus node`.
 
 Each part saves its results when it ends, and the page is written from all that are saved. So parts can run one at a time, or again.
-The part headline takes about five minutes, needs only the program, and publishes medians of three runs. The others run once.
-The part takeover fails if a takeover takes 10 s or more.
+The part headline takes about five minutes, and needs only the program. It publishes medians, as do intake, hot, cluster and the
+spikes. The part takeover fails if a takeover takes 10 s or more, or a live node refuses a webhook.
 
-  PARTS='headline orders floor few million effects redis upkeep backlog cluster takeover overload spike restate soak'
-                             `none` only writes the page; upkeep and spike take their rate from the results of few
+  PARTS='headline orders floor few million effects redis upkeep backlog intake hot cluster takeover overload
+         spike spike_redis spike_cluster spike_restate restate soak'
+                             `none` only writes the page; upkeep and the spikes take their rate from the results of few
+  RUNS=3                     runs of each part that publishes medians
   HEADLINE_ORDERS=1000       orders of each run of the part headline
-  TAKEOVERS=10               kills of a node in the part takeover, and as many freezes
+  TAKEOVERS=10               kills of a node in the part takeover, and as many freezes and rolling restarts
   ORDERS=5000                orders of as many customers, and of one; both are compared with a tenth as many
   MANY_ORDERS=50000          orders of the largest run; 0 skips it
   PAYMENTS=1000 CHANGES=10000   payments of one invoice, and waiting changes of one customer; each is compared with a tenth
@@ -26,7 +28,6 @@ The part takeover fails if a takeover takes 10 s or more.
   OUT=docs RESULTS=benches/results   the folders of the page and of the results
 """
 
-import base64
 import contextlib
 import datetime
 import functools
@@ -37,8 +38,6 @@ import os
 import platform
 import random
 import re
-import resource
-import shutil
 import signal
 import statistics
 import subprocess
@@ -48,11 +47,13 @@ import time
 import traceback
 from pathlib import Path
 
+from . import intake
 from . import restate_peer
 from . import whole_orders
+from .cluster import Redis, count_shards, start_cluster, wait_until_spread
 from .flush_probe import STALL_MS, FlushProbe
-from .harness import (ROOT, TOO_SHORT, Failure, Load, Node, Place, Server, build_production, find_port, list_p99, read_setting, read_ticks,
-                     run_git, run_load, say, send, wait_until)
+from .harness import (ROOT, TOO_SHORT, Failure, Load, Node, Place, Server, add_source, allow_many_files, build_production, copy_config,
+                     find_port, list_p99, read_setting, read_ticks, run_git, run_load, say, send, wait_until)
 
 
 def read_count(name, default):
@@ -78,7 +79,14 @@ MESSAGES_PER_ENTITY = 2.4
 # Waiting effects of one entity in the part backlog. Well below the most that it may have (`PENDING_MAX` in actors/decide.rs).
 EFFECTS_PER_ENTITY = 100
 OVERLOAD_CONNECTIONS, QUIET_RATE = 2000, 100
-HEADLINE_RUNS = 3
+RUNS = read_count("RUNS", 3)
+# More than `limits.in_flight_requests`, so that messages go to the intake; and too short to fill it.
+FLOOD_CONNECTIONS, FLOOD_SECONDS = 1000, min(SHORT, 10)
+TAKEOVER_RATE = 100
+FAULTS = {"killed": "a node is killed", "frozen": "a node is frozen", "rolling": "a rolling restart"}
+# For each part: the value of ON for scripts/spike, and the title of its column.
+SPIKES = {"spike": ("embedded", "embedded"), "spike_redis": ("redis", "one node on Redis"),
+          "spike_cluster": ("cluster", "three nodes on Redis"), "spike_restate": ("restate", "Restate's `send`")}
 TAKEOVER_SECONDS_MAX = 10
 
 
@@ -88,21 +96,6 @@ TAKEOVER_SECONDS_MAX = 10
 def start_floor(place):
     port = find_port()
     return Server(place, port, [FLOOR, f"127.0.0.1:{port}"], ready_path="/sunk").wait_until_ready()
-
-
-def start_redis(place):
-    """Returns the settings of a node whose store is a new Redis."""
-    port = find_port()
-    options = "--bind 127.0.0.1 --appendonly yes --appendfsync always --aof-load-truncated no --maxmemory 16gb".split()
-    Server(place, port, ["redis-server", "--port", port, "--save", "", "--appenddirname", port, *options]).wait_until_ready()
-    return ["journal.store=redis", f'journal.redis.urls=["redis://127.0.0.1:{port}"]']
-
-
-def copy_config(place, *layers):
-    config = place.folder / "config"
-    for layer in layers:
-        shutil.copytree(ROOT / "benches" / layer, config, dirs_exist_ok=True)
-    return config
 
 
 def start_node_with_sink(place, config):
@@ -197,7 +190,7 @@ def read_few():
 def measure_headline(_):
     """The README's figures. Each run has a new node, and the two workloads take turns."""
     results = {"orders": [], "webhooks": []}
-    for _ in range(HEADLINE_RUNS):
+    for _ in range(RUNS):
         os.sync()
         results["orders"].append(whole_orders.measure_orders(SYNCLINE, HEADLINE_ORDERS, HEADLINE_ORDERS))
         say(f"  orders: {', '.join(whole_orders.format_costs(results['orders'][-1]))}")
@@ -253,7 +246,6 @@ def measure_few(place):
     node = Node(place, SYNCLINE).wait_until_ready()
     results = measure_rates(node, warm_up(node))
     results["slow"] = measure([node], SHORT, rate=2000)
-    results["hot"] = measure([node], SUSTAINED, entities=1, connections=64)  # As many as `limits.in_flight_per_entity`.
     node.check_applied()
     return results
 
@@ -293,14 +285,14 @@ def measure_million(place):
 
 
 def measure_effects(place):
-    node, sink = start_node_with_sink(place, copy_config(place, "load", "effect"))
+    node, sink = start_node_with_sink(place, copy_config(place, "effect"))
     results = measure_rates(node, warm_up(node, sink), sink)
     node.check_applied()
     return results
 
 
 def measure_redis(place):
-    node = Node(place, SYNCLINE, start_redis(place)).wait_until_ready()
+    node = Node(place, SYNCLINE, Redis(place).settings).wait_until_ready()
     measure([node], min(5, WARM_UP))
     results = measure_rates(node, True)
     node.check_applied()
@@ -309,7 +301,7 @@ def measure_redis(place):
 
 def measure_upkeep(place):
     """The load of `few`, while snapshots are saved, expired ids are deleted (once a minute) and a backup is made."""
-    few, config = read_few(), copy_config(place, "load")
+    few, config = read_few(), copy_config(place)
     with (config / "sources/load.yaml").open("a") as source:
         source.write("\nretry_span: 10s\nretention: 10s\n")
     node = Node(place, SYNCLINE, ["passivation.snapshot_after=16", "log.format=json"], config).wait_until_ready()
@@ -340,7 +332,7 @@ def measure_backlog(place):
 
     The effects belong to few entities, so that all entities fit in memory afterwards too.
     """
-    config = copy_config(place, "load", "effect")
+    config = copy_config(place, "effect")
     for file, changes in {
         "sources/load.yaml": {"touch": "down", "source: load": "source: down"},
         "processes/touch.yaml": {"touch": "down", r"sink\.tell": "down.tell"},
@@ -362,78 +354,121 @@ def measure_backlog(place):
     return {"before": before, "after": after, "sent": BACKLOG, "entities": min(entities, BACKLOG), "waiting": waiting}
 
 
-def count_shards(nodes):
-    return [node.read_metric("syncline_shards_owned") for node in nodes]
+def measure_flood(floor, accepting, draining):
+    """Loads the bare endpoint, a source without an intake and one with it, and then lets that drain.
+
+    If one node both accepts and drains, what it has processed during the flood is subtracted, at the cost of the drain that follows.
+    """
+    run = {"floor": measure([floor], FLOOD_SECONDS, connections=FLOOD_CONNECTIONS), "direct": measure([draining], SHORT)}
+    flood = {"connections": FLOOD_CONNECTIONS, "source": intake.SOURCE}
+    run_load(SYNCLINE, [accepting], 1, **flood)  # Begins the backlog.
+    before = intake.read_sample(accepting)
+    [report] = run_load(SYNCLINE, [accepting], FLOOD_SECONDS, **flood)
+    after = intake.read_sample(accepting)
+    run["drain"] = intake.measure_drain(draining)
+    accepted, cpu_us = after.accepted - before.accepted, (after.cpu - before.cpu) * 1e6
+    processed = after.drained - before.drained + report["acked"] - accepted if accepting is draining else 0
+    run["accept"] = {"cpu_us": (cpu_us - processed * run["drain"]["cpu_us"]) / accepted, "rate": accepted / report["elapsed_s"],
+                     "accepted": accepted, "processed": processed, "statuses": report["statuses"]}
+    say(f"  accept {run['accept']}\n  drain {run['drain']}")
+    draining.check_applied()
+    return run
 
 
-def wait_until_spread(nodes):
-    def is_spread():
-        owned = count_shards(nodes)
-        return sum(owned) == 256 and max(owned) - min(owned) <= 1
-
-    wait_until(is_spread, "every node has its share")
-
-
-def start_cluster(place, count):
-    key = place.folder / "gossip.key"
-    key.touch(0o600)
-    key.write_bytes(base64.b64encode(os.urandom(32)))
-    addresses = [f"127.0.0.1:{find_port()}" for _ in range(count)]
-    shared = [*start_redis(place), f"cluster.seeds={json.dumps(addresses)}", f"cluster.keys=file:{key}"]
-    nodes = [Node(place, SYNCLINE, [*shared, f"node.name=n{n}", f"cluster.listen={at}"]) for n, at in enumerate(addresses)]
-    for node in nodes:
-        node.wait_until_ready()
-    wait_until_spread(nodes)
-    return nodes
+def measure_intake(place):
+    floor, config = start_floor(place), copy_config(place)
+    add_source(config, intake.SOURCE, has_intake=True)
+    with Place() as other:
+        node = Node(other, SYNCLINE, config=config).wait_until_ready()
+        warm_up(node)
+        embedded = [measure_flood(floor, node, node) for _ in range(RUNS)]
+    draining, accepting = start_cluster(Redis(place), SYNCLINE, config, weights=(100, 0))
+    measure([draining], min(3, WARM_UP))
+    return {"seconds": SHORT, "embedded": embedded, "redis": [measure_flood(floor, accepting, draining) for _ in range(RUNS)]}
 
 
-def measure_nodes(place, count):
-    nodes = start_cluster(place, count)
-    load = {"connections": 96 // count, "entities": 100_000}
-    measure(nodes, min(3, WARM_UP), **load)
-    return measure(nodes, SHORT, **load)
+def measure_hot(place):
+    nodes = {"embedded": Node(place, SYNCLINE), "redis": Node(place, SYNCLINE, Redis(place).settings)}
+    load = {"entities": 1, "connections": 64}  # As many as `limits.in_flight_per_entity`.
+    for node in nodes.values():
+        measure([node.wait_until_ready()], 1, **load)
+    runs = [{name: measure([node], SHORT, **load) for name, node in nodes.items()} for _ in range(RUNS)]
+    for node in nodes.values():
+        node.check_applied()
+    return {"seconds": SHORT, "runs": runs}
+
+
+def measure_nodes(count):
+    with Place() as place:
+        redis = Redis(place)
+        nodes = start_cluster(redis, SYNCLINE, settings=["cluster.linger=1ms"], weights=[100] * count)
+        load = {"connections": 96 // count, "entities": 100_000}
+        measure(nodes, min(3, WARM_UP), **load)
+        figures = measure(nodes, SHORT, **load)
+        if count > 1:
+            time.sleep(1)
+            figures["idle"] = redis.count_commands(SHORT)
+            say(f"  idle: {figures['idle']}")
+        return figures
 
 
 def measure_cluster(_):
-    results = {}
-    for name, count in {"one": 1, "three": 3}.items():
-        with Place() as place:
-            results[name] = measure_nodes(place, count)
-    return results
+    return {"seconds": SHORT, "runs": [{"one": measure_nodes(1), "three": measure_nodes(3)} for _ in range(RUNS)]}
+
+
+def time_takeover(nodes, victim, number):
+    """Returns the seconds from a signal until the other nodes own all shards and process messages. Then restarts the victim."""
+    others, began = [node for node in nodes if node is not victim], time.monotonic()
+    victim.process.send_signal(number)
+    wait_until(lambda: sum(count_shards(others)) == 256, "the other nodes own all shards", pause_max=0.1)
+    for node in others:
+        send(node, "/hooks/load", range(64))
+    seconds = time.monotonic() - began
+    victim.restart()
+    wait_until_spread(nodes)
+    return seconds
+
+
+def time_rolling_restart(nodes, balancer):
+    began = time.monotonic()
+    for node in nodes:
+        balancer.nodes = [other for other in nodes if other is not node]
+        node.stop()
+        node.start()
+        balancer.nodes = nodes
+    wait_until_spread(nodes)
+    return time.monotonic() - began
 
 
 def measure_takeover(place):
-    """Seconds from a fault of one of three nodes until the others own all shards and acknowledge messages, under a light load.
+    """Faults of each of three nodes in turn, while the live ones get webhooks for a source with an intake.
 
     A frozen node leaves its connections open and silent, as one behind a cut network does.
     """
-    nodes, results = start_cluster(place, 3), {"killed": [], "frozen": []}
-    Load(SYNCLINE, nodes[0], "light", "load", "--duration", "24h", "--rate", 20, "--entities", 1000)
+    config, results = copy_config(place), {fault: [] for fault in FAULTS}
+    sender = intake.Sender(place, SYNCLINE, config, intake.SOURCE, entities=1000)
+    nodes = start_cluster(Redis(place), SYNCLINE, config)
     for turn in range(TAKEOVERS):
-        for fault, number in {"killed": signal.SIGKILL, "frozen": signal.SIGSTOP}.items():
-            victim = nodes[1 + turn % 2]
-            others = [node for node in nodes if node is not victim]
-            began = time.monotonic()
-            victim.process.send_signal(number)
-            wait_until(lambda: sum(count_shards(others)) == 256, "the other nodes own all shards")
-            for node in others:
-                send(node, "/hooks/load", range(64))
-            results[fault].append(time.monotonic() - began)
-            say(f"  {fault}: {results[fault][-1]:.1f} s")
-            victim.restart()
-            wait_until_spread(nodes)
-    if (slowest := max(map(max, results.values()))) >= TAKEOVER_SECONDS_MAX:
+        for fault, number in zip(FAULTS, (signal.SIGKILL, signal.SIGSTOP, None)):
+            victim = number and nodes[turn % 3]
+            with intake.Balancer(sender, [node for node in nodes if node is not victim], TAKEOVER_RATE) as balancer:
+                seconds = time_takeover(nodes, victim, number) if victim else time_rolling_restart(nodes, balancer)
+            results[fault].append({"seconds": seconds, **balancer.count_answers()})
+            say(f"  {fault}: {results[fault][-1]}")
+            intake.wait_until_drained(nodes[0])
+    results["lost"], results["surplus"] = sender.compare_counts(nodes[0])
+    refused = sum(run["not_accepted"] for fault in FAULTS for run in results[fault])
+    if (slowest := max(run["seconds"] for run in results["killed"] + results["frozen"])) >= TAKEOVER_SECONDS_MAX:
         results["failure"] = f"a takeover took {slowest:.1f} s; the limit is {TAKEOVER_SECONDS_MAX} s"
+    elif refused or results["lost"] or results["surplus"]:
+        results["failure"] = f"{refused} webhooks were not accepted, {results['lost']} lost, {results['surplus']} applied in surplus"
     return results
 
 
 def measure_overload(place):
     """A closed loop with more connections than a node takes by default, beside a quiet source with entities of its own."""
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    config = copy_config(place, "load")
-    source = (config / "sources/load.yaml").read_text()
-    (config / "sources/quiet.yaml").write_text(source.replace("source: load", "source: quiet").replace('key: "', "key: \"'QUIET-' + "))
+    config = copy_config(place)
+    add_source(config, "quiet", key_prefix="QUIET-")
     node = Node(place, SYNCLINE, config=config).wait_until_ready()
     results = {"is_warm": warm_up(node), "highest": measure([node], SUSTAINED)}
     timeout = ["--timeout", "15s"]  # Above the node's own.
@@ -461,28 +496,20 @@ def run_script(name, seconds, **variables):
     done = subprocess.run([ROOT / "scripts" / name], env=inherited | variables, stdout=subprocess.PIPE, text=True)
     if "|" not in done.stdout:
         raise Failure(f"scripts/{name} printed no table, and ended with {done.returncode}")
+    say(done.stdout)
     is_met = None if done.returncode == 0 and TOO_SHORT in done.stdout else done.returncode == 0
     return {"seconds": seconds, "is_met": is_met, "markdown": done.stdout.strip()}
 
 
-def measure_spike(_):
+def measure_spike(on, _):
     rate = read_count("SPIKE_RATE", 0) or round(read_few()["highest"]["rate"] / 5)  # The spike is twice what the node can take.
-    return run_script("spike", SPIKE, RATE=str(rate))
+    picture = OUT / "pictures/spike.svg" if on == "cluster" else ROOT / f"target/spike-{on}.svg"
+    return run_script("spike", SPIKE, RATE=str(rate), ON=on, RUNS=str(RUNS), OUT=str(picture))
 
 
 def measure_soak(_):
     """The script measures the highest rate itself: its node also takes snapshots and deletes records, so it is slower than that of `few`."""
     return run_script("soak", SOAK)
-
-
-def start_restate(place):
-    """Returns Restate with its default settings, the service of benches/restate, and Restate's version."""
-    restate_peer.install_server()
-    port, command = find_port(), ["node", restate_peer.HOME / "service.mjs"]
-    service = Server(place, port, command, {"PORT": str(port), "RESTATE_LOGGING": "WARN"}).wait_until_ready()
-    restate = restate_peer.start_server(place, service)
-    restate_peer.post_until_answered(restate.build_url("/touch/LOAD-0000000/count"))
-    return restate, service, restate_peer.read_version()
 
 
 def measure_peer(servers, path, seconds, rate=None):
@@ -500,7 +527,7 @@ def measure_peer(servers, path, seconds, rate=None):
 
 def measure_restate(place):
     with Place() as other:
-        *servers, version = start_restate(other)
+        servers, version = restate_peer.start_for_load(other), restate_peer.read_version()
         path = "/touch/{key}/confirm"
         measure_peer(servers, path, min(10, WARM_UP))
         highest = measure_peer(servers, path, SUSTAINED)
@@ -523,10 +550,12 @@ PARTS = {
     "redis": measure_redis,
     "upkeep": measure_upkeep,
     "backlog": measure_backlog,
+    "intake": measure_intake,
+    "hot": measure_hot,
     "cluster": measure_cluster,
     "takeover": measure_takeover,
     "overload": measure_overload,
-    "spike": measure_spike,
+    **{name: functools.partial(measure_spike, on) for name, (on, _) in SPIKES.items()},
     "restate": measure_restate,
     "soak": measure_soak,
 }
@@ -573,9 +602,52 @@ def render_headline(part):
 
 
 def render_takeover(part):
-    if part:
-        rows = [[fault, str(len(part[fault])), *(f"{pick(part[fault]):.1f} s" for pick in (statistics.median, max))] for fault in ("killed", "frozen")]
-        yield format_table(["the node is", "times", "median", "slowest"], rows)
+    if not part:
+        return
+    rows = []
+    for fault, title in FAULTS.items():
+        seconds, refused, due, waits = ([run[key] for run in part[fault]] for key in ("seconds", "not_accepted", "due", "slowest_ms"))
+        rows.append([title, str(len(seconds)), f"{statistics.median(seconds):.1f} s", f"{max(seconds):.1f} s",
+                     f"{sum(refused):,} of {sum(due):,}", f"{max(waits):,.0f} ms"])
+    yield format_table(["", "times", "median", "slowest", "webhooks not accepted", "slowest answer"], rows)
+    yield (f"By the entities' own counts, {part['lost']:,} acknowledged messages were lost, "
+           f"and {part['surplus']:,} were applied twice or without an acknowledgement.")
+
+
+def render_ratios(results):
+    rows = []
+
+    def add_row(title, values, unit, origin):
+        rows.append([title, format_number(statistics.median(values)) + unit, "; ".join(map(format_number, values)), origin])
+
+    def add_ratio(title, runs, one, other, key):
+        medians = (format_number(statistics.median(run[side][key] for run in runs)) for side in (one, other))
+        origin = " against ".join(median + ("/s" if key == "rate" else " µs") for median in medians)
+        add_row(title, [run[one][key] / run[other][key] for run in runs], "x", f"{origin} ({runs[0][other]['seconds']} s)")
+
+    if part := results["intake"]:
+        for store, name in {"embedded": "embedded", "redis": "on Redis"}.items():
+            add_ratio(f"CPU to accept into the intake, against the bare endpoint; {name}", part[store], "accept", "floor", "cpu_us")
+            add_ratio(f"draining, against the highest direct rate; {name}", part[store], "drain", "direct", "rate")
+    if part := results["hot"]:
+        add_ratio("one hot entity on Redis, against the embedded store", part["runs"], "redis", "embedded", "rate")
+    if part := results["cluster"]:
+        add_ratio("CPU a message: three nodes against one, on Redis", part["runs"], "three", "one", "cpu_us")
+        for key, title in {"sent": "commands that three idle nodes send to Redis", "inside": "commands that their functions run"}.items():
+            add_row(title, [run["three"]["idle"][key] for run in part["runs"]], "/s", f"`MONITOR` ({part['seconds']} s)")
+    if rows:
+        yield format_table(["", "median", "each run", "from"], rows)
+
+
+def render_spikes(results):
+    """Puts the tables of scripts/spike side by side, without their goals and verdicts."""
+    columns = {title: dict(re.findall(r"(?m)^\| ([^|]*) \| ([^|]*) \|", results[name]["markdown"])[2:])
+               for name, (_, title) in SPIKES.items() if results[name]}
+    titles = dict.fromkeys(title for column in columns.values() for title in column)
+    if columns:
+        yield format_table(["", *columns], [[title, *(column.get(title, "") for column in columns.values())] for title in titles])
+    if results["spike_cluster"]:
+        yield "![Three nodes in a spike: offered and accepted webhooks, backlog and latency](pictures/spike.svg)"
 
 
 def render_orders(part):
@@ -647,7 +719,7 @@ def render_latencies(results):
 
 def list_sizes(results):
     """Yields title and unit of each row, and its value, origin and reservation if it was measured."""
-    floor, few, million, backlog, cluster = (results[name] for name in ("floor", "few", "million", "backlog", "cluster"))
+    floor, few, million, backlog = (results[name] for name in ("floor", "few", "million", "backlog"))
 
     def divide(one, other, key="cpu_us", unit=" µs"):
         origin = " against ".join(f"{format_number(run[key])}{unit} ({run['seconds']} s)" for run in (one, other))
@@ -672,8 +744,6 @@ def list_sizes(results):
             part["highest"]["written_bytes"], f"`/proc/PID/io` at the highest rate ({part['highest']['seconds']} s)", note)
     yield "CPU a message at 2,000/s, against the highest rate", "x", few and (*divide(few["slow"], few["highest"]), unsustained)
     yield "the same for the bare endpoint", "x", floor and (*divide(floor["slow"], floor["highest"]), None)
-    yield "one hot entity", "/s", few and (few["hot"]["rate"], f"64 connections ({few['hot']['seconds']} s)", unsustained)
-    yield "CPU a message: three nodes against one, on Redis", "x", cluster and (*divide(cluster["three"], cluster["one"]), None)
     yield "CPU a message against the bare endpoint", "x", few and floor and (*divide(few["highest"], floor["highest"]), unsustained)
     yield "throughput against the bare endpoint", "x", few and floor and (
         *divide(few["highest"], floor["highest"], "rate", "/s"), unsustained)
@@ -755,8 +825,8 @@ def write_page():
         "runs": render_runs(results),
         "orders": render_orders(results["orders"]),
         "latency": render_latencies(results),
-        "sizes": render_sizes(results),
-        "spike": render_script(results["spike"], "A spike of ten times the rate", "spike"),
+        "sizes": [*render_ratios(results), *render_sizes(results)],
+        "spike": render_spikes(results),
         "soak": render_script(results["soak"], "A long run at half load", "soak"),
         "restate": render_restate(results["restate"]),
     }
@@ -807,6 +877,7 @@ def main():
         sys.exit(__doc__)
     for folder in (OUT, RESULTS):
         folder.mkdir(parents=True, exist_ok=True)
+    allow_many_files()
     failed = []
     for name in names:
         about = prepare_programs()
@@ -825,6 +896,8 @@ def main():
             traceback.print_exc()
             failed.append(name)
         say(f"--- {name}: {'FAILED' if name in failed else 'done'} after {time.monotonic() - began:.0f} s")
+    for table in render_ratios({name: name in names and name not in failed and read_results(name) for name in PARTS}):
+        say(table)
     write_page()
     say(f"wrote {OUT / 'performance.md'}")
     if failed:

@@ -70,13 +70,15 @@ def run_git(*arguments):
 # ---- servers ----
 
 
-def wait_until(condition, what, seconds=60):
+def wait_until(condition, what, seconds=60, pause_max=0.02):
     """Waits until `condition` is true, and asks often enough to time it."""
-    kit.wait_until(condition, what, seconds, pause_max=0.02)
+    kit.wait_until(condition, what, seconds, pause_max=pause_max)
 
 
 class Place(contextlib.ExitStack):
     """A folder and the servers that run in it. All of them are gone after the `with`."""
+
+    prefix = ()  # A command that runs each server.
 
     def __init__(self):
         super().__init__()
@@ -87,11 +89,36 @@ class Place(contextlib.ExitStack):
         self.callback(shutil.rmtree, self.folder, ignore_errors=True)
 
 
+def copy_config(place, *layers):
+    """Returns a copy of benches/load, with other folders of benches/ laid over it.
+
+    Its source has no intake, so that an acknowledged message is a processed one, and older programs can read it.
+    """
+    config = Path(tempfile.mkdtemp(prefix="config.", dir=place.folder))
+    for layer in ("load", *layers):
+        shutil.copytree(ROOT / "benches" / layer, config, dirs_exist_ok=True)
+    add_source(config, "load")
+    return config
+
+
+def add_source(config, name, has_intake=False, key_prefix=""):
+    """Writes the source of benches/load under a name. With a prefix, it has entities of its own."""
+    text = (ROOT / "benches/load/sources/load.yaml").read_text().replace("source: load", f"source: {name}")
+    if key_prefix:
+        text = text.replace('key: "', f"key: \"'{key_prefix}' + ")
+    (config / f"sources/{name}.yaml").write_text(text if has_intake else re.sub(r"(?m)^intake:.*\n", "", text))
+
+
+def allow_many_files():
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+
+
 class Measured(kit.Server):
     """A server that runs in a place, and whose costs can be read."""
 
     def spawn_in(self, place, variables):
-        self.place = place
+        self.place, self.command = place, [*place.prefix, *self.command]
         self.env |= {"SYNCLINE_LOAD_SECRET": SECRET, **(variables or {})}
         self.spawn()
         place.callback(self.close)
@@ -149,8 +176,8 @@ class Server(Measured):
 class Node(kit.Node, Measured):
     """A node with an empty data directory. It starts at once."""
 
-    def __init__(self, place, program, settings=(), config=ROOT / "benches/load", variables=None, port=None, name=None, prefix=()):
-        port = port or find_port()
+    def __init__(self, place, program, settings=(), config=None, variables=None, port=None, name=None, prefix=()):
+        port, config = port or find_port(), config or copy_config(place)
         super().__init__(place.folder, [f"node.config_dir={config}", *settings], name=name or f"node-{port}", program=program,
                          prefix=prefix, port=port, data=f"data-{port}")
         self.spawn_in(place, variables)
@@ -184,10 +211,9 @@ class Lab(Place):
         if not read_setting("SYNCLINE"):
             build_production("syncline")
         self.program = Path(read_setting("SYNCLINE", ROOT / "target/production/syncline")).resolve()
-        _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+        allow_many_files()
         super().__init__()
-        self.config = shutil.copytree(ROOT / "benches/load", self.folder / "config")
+        self.config = copy_config(self)
         if keep := read_setting("KEEP"):
             self.callback(self.copy_reports, keep)
 
@@ -219,14 +245,16 @@ def list_p99(seconds):
 
 
 class Load:
-    """A run of `syncline load` against a source of a server. It begins at once."""
+    """A run of `syncline load` against a server or a list of them. `source` is a name or a whole path. It begins at once."""
 
-    def __init__(self, program, server, name, source, *arguments):
-        self.server, self.name, self.file = server, name, server.place.folder / f"{name}.json"
-        command = [program, "load", server.build_url(f"/hooks/{source}"), "--json", "--run-id", name, *arguments]
+    def __init__(self, program, servers, name, source, *arguments):
+        self.servers = servers if isinstance(servers, list) else [servers]
+        place, path = self.servers[0].place, source if source.startswith("/") else f"/hooks/{source}"
+        self.name, self.file = name, place.folder / f"{name}.json"
+        command = [program, "load", ",".join(one.build_url(path) for one in self.servers), "--json", "--run-id", name, *arguments]
         with self.file.open("w") as report:
             self.process = subprocess.Popen(map(str, command), env={**os.environ, "SYNCLINE_LOAD_SECRET": SECRET}, stdout=report)
-        server.place.callback(self.kill)
+        place.callback(self.kill)
 
     def kill(self):
         self.process.kill()
@@ -238,13 +266,14 @@ class Load:
             code = self.process.wait(seconds)
         except subprocess.TimeoutExpired as error:
             raise Failure(f"the generator `{self.name}` did not end within {seconds} s") from error
-        self.server.check_running()
+        for server in self.servers:
+            server.check_running()
         if code != 0:
             raise Failure(f"the generator `{self.name}` ended with code {code}")
         return json.loads(self.file.read_text())
 
 
-def run_load(generator, servers, seconds, rate=None, connections=256, entities=10_000, options=()):
+def run_load(generator, servers, seconds, rate=None, connections=256, entities=10_000, options=(), source="load"):
     """Loads each server at once, in a closed loop unless there is a rate. Returns the reports.
 
     An open loop adds no connections either. So it stays below `limits.in_flight_requests`, and a stall of the server shows as latency
@@ -252,7 +281,7 @@ def run_load(generator, servers, seconds, rate=None, connections=256, entities=1
     """
     arguments = ["--duration", f"{round(seconds * 1000)}ms", "--connections", connections, "--entities", entities, *options]
     arguments += ["--closed"] if rate is None else ["--rate", max(1, round(rate)), "--connections-max", connections]
-    loads = [Load(generator, server, f"run{run}", "load", "--seed", run, *arguments) for server, run in zip(servers, RUNS)]
+    loads = [Load(generator, server, f"run{run}", source, "--seed", run, *arguments) for server, run in zip(servers, RUNS)]
     return [load.read_report(seconds + 120) for load in loads]
 
 
@@ -417,7 +446,7 @@ def draw_panel(panel, top, xs):
     parts = [draw_text(LEFT, top - 12, panel.title, 'font-weight="bold"')]
     for tick in ticks:
         parts.append(f'<path d="M{LEFT} {to_y(tick):.1f}H{RIGHT}" stroke="#dde1e6"/>')
-        parts.append(draw_text(LEFT - 8, to_y(tick) + 4, f"{tick:,g}", 'text-anchor="end"'))
+        parts.append(draw_text(LEFT - 8, to_y(tick) + 4, f"{tick:,.10g}", 'text-anchor="end"'))
     for curve in curves:
         path, is_joined = "", False
         for n, value in enumerate(curve.values):

@@ -70,6 +70,18 @@ def start_server(place: Any, service: Any) -> Any:
     return server
 
 
+def start_for_load(place: Any) -> list[Any]:
+    """Returns Restate and the service that does the work of benches/load, both ready."""
+    install_server()
+    port = harness.find_port()
+    variables = {"PORT": str(port), "RESTATE_LOGGING": "WARN"}
+    service = harness.Server(place, port, ["node", HOME / "service.mjs"], variables).wait_until_ready()
+    server = start_server(place, service)
+    for key in range(100):  # Spread over the partitions, so that their start is not measured.
+        post_until_answered(server.build_url(f"/touch/LOAD-{key:07}/count"))
+    return [server, service]
+
+
 def start_relay(place: Any, port: int, server: Any) -> None:
     """Forwards each webhook of the warehouse to its order's workflow, which Restate needs named in the address."""
 

@@ -4,6 +4,7 @@ source: load
 title: Load generator
 owner: {team: performance, escalate: "#performance"}
 preset: standard-webhooks
+intake: 1 GiB   # a minute of 16,000 a second
 secrets:
   - {id: current, ref: "env:SYNCLINE_LOAD_SECRET"}
 
