@@ -6,8 +6,6 @@
 //!
 //! A run handles only the plain case. It ends before any other message, and answers nothing if the store fails. The messages that it leaves
 //! unanswered are still in the actor's mailbox, in order.
-//!
-//! Runs are not used with Redis, because the recovery after a failover does not know them.
 
 use std::sync::Arc;
 

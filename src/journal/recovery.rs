@@ -31,7 +31,7 @@ use super::{Error, Grant, ShardOwnership};
 const KEPT_FOR: Duration = Duration::from_secs(30);
 
 /// Maximum age of appends that are checked for a shard no longer held here. Older ones were replicated long ago.
-const GIVEN_FOR: Duration = Duration::from_mins(5);
+pub(crate) const GIVEN_FOR: Duration = Duration::from_mins(5);
 
 /// Maximum size of the appends kept, in bytes.
 const KEPT_BYTES_MAX: usize = 64 << 20;

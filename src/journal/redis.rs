@@ -8,12 +8,13 @@
 //! Due effects, timers and counts cover the shards acquired through this handle.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures::future::{join_all, try_join_all};
+use futures::future::try_join_all;
 use parking_lot::Mutex;
 use redis::{Cmd, Value};
 use secrecy::SecretString;
@@ -36,12 +37,17 @@ use super::{
 use crate::index::encode_list;
 use crate::rules::{check_note, definition_changed_error, too_many_notes_error};
 
+mod across;
+mod appends;
 mod archive;
+mod due;
 mod export;
 mod functions;
 mod import;
+mod intake;
 mod line;
 mod lists;
+mod loader;
 mod names;
 mod preflight;
 mod primaries;
@@ -52,6 +58,7 @@ mod servers;
 mod shared;
 mod writer;
 
+use due::{DueIndex, TIMERS, name_effects};
 use functions::FunctionCall;
 pub use functions::Library;
 use line::RedisErrorClass;
@@ -81,7 +88,7 @@ pub struct RedisOptions {
     pub boot: u64,
     /// Duration of a shard's lease, by the server's clock. Zero: no lease, so any node may take the shard.
     pub lease: Duration,
-    /// Number of writing connections to each server.
+    /// Maximum number of writing connections to each server.
     pub writers: usize,
     /// Time limit for a server's answer.
     pub response_timeout: Duration,
@@ -194,6 +201,9 @@ pub struct Redis {
     tail: Mutex<Tail<Arc<FunctionCall>>>,
     /// The store's identity, given when it was created.
     genesis: OnceLock<String>,
+    due: DueIndex,
+    /// True once the server has refused a command for keys of several slots.
+    refuses_cross_slot: AtomicBool,
 }
 
 impl Redis {
@@ -215,6 +225,8 @@ impl Redis {
             node: Mutex::default(),
             tail: Mutex::default(),
             genesis: OnceLock::new(),
+            due: DueIndex::default(),
+            refuses_cross_slot: AtomicBool::new(false),
         });
         redis.servers.renew().await?;
         let all = ShardId::all().map(|shard| redis.shared.names.slot(shard)).collect::<BTreeSet<_>>();
@@ -309,9 +321,7 @@ impl Redis {
     }
 
     async fn write_trusted(&self, shard: ShardId, call: Arc<FunctionCall>) -> Result<Value, Error> {
-        if self.shared.is_doubted(shard) {
-            return Err(Error::Unavailable(writer::IN_DOUBT.to_owned()));
-        }
+        self.check_trusted(shard)?;
         self.write(self.shared.names.slot(shard), usize::from(shard.0), Some(shard), call, false).await
     }
 
@@ -327,7 +337,10 @@ impl Redis {
 
     /// Runs a reading command and retries it until the deadline.
     async fn read(&self, slot: u16, command: &Cmd) -> Result<Value, Error> {
-        let until = self.retry_until();
+        self.read_until(slot, command, self.retry_until()).await
+    }
+
+    async fn read_until(&self, slot: u16, command: &Cmd, until: Instant) -> Result<Value, Error> {
         loop {
             let why = match self.try_read(slot, command).await {
                 Ok(outcome) => return outcome,
@@ -376,10 +389,29 @@ impl Redis {
     async fn read_trusted(&self, shard: ShardId, command: &Cmd) -> Result<Value, Error> {
         let value = self.read_shard(shard, command).await?;
         // Check afterwards: the connection may be new, and the server another one.
+        self.check_trusted(shard)?;
+        Ok(value)
+    }
+
+    /// Like [`Self::read_trusted`], but the first attempt shares a round trip with other loads.
+    async fn read_in_group(&self, shard: ShardId, call: &FunctionCall) -> Result<Value, Error> {
+        let (slot, until) = (self.shared.names.slot(shard), self.retry_until());
+        let attempt =
+            async { self.servers.find_for_slot(slot).await.ok()?.loads.send(self.read_command(call)).await };
+        let value =
+            match tokio::time::timeout(self.shared.options.response_timeout_with_wait(), attempt).await {
+                Ok(Some(value)) => value,
+                _ => self.read_until(slot, &self.read_command(call), until).await?,
+            };
+        self.check_trusted(shard).map(|()| value)
+    }
+
+    /// Fails if the shard is in doubt.
+    fn check_trusted(&self, shard: ShardId) -> Result<(), Error> {
         if self.shared.is_doubted(shard) {
             return Err(Error::Unavailable(writer::IN_DOUBT.to_owned()));
         }
-        Ok(value)
+        Ok(())
     }
 
     /// Calls a reading function for every shard in `shards` concurrently.
@@ -429,19 +461,6 @@ impl Redis {
             }
             other => Err(Error::Corrupt(format!("redis answered acquire with {other:?}"))),
         }
-    }
-
-    async fn renew_one(&self, grant: Grant) -> Result<(), Error> {
-        self.check_known_epoch(grant.shard, grant.epoch)?;
-        let mut call =
-            FunctionCall::writing_fenced("renew", self.shared.names.lease(grant.shard), grant.epoch.0);
-        call.push_number(self.lease_ms());
-        let value = self.write_shard(grant.shard, call).await?;
-        let renewed = self.check_answer("renew", grant.shard, grant.epoch, value).map(drop);
-        if let Err(Error::Fenced { .. }) = renewed {
-            recovery::forget_grant(self, grant);
-        }
-        renewed
     }
 
     async fn release_one(&self, grant: Grant) -> Result<(), Error> {
@@ -502,7 +521,7 @@ impl EntityStore for Redis {
     }
 
     async fn renew(&self, grants: &[Grant]) -> Vec<Result<(), Error>> {
-        join_all(grants.iter().map(|grant| self.renew_one(*grant))).await
+        self.renew_leases(grants).await
     }
 
     async fn release(&self, grants: &[Grant]) -> Result<(), Error> {
@@ -518,8 +537,8 @@ impl EntityStore for Redis {
     }
 
     async fn holdings(&self) -> Result<Vec<ShardOwnership>, Error> {
-        self.ask_each(ShardId::all(), |lease| FunctionCall::reading("holder", lease), request::read_holding)
-            .await
+        let found = self.read_across(ShardId::all().collect(), "holder", &[]).await?;
+        found.into_iter().map(|(shard, value)| request::read_holding(shard, value)).collect()
     }
 
     async fn mark_suspect(&self, shard: ShardId, why: &str) -> Result<(), Error> {
@@ -527,28 +546,21 @@ impl EntityStore for Redis {
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, Error> {
-        let (shard, epoch) = (append.entity.shard(), append.epoch);
-        self.check_known_epoch(shard, epoch)?;
-        let call = Arc::new(request::build_append(self.shared.names.lease(shard), &append)?);
-        match self.check_answer("append", shard, epoch, self.write_trusted(shard, call.clone()).await?)? {
-            ScriptReply::Done(_) => {
-                lock(&self.tail).keep(shard, call.weight(), call);
-                Ok(AppendResult::Written)
-            }
-            ScriptReply::Archived(stub) => Err(reply::to_archived_error(&append.entity, &stub)),
-            ScriptReply::Known(answer) => Ok(AppendResult::Duplicate(super::rows::read_answer(&answer)?)),
-            ScriptReply::Elsewhere(found) => {
-                let expected = append.seq.saturating_sub(1);
-                Err(Error::Conflict { entity: append.entity, expected, found })
-            }
-            other => Err(Error::Corrupt(format!("redis answered append with {other:?}"))),
-        }
+        self.write_append(&append).await
+    }
+
+    fn can_append_runs(&self) -> bool {
+        true
+    }
+
+    async fn append_run(&self, appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
+        self.write_run(&appends).await
     }
 
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {
         let shard = entity.shard();
         let call = FunctionCall::reading("load", self.shared.names.lease(shard)).arg(names::entity(entity));
-        request::read_loaded(entity, self.read_trusted(shard, &self.read_command(&call)).await?)
+        request::read_loaded(entity, self.read_in_group(shard, &call).await?)
     }
 
     async fn records(&self, entity: &EntityId, from: u64, limit: usize) -> Result<Vec<Bytes>, Error> {
@@ -624,12 +636,12 @@ impl OutboxStore for Redis {
         now: Timestamp,
         limit: usize,
     ) -> Result<Vec<OutboxRow>, Error> {
-        let due = self.list_due(&format!("o:{connector}"), now, limit).await?;
+        let due = self.list_due(&name_effects(connector), now, limit).await?;
         self.read_rows("o", due, request::read_effect).await
     }
 
     async fn next_effect(&self, connector: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
-        self.find_next_due(&format!("o:{connector}"), now).await
+        self.find_next_due(&name_effects(connector), now).await
     }
 
     async fn outbox_of(&self, entity: &EntityId) -> Result<Vec<OutboxRow>, Error> {
@@ -663,13 +675,10 @@ impl OutboxStore for Redis {
     }
 
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
-        let shards = self.ask_each(
-            self.list_held(),
-            |lease| FunctionCall::reading("depths", lease),
-            |_, value| request::read_depths(value),
-        );
+        let shards = self.read_across(self.list_held(), "depths", &[]).await?;
+        let shards = shards.into_values().map(request::read_depths).collect::<Result<Vec<_>, _>>()?;
         let mut depths: BTreeMap<String, QueueDepth> = BTreeMap::new();
-        for (connector, depth) in shards.await?.into_iter().flatten() {
+        for (connector, depth) in shards.into_iter().flatten() {
             let all = depths.entry(connector).or_default();
             all.waiting += depth.waiting;
             all.oldest = all.oldest.into_iter().chain(depth.oldest).min();
@@ -688,17 +697,17 @@ impl OutboxStore for Redis {
 #[async_trait]
 impl TimerStore for Redis {
     async fn due_timers(&self, now: Timestamp, limit: usize) -> Result<Vec<TimerRow>, Error> {
-        let due = self.list_due("t", now, limit).await?;
+        let due = self.list_due(TIMERS, now, limit).await?;
         self.read_rows("t", due, super::rows::read_timer).await
     }
 
     async fn list_all_due_timers(&self, now: Timestamp, limit: usize) -> Result<Vec<TimerRow>, Error> {
-        let due = self.list_due_in(ShardId::all().collect(), "t", now, limit).await?;
+        let due = self.list_due_in(ShardId::all().collect(), TIMERS, now, limit).await?;
         self.read_rows("t", due, super::rows::read_timer).await
     }
 
     async fn next_timer(&self, now: Timestamp) -> Result<Option<Timestamp>, Error> {
-        self.find_next_due("t", now).await
+        self.find_next_due(TIMERS, now).await
     }
 }
 
@@ -799,6 +808,10 @@ impl OperationsStore for Redis {
         lock(&self.tail).forget(shard);
         let call = FunctionCall::writing("suspect", self.shared.names.lease(shard)).arg("");
         self.write_in_doubt(shard, Arc::new(call)).await.map(drop)
+    }
+
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn syncline_base::intake::IntakeStore>> {
+        Some(self)
     }
 
     fn is_shared(&self) -> bool {

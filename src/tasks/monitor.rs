@@ -73,8 +73,11 @@ impl Monitor {
         let mut board = CountsByProcess::new();
         let kinds: BTreeSet<Arc<str>> =
             self.host.catalog().iter().map(|process| process.name.clone()).collect();
+        // In a shared store, even an empty list costs a look at every shard.
+        let census = if self.journal.is_shared() { Some(self.journal.census().await?) } else { None };
         for kind in kinds.into_iter().filter(|kind| !BUILTIN.contains(&&**kind)) {
-            let tally = self.count(&kind).await?;
+            let is_absent = census.as_ref().is_some_and(|all| all.keys().all(|(other, _)| **other != *kind));
+            let tally = if is_absent { ProcessCounts::default() } else { self.count(&kind).await? };
             board.insert(kind, tally);
         }
         Ok(board)

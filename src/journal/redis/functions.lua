@@ -1,4 +1,4 @@
-#!lua name=syncline_v3
+#!lua name=syncline_v4
 -- What one call of the journal does inside Redis: all of it or nothing, because every check comes before the first write.
 --
 -- KEYS[1] is the lease of a shard, `{cluster.sN}:l`. All other keys of the shard have the same hash tag and are named from it:
@@ -23,6 +23,8 @@ local ZERO32 = ZERO8 .. ZERO8 .. ZERO8 .. ZERO8
 local HAS_STUBS = 'nothing is lost, but this release cannot read archived records: upgrade this node, and do not accept the loss'
 -- How many members one part of a scan reads.
 local SCANNED = 256
+-- A read of many shards ends at this size, because the server does nothing else meanwhile. Each item counts some bytes more than it has.
+local ANSWER_BYTES, ITEM_BYTES = 524288, 64
 
 -- The libraries are there when a function runs, not when it is loaded.
 local function sub(text, from, to) return string.sub(text, from, to or -1) end
@@ -90,11 +92,18 @@ local function acquire(keys, args)
 end
 
 -- ARGV: epoch, lease in ms.
-local function renew(keys, args)
+local function renew(keys, args, now)
   local refusal = fenced(keys[1], args[1])
   if refusal and refusal[1] == 'FENCED' then return refusal end
-  redis.call('HSET', keys[1], 'u', string.format('%.0f', now_ms() + tonumber(args[2])))
+  redis.call('HSET', keys[1], 'u', string.format('%.0f', (now or now_ms()) + tonumber(args[2])))
   return {'OK'}
+end
+
+-- KEYS: leases. ARGV: lease in ms, then the epoch of each. Returns the answer of `renew` for each.
+local function renew_across(keys, args)
+  local answers, now = {}, now_ms()
+  for k, key in ipairs(keys) do answers[k] = renew({key}, {args[k + 1], args[1]}, now) end
+  return answers
 end
 
 -- ARGV: epoch.
@@ -221,11 +230,11 @@ local function share(keys, args)
   return {given, held, closed_ms, broken, trial, token_in}
 end
 
-local function holder(keys, args)
+local function holder(keys, args, now)
   local lease = redis.call('HMGET', keys[1], 'e', 'n', 'b', 'u', 's')
   if lease[5] == HAS_STUBS then lease[5] = false end
   if not lease[1] then return {'0', '', '0', '0', lease[5] or ''} end
-  local left = tonumber(lease[4] or '0') - now_ms()
+  local left = tonumber(lease[4] or '0') - (now or now_ms())
   return {lease[1], lease[2] or '', lease[3] or '0', string.format('%.0f', math.max(left, 0)), lease[5] or ''}
 end
 
@@ -307,8 +316,8 @@ end
 --   known messages (field, value, ms or ''), settled effects, emitted effects (id, connector, ms, value), called off effects,
 --   cleared timers, set timers (name, ms, value), closed exceptions, opened exceptions (id, value), terms, counters,
 --   the list of the rows in the search index, if it changes, daily counters
-local function append(keys, args)
-  local refusal = fenced(keys[1], args[1])
+local function append(keys, args, is_epoch_checked)
+  local refusal = not is_epoch_checked and fenced(keys[1], args[1])
   if refusal then return refusal end
   local t, entity, at, at_ms, ended = tag(keys), args[9], args[11], args[12], args[13] == '1'
   local hash = t .. ':e:' .. entity
@@ -438,6 +447,32 @@ local function append(keys, args)
   return {'OK'}
 end
 
+-- ARGV: epoch, whether it is sent again, then for each record the number of its further arguments for `append`, and those.
+-- Returns the answers of `append`: up to the first duplicate, and without the refusal of any record but the first.
+local function append_run(keys, args)
+  local refusal = fenced(keys[1], args[1])
+  if refusal then return {refusal} end
+  local run, i = {}, 3
+  while args[i] do
+    local one, count = {args[1], '0'}, tonumber(args[i])
+    for k = 1, count do one[k + 2] = args[i + k] end
+    run[#run + 1], i = one, i + count + 1
+  end
+
+  -- If the head is a record of this run, the first attempt has written all up to it. They must not count as duplicates.
+  local head = args[2] == '1' and redis.call('HGET', tag(keys) .. ':e:' .. run[1][9], 'h')
+  local answers, written = {}, 0
+  for k, one in ipairs(run) do
+    if head and sub(head, 1, 40) == one[4] .. one[6] then written = k end
+  end
+  for k, one in ipairs(run) do
+    local answer = k <= written and {'OK', 'before'} or append(keys, one, true)
+    if k == 1 or answer[1] == 'OK' or answer[1] == 'DUP' then answers[k] = answer end
+    if answer[1] ~= 'OK' then break end
+  end
+  return answers
+end
+
 -- ARGV: epoch, entity, effect, due (8 bytes, ms), uncertain, called off, frame of the progress.
 local function progress(keys, args)
   local refusal = fenced(keys[1], args[1])
@@ -562,6 +597,48 @@ local function depths(keys, args)
     end
   end
   return found
+end
+
+-- The functions that `read_across` calls for each shard. Each returns a list.
+local READERS = {holder = holder, heads = heads, depths = depths}
+
+-- ARGV: the end of a key, from and to by bytes, limit.
+function READERS.members(keys, args)
+  return redis.call('ZRANGEBYLEX', tag(keys) .. ':' .. args[1], args[2], args[3], 'LIMIT', '0', args[4])
+end
+
+-- ARGV: the end of a key, from and to in ms, limit. Returns members and their times.
+function READERS.due(keys, args)
+  return redis.call('ZRANGE', tag(keys) .. ':' .. args[1], args[2], args[3], 'BYSCORE', 'LIMIT', '0', args[4], 'WITHSCORES')
+end
+
+-- ARGV: the end of a key. Returns names and counts.
+function READERS.counters(keys, args)
+  return redis.call('HGETALL', tag(keys) .. ':' .. args[1])
+end
+
+-- ARGV: from and to by bytes, limit. Returns ids and exceptions.
+function READERS.exceptions(keys, args)
+  local ids, found = READERS.members(keys, {'q', unpack(args)}), {}
+  if #ids == 0 then return found end
+  for k, row in ipairs(redis.call('HMGET', tag(keys) .. ':Q', unpack(ids))) do
+    found[2 * k - 1], found[2 * k] = ids[k], row
+  end
+  return found
+end
+
+-- KEYS: leases. ARGV: further leases, the arguments of a reader, its name, the number of further leases.
+-- Returns the reader's answer for each lease, or only for the first ones if the answers are long.
+local function read_across(keys, args)
+  local read, further = READERS[args[#args - 1]], tonumber(args[#args])
+  local own, now = {unpack(args, further + 1, #args - 2)}, read == holder and now_ms()
+  local answers, bytes = {}, 0
+  for k = 1, #keys + further do
+    answers[k] = read({keys[k] or args[k - #keys]}, own, now)
+    for _, item in ipairs(answers[k]) do bytes = bytes + ITEM_BYTES + (item and #item or 0) end
+    if bytes >= ANSWER_BYTES then break end
+  end
+  return answers
 end
 
 -- ARGV: now (8 bytes, ms), ended before (ms), limit, ended ones to pass over, perhaps the only kinds that lose records (/a/b/). A part of a compaction.
@@ -776,11 +853,12 @@ local function whole(callback)
   end
 end
 
-local function register(name, callback, flag)
-  redis.register_function{function_name = 'syncline_v3_' .. name, callback = callback, flags = {flag}}
+local function register(name, callback, ...)
+  redis.register_function{function_name = 'syncline_v4_' .. name, callback = callback, flags = {...}}
 end
 
 register('append', whole(append))
+register('append_run', whole(append_run))
 register('progress', whole(progress))
 register('save_snapshot', save_snapshot)
 register('index', whole(index))
@@ -791,6 +869,7 @@ register('reinstate', whole(reinstate))
 -- A full server still keeps leases and takes orders, and what frees memory still runs.
 register('acquire', acquire, 'allow-oom')
 register('renew', renew, 'allow-oom')
+register('renew_across', renew_across, 'allow-oom')
 register('release', release, 'allow-oom')
 register('suspect', suspect, 'allow-oom')
 register('keep_definition', keep_definition, 'allow-oom')
@@ -806,12 +885,12 @@ register('clear', clear, 'allow-oom')
 
 local function read_only(name, callback) register(name, callback, 'no-writes') end
 
+register('read_across', read_across, 'no-writes', 'allow-cross-slot-keys')
 read_only('holder', holder)
 read_only('load', load)
 read_only('records', records)
 read_only('outbox', outbox)
 read_only('heads', heads)
-read_only('depths', depths)
 read_only('entity_rows', entity_rows)
 read_only('read_head', read_head)
 read_only('scan_ended', scan_ended)

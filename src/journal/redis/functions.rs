@@ -10,9 +10,9 @@ use redis::Cmd;
 use sha2::{Digest as _, Sha256};
 
 /// The name of the library, with its version.
-const NAME: &str = "syncline_v3";
+const NAME: &str = "syncline_v4";
 
-const TEXT: &str = include_str!("functions.lua");
+const TEXT: &str = concat!(include_str!("functions.lua"), include_str!("intake.lua"));
 
 /// A library of functions for Redis.
 #[derive(Clone)]
@@ -70,6 +70,7 @@ pub struct FunctionCall {
     name: &'static str,
     read_only: bool,
     key: String,
+    further_keys: Vec<String>,
     epoch: Option<u64>,
     /// True if the function has an argument that says whether the call is a repetition.
     tells_again: bool,
@@ -84,6 +85,7 @@ impl FunctionCall {
             name,
             read_only: true,
             key,
+            further_keys: Vec::new(),
             epoch: None,
             tells_again: false,
             bytes: Vec::new(),
@@ -111,6 +113,18 @@ impl FunctionCall {
     pub(super) fn with_epoch(mut self, epoch: u64) -> Self {
         self.epoch = Some(epoch);
         self
+    }
+
+    /// Adds the keys of further shards.
+    pub(super) fn with_keys(self, further_keys: Vec<String>) -> Self {
+        Self { further_keys, ..self }
+    }
+
+    /// Adds the number of the arguments that were pushed to `other`, and then those arguments.
+    pub(super) fn push_arguments_of(&mut self, other: &Self) {
+        self.push_number(other.ends.len());
+        self.ends.extend(other.ends.iter().map(|end| self.bytes.len() + end));
+        self.bytes.extend_from_slice(&other.bytes);
     }
 
     pub(super) fn push(&mut self, argument: impl AsRef<[u8]>) -> &mut Self {
@@ -145,8 +159,10 @@ impl FunctionCall {
 
     /// Returns the command to send. `again`: the call is a repetition.
     pub(super) fn to_command(&self, library: &Library, again: bool) -> Cmd {
-        let mut command = redis::cmd(if self.read_only { "FCALL_RO" } else { "FCALL" });
-        command.arg(library.function(self.name)).arg(1).arg(&self.key);
+        let mut command = Cmd::with_capacity(self.ends.len() + 6, self.bytes.len() + 128);
+        command.arg(if self.read_only { "FCALL_RO" } else { "FCALL" });
+        command.arg(library.function(self.name)).arg(1 + self.further_keys.len());
+        command.arg(&self.key).arg(&self.further_keys);
         if let Some(epoch) = self.epoch {
             command.arg(epoch);
         }

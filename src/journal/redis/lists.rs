@@ -1,4 +1,4 @@
-//! Collects lists of entities, exceptions and due work from many shards.
+//! Collects lists of entities, exceptions and counters from many shards.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,6 @@ const COMPACTED_MAX: usize = 64;
 /// Number of exceptions read from a shard at a time.
 const EXCEPTIONS_PAGE: usize = 128;
 
-/// Something due: its time, its shard, and its name there, `entity\0name`.
-pub(super) type DueItem = (Timestamp, ShardId, Vec<u8>);
-
 /// Returns a range of members in the notation of Redis: those that begin with `prefix`, after `after` if given.
 fn member_range(prefix: &[u8], after: Option<&[u8]>) -> (Vec<u8>, Vec<u8>) {
     let from = match after {
@@ -43,78 +40,6 @@ pub(super) fn heads_range(kind: &str, after: Option<&str>) -> (Vec<u8>, Vec<u8>)
 }
 
 impl Redis {
-    /// Lists the due items of the list `what` in all held shards, longest due first.
-    pub(super) async fn list_due(
-        &self,
-        what: &str,
-        now: Timestamp,
-        limit: usize,
-    ) -> Result<Vec<DueItem>, Error> {
-        self.list_due_in(self.list_held(), what, now, limit).await
-    }
-
-    pub(super) async fn list_due_in(
-        &self,
-        shards: Vec<ShardId>,
-        what: &str,
-        now: Timestamp,
-        limit: usize,
-    ) -> Result<Vec<DueItem>, Error> {
-        let asked = shards.into_iter().map(|shard| async move {
-            let mut command = redis::cmd("ZRANGE");
-            command.arg(self.shared.names.shard_key(shard, what)).arg("-inf").arg(now.0).arg("BYSCORE");
-            command.arg("LIMIT").arg(0).arg(limit.min(1 << 31)).arg("WITHSCORES");
-            let found = reply::read_list("what is due", self.read_trusted(shard, &command).await?)?;
-            reply::into_pairs(found)
-                .map(|(member, due)| {
-                    Ok((request::read_score(due)?, shard, reply::read_bytes("what is due", member)?))
-                })
-                .collect::<Result<Vec<DueItem>, Error>>()
-        });
-        let mut due: Vec<DueItem> = try_join_all(asked).await?.into_iter().flatten().collect();
-        due.sort();
-        due.truncate(limit);
-        Ok(due)
-    }
-
-    /// Reads the rows of due items, and skips those that no longer exist.
-    pub(super) async fn read_rows<T>(
-        &self,
-        kind: &str,
-        due: Vec<DueItem>,
-        read: impl Fn(&[u8]) -> Result<T, Error>,
-    ) -> Result<Vec<T>, Error> {
-        let asked = due.iter().map(|(_, shard, member)| async move {
-            let zero = member
-                .iter()
-                .position(|byte| *byte == 0)
-                .ok_or_else(|| rows::corruption_error("what is due"))?;
-            let (entity, name) = (&member[..zero], &member[zero + 1..]);
-            let key = [self.shared.names.shard_key(*shard, "e:").as_bytes(), entity].concat();
-            let mut command = redis::cmd("HGET");
-            command.arg(key).arg([kind.as_bytes(), name].concat());
-            self.read_trusted(*shard, &command).await
-        });
-        let found = try_join_all(asked).await?.into_iter().filter(|value| *value != Value::Nil);
-        found.map(|value| read(&reply::read_bytes("what is due", value)?)).collect()
-    }
-
-    /// Returns when the next item of the list `what` becomes due after `now`, in all shards held.
-    pub(super) async fn find_next_due(&self, what: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
-        let asked = self.list_held().into_iter().map(|shard| async move {
-            let mut command = redis::cmd("ZRANGE");
-            command
-                .arg(self.shared.names.shard_key(shard, what))
-                .arg(format!("({}", now.0))
-                .arg("+inf")
-                .arg("BYSCORE");
-            command.arg("LIMIT").arg(0).arg(1).arg("WITHSCORES");
-            let found = reply::read_list("what is due next", self.read_trusted(shard, &command).await?)?;
-            found.into_iter().nth(1).map(request::read_score).transpose()
-        });
-        Ok(try_join_all(asked).await?.into_iter().flatten().min())
-    }
-
     /// Returns heads from all shards, in order. Each is asked for a few times its share, and only those that may have more for the rest.
     pub(super) async fn list_heads(
         &self,
@@ -123,9 +48,7 @@ impl Redis {
         limit: usize,
     ) -> Result<Vec<JournalHead>, Error> {
         let share = limit.min(limit / usize::from(SHARDS) * 2 + 6);
-        let shards =
-            try_join_all(ShardId::all().map(|shard| self.list_shard_heads(shard, kind, after, share)))
-                .await?;
+        let shards = self.read_heads(ShardId::all().collect(), kind, after, share).await?;
         let cut = shards.iter().filter(|heads| heads.len() == share).filter_map(|heads| heads.last());
         let mut cut: Vec<EntityId> = cut.map(|last| last.entity.clone()).collect();
         let mut heads: Vec<JournalHead> = shards.into_iter().flatten().collect();
@@ -133,48 +56,33 @@ impl Redis {
         cut.retain(|last| heads.get(limit - 1).is_none_or(|end| *last < end.entity));
         let rest: Vec<_> = cut
             .iter()
-            .map(|last| self.list_shard_heads(last.shard(), kind, Some(last.key()), limit))
+            .map(|last| self.read_heads(vec![last.shard()], kind, Some(last.key()), limit))
             .collect();
-        heads.extend(try_join_all(rest).await?.into_iter().flatten());
+        heads.extend(try_join_all(rest).await?.into_iter().flatten().flatten());
         heads.sort_by(|a, b| a.entity.cmp(&b.entity));
         heads.truncate(limit);
         Ok(heads)
     }
 
-    async fn list_shard_heads(
+    /// Reads up to `limit` heads from each of `shards`.
+    async fn read_heads(
         &self,
-        shard: ShardId,
+        shards: Vec<ShardId>,
         kind: &str,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<JournalHead>, Error> {
-        let (from, to) = heads_range(kind, after);
-        let mut call = FunctionCall::reading("heads", self.shared.names.lease(shard)).arg(from).arg(to);
-        call.push_number(limit.min(1 << 52));
-        request::read_heads(self.read_shard(shard, &self.read_command(&call)).await?)
+    ) -> Result<Vec<Vec<JournalHead>>, Error> {
+        let ((from, to), limit) = (heads_range(kind, after), limit.min(1 << 52).to_string());
+        let found = self.read_across(shards, "heads", &[&from, &to, limit.as_bytes()]).await?;
+        found.into_values().map(request::read_heads).collect()
     }
 
     pub(super) async fn find_entities(&self, term: &str, limit: usize) -> Result<Vec<EntityId>, Error> {
         let prefix = keys::term(term);
-        let (from, to) = member_range(&prefix, None);
-        let (prefix, from, to) = (&prefix, &from, &to);
-        let asked = ShardId::all().map(|shard| async move {
-            let mut command = redis::cmd("ZRANGEBYLEX");
-            command.arg(self.shared.names.shard_key(shard, "T")).arg(from).arg(to);
-            command.arg("LIMIT").arg(0).arg(limit.min(1 << 31));
-            let found = reply::read_list("a term", self.read_shard(shard, &command).await?)?;
-            found
-                .into_iter()
-                .map(|member| {
-                    let member = reply::read_bytes("a term", member)?;
-                    keys::read_entity(&member[prefix.len()..]).ok_or_else(|| rows::corruption_error("a term"))
-                })
-                .collect::<Result<Vec<_>, Error>>()
-        });
-        let mut found: Vec<_> = try_join_all(asked).await?.into_iter().flatten().collect();
-        found.sort();
-        found.truncate(limit);
-        Ok(found)
+        let read = |member: &[u8]| {
+            keys::read_entity(&member[prefix.len()..]).ok_or_else(|| rows::corruption_error("a term"))
+        };
+        self.list_members("T", member_range(&prefix, None), limit, read).await
     }
 
     /// Returns rows of the search index from all shards, in order.
@@ -184,18 +92,28 @@ impl Redis {
         after: Option<&IndexRow>,
         limit: usize,
     ) -> Result<Vec<IndexRow>, Error> {
-        let (from, to) = &member_range(prefix.as_bytes(), after.map(IndexRow::key).as_deref());
-        let asked = ShardId::all().map(|shard| async move {
-            let mut command = redis::cmd("ZRANGEBYLEX");
-            command.arg(self.shared.names.shard_key(shard, "w")).arg(from).arg(to);
-            command.arg("LIMIT").arg(0).arg(limit.min(1 << 31));
-            let found = reply::read_list("the search index", self.read_shard(shard, &command).await?)?;
-            found
-                .into_iter()
-                .map(|row| IndexRow::read(&reply::read_bytes("the search index", row)?))
-                .collect::<Result<Vec<_>, Error>>()
-        });
-        let mut found: Vec<_> = try_join_all(asked).await?.into_iter().flatten().collect();
+        let range = member_range(prefix.as_bytes(), after.map(IndexRow::key).as_deref());
+        self.list_members("w", range, limit, IndexRow::read).await
+    }
+
+    /// Returns the first `limit` members in a range of the sorted sets under `key` of all shards.
+    async fn list_members<T: Ord>(
+        &self,
+        key: &str,
+        (from, to): (Vec<u8>, Vec<u8>),
+        limit: usize,
+        read: impl Fn(&[u8]) -> Result<T, Error>,
+    ) -> Result<Vec<T>, Error> {
+        const WHAT: &str = "a search";
+        let count = limit.min(1 << 31).to_string();
+        let arguments = [key.as_bytes(), &from, &to, count.as_bytes()];
+        let mut found = Vec::new();
+        for members in self.read_across(ShardId::all().collect(), "members", &arguments).await?.into_values()
+        {
+            for member in reply::read_list(WHAT, members)? {
+                found.push(read(&reply::read_bytes(WHAT, member)?)?);
+            }
+        }
         found.sort();
         found.truncate(limit);
         Ok(found)
@@ -205,8 +123,9 @@ impl Redis {
         &self,
         filter: &ExceptionFilter,
     ) -> Result<Vec<ExceptionRow>, Error> {
-        let asked = ShardId::all().filter(|shard| filter.has_shard(*shard));
-        let asked = asked.map(|shard| self.list_shard_exceptions(shard, filter));
+        let shards = ShardId::all().filter(|shard| filter.has_shard(*shard)).collect();
+        let pages = self.read_exceptions(shards, filter, filter.after.as_deref().map(str::as_bytes)).await?;
+        let asked = pages.into_iter().map(|(shard, page)| self.list_shard_exceptions(shard, filter, page));
         let mut found: Vec<_> = try_join_all(asked).await?.into_iter().flatten().collect();
         found.sort_by_cached_key(ExceptionRow::id);
         // Each shard's list was filled up to the limits, so cutting the combined list there leaves out nothing in between.
@@ -217,86 +136,60 @@ impl Redis {
         Ok(listed.into_rows())
     }
 
+    /// Reads a page of exceptions with their ids from each of `shards`.
+    async fn read_exceptions(
+        &self,
+        shards: Vec<ShardId>,
+        filter: &ExceptionFilter,
+        after: Option<&[u8]>,
+    ) -> Result<BTreeMap<ShardId, Value>, Error> {
+        let prefix = filter.kind.as_ref().map(|kind| format!("{kind}/")).unwrap_or_default();
+        let (from, to) = member_range(prefix.as_bytes(), after);
+        self.read_across(shards, "exceptions", &[&from, &to, EXCEPTIONS_PAGE.to_string().as_bytes()]).await
+    }
+
+    /// Lists the exceptions of a shard, given their first page.
     async fn list_shard_exceptions(
         &self,
         shard: ShardId,
         filter: &ExceptionFilter,
+        mut page: Value,
     ) -> Result<Vec<ExceptionRow>, Error> {
         const WHAT: &str = "exceptions";
-        let prefix = filter.kind.as_ref().map(|kind| format!("{kind}/")).unwrap_or_default();
-        let mut after = filter.after.clone().map(String::into_bytes);
         let mut listed = ExceptionListBuilder::new(filter);
-        while !listed.is_full() {
-            let (from, to) = member_range(prefix.as_bytes(), after.as_deref());
-            let mut command = redis::cmd("ZRANGEBYLEX");
-            command
-                .arg(self.shared.names.shard_key(shard, "q"))
-                .arg(from)
-                .arg(to)
-                .arg("LIMIT")
-                .arg(0)
-                .arg(EXCEPTIONS_PAGE);
-            let ids = reply::read_list(WHAT, self.read_shard(shard, &command).await?)?;
-            let ids = ids.into_iter().map(|id| reply::read_bytes(WHAT, id)).collect::<Result<Vec<_>, _>>()?;
-            if ids.is_empty() {
-                break;
-            }
-            let mut command = redis::cmd("HMGET");
-            command.arg(self.shared.names.shard_key(shard, "Q")).arg(&ids);
-            let values = reply::read_list(WHAT, self.read_shard(shard, &command).await?)?;
-            // An exception that was closed in between is missing.
-            for value in values.into_iter().filter(|value| *value != Value::Nil) {
-                let frame = reply::read_bytes(WHAT, value)?;
+        loop {
+            let (ids, frames): (Vec<_>, Vec<_>) = reply::into_pairs(reply::read_list(WHAT, page)?).unzip();
+            for frame in frames.into_iter().filter(|frame| *frame != Value::Nil) {
+                let frame = reply::read_bytes(WHAT, frame)?;
                 listed.add(codec::decode(FrameSchema::ExceptionRow, &frame).map_err(rows::decode_error)?);
             }
-            let full = ids.len() == EXCEPTIONS_PAGE;
-            after = ids.into_iter().next_back();
-            if !full {
-                break;
-            }
+            let Some(last) = ids.into_iter().nth(EXCEPTIONS_PAGE - 1).filter(|_| !listed.is_full()) else {
+                return Ok(listed.into_rows());
+            };
+            let last = reply::read_bytes(WHAT, last)?;
+            let mut next = self.read_exceptions(vec![shard], filter, Some(&last)).await?;
+            page = next.remove(&shard).unwrap_or(Value::Nil);
         }
-        Ok(listed.into_rows())
     }
 
     pub(super) async fn count_entities(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
-        const WHAT: &str = "the census";
-        let asked = self.list_held().into_iter().map(|shard| async move {
-            let mut command = redis::cmd("HGETALL");
-            command.arg(self.shared.names.shard_key(shard, "n"));
-            self.read_shard(shard, &command).await
-        });
-        let mut census = BTreeMap::new();
-        for value in try_join_all(asked).await? {
-            let pairs = match value {
-                Value::Map(pairs) => pairs,
-                other => reply::into_pairs(reply::read_list(WHAT, other)?).collect(),
-            };
-            for (name, count) in pairs {
-                let name = reply::read_text(WHAT, name)?;
-                let (kind, status) =
-                    name.split_once('\0').ok_or_else(|| rows::corruption_error("the census"))?;
-                let count: u64 = reply::read_number(WHAT, count)?;
-                *census.entry((kind.to_owned(), status.to_owned())).or_default() += count;
-            }
-        }
-        Ok(census)
+        let split = |(name, count): (String, u64)| {
+            let (kind, status) = name.split_once('\0').ok_or_else(|| rows::corruption_error("the census"))?;
+            Ok(((kind.to_owned(), status.to_owned()), count))
+        };
+        self.sum_counters_in(self.list_held(), "n").await?.into_iter().map(split).collect()
     }
 
     /// Adds up the counters under `key` of all shards.
     pub(super) async fn sum_counters(&self, key: &str) -> Result<BTreeMap<String, u64>, Error> {
+        self.sum_counters_in(ShardId::all().collect(), key).await
+    }
+
+    async fn sum_counters_in(&self, shards: Vec<ShardId>, key: &str) -> Result<BTreeMap<String, u64>, Error> {
         const WHAT: &str = "a counter";
-        let asked = ShardId::all().map(|shard| async move {
-            let mut command = redis::cmd("HGETALL");
-            command.arg(self.shared.names.shard_key(shard, key));
-            self.read_shard(shard, &command).await
-        });
         let mut sums = BTreeMap::new();
-        for value in try_join_all(asked).await? {
-            let pairs = match value {
-                Value::Map(pairs) => pairs,
-                other => reply::into_pairs(reply::read_list(WHAT, other)?).collect(),
-            };
-            for (name, count) in pairs {
+        for value in self.read_across(shards, "counters", &[key.as_bytes()]).await?.into_values() {
+            for (name, count) in reply::into_pairs(reply::read_list(WHAT, value)?) {
                 let count: u64 = reply::read_number(WHAT, count)?;
                 *sums.entry(reply::read_text(WHAT, name)?).or_default() += count;
             }

@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use super::RedisCredentials;
 use super::line::{RedisConnection, RedisEndpoint};
+use super::loader::LoadQueue;
 use super::names::SLOTS;
 use super::primaries::PrimaryWatch;
 use super::reply;
@@ -27,7 +28,8 @@ const ASK_PAUSE: Duration = Duration::from_millis(50);
 pub(super) struct Server {
     pub(super) place: Arc<RedisEndpoint>,
     /// The connection for reading calls.
-    pub(super) reader: RedisConnection,
+    pub(super) reader: Arc<RedisConnection>,
+    pub(super) loads: LoadQueue,
     pub(super) writers: Writers,
 }
 
@@ -79,6 +81,11 @@ impl Servers {
         let slots: BTreeMap<_, _> =
             map.ranges.iter().map(|(first, _, server)| (&server.place.address, *first)).collect();
         slots.into_values().collect()
+    }
+
+    /// Returns the number of the known range that contains `slot`. All slots of a range are on one server.
+    pub(super) fn find_range(&self, slot: u16) -> Option<usize> {
+        self.map.read().ranges.iter().position(|(first, last, _)| (*first..=*last).contains(&slot))
     }
 
     fn check_one_primary(&self) -> Result<(), Error> {
@@ -219,8 +226,10 @@ impl Servers {
         }
         let place = Arc::new(RedisEndpoint { address, info, shared: self.shared.clone() });
         place.client()?;
+        let reader = Arc::new(RedisConnection::new(place.clone()));
         Ok(Arc::new(Server {
-            reader: RedisConnection::new(place.clone()),
+            loads: LoadQueue::start(reader.clone()),
+            reader,
             writers: Writers::start(&place, self.shared.options.writers),
             place,
         }))

@@ -2,11 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use syncline_base::secret::renew::Renewable;
 use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use super::names::KeyNames;
 use super::preflight::ServerFacts;
@@ -28,6 +30,7 @@ pub(super) struct RedisContext {
     doubted: Mutex<BTreeSet<ShardId>>,
     /// Counts how often a server was replaced or restarted.
     changes: watch::Sender<u64>,
+    changed_at: Mutex<Option<Instant>>,
 }
 
 /// Identifies a server's process and its replication history.
@@ -52,6 +55,7 @@ impl RedisContext {
             held: Mutex::default(),
             doubted: Mutex::default(),
             changes: watch::Sender::new(0),
+            changed_at: Mutex::default(),
         }
     }
 
@@ -87,6 +91,7 @@ impl RedisContext {
     pub(super) fn doubt_held(&self) {
         let held: Vec<ShardId> = lock(&self.held).keys().copied().collect();
         lock(&self.doubted).extend(held);
+        *lock(&self.changed_at) = Some(Instant::now());
         self.changes.send_modify(|changes| *changes += 1);
     }
 
@@ -112,6 +117,11 @@ impl RedisContext {
     /// Returns how often a server was replaced or restarted so far.
     pub(super) fn changes_so_far(&self) -> u64 {
         *self.changes.borrow()
+    }
+
+    /// Returns true if a server was replaced or restarted at most `time` ago.
+    pub(super) fn has_changed_within(&self, time: Duration) -> bool {
+        lock(&self.changed_at).is_some_and(|at| at.elapsed() <= time)
     }
 
     pub(super) fn changes(&self) -> watch::Receiver<u64> {

@@ -1,16 +1,19 @@
 //! Writes to one server through several connections. Each sends all its waiting calls as one group.
 //!
 //! A group shares one flush of the server's file (group commit), and one `WAIT` if replicas must have the data too. If they must have
-//! flushed it, a `WAITAOF` follows in a separate round trip. All calls of a shard use the same connection, in order. If a connection
-//! breaks, the outcome of the group is unknown: the same calls are sent again, and the functions find out from the stored data whether they
-//! were already carried out.
+//! flushed it, a `WAITAOF` follows in a separate round trip. A further connection is used only when the earlier ones have a full group
+//! waiting, because small groups cost a system call and a flush each. The unanswered calls of a shard use one connection, in order.
+//!
+//! If a connection breaks, the outcome of the group is unknown: the same calls are sent again, and the functions find out from the stored
+//! data whether they were already carried out.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use redis::aio::MultiplexedConnection;
 use redis::{Cmd, RedisError, Value};
-use syncline_model::id::ShardId;
+use syncline_model::id::{SHARDS, ShardId};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -21,6 +24,9 @@ use crate::Error;
 
 /// Maximum number of calls in one group. The server does nothing else while a group runs.
 const GROUP_MAX: usize = 64;
+
+/// A group takes no further calls once it has this many bytes.
+const GROUP_BYTES: usize = 1 << 20;
 
 /// Maximum number of calls waiting for one connection; further callers wait before they can queue theirs.
 const QUEUE_MAX: usize = 1_024;
@@ -57,8 +63,13 @@ pub(super) enum RedisJobResult {
 /// The writing connections of a server.
 #[derive(Debug)]
 pub(super) struct Writers {
-    queues: Vec<mpsc::Sender<RedisJob>>,
+    queues: Vec<mpsc::Sender<(RedisJob, LaneTicket)>>,
+    /// The last ticket of each lane.
+    lanes: Mutex<Vec<LaneTicket>>,
 }
+
+/// The number of a lane's connection. Each unanswered call holds a clone, which keeps the lane on that connection.
+type LaneTicket = Arc<usize>;
 
 impl Writers {
     pub(super) fn start(place: &Arc<RedisEndpoint>, count: usize) -> Self {
@@ -68,13 +79,27 @@ impl Writers {
             tokio::spawn(writer.run(jobs));
             queue
         };
-        Self { queues: (0..count.max(1)).map(start).collect() }
+        Self::new((0..count.max(1)).map(start).collect())
     }
 
-    /// Queues a job for the connection that `lane` always uses.
+    fn new(queues: Vec<mpsc::Sender<(RedisJob, LaneTicket)>>) -> Self {
+        Self { queues, lanes: Mutex::new((0..SHARDS).map(|_| Arc::new(0)).collect()) }
+    }
+
+    /// Queues a job behind the unanswered ones of its `lane`.
     pub(super) async fn send(&self, lane: usize, job: RedisJob) {
+        let ticket = self.choose_connection(lane);
         // If the writer has ended, the caller notices because its reply channel is dropped.
-        let _ = self.queues[lane % self.queues.len()].send(job).await;
+        let _ = self.queues[*ticket].send((job, ticket)).await;
+    }
+
+    fn choose_connection(&self, lane: usize) -> LaneTicket {
+        let ticket = &mut self.lanes.lock()[lane % usize::from(SHARDS)];
+        if let Some(connection) = Arc::get_mut(ticket) {
+            let with_room = self.queues.iter().position(|queue| QUEUE_MAX - queue.capacity() < GROUP_MAX);
+            *connection = with_room.unwrap_or(lane % self.queues.len());
+        }
+        ticket.clone()
     }
 }
 
@@ -84,16 +109,24 @@ struct RedisWriter {
 }
 
 impl RedisWriter {
-    async fn run(self, mut jobs: mpsc::Receiver<RedisJob>) {
-        let mut group = Vec::with_capacity(GROUP_MAX);
-        while jobs.recv_many(&mut group, GROUP_MAX).await > 0 {
+    async fn run(self, mut jobs: mpsc::Receiver<(RedisJob, LaneTicket)>) {
+        let (mut group, mut tickets) = (Vec::with_capacity(GROUP_MAX), Vec::with_capacity(GROUP_MAX));
+        while let Some(first) = jobs.recv().await {
             // Let the tasks that are ready add their calls, which would otherwise wait for a round trip of their own.
             tokio::task::yield_now().await;
-            let room = GROUP_MAX.saturating_sub(group.len());
-            group.extend(std::iter::from_fn(|| jobs.try_recv().ok()).take(room));
+            let mut bytes = 0;
+            for (job, ticket) in std::iter::once(first).chain(std::iter::from_fn(|| jobs.try_recv().ok())) {
+                bytes += job.call.weight();
+                group.push(job);
+                tickets.push(ticket);
+                if group.len() == GROUP_MAX || bytes >= GROUP_BYTES {
+                    break;
+                }
+            }
             while !group.is_empty() {
                 self.send_group(&mut group).await;
             }
+            tickets.clear();
         }
     }
 
@@ -111,11 +144,7 @@ impl RedisWriter {
         let changes = self.place.shared.changes_so_far();
         match self.send(open, group).await {
             Ok((answers, replicas)) => {
-                // The address may lead to the new primary by now, while this connection still leads to the former one.
-                if answers
-                    .iter()
-                    .any(|answer| answer.as_ref().is_err_and(|error| error.code() == Some("READONLY")))
-                {
+                if answers.iter().any(|answer| answer.as_ref().is_err_and(needs_new_connection)) {
                     self.line.drop_connection(number).await;
                 }
                 let changed = self.place.shared.changes_so_far() != changes;
@@ -208,6 +237,11 @@ impl RedisWriter {
             tokio::time::sleep(PAUSE).await;
         }
     }
+}
+
+/// Returns true if a new connection may help: its address may lead to the new primary by now, and it loads functions that were deleted.
+fn needs_new_connection(error: &RedisError) -> bool {
+    error.code() == Some("READONLY") || error.to_string().contains("Function not found")
 }
 
 /// Returns the command that ends a group. It is answered when `replicas` replicas have the data in memory, or after `wait`.
@@ -304,6 +338,18 @@ mod tests {
         assert_eq!(answers, [Value::Okay, Value::Int(1)]);
         let flushed = count_flushed(&mut connection, 1, wait, Instant::now()).await;
         assert_eq!(flushed.unwrap(), 1);
+    }
+
+    #[test]
+    fn calls_fill_one_connection_first_and_never_overtake_those_of_their_shard() {
+        let (queues, _jobs): (Vec<_>, Vec<_>) = (0..2).map(|_| mpsc::channel(QUEUE_MAX)).unzip();
+        let writers = Writers::new(queues);
+        let unanswered = writers.choose_connection(1);
+        assert_eq!((*unanswered, *writers.choose_connection(2)), (0, 0));
+        let _full_group = writers.queues[0].try_reserve_many(GROUP_MAX).unwrap();
+        assert_eq!((*writers.choose_connection(1), *writers.choose_connection(2)), (0, 1));
+        drop(unanswered);
+        assert_eq!(*writers.choose_connection(1), 1);
     }
 
     #[test]

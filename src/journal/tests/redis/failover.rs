@@ -92,6 +92,25 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
 }
 
 #[tokio::test]
+#[ignore = "full: redis"]
+async fn a_lost_run_is_written_again_and_a_replicated_one_is_not() {
+    let (mut primary, replica) = group();
+    let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
+    let journal: SharedJournal = Redis::open(options).await.unwrap();
+    take_all(&*journal).await;
+    let mut chain = Chain::new("order/a");
+    journal.append_run(super::build_run(&mut chain, &["m1", "m2", "m3"])).await.unwrap();
+    primary.until_replicated(&replica);
+    cut_off(&replica);
+    let run = super::build_run(&mut chain, &["m4", "m5", "m1", "m6"]);
+    chain.follow(&run[1]);
+    assert_eq!(journal.append_run(run).await.unwrap().len(), 3);
+    promote(&mut primary, &replica);
+    answer(&journal, &chain).await.unwrap();
+    assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 6);
+}
+
+#[tokio::test]
 #[ignore = "full: cluster"]
 async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
     let (mut primary, replica) = group();
