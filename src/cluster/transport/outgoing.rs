@@ -50,6 +50,7 @@ enum OutboundFrame {
 
 impl QueuedFrame for OutboundFrame {
     type Receipt = ();
+    const WAITS_FOR_BATCH: bool = true;
 
     fn encode_into(self, buffer: &mut BytesMut) {
         match self {

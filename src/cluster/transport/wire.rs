@@ -18,6 +18,15 @@ const READ_ROOM: usize = 16 * 1024;
 const GATHER_BYTES: usize = 256 * 1024;
 const GATHER_FRAMES: usize = 256;
 
+/// A busy node lets requests wait this long for others, because a write costs both sides more than a request does.
+const BATCH_DELAY: Duration = Duration::from_millis(1);
+
+/// A node is busy from this many further calls in flight, which keep its peers working during the delay.
+const BUSY_CALLS: u64 = 8;
+
+/// This many requests leave without a delay.
+const BATCH_FRAMES: u64 = 16;
+
 /// The reasons why a connection ended.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CloseReason {
@@ -82,6 +91,9 @@ pub(super) trait QueuedFrame: Send + 'static {
     /// Dropped once the bytes are written.
     type Receipt: Send;
 
+    /// True for requests. Answers need no delay, because the store confirms them in groups.
+    const WAITS_FOR_BATCH: bool = false;
+
     /// Appends the frame, unless it is no longer wanted. From now on it counts as sent.
     fn encode_into(self, buffer: &mut BytesMut) -> Self::Receipt;
 }
@@ -95,8 +107,16 @@ pub(super) async fn write_queue<P: QueuedFrame>(
 ) -> Result<(), CloseReason> {
     let (mut frames, mut receipts, mut buffer) = (Vec::new(), Vec::new(), BytesMut::new());
     while queue.recv_many(&mut frames, GATHER_FRAMES).await > 0 {
-        // The runtime runs a woken task next, so without this each write would carry only the frame that woke the writer.
-        tokio::task::yield_now().await;
+        let waiting = frames.len() as u64;
+        if P::WAITS_FOR_BATCH
+            && waiting < BATCH_FRAMES
+            && counters.in_flight_out.get() >= waiting + BUSY_CALLS
+        {
+            tokio::time::sleep(BATCH_DELAY).await;
+        } else {
+            // The runtime runs a woken task next, so without this each write would carry only the frame that woke the writer.
+            tokio::task::yield_now().await;
+        }
         let room = GATHER_FRAMES.saturating_sub(frames.len());
         frames.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(room));
         for frame in frames.drain(..) {
@@ -157,6 +177,7 @@ mod tests {
 
     impl QueuedFrame for TestFrame {
         type Receipt = ();
+        const WAITS_FOR_BATCH: bool = true;
 
         fn encode_into(self, buffer: &mut BytesMut) {
             self.0.encode(buffer);
@@ -195,6 +216,28 @@ mod tests {
         writing.await.expect("there is room");
         let stats = counters.snapshot(0);
         assert_eq!((stats.frames_sent, stats.writes), (2, 1));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_busy_node_lets_requests_wait_for_each_other() {
+        for (in_flight, writes) in [(1, 3), (20, 1)] {
+            let counters = Counters::default();
+            counters.in_flight_out.add(in_flight);
+            let (here, _there) = tokio::io::duplex(1 << 20);
+            let (queue, waiting) = mpsc::channel(3);
+            let sending = async move {
+                for id in 0..3 {
+                    queue.send(TestFrame(Frame::bare(FrameKind::Ping, id))).await.expect("it is open");
+                    for _ in 0..5 {
+                        tokio::task::yield_now().await;
+                    }
+                }
+            };
+            let (written, ()) =
+                tokio::join!(write_queue(waiting, here, Duration::from_secs(1), &counters), sending);
+            written.expect("there is room");
+            assert_eq!(counters.snapshot(0).writes, writes);
+        }
     }
 
     #[tokio::test(start_paused = true)]
