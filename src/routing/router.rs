@@ -40,8 +40,8 @@ use super::wire::{PeerDeliverError, PeerRequest, PeerResponse};
 /// after that.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// The longest search in all. [`PATIENCE`] begins anew whenever the holder answers that it is still handing the shard over, which takes long on
-/// a busy machine. Shorter than the default time limit of a request.
+/// The longest search in all. [`PATIENCE`] begins anew while the holder is handing the shard over, or has released it for a node
+/// that has yet to claim it. Both take long on a busy machine. Shorter than the default time limit of a request.
 const SEARCH_MAX: Duration = Duration::from_secs(8);
 
 /// The first pause between attempts if no change is reported; doubled each time.
@@ -357,7 +357,8 @@ impl<'a> HolderSearch<'a> {
     /// Waits briefly for a change, after which the caller tries again. Returns false, without waiting, when the search has taken too long.
     async fn wait_for_change(&mut self) -> bool {
         let now = Instant::now();
-        if std::mem::take(&mut self.is_moving) {
+        if std::mem::take(&mut self.is_moving) || self.others.table.is_released_within(self.shard, SEARCH_MAX)
+        {
             self.until = None;
         }
         let until = *self.until.get_or_insert_with(|| (now + PATIENCE).min(self.began + SEARCH_MAX));

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use syncline_actors::id::{Epoch, NodeId, ShardId};
@@ -19,6 +20,8 @@ struct ShardHolder {
     epoch: Epoch,
     /// `None` if nobody holds it any more.
     node: Option<NodeId>,
+    /// True if its last holder gave it up, rather than lost its lease.
+    is_released: bool,
     /// The time at which this node learned of the holder.
     since: Instant,
 }
@@ -76,6 +79,11 @@ impl HolderTable {
         Some(ShardOwner { node: entry.node.clone()?, epoch: entry.epoch })
     }
 
+    /// Returns true if `shard` was released less than `time` ago, and its next holder is not known yet.
+    pub(super) fn is_released_within(&self, shard: ShardId, time: Duration) -> bool {
+        self.lock().get(&shard).is_some_and(|entry| entry.is_released && entry.since.elapsed() < time)
+    }
+
     /// Subscribes to changes.
     pub(super) fn subscribe(&self) -> ChangeSubscription {
         let mut changes = ChangeSubscription { bell: self.bell.clone(), seen: 0 };
@@ -85,12 +93,12 @@ impl HolderTable {
 
     /// Records a holder, as reported by the holder itself or by the node that handed the shard over to it.
     pub(super) fn learn(&self, shard: ShardId, owned: &ShardOwner) {
-        self.set(shard, owned.epoch, Some(&owned.node), |known| owned.epoch > known.epoch);
+        self.set(shard, owned.epoch, Some(&owned.node), false, |known| owned.epoch > known.epoch);
     }
 
     /// Records that nobody holds `shard` under `epoch` or a lower one.
     pub(super) fn forget(&self, shard: ShardId, epoch: Epoch) {
-        self.set(shard, epoch, None, |known| epoch >= known.epoch);
+        self.set(shard, epoch, None, true, |known| epoch >= known.epoch);
     }
 
     /// Records the store's answer to a request made at `asked_at`. Entries learned since then are newer.
@@ -98,7 +106,8 @@ impl HolderTable {
         for holding in holdings {
             let over = holding.left.is_some_and(|left| left.is_zero());
             let node = holding.node.as_ref().filter(|_| !over);
-            self.set(holding.shard, holding.epoch, node, |known| {
+            let is_released = holding.node.is_none() && holding.epoch > Epoch(0);
+            self.set(holding.shard, holding.epoch, node, is_released, |known| {
                 holding.epoch > known.epoch || (holding.epoch == known.epoch && known.since < asked_at)
             });
         }
@@ -109,6 +118,7 @@ impl HolderTable {
         shard: ShardId,
         epoch: Epoch,
         node: Option<&NodeId>,
+        is_released: bool,
         newer: impl FnOnce(&ShardHolder) -> bool,
     ) {
         let mut entries = self.lock();
@@ -118,7 +128,10 @@ impl HolderTable {
         }
         let changed = known.is_none_or(|known| known.epoch != epoch || known.node.as_ref() != node);
         if changed {
-            entries.insert(shard, ShardHolder { epoch, node: node.cloned(), since: Instant::now() });
+            entries.insert(
+                shard,
+                ShardHolder { epoch, node: node.cloned(), is_released, since: Instant::now() },
+            );
             drop(entries);
             self.bell.changes.fetch_add(1, Ordering::AcqRel);
             self.bell.ring.notify_waiters();
@@ -132,8 +145,6 @@ impl HolderTable {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     const SHARD: ShardId = ShardId(7);
@@ -151,6 +162,17 @@ mod tests {
             left: Some(Duration::from_millis(left_ms)),
             suspect: None,
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_released_shard_is_on_its_way_and_one_with_an_expired_lease_is_not() {
+        let (table, time) = (HolderTable::default(), Duration::from_secs(8));
+        for (node, epoch, is_released) in [(None, 0, false), (Some("a"), 1, false), (None, 2, true)] {
+            table.update(&[holding(node, epoch, 0)], Instant::now());
+            assert_eq!(table.is_released_within(SHARD, time), is_released);
+        }
+        tokio::time::advance(time).await;
+        assert!(!table.is_released_within(SHARD, time));
     }
 
     #[tokio::test(start_paused = true)]
