@@ -12,6 +12,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
+use syncline_base::intake::{
+    IntakeBatch, IntakeBatchId, IntakeDepth, IntakeQueue, IntakeStore, IntakeStoreError, PushMark,
+    PushResult, QueuedBatch,
+};
 use syncline_journal::share::{Share, ShareRequest};
 use syncline_journal::{
     Append, AppendResult, CompactionCounts, DedupKey, EntitySnapshot, EntityStore, Error, ExceptionFilter,
@@ -26,6 +30,7 @@ use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
 mod group;
+mod queues;
 mod store;
 
 pub use group::{FailoverLoss, GroupHandle, ReplicaGroup, StoreNetwork, StoreObserver};
@@ -325,7 +330,53 @@ impl TimerStore for MemoryJournal {
 }
 
 #[async_trait]
+impl IntakeStore for MemoryJournal {
+    async fn push_batch(
+        &self,
+        queue: &IntakeQueue,
+        _mark: &PushMark,
+        batch: Option<&IntakeBatch>,
+        bytes_max: u64,
+    ) -> Result<PushResult, IntakeStoreError> {
+        Ok(self.run("push_batch", |store| Ok(store.queues.push(queue, batch, bytes_max, 0))).await?)
+    }
+
+    async fn read_batches(
+        &self,
+        queue: &IntakeQueue,
+        after: u64,
+        requests: u64,
+        bytes: u64,
+    ) -> Result<Vec<QueuedBatch>, IntakeStoreError> {
+        Ok(self.run("read_batches", |store| Ok(store.queues.read(queue, after, requests, bytes))).await?)
+    }
+
+    async fn remove_batches(
+        &self,
+        queue: &IntakeQueue,
+        ids: &[IntakeBatchId],
+    ) -> Result<(), IntakeStoreError> {
+        let remove = |store: &mut MemoryStore| {
+            store.queues.remove(queue, ids);
+            Ok(())
+        };
+        Ok(self.run("remove_batches", remove).await?)
+    }
+
+    async fn list_queues(
+        &self,
+        homes: &[ShardId],
+    ) -> Result<Vec<(IntakeQueue, IntakeDepth)>, IntakeStoreError> {
+        Ok(self.run("list_queues", |store| Ok(store.queues.list(homes))).await?)
+    }
+}
+
+#[async_trait]
 impl OperationsStore for MemoryJournal {
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        Some(self)
+    }
+
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         self.run("exceptions", |store| Ok(store.exceptions(filter))).await
     }

@@ -20,6 +20,7 @@ use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, RowChange
 use syncline_model::record::Hash;
 use syncline_model::time::Timestamp;
 
+use super::queues::MemoryQueues;
 use super::{WriteAudit, WrittenRecord};
 
 /// An effect's position among those due. Equal times are ordered by shard, entity and effect.
@@ -52,6 +53,7 @@ pub(super) struct MemoryStore {
     pub(super) definitions: BTreeMap<(String, u32), String>,
     pub(super) notes: BTreeMap<String, String>,
     shares: BTreeMap<String, Shares>,
+    pub(super) queues: MemoryQueues,
     pub(super) audit: WriteAudit,
 }
 

@@ -1,6 +1,7 @@
 //! The journal's conformance suite, run on each implementation, plus the failures specific to the embedded
 //! store.
 
+mod backlog;
 mod compare;
 mod damage;
 mod disk;
@@ -8,6 +9,7 @@ mod files;
 mod group;
 mod opening;
 mod power;
+mod queue;
 mod sim;
 mod suite;
 mod transfer;
@@ -115,6 +117,11 @@ on_every_journal! {
     a_trim_deletes_the_oldest_records_however_long_ago_the_last_one_was
     compaction_deletes_data_past_its_retention
     a_refused_append_leaves_nothing
+    batches_are_read_in_order_up_to_a_size
+    a_queue_takes_no_batch_beyond_its_limit
+    a_batch_is_removed_once_and_only_by_its_checksum
+    queues_are_separate_and_listed_by_their_home
+    only_a_shared_store_heeds_the_marks_of_pushes
     of_two_writers_one_wins
     ten_thousand_appends_at_once_stay_in_order
 }

@@ -7,6 +7,10 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::{Mutex, MutexGuard};
+use syncline_base::intake::{
+    IntakeBatch, IntakeBatchId, IntakeDepth, IntakeQueue, IntakeStore, IntakeStoreError, PushMark,
+    PushResult, QueuedBatch,
+};
 use syncline_journal::recovery::{self, RecoverableStore, ResendResult, Tail};
 use syncline_journal::share::{Share, ShareRequest};
 use syncline_journal::{
@@ -556,7 +560,62 @@ impl TimerStore for GroupHandle {
 }
 
 #[async_trait]
+impl IntakeStore for GroupHandle {
+    async fn push_batch(
+        &self,
+        queue: &IntakeQueue,
+        mark: &PushMark,
+        batch: Option<&IntakeBatch>,
+        bytes_max: u64,
+    ) -> Result<PushResult, IntakeStoreError> {
+        let (queue, mark, batch) = (queue.clone(), mark.clone(), batch.cloned());
+        let push = move |group: &ReplicaGroup| {
+            let now_us = group.now_ms() * 1_000;
+            group.write(move |server| {
+                server.store.queues.push_marked(&queue, &mark, batch.as_ref(), bytes_max, now_us)
+            })
+        };
+        Ok(self.call("push_batch", push).await?)
+    }
+
+    async fn read_batches(
+        &self,
+        queue: &IntakeQueue,
+        after: u64,
+        requests: u64,
+        bytes: u64,
+    ) -> Result<Vec<QueuedBatch>, IntakeStoreError> {
+        let queue = queue.clone();
+        let read = move |server: &GroupServer| server.store.queues.read(&queue, after, requests, bytes);
+        Ok(self.read("read_batches", read).await?)
+    }
+
+    async fn remove_batches(
+        &self,
+        queue: &IntakeQueue,
+        ids: &[IntakeBatchId],
+    ) -> Result<(), IntakeStoreError> {
+        let (queue, ids) = (queue.clone(), ids.to_vec());
+        let remove =
+            move |group: &ReplicaGroup| group.write(move |server| server.store.queues.remove(&queue, &ids));
+        Ok(self.call("remove_batches", remove).await?)
+    }
+
+    async fn list_queues(
+        &self,
+        homes: &[ShardId],
+    ) -> Result<Vec<(IntakeQueue, IntakeDepth)>, IntakeStoreError> {
+        let homes = homes.to_vec();
+        Ok(self.read("list_queues", move |server| server.store.queues.list(&homes)).await?)
+    }
+}
+
+#[async_trait]
 impl OperationsStore for GroupHandle {
+    fn open_intake(self: Arc<Self>) -> Option<Arc<dyn IntakeStore>> {
+        Some(self)
+    }
+
     async fn exceptions(&self, filter: &ExceptionFilter) -> Result<Vec<ExceptionRow>, Error> {
         let filter = filter.clone();
         self.read("exceptions", move |server| server.store.exceptions(&filter)).await

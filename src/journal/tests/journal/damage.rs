@@ -131,7 +131,7 @@ fn remove_store(path: &Path) {
     }
 }
 
-fn run_salvage(path: &Path, to: &Path) -> SalvageReport {
+pub(super) fn run_salvage(path: &Path, to: &Path) -> SalvageReport {
     let (before, log) = (fs::read(path).unwrap(), fs::read(log_of(path)).ok());
     let salvaged = salvage(path, to, &order(&[])).unwrap();
     assert_eq!(

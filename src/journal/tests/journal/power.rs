@@ -9,6 +9,7 @@ use syncline_journal::{AppendResult, Error, SharedJournal};
 use syncline_model::id::{NodeId, ShardId};
 use syncline_model::record::Hash;
 
+use super::queue::TestQueue;
 use super::sim::{Chance, Disk};
 use crate::kit::{Chain, emit_effect, id, settle_effect};
 
@@ -99,10 +100,16 @@ async fn check(journal: &SharedJournal, told: &mut Acknowledgements, round: usiz
     assert!(records < 1_000_000);
 }
 
-#[test]
-fn nothing_acknowledged_is_lost_in_power_cuts() {
+/// Returns the number of power cuts, and the seed.
+fn read_settings() -> (usize, u64) {
     let cuts = std::env::var("JOURNAL_POWER_CUTS").ok().and_then(|cuts| cuts.parse().ok()).unwrap_or(30);
     let seed = std::env::var("JOURNAL_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or(1);
+    (cuts, seed)
+}
+
+#[test]
+fn nothing_acknowledged_is_lost_in_power_cuts() {
+    let (cuts, seed) = read_settings();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let mut chance = Chance(seed);
     let (mut disk, mut told) = (Disk::default(), Acknowledgements::default());
@@ -127,4 +134,59 @@ fn nothing_acknowledged_is_lost_in_power_cuts() {
         acked = acked.max(before);
     }
     assert!(acked > 100, "the fuse is too short to show anything: {acked}");
+}
+
+/// Pushes and removes batches until the power fails. `waiting` follows the acknowledged calls. Returns what waits if the last call
+/// was carried out all the same.
+async fn work_on_queue(
+    queue: &TestQueue,
+    waiting: &mut Vec<u32>,
+    pushed: &mut u32,
+    chance: &mut Chance,
+) -> Vec<u32> {
+    loop {
+        let mut next = waiting.clone();
+        // The backlog outgrows the log, so that batches are removed from the tables too.
+        let done = if chance.below(300) + 4 < waiting.len() as u64 {
+            let Ok(batches) = queue.store.read_batches(&queue.name, 0, u64::MAX, 1_000).await else {
+                return next;
+            };
+            let chosen = [&batches[0], &batches[2]];
+            next.retain(|number| chosen.iter().all(|queued| queued.batch.requests != *number));
+            queue.store.remove_batches(&queue.name, &chosen.map(|queued| queued.id)).await
+        } else {
+            *pushed += 1;
+            next.push(*pushed);
+            queue.try_push(*pushed, u64::MAX).await.map(drop)
+        };
+        if done.is_err() {
+            return next;
+        }
+        *waiting = next;
+    }
+}
+
+#[tokio::test]
+async fn pushes_and_removals_of_the_intake_are_durable_and_atomic_in_power_cuts() {
+    let (cuts, seed) = read_settings();
+    let (disk, mut chance) = (Disk::default(), Chance(seed));
+    let open_queue = || open(&disk).map(|journal| TestQueue::open(&journal, 7, "shop"));
+    drop(open_queue().unwrap());
+    let (mut waiting, mut pushed) = (Vec::new(), 0);
+    for round in 0..cuts {
+        disk.fuse(1 + chance.below(120));
+        let possible = match open_queue() {
+            Ok(queue) => work_on_queue(&queue, &mut waiting, &mut pushed, &mut chance).await,
+            Err(_) => waiting.clone(),
+        };
+        disk.power_cycle(&mut chance);
+        let found = open_queue().unwrap().list_waiting().await;
+        assert!(
+            found == waiting || found == possible,
+            "JOURNAL_SEED={seed} round {round}: {found:?} for {waiting:?}"
+        );
+        waiting = found;
+    }
+    let drained = open_queue().unwrap().measure().await.drained;
+    assert!(pushed > 100 && drained > 100, "the fuse is too short to show anything: {pushed}, {drained}");
 }

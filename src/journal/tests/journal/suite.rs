@@ -20,6 +20,10 @@ use crate::kit::{
     Chain, at, close_exception, effect, emit_effect, id, key, open_exception, settle_effect, take_all, timer,
 };
 
+mod intake;
+
+pub(crate) use intake::*;
+
 fn is_fenced<T>(outcome: &Result<T, Error>) -> bool {
     matches!(outcome, Err(Error::Fenced { .. }))
 }

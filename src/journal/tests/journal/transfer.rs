@@ -10,6 +10,7 @@ use syncline_model::decision::{Change, ExceptionClass};
 use syncline_model::entity::search::IndexEntry;
 
 use super::damage::write_store;
+use super::queue::TestQueue;
 use crate::kit::{Chain, at, emit_effect, key, open_exception, take_all};
 use crate::server::{Server, three_masters};
 
@@ -37,6 +38,9 @@ async fn write_rich_store(place: &tempfile::TempDir) -> SharedJournal {
     }
     journal.set_note("connector/erp/paused", Some("yes")).await.unwrap();
     journal.keep_definition("order", 1, "process: order").await.unwrap();
+    // More requests than are read at a time.
+    TestQueue::open(&journal, 7, "shop").leave_backlog(100).await;
+    TestQueue::open(&journal, 200, "crm").leave_backlog(5).await;
     journal
 }
 
@@ -71,10 +75,13 @@ async fn describe(journal: &SharedJournal) -> Vec<String> {
         journal.counts("2026-12").await
     ));
     seen.push(format!("{:?} {:?}", journal.notes().await, journal.definitions().await));
+    for (home, source) in [(7, "shop"), (200, "crm"), (7, "stray")] {
+        seen.push(TestQueue::open(journal, home, source).describe().await);
+    }
     seen
 }
 
-async fn back_up(journal: &SharedJournal, path: &Path) {
+pub(super) async fn back_up(journal: &SharedJournal, path: &Path) {
     let (mut file, mut parts) = (BackupFile::create(path).unwrap(), journal.backup().await.unwrap());
     while let Some(part) = parts.recv().await {
         file.write_chunk(&part.unwrap()).unwrap();
@@ -96,6 +103,9 @@ async fn go_there_and_back(options: RedisOptions) {
     take_all(&*shared).await;
     Chain::new("order/stray").write(&shared, "m1", 1, vec![emit_effect(1, 0, "erp", 5)]).await;
     shared.set_note("stray", Some("note")).await.unwrap();
+    for source in ["shop", "stray"] {
+        TestQueue::open(&shared, 7, source).push(1).await;
+    }
     for _ in 0..2 {
         redis.replace_with(StoreFile::open(&there).unwrap()).await.unwrap();
     }
@@ -111,6 +121,7 @@ async fn go_there_and_back(options: RedisOptions) {
         again.epoch = take_all(&*journal).await[usize::from(again.entity.shard().0)].epoch;
         assert_eq!(journal.compact(at(9_999), at(9_999)).await.unwrap(), deleted);
         assert!(matches!(journal.append(again).await.unwrap(), AppendResult::Duplicate(_)));
+        TestQueue::open(&journal, 7, "shop").assert_usable().await;
     }
 }
 
