@@ -398,3 +398,47 @@ tests:
             exp_annotations:
               summary: Calls of erp that can wait have not become fewer for three hours
               runbook: docs/runbooks.md#synclinebackgroundcallsstall
+
+  - name: an old backlog raises one ticket for all nodes, and a spike that drains raises none
+    interval: 1m
+    input_series:
+      - {series: 'syncline_intake_oldest_seconds{source="shop", instance="a"}', values: '0+60x12'}
+      - {series: 'syncline_intake_oldest_seconds{source="shop", instance="b"}', values: '0+60x12'}
+      - {series: 'syncline_intake_oldest_seconds{source="crm", instance="a"}', values: '0+60x7 0x4'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: SynclineIntakeLate, exp_alerts: []}
+      - eval_time: 11m
+        alertname: SynclineIntakeLate
+        exp_alerts:
+          - exp_labels: {severity: ticket, source: shop}
+            exp_annotations:
+              summary: Acknowledged webhooks of shop have waited in the intake for more than five minutes
+              runbook: docs/runbooks.md#synclineintakelate
+
+  - name: an intake pages if it is nearly full or keeps refusing, but not without a limit or for one failover
+    interval: 30s
+    input_series:
+      - {series: 'syncline_intake_bytes{source="shop"}', values: '0 85x12'}
+      - {series: 'syncline_intake_limit_bytes{source="shop"}', values: '100x13'}
+      - {series: 'syncline_intake_bytes{source="erp", instance="a"}', values: '50x13'}
+      - {series: 'syncline_intake_bytes{source="erp", instance="b"}', values: '50x13'}
+      - {series: 'syncline_intake_limit_bytes{source="erp", instance="a"}', values: '100x13'}
+      - {series: 'syncline_intake_limit_bytes{source="erp", instance="b"}', values: '100x13'}
+      - {series: 'syncline_intake_bytes{source="removed"}', values: '50x13'}
+      - {series: 'syncline_intake_limit_bytes{source="removed"}', values: '0x13'}
+      - {series: 'syncline_intake_total{source="crm", outcome="refused"}', values: '0+5x13'}
+      - {series: 'syncline_intake_total{source="erp", outcome="refused"}', values: '0 0 900x11'}
+      - {series: 'syncline_intake_total{source="erp", outcome="accepted"}', values: '0+900x13'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: SynclineIntakeFull, exp_alerts: []}
+      - eval_time: 4m
+        alertname: SynclineIntakeFull
+        exp_alerts:
+          - exp_labels: {severity: page, source: shop}
+            exp_annotations:
+              summary: The intake of shop is nearly full, or refuses webhooks
+              runbook: docs/runbooks.md#synclineintakefull
+          - exp_labels: {severity: page, source: crm}
+            exp_annotations:
+              summary: The intake of crm is nearly full, or refuses webhooks
+              runbook: docs/runbooks.md#synclineintakefull

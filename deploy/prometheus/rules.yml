@@ -162,6 +162,24 @@ groups:
         annotations:
           summary: More than 5 % of messages are refused with 429 or a server error
           runbook: docs/runbooks.md#synclinesendersrefused
+      # Every node reports the backlog of the whole cluster, but only its own refusals.
+      - alert: SynclineIntakeLate
+        expr: max by (source) (syncline_intake_oldest_seconds) > 300
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: Acknowledged webhooks of {{ $labels.source }} have waited in the intake for more than five minutes
+          runbook: docs/runbooks.md#synclineintakelate
+      - alert: SynclineIntakeFull
+        expr: >-
+          max by (source) (syncline_intake_bytes / (syncline_intake_limit_bytes > 0)) >= 0.8
+          or sum by (source) (increase(syncline_intake_total{outcome="refused"}[2m])) > 0
+        # Longer than the window, so that the refusals of one short failover page nobody.
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: The intake of {{ $labels.source }} is nearly full, or refuses webhooks
+          runbook: docs/runbooks.md#synclineintakefull
       - alert: SynclineWebhooksSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(syncline_http_request_duration_seconds_bucket{route=~"/hooks/.+"}[5m]))) > 1
         for: 15m

@@ -25,11 +25,12 @@ pub use archive::{count_archive_failures, count_archived};
 pub use catalog::find_labels;
 pub use count::{
     count_actor_panic, count_batch, count_drift, count_fenced, count_forwarded, count_ingress_event,
-    count_journaled, count_limit_reached, count_milestone, count_outdated, count_ownership_conflict,
-    count_process_start, count_reconciled, count_renewal, count_replays, count_shard_moves, count_spans,
-    count_wrong_token, record_answer_time, record_effect_attempt, record_effect_end, record_http_request,
-    record_journal_call, record_process_end, record_step_duration, register_access,
+    count_intake, count_journaled, count_limit_reached, count_milestone, count_outdated,
+    count_ownership_conflict, count_process_start, count_reconciled, count_renewal, count_replays,
+    count_shard_moves, count_spans, count_wrong_token, record_answer_time, record_effect_attempt,
+    record_effect_end, record_http_request, record_journal_call, record_process_end, record_step_duration,
+    register_access,
 };
 pub use disk::record_flush;
-pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, SloGauges};
+pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, IntakeGauges, SloGauges};
 pub use recorder::Metrics;

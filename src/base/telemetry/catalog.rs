@@ -34,6 +34,33 @@ pub(super) const ROOM_FULL: Metric = Metric::counter(
     &["room"],
     "How often a limit was reached: connections (an idle one was closed, or the next one waits), peers (the same between nodes), arriving (an incomplete body was cut off), messages (a sender got a 429 or 503 because the node was full)",
 );
+pub(super) const INTAKE: Metric = Metric::counter(
+    "syncline_intake_total",
+    &["source", "outcome"],
+    "Requests that this node stored in the intake (accepted), could not store there (refused), or passed from it to their entities (drained)",
+);
+pub(super) const INTAKE_REQUESTS: Metric = Metric::gauge(
+    "syncline_intake_requests",
+    &["source"],
+    "Acknowledged requests that wait in the intake; every node reports those of the whole cluster",
+);
+pub(super) const INTAKE_BYTES: Metric =
+    Metric::gauge("syncline_intake_bytes", &["source"], "Size of the requests that wait in the intake");
+pub(super) const INTAKE_LIMIT: Metric = Metric::gauge(
+    "syncline_intake_limit_bytes",
+    &["source"],
+    "Size of the intake from which requests are refused; 0 if the source no longer has an intake",
+);
+pub(super) const INTAKE_OLDEST: Metric = Metric::gauge(
+    "syncline_intake_oldest_seconds",
+    &["source"],
+    "Time since the oldest request in the intake arrived; 0 if none is waiting",
+);
+pub(super) const INTAKE_DRAIN: Metric = Metric::gauge(
+    "syncline_intake_drain_seconds",
+    &["source"],
+    "Time that the requests in the intake take at the recent pace; NaN if some wait and none has left lately",
+);
 pub(super) const MESSAGES: Metric = Metric::counter(
     "syncline_messages_total",
     &["process", "verdict"],
@@ -335,6 +362,12 @@ pub(super) const METRICS: &[Metric] = &[
     DRIFT,
     HTTP_REQUESTS,
     ROOM_FULL,
+    INTAKE,
+    INTAKE_REQUESTS,
+    INTAKE_BYTES,
+    INTAKE_LIMIT,
+    INTAKE_OLDEST,
+    INTAKE_DRAIN,
     MESSAGES,
     PROCESSES_BEGUN,
     PROCESSES_ENDED,

@@ -6,9 +6,9 @@ use http::StatusCode;
 
 use super::catalog::{
     BATCH_ITEMS, BATCHES, CONFLICTS, DRIFT, EFFECT_AGE, EFFECT_ATTEMPTS, EFFECT_DURATION, EFFECTS, FENCED,
-    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES, MILESTONES,
-    MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, RENEWALS,
-    REPLAYS, ROOM_FULL, SPANS, STEP_DURATION, WRONG_TOKENS,
+    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, INTAKE, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES,
+    MILESTONES, MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED,
+    RENEWALS, REPLAYS, ROOM_FULL, SPANS, STEP_DURATION, WRONG_TOKENS,
 };
 use super::sample;
 
@@ -16,6 +16,11 @@ use super::sample;
 /// `outcome` is one of `accepted`, `duplicate`, `ignored`, `bad_signature`, `stale`, `invalid`, `throttled`, `quarantined`.
 pub fn count_ingress_event(source: &str, kind: &str, outcome: &'static str) {
     INGRESS_EVENTS.add(&[source, kind, outcome], 1);
+}
+
+/// Counts requests at the intake of `source`. `outcome` is one of `accepted`, `refused`, `drained`.
+pub fn count_intake(source: &str, outcome: &'static str, count: u64) {
+    INTAKE.add(&[source, outcome], count);
 }
 
 /// Counts a message of a known type that differs from its schema. `is_held` is true if it is held back for that.

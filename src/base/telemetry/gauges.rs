@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use super::catalog::{
     BALANCE, BREAKER, BUILD, CALLS, CONFIG, DAILY_CALLS, DAMAGE, DELETION_PAUSED, EXCEPTION_AGE, EXCEPTIONS,
-    FILES, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING,
-    MOVING, NAMESAKES, PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS,
-    SHARDS, SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT,
-    UNAUTHENTIC,
+    FILES, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT,
+    INTAKE_OLDEST, INTAKE_REQUESTS, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING, MOVING, NAMESAKES,
+    PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS, SHARDS,
+    SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT, UNAUTHENTIC,
 };
 use super::metric::Metric;
 
@@ -31,6 +31,21 @@ pub struct ConnectorGauges {
     pub breaker_open: bool,
     /// Its daily budget of calls, if it has one: the limit, the reserve, the calls used, and those left.
     pub daily: Option<[u32; 4]>,
+}
+
+/// The gauges of a source's intake, for the whole cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct IntakeGauges {
+    /// Acknowledged requests that wait.
+    pub requests: u64,
+    /// Their size in the store.
+    pub bytes: u64,
+    /// The most bytes that may wait.
+    pub bytes_max: u64,
+    /// The age of the oldest request.
+    pub oldest: Duration,
+    /// The time that the requests take at the recent pace; `None` if some wait and none has left lately.
+    pub drain_in: Option<Duration>,
 }
 
 /// A node's part of the message counts of a source.
@@ -111,6 +126,8 @@ pub struct GaugeSnapshot {
     pub files: BTreeMap<String, u64>,
     /// Messages that wait in the queues that this node reads, by source.
     pub queues: BTreeMap<String, u64>,
+    /// Intakes by source.
+    pub intakes: BTreeMap<String, IntakeGauges>,
     /// This node's part of the message counts, by source.
     pub balance: BTreeMap<String, BalanceGauges>,
     /// Shards served by this node.
@@ -206,6 +223,14 @@ impl GaugeSnapshot {
         }
         for (name, waiting) in &self.queues {
             put(SOURCE_WAITING, &[name], to_float(*waiting));
+        }
+        for (source, intake) in &self.intakes {
+            put(INTAKE_REQUESTS, &[source], to_float(intake.requests));
+            put(INTAKE_BYTES, &[source], to_float(intake.bytes));
+            put(INTAKE_LIMIT, &[source], to_float(intake.bytes_max));
+            put(INTAKE_OLDEST, &[source], intake.oldest.as_secs_f64());
+            // Not infinity: `max` over the nodes skips a NaN, so a node that has just started does not hide the others' estimate.
+            put(INTAKE_DRAIN, &[source], intake.drain_in.map_or(f64::NAN, |time| time.as_secs_f64()));
         }
         if let Some(cluster) = &self.cluster {
             put(MEMBERS, &[], to_float(cluster.members));

@@ -2,16 +2,16 @@
 //!
 //! `syncline top` shows the result. The code is here so that it names metrics by their declarations: removing one breaks the build.
 
-use std::cmp::Ordering;
+use std::cmp::{Ordering, Reverse};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::Serialize;
 
 use super::catalog::{
-    BREAKER, CALLS, DISK_STALLED, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS,
-    JOURNAL_DURATION, LATE, MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL,
-    SHARDS,
+    BREAKER, CALLS, DISK_STALLED, EFFECT_ATTEMPTS, EXCEPTIONS, IN_FLIGHT_BYTES, INGRESS_EVENTS, INTAKE,
+    INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT, INTAKE_OLDEST, INTAKE_REQUESTS, JOURNAL_DURATION, LATE,
+    MESSAGE_DURATION, PAUSED, QUEUE_DEPTH, QUEUE_OLDEST, RESIDENTS, ROOM_FULL, SHARDS,
 };
 use super::metric::Metric;
 
@@ -55,6 +55,8 @@ pub struct TopView {
     pub shards: Option<u64>,
     /// Sources: troubled ones first, then the busiest.
     pub sources: Vec<SourceRates>,
+    /// Intakes that have a backlog or were used between the scrapes: refusing ones first, then the oldest backlog.
+    pub intakes: Vec<IntakeRates>,
     /// Connectors: troubled ones first, then the busiest.
     pub connectors: Vec<ConnectorRates>,
 }
@@ -90,6 +92,29 @@ pub struct SourceRates {
     pub per_second: f64,
     /// Messages a second, by outcome.
     pub outcomes: BTreeMap<String, f64>,
+}
+
+/// The intake of a source. Rates are those of the node, and the backlog is that of the whole cluster.
+#[derive(Debug, Clone, Serialize)]
+pub struct IntakeRates {
+    /// The source's name, as the node sent it.
+    pub name: String,
+    /// Requests that were stored.
+    pub accepted_per_second: f64,
+    /// Requests that could not be stored.
+    pub refused_per_second: f64,
+    /// Requests that were passed to their entities.
+    pub drained_per_second: f64,
+    /// Requests that wait.
+    pub waiting: Option<u64>,
+    /// Their size.
+    pub bytes: Option<u64>,
+    /// The most bytes that may wait.
+    pub limit_bytes: Option<u64>,
+    /// The age of the oldest request.
+    pub oldest_seconds: Option<u64>,
+    /// The time that the backlog takes at the recent pace; none if no request has left lately.
+    pub drain_seconds: Option<u64>,
 }
 
 /// The calls and the queue of a connector.
@@ -205,6 +230,32 @@ impl Scrape {
         sources
     }
 
+    fn list_intakes(&self, seconds: f64) -> Vec<IntakeRates> {
+        let mut names = self.sum_by(INTAKE_REQUESTS.name, &[], "source");
+        names.extend(self.sum_by(INTAKE.name, &[], "source").into_iter().filter(|(_, count)| *count > 0.0));
+        names.retain(|_, count| *count > 0.0);
+        let mut intakes: Vec<_> = names.keys().map(|name| self.describe_intake(name, seconds)).collect();
+        intakes.sort_by_key(|row| Reverse((row.refused_per_second > 0.0, row.oldest_seconds)));
+        intakes
+    }
+
+    fn describe_intake(&self, name: &str, seconds: f64) -> IntakeRates {
+        let own = [("source", name)];
+        let counts = self.sum_by(INTAKE.name, &own, "outcome");
+        let rate = |outcome: &str| counts.get(outcome).map_or(0.0, |count| count / seconds);
+        IntakeRates {
+            name: name.to_owned(),
+            accepted_per_second: rate("accepted"),
+            refused_per_second: rate("refused"),
+            drained_per_second: rate("drained"),
+            waiting: self.read_gauge(&INTAKE_REQUESTS, &own),
+            bytes: self.read_gauge(&INTAKE_BYTES, &own),
+            limit_bytes: self.read_gauge(&INTAKE_LIMIT, &own),
+            oldest_seconds: self.read_gauge(&INTAKE_OLDEST, &own),
+            drain_seconds: self.read_gauge(&INTAKE_DRAIN, &own),
+        }
+    }
+
     fn list_connectors(&self, seconds: f64) -> Vec<ConnectorRates> {
         let mut names = self.sum_by(QUEUE_DEPTH.name, &[], "connector");
         names.extend(self.sum_by(EFFECT_ATTEMPTS.name, &[], "connector"));
@@ -264,6 +315,7 @@ impl TopView {
             exceptions_open: change.read_gauge(&EXCEPTIONS, &[]).unwrap_or_default(),
             shards: change.read_gauge(&SHARDS, &[]),
             sources: change.list_sources(seconds),
+            intakes: change.list_intakes(seconds),
             connectors: change.list_connectors(seconds),
         }
     }

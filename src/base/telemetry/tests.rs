@@ -26,6 +26,10 @@ fn snapshot() -> GaugeSnapshot {
             "crm".to_owned(),
             BalanceGauges { received: 9, applied: 7, ..BalanceGauges::default() },
         )]),
+        intakes: BTreeMap::from([(
+            "shop".to_owned(),
+            IntakeGauges { requests: 4, ..IntakeGauges::default() },
+        )]),
         shards: 85,
         cluster: Some(ClusterGauges {
             members: 3,
@@ -197,6 +201,8 @@ fn what_is_counted_is_read() {
         r#"syncline_slo_instances{slo="order-booked",outcome="bad"} 1"#,
         r#"syncline_slo_target_ratio{slo="order-booked"} 0.9"#,
         r#"syncline_slo_error_budget_remaining_ratio{slo="order-booked"} 0.5"#,
+        r#"syncline_intake_requests{source="shop"} 4"#,
+        r#"syncline_intake_drain_seconds{source="shop"} NaN"#,
         "syncline_fenced_total 1",
         "syncline_shards_owned 85",
         r#"syncline_journal_duration_seconds_count{call="append",outcome="fenced"} 1"#,

@@ -5,9 +5,9 @@
 
 use super::catalog::{
     BATCH_ITEMS, BATCHES, CONFLICTS, DRIFT, EFFECT_AGE, EFFECT_ATTEMPTS, EFFECT_DURATION, EFFECTS, FENCED,
-    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES, MILESTONES,
-    MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED, REPLAYS,
-    ROOM_FULL, SPANS,
+    FORWARDED, HTTP_REQUESTS, INGRESS_EVENTS, INTAKE, JOURNAL_DURATION, MESSAGE_DURATION, MESSAGES,
+    MILESTONES, MOVED, OUTDATED, PANICS, PROCESS_DURATION, PROCESSES_BEGUN, PROCESSES_ENDED, RECONCILED,
+    REPLAYS, ROOM_FULL, SPANS,
 };
 use super::metric::Metric;
 use super::series;
@@ -54,6 +54,8 @@ pub struct SourceLabels {
     pub types: Vec<String>,
     /// The processes that it sends to.
     pub processes: Vec<String>,
+    /// True if it has an intake.
+    pub has_intake: bool,
 }
 
 /// Outcomes of messages that were refused before their type was known.
@@ -129,6 +131,9 @@ fn register_source(source: &SourceLabels) {
     let name = source.name.as_str();
     INGRESS_EVENTS.register(&[name, "unknown"], &REFUSED);
     INGRESS_EVENTS.register(&[name, "unknown"], &["ignored"]);
+    if source.has_intake {
+        INTAKE.register(&[name], &["accepted", "refused", "drained"]);
+    }
     for kind in &source.types {
         INGRESS_EVENTS.register(&[name, kind], &TAKEN);
         for drift in DRIFT_KINDS {
@@ -178,6 +183,7 @@ mod tests {
                 name: "crm".to_owned(),
                 types: text(&["opportunity.confirmed"]),
                 processes: text(&["order"]),
+                has_intake: true,
             }],
         }
     }
@@ -214,6 +220,7 @@ mod tests {
             r#"syncline_effect_duration_seconds_bucket{connector="erp",operation="create_order",le="+Inf"} 0"#,
             r#"syncline_message_duration_seconds_count{process="order"} 0"#,
             r#"syncline_http_request_duration_seconds_count{route="/hooks/{source}",method="POST",status="503"} 0"#,
+            r#"syncline_intake_total{source="crm",outcome="refused"} 0"#,
             r#"syncline_actor_panics_total{process="order"} 0"#,
             r#"syncline_ingress_events_total{source="crm",type="opportunity.confirmed",outcome="quarantined"} 0"#,
         ] {

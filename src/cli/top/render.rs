@@ -1,6 +1,8 @@
 //! Lays out the view of `top` for a terminal of a given size.
 
-use syncline_base::telemetry::scrape::{BucketBounds, ConnectorRates, SourceRates, TimingSummary, TopView};
+use syncline_base::telemetry::scrape::{
+    BucketBounds, ConnectorRates, IntakeRates, SourceRates, TimingSummary, TopView,
+};
 
 use crate::cli::output::Printer;
 use crate::cli::paint::{Style, status_style};
@@ -12,6 +14,7 @@ const GAP: &str = "  ";
 const TIMINGS: [&str; 6] = ["", "total/s", "p50", "p99", "mean", "failed/s"];
 const SOURCES: [&str; 8] =
     ["source", "total/s", "accepted", "invalid", "throttled", "held", "duplicate", "ignored"];
+const INTAKES: [&str; 8] = ["intake", "waiting", "oldest", "to drain", "full", "refused/s", "in/s", "out/s"];
 const CONNECTORS: [&str; 7] = ["connector", "state", "calls/s", "failed/s", "waiting", "in flight", "oldest"];
 
 /// Renders at most `rows` lines. Leaves out the last rows and columns of tables that do not fit; never cuts a name.
@@ -22,6 +25,17 @@ pub(super) fn render_view(view: &TopView, out: Printer, columns: usize, rows: us
         to_timing_row("appends", &view.appends, render_rate(view.appends_failed_per_second)),
     ];
     lines.extend(render_rows(out, TIMINGS, &timings, columns, usize::MAX));
+    if !view.intakes.is_empty() {
+        let intakes: Vec<_> = view.intakes.iter().map(to_intake_row).collect();
+        // At most a third of what the empty lines and headers of the three tables leave.
+        lines.extend(render_rows(
+            out,
+            INTAKES,
+            &intakes,
+            columns,
+            rows.saturating_sub(lines.len() + 6).div_ceil(3),
+        ));
+    }
     let sources: Vec<_> = view.sources.iter().map(to_source_row).collect();
     let connectors: Vec<_> = view.connectors.iter().map(to_connector_row).collect();
     // Both tables need an empty line and a header. Each gets half of the rest, and what the other does not use.
@@ -119,6 +133,23 @@ fn to_source_row(source: &SourceRates) -> [String; 8] {
     ]
 }
 
+fn to_intake_row(intake: &IntakeRates) -> [String; 8] {
+    let percent = intake
+        .bytes
+        .zip(intake.limit_bytes)
+        .and_then(|(bytes, limit)| bytes.saturating_mul(100).checked_div(limit));
+    [
+        escape_name(&intake.name),
+        render_count(intake.waiting),
+        render_span(intake.oldest_seconds),
+        render_span(intake.drain_seconds),
+        percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent}%")),
+        render_rate(intake.refused_per_second),
+        render_rate(intake.accepted_per_second),
+        render_rate(intake.drained_per_second),
+    ]
+}
+
 fn to_connector_row(connector: &ConnectorRates) -> [String; 7] {
     [
         escape_name(&connector.name),
@@ -127,18 +158,22 @@ fn to_connector_row(connector: &ConnectorRates) -> [String; 7] {
         render_rate(connector.failed_per_second),
         render_count(connector.waiting),
         render_count(connector.in_flight),
-        match connector.oldest_seconds {
-            None => "-".to_owned(),
-            Some(seconds @ 0..120) => format!("{seconds} s"),
-            Some(seconds @ 120..7200) => format!("{} min", seconds / 60),
-            Some(seconds) => format!("{} h", seconds / 3600),
-        },
+        render_span(connector.oldest_seconds),
     ]
 }
 
 /// Escapes line breaks and colour codes too, which the printer lets through.
 fn escape_name(name: &str) -> String {
     name.escape_debug().to_string()
+}
+
+fn render_span(seconds: Option<u64>) -> String {
+    match seconds {
+        None => "-".to_owned(),
+        Some(seconds @ 0..120) => format!("{seconds} s"),
+        Some(seconds @ 120..7200) => format!("{} min", seconds / 60),
+        Some(seconds) => format!("{} h", seconds / 3600),
+    }
 }
 
 fn render_count(count: Option<u64>) -> String {
@@ -211,6 +246,25 @@ mod tests {
         let text = render_plain(&view, 80, 23);
         assert!(text.lines().count() == 23 && text.ends_with(" more"), "{text}");
         assert!(!render_plain(&view, usize::MAX, usize::MAX).contains(" more"));
+    }
+
+    #[test]
+    fn a_large_backlog_fits_80_columns_and_leaves_room_for_the_other_tables() {
+        let intake = IntakeRates {
+            name: "shopify_germany".to_owned(),
+            accepted_per_second: 16_000.0,
+            refused_per_second: 0.0,
+            drained_per_second: 9_000.0,
+            waiting: Some(1_200_000),
+            bytes: Some(3),
+            limit_bytes: Some(4),
+            oldest_seconds: Some(75),
+            drain_seconds: Some(133),
+        };
+        let text = render_plain(&TopView { intakes: vec![intake; 30], ..load_view() }, 80, 23);
+        let table = "intake           waiting  oldest  to drain  full  refused/s   in/s  out/s\n\
+                     shopify_germany  1200000    75 s     2 min   75%          0  16000   9000\n";
+        assert!(text.contains(table) && text.contains("\ntax "), "{text}");
     }
 
     #[test]

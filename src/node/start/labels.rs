@@ -41,5 +41,6 @@ fn to_source_labels(source: &SourceDef) -> SourceLabels {
         name: source.name.to_string(),
         types: source.messages.keys().cloned().collect(),
         processes: processes.into_iter().collect(),
+        has_intake: source.intake.is_some_and(|bytes_max| bytes_max > 0),
     }
 }

@@ -1,7 +1,7 @@
 use serde_json::{Value, json};
 
 use super::*;
-use crate::telemetry::{self, ConnectorGauges, GaugeSnapshot, Metrics};
+use crate::telemetry::{self, ConnectorGauges, GaugeSnapshot, IntakeGauges, Metrics};
 
 const BEFORE: &str = include_str!("before.txt");
 const AFTER: &str = include_str!("after.txt");
@@ -110,4 +110,31 @@ fn the_view_reads_what_a_node_writes_and_puts_trouble_first() {
     );
     let queue = ["waiting", "in_flight", "oldest_seconds"].map(|key| connectors[0][key].clone());
     assert_eq!(json!(queue), json!([7, 8, 9]));
+}
+
+#[test]
+fn the_view_lists_the_intakes_in_use_and_puts_a_refusing_one_first() {
+    let metrics = Metrics::local();
+    let before = metrics.render(&GaugeSnapshot::default());
+    metrics.record_during(|| {
+        for (outcome, count) in [("accepted", 8), ("refused", 2), ("drained", 4)] {
+            telemetry::count_intake("shop", outcome, count);
+            telemetry::count_intake("idle", outcome, 0);
+            telemetry::count_intake("removed", outcome, 0);
+        }
+    });
+    let (oldest, drain_in) = (Duration::from_secs(9), Some(Duration::from_secs(3)));
+    let intakes = [
+        ("idle", IntakeGauges::default()),
+        ("removed", IntakeGauges { requests: 1, oldest: oldest * 2, ..IntakeGauges::default() }),
+        ("shop", IntakeGauges { requests: 6, bytes: 70, bytes_max: 80, oldest, drain_in }),
+    ];
+    let intakes = intakes.into_iter().map(|(name, gauges)| (name.to_owned(), gauges)).collect();
+    let view = compare(&before, &metrics.render(&GaugeSnapshot { intakes, ..GaugeSnapshot::default() }));
+    let shop = json!({
+        "name": "shop", "accepted_per_second": 4.0, "refused_per_second": 1.0, "drained_per_second": 2.0,
+        "waiting": 6, "bytes": 70, "limit_bytes": 80, "oldest_seconds": 9, "drain_seconds": 3,
+    });
+    assert_eq!(view["intakes"][0], shop);
+    assert_eq!(list_column(&view["intakes"], "drain_seconds"), json!([3, null]));
 }
