@@ -3,6 +3,7 @@
 mod activity;
 mod approvals;
 mod attacks;
+mod backlogs;
 mod balances;
 mod batches;
 mod blobs;

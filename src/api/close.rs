@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{DayRange, Money};
+use super::{BacklogInfo, DayRange, Money};
 
 mod sign_off;
 
@@ -17,7 +17,7 @@ pub struct CloseChecklist {
     pub period: DayRange,
     /// The month before, e.g. `2026-11`.
     pub month_before: String,
-    /// The records that are not in step, the largest amount first. Empty if the month can be closed.
+    /// The records that are not in step, the largest amount first. The month is settled if these and `backlogs` are empty.
     pub items: Vec<CloseItem>,
     /// The sums, by process, day, interface and currency.
     pub sums: Vec<CloseSum>,
@@ -39,6 +39,8 @@ pub struct CloseChecklist {
     pub sign_off: Option<SignOff>,
     /// The figures that have changed since then.
     pub changes: Vec<CloseChange>,
+    /// The backlogs of the intake that began before the month's end. The figures lack their requests, so a sign-off is refused.
+    pub backlogs: Vec<BacklogInfo>,
 }
 
 /// A process with money.
@@ -221,6 +223,17 @@ impl CloseChecklist {
         } else {
             Some("the open items")
         }
+    }
+
+    /// Returns the reason why the figures are incomplete; `None` if no request of the month waits in the intake.
+    pub fn describe_backlogs(&self) -> Option<String> {
+        let titles: Vec<&str> = self.backlogs.iter().map(|backlog| &*backlog.title).collect();
+        (!titles.is_empty()).then(|| {
+            format!(
+                "the figures are incomplete: messages from {} are still waiting to be processed",
+                titles.join(", ")
+            )
+        })
     }
 
     /// Returns a row for each item.

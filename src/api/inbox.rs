@@ -13,7 +13,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ConnectorInfo, ExceptionInfo, ExceptionQuery, MessageOutcome, Principal, RecordColumns, Refusal,
+    BacklogInfo, ConnectorInfo, ExceptionInfo, ExceptionQuery, MessageOutcome, Principal, RecordColumns,
+    Refusal,
 };
 
 /// The assignee that means the caller.
@@ -158,6 +159,8 @@ pub struct ConsoleStatus {
     pub exceptions: BTreeMap<String, u64>,
     /// The connectors that are paused, do not respond, or need a sign-in.
     pub stopped: Vec<ConnectorInfo>,
+    /// The backlogs of the intake that need attention.
+    pub backlogs: Vec<BacklogInfo>,
 }
 
 /// The operations behind the inbox. The node implements them; `console` serves them.

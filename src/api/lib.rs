@@ -120,7 +120,7 @@ pub use reconciliation::{ReconcileRequest, Reconciliation};
 pub use rights::{Permission, PermissionRequest};
 pub use search::{FoundRecord, SearchAnswer, SearchResults};
 pub use sheet::{csv_head, csv_line};
-pub use source::{FileFormat, PollState, SourceBalance, SourceDetails};
+pub use source::{BacklogInfo, FileFormat, PollState, SourceBalance, SourceDetails};
 pub use store::{ClockConfirmation, DamageInfo, RestoreConfirmation, RestoreInfo, StoreInfo};
 pub use sync::{
     DifferingField, FirstSync, IdComparison, OperateSync, PlannedSystem, SYNC_COUNT_MAX, SyncDecisions,

@@ -33,6 +33,66 @@ pub struct SourceDetails {
     /// Messages that the answering node has ignored since its start because the source's file says so, by type.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub ignored: BTreeMap<String, u64>,
+    /// The backlog of its intake, if it has one. A source that is not served is listed only while requests of it wait.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub intake: Option<BacklogInfo>,
+}
+
+/// The acknowledged requests of a source that wait in the intake, in the whole cluster.
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BacklogInfo {
+    /// The name of the source.
+    pub source: String,
+    /// Its display name.
+    pub title: String,
+    /// The number of waiting requests.
+    pub requests: u64,
+    /// Their size in the store.
+    pub bytes: u64,
+    /// The most bytes that may wait; 0 if the source no longer has an intake.
+    pub bytes_max: u64,
+    /// The time at which the oldest arrived; none if no request waits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest: Option<String>,
+    /// The age of the oldest.
+    pub oldest_seconds: u64,
+    /// The time that they take at the recent pace, without new arrivals; none if some wait and none has left lately.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drain_seconds: Option<u64>,
+    /// True if the oldest has waited for more than five minutes.
+    pub is_late: bool,
+    /// True if the answering node does not serve the source. The requests wait until the source is back.
+    pub is_stranded: bool,
+}
+
+impl BacklogInfo {
+    /// Returns the share of the limit that is used, rounded down; `None` without a limit.
+    pub fn to_percent_full(&self) -> Option<u64> {
+        self.bytes.saturating_mul(100).checked_div(self.bytes_max)
+    }
+
+    /// Returns true if it is stranded, late or nearly full.
+    pub fn needs_attention(&self) -> bool {
+        self.is_stranded || self.is_late || self.is_nearly_full()
+    }
+
+    /// Returns the state of a backlog that is not empty, in words.
+    pub fn describe_state(&self) -> &'static str {
+        if self.is_stranded {
+            "source missing"
+        } else if self.is_nearly_full() {
+            "nearly full"
+        } else if self.is_late {
+            "late"
+        } else {
+            "catching up"
+        }
+    }
+
+    /// The alert `SynclineIntakeFull` has the same threshold.
+    fn is_nearly_full(&self) -> bool {
+        self.to_percent_full() >= Some(80)
+    }
 }
 
 /// The format of the CSV files of a source.
@@ -97,4 +157,7 @@ pub struct SourceBalance {
     pub missing: u64,
     /// Journaled but not answered: the sender was gone, or gets the answer when it retries.
     pub unanswered: u64,
+    /// Acknowledged requests that wait in the intake. Their messages count as received once they reach their entities.
+    #[serde(default)]
+    pub in_intake: u64,
 }

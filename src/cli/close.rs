@@ -4,7 +4,7 @@ use syncline_api::{CloseChecklist, CloseTotal, NOW, SignOff, SignOffRequest};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};
-use super::output::Printer;
+use super::output::{Printer, note};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -58,6 +58,12 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
         let is_bare = out.is_csv() || args.sums || list.digest.is_empty();
         if is_bare { table } else { format!("{}\n\n{}", table.trim_end(), render_status(list, out)) }
     })?;
+    if let Some(why) = list.describe_backlogs() {
+        if !out.is_json() {
+            note(format_args!("note: {why}; see `syncline source list`"));
+        }
+        return Err(CliError::Reported);
+    }
     let is_settled = if args.changes { list.changes.is_empty() } else { list.items.is_empty() };
     if is_settled { Ok(()) } else { Err(CliError::Reported) }
 }
@@ -77,7 +83,8 @@ fn render_view(args: &Args, list: &CloseChecklist, out: Printer) -> String {
         out.render_table(&["of", "company", "currency", "part", "signed", "now"], rows)
     } else if list.items.is_empty() && !out.is_csv() {
         let records: u64 = list.sums.iter().map(|sum| sum.records).sum();
-        format!("{} to {}: {records} records, all in step\n", list.period.first, list.period.last)
+        let state = if list.backlogs.is_empty() { "all in step" } else { "incomplete" };
+        format!("{} to {}: {records} records, {state}\n", list.period.first, list.period.last)
     } else {
         out.render_table(&CloseChecklist::ITEM_HEAD, list.item_rows())
     }

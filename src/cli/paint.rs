@@ -58,7 +58,7 @@ pub(super) fn status_style(word: &str) -> Option<Style> {
     Some(match word {
         "ok" | "applied" | "completed" | "running" | "holds" => Style::Good,
         "paused" | "throttled" | "reconnecting" | "cancelled" | "deferred" | "ignored" | "undone"
-        | "hold" | "late" => Style::Odd,
+        | "hold" | "late" | "nearly full" | "source missing" => Style::Odd,
         "not responding" | "failed" | "rejected" | "dead_letter" | "failure" | "mapping" | "compensation"
         | "quarantine" | "poison" | "FAIL" | "FAILED" | "BROKEN" => Style::Bad,
         // An error budget that is overspent.

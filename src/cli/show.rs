@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 use serde_json::value::RawValue;
 use syncline_actors::time::Timestamp;
 use syncline_api::{
-    BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm, DriftReport, EntityInfo,
-    ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page, PendingEffectInfo, ProcessInfo,
-    Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo, SourceBalance, SourceDetails,
-    TimelineEntry,
+    BacklogInfo, BatchReport, ClusterInfo, ConnectorInfo, DecisionChoice, DecisionForm, DriftReport,
+    EntityInfo, ExceptionInfo, HolderInfo, InputOption, MemberInfo, MessageOutcome, Page, PendingEffectInfo,
+    ProcessInfo, Reconciliation, RecordList, SearchResults, SignInStatus, SloInfo, SourceBalance,
+    SourceDetails, TimelineEntry,
 };
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_model::money::MoneyAmount;
@@ -295,7 +295,11 @@ pub(super) fn render_drift(report: &DriftReport, out: Printer) -> String {
 /// Renders a list of sources.
 pub(super) fn render_sources(sources: &[SourceDetails], out: Printer) -> String {
     let rows = sources.iter().map(|source| {
-        let class = format!("{}, {}", source.class.latency, source.class.criticality);
+        let class = if source.class.latency.is_empty() {
+            String::new()
+        } else {
+            format!("{}, {}", source.class.latency, source.class.criticality)
+        };
         let hooks = source.sends.then(|| "webhooks".to_owned());
         let polled = source.poll.as_ref().map(|poll| format!("{} {}", poll.call, poll.schedule));
         let how = hooks.into_iter().chain(polled).collect::<Vec<_>>().join(", ");
@@ -304,6 +308,8 @@ pub(super) fn render_sources(sources: &[SourceDetails], out: Printer) -> String 
             let waiting = poll.fields.get("waiting").map(|count| format!("{count} waiting"));
             (state, poll.fields.get("cursor").cloned().or(waiting).unwrap_or_default())
         });
+        let states = find_backlog(source).map(BacklogInfo::describe_state).into_iter().chain([&*state]);
+        let state = states.filter(|state| !state.is_empty()).collect::<Vec<_>>().join(", ");
         [source.name.clone(), source.title.clone(), source.owner.clone(), class, how, state, cursor]
     });
     let mut rendered =
@@ -319,7 +325,27 @@ pub(super) fn render_sources(sources: &[SourceDetails], out: Printer) -> String 
         let types = types.collect::<Vec<_>>().join(", ");
         let _ = write!(rendered, "\n{} ignored since the node started: {types}", source.name);
     }
+    let backlogs: Vec<_> = sources.iter().filter_map(find_backlog).map(to_backlog_row).collect();
+    if !backlogs.is_empty() {
+        let head = ["intake", "state", "waiting", "oldest", "time to drain", "full"];
+        let _ = write!(rendered, "\n\n{}", out.render_table(&head, backlogs));
+    }
     rendered
+}
+
+fn find_backlog(source: &SourceDetails) -> Option<&BacklogInfo> {
+    source.intake.as_ref().filter(|backlog| backlog.requests > 0)
+}
+
+fn to_backlog_row(backlog: &BacklogInfo) -> [String; 6] {
+    [
+        backlog.source.clone(),
+        backlog.describe_state().to_owned(),
+        backlog.requests.to_string(),
+        format_span(backlog.oldest_seconds),
+        backlog.drain_seconds.map_or_else(|| "unknown".to_owned(), format_span),
+        backlog.to_percent_full().map(|percent| format!("{percent}%")).unwrap_or_default(),
+    ]
 }
 
 /// Renders how many messages came from each source, and their outcomes.
@@ -334,6 +360,7 @@ pub(super) fn render_balance(lines: &[SourceBalance], out: Printer) -> String {
             line.open,
             line.duplicate,
             line.missing,
+            line.in_intake,
         ];
         std::iter::once(line.source.clone()).chain(counts.map(|count| count.to_string())).collect::<Vec<_>>()
     });
@@ -347,6 +374,7 @@ pub(super) fn render_balance(lines: &[SourceBalance], out: Printer) -> String {
         "open",
         "duplicate",
         "missing",
+        "intake",
     ];
     out.render_table(&head, rows)
 }
@@ -634,15 +662,20 @@ pub(super) fn format_relative(text: &str) -> String {
 }
 
 fn format_distance(ms: i64) -> String {
-    let seconds = ms.unsigned_abs() / 1000;
-    let span = match seconds {
-        0 => return "now".to_owned(),
-        1..=119 => format!("{seconds}s"),
+    match ms.unsigned_abs() / 1000 {
+        0 => "now".to_owned(),
+        seconds if ms < 0 => format!("{} ago", format_span(seconds)),
+        seconds => format!("in {}", format_span(seconds)),
+    }
+}
+
+fn format_span(seconds: u64) -> String {
+    match seconds {
+        0..=119 => format!("{seconds}s"),
         120..=7199 => format!("{}m", seconds / 60),
         7200..=172_799 => format!("{}h", seconds / 3600),
         _ => format!("{}d", seconds / 86_400),
-    };
-    if ms < 0 { format!("{span} ago") } else { format!("in {span}") }
+    }
 }
 
 /// Renders the processes: one line each, and one for each state.

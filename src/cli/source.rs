@@ -18,7 +18,7 @@ Examples:
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = EXAMPLES)]
 pub(super) enum SourceCommand {
-    /// List all sources, with the state of those that are polled or read from queues.
+    /// List all sources, with their backlogs and the state of polls and queues.
     List {
         #[command(flatten)]
         to: NodeOptions,

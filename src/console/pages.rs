@@ -5,6 +5,7 @@ mod actions;
 mod activity;
 mod allocation;
 mod approvals;
+mod backlogs;
 mod board;
 mod changes;
 mod close;

@@ -82,6 +82,8 @@ impl OperationsService {
     /// Returns the checklist of a month. Fails if a record cannot be read, because sums without it would look right and be wrong.
     pub(super) async fn build_checklist(&self, month: PeriodComparison) -> Result<CloseChecklist, Refusal> {
         let (now, covered) = (self.clock.now(), self.list_covered());
+        // The intake is read first, so that a request that has left it is in the records.
+        let backlogs = self.list_backlogs_until(&month.whole.last()).await?;
         let exceptions = self.collect_exceptions().await?;
         let (holdups, mut sheet) = (index_holdups(&exceptions), CloseSheet::new(month.whole));
         let sign_off = self.load_sign_off(&month.whole.months().concat()).await?;
@@ -112,6 +114,7 @@ impl OperationsService {
             items: sheet.unsettled.into_iter().map(|record| self.show_item(record, &holdups)).collect(),
             sums: sheet.sums.into_iter().map(view::show_sum).collect(),
             totals: sheet.totals.into_iter().map(view::show_total).collect(),
+            backlogs,
             ..CloseChecklist::default()
         };
         let figures = SignedFigures::of(&list);

@@ -81,15 +81,20 @@ impl OperateInbox for OperationsService {
 
     async fn read_status(&self, with_counts: bool) -> api::ConsoleStatus {
         let count = async { if with_counts { self.count_by_process().await } else { BTreeMap::new() } };
-        let (exceptions, connectors) =
-            futures::future::join(timeout(STATUS_WITHIN, count), timeout(STATUS_WITHIN, self.connectors()))
-                .await;
+        let (exceptions, connectors, backlogs) = futures::future::join3(
+            timeout(STATUS_WITHIN, count),
+            timeout(STATUS_WITHIN, self.connectors()),
+            timeout(STATUS_WITHIN, self.list_backlogs()),
+        )
+        .await;
         let mut stopped = connectors.ok().and_then(Result::ok).map(|page| page.items).unwrap_or_default();
         stopped.retain(|connector| {
             let needs_person = connector.sign_in.as_ref().is_some_and(api::SignInStatus::needs_person);
             connector.paused || connector.breaker != "closed" || needs_person
         });
-        api::ConsoleStatus { exceptions: exceptions.unwrap_or_default(), stopped }
+        let mut backlogs = backlogs.ok().and_then(Result::ok).unwrap_or_default();
+        backlogs.retain(api::BacklogInfo::needs_attention);
+        api::ConsoleStatus { exceptions: exceptions.unwrap_or_default(), stopped, backlogs }
     }
 }
 

@@ -61,6 +61,7 @@ mod activity;
 mod agents;
 mod allocation;
 mod approvals;
+mod backlogs;
 mod causes;
 mod chain;
 mod choice;
@@ -438,11 +439,24 @@ impl api::Operate for OperationsService {
             }
             items.push(shown);
         }
+        for backlog in self.list_backlogs().await? {
+            if let Some(source) = items.iter_mut().find(|source| source.name == backlog.source) {
+                source.intake = Some(backlog);
+            } else {
+                let (name, title) = (backlog.source.clone(), backlog.title.clone());
+                items.push(api::SourceDetails { name, title, intake: Some(backlog), ..Default::default() });
+            }
+        }
         Ok(Page { items, next: None })
     }
 
     async fn balance(&self) -> Result<Page<api::SourceBalance>, Refusal> {
-        let sheet = self.balance.load_balances().await.map_err(|error| store_refusal(&error))?;
+        // The intake is read first: a request that leaves it meanwhile is then counted twice, and never missed.
+        let backlogs = self.list_backlogs().await?;
+        let mut sheet = self.balance.load_balances().await.map_err(|error| store_refusal(&error))?;
+        for backlog in backlogs.into_iter().filter(|backlog| backlog.requests > 0) {
+            sheet.entry(backlog.source).or_default().in_intake = backlog.requests;
+        }
         let line = |(source, line): (String, api::SourceBalance)| api::SourceBalance { source, ..line };
         Ok(Page { items: sheet.into_iter().map(line).collect(), next: None })
     }
@@ -980,6 +994,7 @@ impl OperationsService {
             polls,
             files,
             queues,
+            intakes: self.load_intake_gauges().await,
             balance: self.balance.load_gauges().await.unwrap_or_default(),
             instances: self.journal.census().await.unwrap_or_default(),
             exceptions,

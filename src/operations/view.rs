@@ -413,6 +413,7 @@ pub(crate) fn to_api_source(
         }),
         poll: poll.or(read),
         ignored,
+        intake: None,
     }
 }
 

@@ -7,6 +7,7 @@ use maud::{Markup, html};
 use syncline_api::csv;
 use syncline_api::{CloseChecklist, CloseItem, CloseTotal, OpenItems};
 
+use super::backlogs::TABLE_PATH;
 use super::columns::{ListRow, load_rows};
 use super::decide;
 use super::inbox::format::{capitalize, format_count, format_number, format_sums, pluralize};
@@ -129,6 +130,7 @@ async fn render_page(
         div.month {
             (render_head(list))
             @if let Some(problem) = refused.1 { p.said role="alert" { (capitalize(problem)) "." } }
+            @if let Some(why) = list.describe_backlogs() { p.notice { (capitalize(&why)) ". " a href=(TABLE_PATH) { "See what is waiting" } } }
             (render_tiles(list))
             (totals::render_coverage(&list.coverage))
             div.split {
@@ -160,6 +162,7 @@ fn render_head(list: &CloseChecklist) -> Markup {
             h1 {
                 (name_month(list.month())) " "
                 @if list.sign_off.is_none() { span.pill.warn { "Not signed off" } }
+                @else if !list.backlogs.is_empty() { span.pill.warn { "Signed off, but incomplete" } }
                 @else if list.changes.is_empty() { span.pill.good { "Signed off" } }
                 @else { span.pill.warn { "Changed since sign-off" } }
             }
@@ -181,6 +184,7 @@ fn render_tiles(list: &CloseChecklist) -> Markup {
             li {
                 small { "Totals" }
                 @match count_differences(list) {
+                    0 if !list.backlogs.is_empty() => strong { "Incomplete" },
                     _ if list.totals.is_empty() => strong { "None" },
                     0 => strong.agrees { "All add up" },
                     count => strong { a.nobody href="#totals" { (format_count(count, "difference")) } },

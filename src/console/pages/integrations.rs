@@ -3,15 +3,18 @@
 use maud::{Markup, html};
 use syncline_api::{ServiceClassInfo, SourceBalance, SourceDetails};
 
+use super::backlogs;
+
 /// Renders the page.
 pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) -> Markup {
     html! {
         h1 { "Integrations" }
+        (backlogs::render_table(sources.iter().filter_map(|source| source.intake.as_ref()).collect()))
         h2 { "Sources" }
         table {
             thead { tr { th { "Source" } th { "Owner" } th { "Class" } th { "Via" } th { "State" } } }
             tbody {
-                @for source in sources {
+                @for source in sources.iter().filter(|source| source.intake.as_ref().is_none_or(|backlog| !backlog.is_stranded)) {
                     tr {
                         td { (source.title) " (" (source.name) ")" }
                         td { (source.owner) }
@@ -27,7 +30,7 @@ pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) 
         table {
             thead { tr {
                 th { "Source" } th { "Received" } th { "Applied" } th { "Ignored" } th { "Rejected" } th { "Quarantined" } th { "Open" }
-                th { "Duplicate" } th { "Missing" }
+                th { "Duplicate" } th { "Missing" } th { "In intake" }
             } }
             tbody { @for line in balance { (render_sums(line)) } }
         }
@@ -49,6 +52,7 @@ fn render_sums(line: &SourceBalance) -> Markup {
             td { (line.source) }
             @for count in counts { td { (count) } }
             td { @if line.missing > 0 { strong { (line.missing) } } @else { "0" } }
+            td { (line.in_intake) }
         }
     }
 }
@@ -69,6 +73,7 @@ fn render_channels(source: &SourceDetails) -> Markup {
 
 fn render_state(source: &SourceDetails) -> Markup {
     html! {
+        @if let Some(backlog) = source.intake.as_ref().filter(|backlog| backlog.requests > 0) { (backlogs::render_state(backlog)) " " }
         @if let Some(poll) = &source.poll {
             a href={ "/entities/poll/" (source.name) } { (poll.status) }
             @if let Some(at) = poll.fields.get("done_at") { ", last run " (at) }

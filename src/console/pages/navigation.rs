@@ -1,4 +1,4 @@
-//! The navigation with its counts, and the banner for systems that take no calls.
+//! The navigation with its counts, and the banner for systems that take no calls and for delayed webhooks.
 
 use std::collections::BTreeMap;
 
@@ -8,6 +8,7 @@ use axum::response::Response;
 use maud::{Markup, html};
 use syncline_api::{ConnectorInfo, ConsoleStatus, SignInStatus};
 
+use super::backlogs::{TABLE_PATH, render_banner_line};
 use super::inbox::format::{format_count, format_number};
 use super::visitor::Visitor;
 use super::words::render_minute;
@@ -126,12 +127,19 @@ pub(super) fn render_navigation(visitor: &Visitor) -> Markup {
     }
 }
 
+/// Returns true if the banner shows delayed webhooks. The page must then not say that all is well.
+pub(super) fn has_delays() -> bool {
+    STATUS.try_with(|status| !status.backlogs.is_empty()).unwrap_or(false)
+}
+
 /// Renders the banner. It is there even if empty, so that a live page can fill it.
 pub(super) fn render_banner() -> Markup {
-    let render = |ConsoleStatus { stopped, .. }: &ConsoleStatus| {
+    let render = |ConsoleStatus { stopped, backlogs, .. }: &ConsoleStatus| {
         html! {
             @for connector in stopped.iter().take(NAMED_MAX) { (render_stopped(connector)) }
             @if stopped.len() > NAMED_MAX { p { a href="/systems" { (stopped.len() - NAMED_MAX) " more" } } }
+            @for backlog in backlogs.iter().take(NAMED_MAX) { (render_banner_line(backlog)) }
+            @if backlogs.len() > NAMED_MAX { p { a href=(TABLE_PATH) { (backlogs.len() - NAMED_MAX) " more" } } }
         }
     };
     html! { div id="stopped" { (STATUS.try_with(render).unwrap_or_default()) } }

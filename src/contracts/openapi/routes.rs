@@ -309,8 +309,12 @@ fn add_audit(api: &mut ApiBuilder) {
 
 fn add_systems(api: &mut ApiBuilder) {
     api.tag = "Systems";
-    api.get("/v1/sources", "list_sources", "List the sources, with the state of polled ones.")
-        .answer::<Page<types::SourceDetails>>();
+    api.get(
+        "/v1/sources",
+        "list_sources",
+        "List the sources, with their backlogs and the state of polled ones.",
+    )
+    .answer::<Page<types::SourceDetails>>();
     api.get("/v1/balance", "get_balance", "Count the messages of each source by outcome.")
         .answer::<Page<types::SourceBalance>>();
     api.get("/v1/drift", "get_drift", "List the ways in which messages differ from their schemas.")

@@ -128,6 +128,9 @@ fn check_signable(list: &CloseChecklist, digest: &str, note: &str) -> Result<(),
     if let Some(signed) = list.sign_off.as_ref().filter(|_| list.changes.is_empty()) {
         return refuse(&format!("these figures are already signed off by {}", signed.by));
     }
+    if let Some(why) = list.describe_backlogs() {
+        return refuse(&format!("{why}; sign when they are done"));
+    }
     if list.digest != digest {
         return refuse("the figures have changed since you saw them; check them again");
     }

@@ -89,7 +89,11 @@ pub(super) fn render_panel(
                 (render_signature(signed))
                 p { a href=(format!("/close/signed?month={}", list.month())) { "Signed figures" } }
             }
-            @if list.sign_off.is_some() && list.changes.is_empty() { ul.checks { li.good { "No figure or record has changed since" } } }
+            @if !list.backlogs.is_empty() {
+                ul.checks { @for backlog in &list.backlogs { li.warn { (backlog.title) ": " (format_count(backlog.requests, "webhook")) " waiting" } } }
+                p.quiet { "You can sign once the messages of this month are processed." }
+            }
+            @else if list.sign_off.is_some() && list.changes.is_empty() { ul.checks { li.good { "No figure or record has changed since" } } }
             @else {
                 (render_checks(list))
                 @if !visitor.may_decide { p.quiet { "You can view this but not sign it. Ask an operator." } }

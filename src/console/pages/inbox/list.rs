@@ -11,6 +11,7 @@ use super::format::{
 };
 use super::{MANY_MAX, OF_ONE, to_address};
 use crate::pages::locale::Locale;
+use crate::pages::navigation::has_delays;
 use crate::pages::visitor::Visitor;
 use crate::pages::words::{CLASSES, class_title, encode, render_minute, to_words};
 
@@ -186,6 +187,7 @@ fn render_empty(query: &ExceptionQuery) -> Markup {
     html! {
         p.empty {
             @if is_filtered { "No matching exceptions. " a href="/exceptions" { "Show everything" } }
+            @else if has_delays() { "Nothing needs a decision yet, but some messages are still waiting to be processed." }
             @else {
                 "You're all caught up. Anything that needs a decision appears here, and its owner is notified. "
                 a href="/processes" { "See how the processes are doing" }
