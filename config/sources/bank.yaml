@@ -13,6 +13,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_BANK_SECRET"}
+intake: 256 MiB
 batch: {message: statement.line, id: "cell_id(default(body.id, ''))"}      # columns: id, date, amount, currency, name, text, reversal
 
 messages:

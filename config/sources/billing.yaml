@@ -13,6 +13,7 @@ optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_BILLING_SECRET"}
   - {id: previous, ref: "env:SYNCLINE_BILLING_SECRET_OLD", optional: true}
+intake: 256 MiB
 
 messages:
   payment.overdue:

@@ -13,6 +13,7 @@ body_max: 4 MiB                # 10,000 lines
 secrets:
   - {id: current, ref: "env:SYNCLINE_CPQ_SECRET"}
   - {id: previous, ref: "env:SYNCLINE_CPQ_SECRET_OLD", optional: true}
+intake: 256 MiB
 
 messages:
   quote.approved:

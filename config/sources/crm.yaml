@@ -10,6 +10,7 @@ preset: standard-webhooks
 secrets:
   - {id: current, ref: "env:SYNCLINE_CRM_SECRET"}
   - {id: previous, ref: "env:SYNCLINE_CRM_SECRET_OLD", optional: true}
+intake: 256 MiB
 
 messages:
   opportunity.confirmed:

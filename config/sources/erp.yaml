@@ -10,6 +10,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_ERP_SECRET"}
+intake: 256 MiB
 
 messages:
   customer.updated:

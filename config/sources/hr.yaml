@@ -12,6 +12,7 @@ optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_HR_SECRET"}
   - {id: previous, ref: "env:SYNCLINE_HR_SECRET_OLD", optional: true}
+intake: 256 MiB
 
 messages:
   worker.hired:

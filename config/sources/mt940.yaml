@@ -10,6 +10,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_MT940_SECRET"}
+intake: 256 MiB
 format: statement
 identify: {each: "json:/statements/*/lines", id: "json:/id", type: "text:line"}
 

@@ -11,6 +11,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_S4_SECRET"}
+intake: 256 MiB
 
 messages:
   sap.s4.beh.businesspartner.v1.BusinessPartner.Changed.v1:

@@ -12,6 +12,7 @@ optional: true
 body_max: 16 MiB               # a line of an order takes more than 1 KB
 secrets:
   - {id: current, ref: "env:SYNCLINE_SHOP_SECRET"}
+intake: 256 MiB
 
 messages:
   customers/update:

@@ -11,6 +11,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_SOURCING_SECRET"}
+intake: 256 MiB
 
 messages:
   supplier.approved:

@@ -13,6 +13,7 @@ preset: zendesk
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_SUPPORT_SECRET"}
+intake: 256 MiB
 
 messages:
   case.escalated:

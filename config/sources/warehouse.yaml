@@ -9,6 +9,7 @@ class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
 preset: standard-webhooks
 secrets:
   - {id: current, ref: "env:SYNCLINE_WAREHOUSE_SECRET"}
+intake: 256 MiB
 
 messages:
   shipment.confirmed:

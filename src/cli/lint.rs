@@ -6,6 +6,7 @@ use serde_json::json;
 use syncline_actors::document::{Problems, Severity};
 use syncline_integration::LoadOutcome;
 
+use super::init::wrap;
 use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
@@ -47,10 +48,24 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         };
         out.print_value(&problems.iter().map(problem).collect::<Vec<_>>(), |_| String::new())?;
     } else {
-        out.print_text(&render(&checked, out))?;
+        let hint = suggest_intake(&checked).unwrap_or_default();
+        out.print_text(&format!("{hint}{}", render(&checked, out)))?;
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }
+}
+
+/// Returns a paragraph on the webhook sources that lack the key `intake`. It is no warning, so that files without the key pass
+/// `--deny-warnings`.
+fn suggest_intake(checked: &LoadOutcome) -> Option<String> {
+    let sources = checked.integration.as_ref()?.sources.values();
+    // A source without messages takes only clicks, which wait for their decision.
+    let lacking =
+        sources.filter(|source| source.sends && source.intake.is_none() && !source.messages.is_empty());
+    let names = lacking.map(|source| format!("`{}`", source.name)).collect::<Vec<_>>().join(", ");
+    let hint = wrap(&format!("hint: these sources refuse webhooks in a spike: {names}"), 4);
+    let fix = "add `intake: 256 MiB` to store them, or `intake: off` to hide this hint";
+    (!names.is_empty()).then(|| format!("{}\n    {fix}\n\n", hint.trim()))
 }
 
 /// Adds the problems of the test files to those of an integration.

@@ -16,6 +16,7 @@ use crate::loader::version_pointers;
 
 mod contracts;
 mod fields;
+mod intakes;
 mod views;
 
 /// One change between two integrations.
@@ -57,6 +58,7 @@ pub fn compare_integrations(old: (&Integration, &Files), new: (&Integration, &Fi
     found.compare_views(old.0, new.0);
     found.compare_masks(old.0, new.0);
     found.compare_sources(old, new);
+    found.compare_intakes(old.0, new.0);
     found.compare_connectors(old, new);
     found.compare_objectives(old.0, new.0);
     found.compare_tables(old, new);

@@ -8,7 +8,19 @@ use crate::support::program::{Copy, SMALL, syncline};
 fn the_shipped_integration_has_no_problems() {
     let ran = syncline(["lint", "config", "--deny-warnings"]).run().assert_exit_code(0);
     assert!(ran.out.ends_with(" files checked, no problems\n"), "{}", ran.out);
+    assert!(!ran.out.contains("hint:"), "{}", ran.out);
     assert_eq!(syncline(["lint", "config", "-o", "json"]).run().assert_exit_code(0).json(), json!([]));
+}
+
+#[test]
+fn an_intake_is_suggested_without_failing_older_files() {
+    for (line, is_suggested) in [("", true), ("intake: off", false), ("intake: 1 MiB", false)] {
+        let copy = Copy::of(SMALL).with("sources/website.yaml", "intake: 256 MiB", line);
+        let ran = syncline(["lint", copy.path(), "--deny-warnings"]).run().assert_exit_code(0);
+        assert_eq!(ran.out.contains("refuse webhooks in a spike: `website`"), is_suggested, "{}", ran.out);
+        assert!(ran.out.ends_with(" no problems\n"), "{}", ran.out);
+        assert_eq!(syncline(["lint", copy.path(), "--json"]).run().assert_exit_code(0).json(), json!([]));
+    }
 }
 
 #[test]
@@ -29,7 +41,7 @@ fn every_mistake_is_reported_with_its_line_a_caret_and_a_fix() {
     for said in [
         place.as_str(),
         excerpt.as_str(),
-        "sources/crm.yaml:45:25",
+        "sources/crm.yaml:46:25",
         "missing ')'",
         "schemas/warehouse/shipment.confirmed.v1.json:",
     ] {

@@ -34,7 +34,8 @@ impl Target {
     }
 
     fn assert_valid(&self) {
-        self.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
+        let linted = self.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
+        assert!(!linted.out.contains("hint:"), "{}", linted.out);
         self.run(&["test"]).assert_exit_code(0);
     }
 }

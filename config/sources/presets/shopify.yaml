@@ -20,6 +20,7 @@ identify:
   type: "header:x-shopify-topic"
   dedupe: ["header:x-shopify-shop-domain", id]
 
-ack: {status: 200}
+# Any 2xx is a success: https://shopify.dev/apps/webhooks/https
+ack: {status: 200, queued: 202}
 retry_span: 4h
 retention: 3d

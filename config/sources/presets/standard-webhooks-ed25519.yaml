@@ -22,6 +22,7 @@ identify:
   type: "json:/type"
   dedupe: [id]
 
-ack: {status: 200}
+# Any 2xx is a success: https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md
+ack: {status: 200, queued: 202}
 retry_span: 76h
 retention: 7d

@@ -24,7 +24,8 @@ identify:
   type: "json:/type"
   dedupe: [id]
 
-ack: {status: 200}
+# Any 2xx is a success: https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md
+ack: {status: 200, queued: 202}
 handshake:                     # the standard's extension "endpoint verification"
   - when: {signed: any, headers: {webhook-challenge: "*"}}
     answer: {status: 204, headers: {webhook-challenge-response: "{challenge:webhook-challenge}"}}

@@ -20,6 +20,7 @@ identify:
   type: "json:/type"
   dedupe: [id]
 
-ack: {status: 200}
+# Any 2xx is a success: https://docs.svix.com/retries
+ack: {status: 200, queued: 202}
 retry_span: 28h
 retention: 7d

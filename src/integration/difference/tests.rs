@@ -223,3 +223,29 @@ fn rights_that_are_removed_are_a_change() {
         [(false, "file rights/money.yaml".into(), "is removed: check who may see and do what".into())]
     );
 }
+
+#[test]
+fn changes_of_an_intake_are_named_and_a_new_name_strands_its_backlog() {
+    let small =
+        read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config/examples/start")).unwrap();
+    let build = |name: &str, intake: &str| {
+        let mut files = small.clone();
+        replace_text(&mut files, "sources/website.yaml", "source: website", &format!("source: {name}"));
+        replace_text(&mut files, "sources/website.yaml", "intake: 256 MiB", intake);
+        load(&files)
+    };
+    for (was, name, is, expected) in [
+        ("", "website", "intake: 1 MiB", Some("gets an intake of 1 MiB")),
+        ("intake: 1 MiB", "website", "intake: 2 MiB", Some("its intake was 1 MiB, and is 2 MiB")),
+        ("intake: 1 MiB", "website", "intake: off", Some("loses its intake")),
+        ("intake: 1 MiB", "site", "intake: 1 MiB", Some("its backlog is stranded")),
+        ("intake: off", "site", "", None),
+        ("", "website", "intake: off", None),
+    ] {
+        let (old, new) = (build("website", was), build(name, is));
+        let found = compare_integrations((&old, &old.files), (&new, &new.files));
+        let change = found.changes.iter().find(|one| one.change.contains("intake"));
+        assert_eq!(change.and_then(|one| one.change.split(':').next()), expected, "{found:?}");
+        assert_eq!(found.is_breaking(), name != "website", "{found:?}");
+    }
+}

@@ -66,7 +66,7 @@ fn what_files_say_of_one_another_is_checked() {
             "sources/crm.yaml",
             "event: order.confirmed",
             "event: order.confirmd",
-            "config/sources/crm.yaml:19:16  messages[\"opportunity.confirmed\"].send[0].event: there is no message of process `order` `order.confirmd`\n    fix: did you mean `order.confirmed`?",
+            "config/sources/crm.yaml:20:16  messages[\"opportunity.confirmed\"].send[0].event: there is no message of process `order` `order.confirmd`\n    fix: did you mean `order.confirmed`?",
         ),
         (
             "sources/crm.yaml",

@@ -6,6 +6,7 @@ owner: {team: commerce, escalate: "#commerce"}
 preset: standard-webhooks
 secrets:
   - {id: current, ref: "env:PLANNER_SECRET"}
+intake: 256 MiB
 
 messages:
   price.planned:

@@ -8,6 +8,7 @@ preset: basic
 format: x12
 secrets:
   - {id: current, ref: "env:ACME_SECRET"}
+intake: 256 MiB
 
 messages:
   "850":

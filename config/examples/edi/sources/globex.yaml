@@ -7,6 +7,7 @@ preset: basic
 format: edifact
 secrets:
   - {id: current, ref: "env:GLOBEX_SECRET"}
+intake: 256 MiB
 
 messages:
   ORDERS:

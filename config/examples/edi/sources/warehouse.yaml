@@ -6,6 +6,7 @@ owner: {team: logistics, escalate: "#logistics"}
 preset: basic
 secrets:
   - {id: current, ref: "env:WAREHOUSE_SECRET"}
+intake: 256 MiB
 
 messages:
   order.shipped:

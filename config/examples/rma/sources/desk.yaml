@@ -6,6 +6,7 @@ owner: {team: returns, escalate: "#returns"}
 preset: standard-webhooks
 secrets:
   - {id: current, ref: "env:DESK_SECRET"}
+intake: 256 MiB
 
 messages:
   return.requested:

@@ -7,6 +7,7 @@ owner: {team: accounts-payable, escalate: "#payables"}
 preset: basic
 secrets:
   - {id: current, ref: "env:MAILROOM_SECRET"}      # user:password
+intake: 256 MiB
 format: {kind: multipart, blobs: [scan]}
 body_max: 20 MiB
 

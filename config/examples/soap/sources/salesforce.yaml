@@ -7,6 +7,7 @@ owner: {team: sales-operations, escalate: "#sales-ops"}
 preset: salesforce-outbound
 secrets:
   - {id: current, ref: "env:SALESFORCE_TOKEN"}
+intake: 256 MiB
 others: ignore                 # one workflow sends several kinds of records, and only opportunities are needed
 
 messages:

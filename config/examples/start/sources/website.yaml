@@ -7,6 +7,7 @@ owner: {team: support, escalate: "#support"}
 preset: standard-webhooks       # how it signs; see docs/sources.md for other presets
 secrets:
   - {id: current, ref: "env:WEBSITE_SECRET"}
+intake: 256 MiB                 # in a spike, this much may wait in the store; see docs/intake.md
 
 messages:
   contact.requested:

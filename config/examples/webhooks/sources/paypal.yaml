@@ -6,6 +6,7 @@ owner: {team: finance, escalate: "#finance"}
 preset: paypal
 secrets:
   - {id: webhook, ref: "env:PAYPAL_WEBHOOK_ID"}
+intake: 256 MiB
 # These move no money. Any other type waits for a person, such as a capture that is refunded or reversed.
 ignore: [CHECKOUT.*, BILLING.*, CATALOG.*, VAULT.*, PAYMENT.AUTHORIZATION.*, PAYMENT.CAPTURE.PENDING]
 

@@ -7,6 +7,7 @@ preset: twilio
 public_base: https://hooks.acme.example  # Twilio signs the address that it calls
 secrets:
   - {id: account, ref: "env:TWILIO_AUTH_TOKEN"}
+intake: 256 MiB
 
 messages:
   message:

@@ -7,6 +7,7 @@ preset: aws-sns
 identify: {type: "json:/Subject"}        # the preset takes every message for a `Notification`; the rest of it stays
 secrets:
   - {id: topic, ref: "env:WAREHOUSE_TOPIC_ARN"}
+intake: 256 MiB
 
 messages:
   order.shipped:

@@ -15,6 +15,7 @@ optional: true
 body_max: 16 MiB               # a line of an order takes more than 1 KB
 secrets:
   - {id: current, ref: "env:SHOPIFY_WEBHOOK_SECRET"}
+intake: 256 MiB
 
 messages:
   orders/paid:

@@ -18,6 +18,7 @@ preset: stripe
 identify: {type: "json:/data/object/object"}
 secrets:
   - {id: current, ref: "env:STRIPE_WEBHOOK_SECRET"}
+intake: 256 MiB
 
 messages:
   charge:

@@ -13,6 +13,7 @@ preset: standard-webhooks
 optional: true
 secrets:
   - {id: current, ref: "env:SYNCLINE_CAMT_SECRET"}
+intake: 256 MiB
 format: statement
 identify: {each: "json:/statements/*/lines", id: "json:/id", type: "text:line"}
 
