@@ -92,6 +92,11 @@ impl BacklogGate {
         }
     }
 
+    /// Returns true if this reading may end the queueing.
+    pub(crate) fn may_open(&self, stamp: Option<u64>, depth: &IntakeDepth) -> bool {
+        self.passage != Passage::Direct && self.is_clear(stamp, depth)
+    }
+
     fn queue(&mut self) {
         (self.passage, self.looks) = (Passage::Queued, 0);
     }

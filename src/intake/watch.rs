@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use syncline_base::intake::{IntakeBacklog, IntakeDepth, IntakeQueue, IntakeStoreError};
 use syncline_model::id::ShardId;
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::deps::{IntakeDeps, IntakeReader, find_drain_shard, find_home, list_homes};
 use crate::drain::QueueDrain;
@@ -174,8 +174,14 @@ impl Intake {
                 return None;
             }
         };
-        for (source, stamp) in self.sources.values().zip(stamps) {
+        for (source, mut stamp) in self.sources.values().zip(stamps) {
             let depth = depths.get(&source.queue).copied().unwrap_or_default();
+            if self.deps.is_shared && source.with_gate(|gate| gate.may_open(stamp, &depth)) {
+                let confirming = async { source.writer.lock().await.confirm_drained(&depth).await };
+                if timeout(LOOK_EVERY, confirming).await != Ok(true) {
+                    stamp = None;
+                }
+            }
             source.with_gate(|gate| observe(gate, stamp, &depth));
         }
         Some(depths)

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_base::intake::{IntakeBatch, IntakeQueue, IntakeStoreError, PushMark, PushResult};
+use syncline_base::intake::{IntakeBatch, IntakeDepth, IntakeQueue, IntakeStoreError, PushMark, PushResult};
 use syncline_model::time::Timestamp;
 use tokio::time::Instant;
 
@@ -16,6 +16,9 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 /// Maximum size of the batches kept, in bytes.
 const KEPT_BYTES_MAX: usize = 32 << 20;
 
+/// The time between two checks once no batch is kept. A loss can then only be reported.
+const CHECK_EVERY_IDLE: Duration = Duration::from_secs(5);
+
 /// The pushes of this run of the node to one queue.
 #[derive(Debug)]
 pub(crate) struct QueueWriter {
@@ -25,6 +28,9 @@ pub(crate) struct QueueWriter {
     attempted: u64,
     /// The number of the last push that was acknowledged.
     acknowledged: u64,
+    /// The position of that push; zero if it is lost.
+    position: u64,
+    checked_at: Instant,
     kept: VecDeque<KeptBatch>,
     kept_bytes: usize,
     /// The number and the time of the newest acknowledged batch that is no longer kept.
@@ -48,6 +54,8 @@ impl QueueWriter {
             queue,
             attempted: 0,
             acknowledged: 0,
+            position: 0,
+            checked_at: Instant::now(),
             kept,
             kept_bytes: 0,
             dropped: None,
@@ -65,6 +73,7 @@ impl QueueWriter {
         loop {
             match self.send(self.acknowledged, self.attempted, Some(batch), bytes_max).await? {
                 PushResult::Stored(position) => {
+                    self.position = position;
                     self.keep(batch);
                     return Ok(Some(position));
                 }
@@ -74,16 +83,22 @@ impl QueueWriter {
         }
     }
 
-    /// Checks that the store still has the batches that are kept, and forgets the old ones.
+    /// Checks that the store has lost no push, and forgets the old batches.
     pub(crate) async fn check(&mut self) -> Result<(), IntakeStoreError> {
-        if self.kept.is_empty() {
+        if self.kept.is_empty() && (self.dropped.is_none() || self.checked_at.elapsed() < CHECK_EVERY_IDLE) {
             return Ok(());
         }
         if let PushResult::Behind(last) = self.send(self.acknowledged, self.acknowledged, None, 0).await? {
             self.write_again(last).await?;
         }
+        self.checked_at = Instant::now();
         self.trim();
         Ok(())
+    }
+
+    /// Returns true if all batches had been drained when `depth` was read. That alone does not show it, because lost batches are gone too.
+    pub(crate) async fn confirm_drained(&mut self, depth: &IntakeDepth) -> bool {
+        self.check().await.is_ok() && self.position <= depth.last && !depth.has_up_to(self.position)
     }
 
     async fn send(
@@ -103,12 +118,13 @@ impl QueueWriter {
         if let Some((_, time)) = self.dropped.take_if(|(number, _)| *number > last) {
             self.lost_until = Some(time);
         }
+        self.position = 0;
         for place in self.kept.partition_point(|kept| kept.number <= last)..self.kept.len() {
             let KeptBatch { number, batch, .. } = &self.kept[place];
-            let PushResult::Stored(_) = self.send(last, *number, Some(batch), u64::MAX).await? else {
+            let PushResult::Stored(position) = self.send(last, *number, Some(batch), u64::MAX).await? else {
                 return Err(IntakeStoreError("the store has gone back once more".to_owned()));
             };
-            last = *number;
+            (last, self.position) = (*number, position);
             self.kept[place].at = Instant::now();
         }
         self.acknowledged = last;
