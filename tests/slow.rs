@@ -24,3 +24,4 @@ mod partition;
 mod privacy;
 mod sign_in;
 mod sign_on;
+mod spike;
