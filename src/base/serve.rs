@@ -183,7 +183,13 @@ impl HttpListener {
                 },
             }
         }
-        drop((self.socket, newcomer));
+        drop(self.socket);
+        // A connection that was just accepted has left the port's queue, so no later listener would answer it.
+        if let Some((stream, peer)) = newcomer
+            && let Ok(place) = tokio::time::timeout(ACCEPT_PAUSE, places.acquire()).await
+        {
+            connections.begin(stream, peer, watched, &places, place);
+        }
         stage.send_replace(ListenerPhase::Draining);
         let all_ended =
             tokio::time::timeout(drain_for, places.wait_until_empty(limits.connections_max)).await.is_ok();
