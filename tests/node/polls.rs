@@ -165,7 +165,7 @@ async fn parcels(node: &Node) -> Vec<(String, u64)> {
 async fn every_item_of_every_page_becomes_one_message_and_the_cursor_follows() {
     let directory = tempfile::tempdir().unwrap();
     let scans = Scans::new(25, 10);
-    let node = node(directory.path(), "1s", &scans).await;
+    let node = node(directory.path(), "1h", &scans).await;
     let fields = idle_at(&node, "25").await;
     assert_eq!((&fields["accepted"], &fields["page"]), (&json!(25), &json!(3)), "{fields}");
     let first = parcels(&node).await;
@@ -184,6 +184,7 @@ async fn every_item_of_every_page_becomes_one_message_and_the_cursor_follows() {
         scans.push(json!({"parcel": "P-25"}));
         scans.push(json!({"parcel": "P-26", "at": "A-26", "weight": "0.1"}));
     }
+    command(&node, "poll.now", json!({})).await;
     let fields = idle_at(&node, "27").await;
     assert_eq!((&fields["accepted"], &fields["quarantined"]), (&json!(1), &json!(1)), "{fields}");
     let held = node.operate().exceptions(&ExceptionQuery::default()).await.unwrap();
