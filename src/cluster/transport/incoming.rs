@@ -320,11 +320,15 @@ impl IncomingConnection {
                 TransportRequest { from: self.agreed.node.clone(), payload: frame.payload, deadline };
             let replies = self.replies.clone();
             let task = run_handler(self.parts.clone(), request, frame.id, self.agreed.payload_max);
-            tokio::spawn(async move {
+            let mut handling = Box::pin(async move {
                 let reply =
                     PendingReply { frame: task.await, until: Some(deadline), hold: Some((permit, in_hand)) };
                 let _connection_may_have_ended = replies.send(reply).await;
             });
+            // It runs here up to its first wait, because tasks begin in any order, and messages must reach a mailbox in theirs.
+            if tokio::task::unconstrained(&mut handling).now_or_never().is_none() {
+                tokio::spawn(handling);
+            }
             return None;
         } else {
             let retry_after = self.parts.config.limits.retry_after.as_millis();

@@ -303,3 +303,14 @@ async fn a_drain_finishes_requests_in_flight_and_accepts_no_more() {
     assert!(two.transport.drain(SECOND).await);
     assert_eq!(held.await.unwrap().unwrap(), "held");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn requests_that_are_sent_together_begin_in_their_order() {
+    let (one, two) = pair(&Net::new()).await;
+    let requests: Vec<Bytes> = (0..64).map(|n| format!("{n}").into()).collect();
+    for some in requests.chunks(8) {
+        let calls = some.iter().map(|request| one.transport.call(&two.peer, request.clone(), 60 * SECOND));
+        futures::future::try_join_all(calls).await.unwrap();
+    }
+    assert_eq!(*two.desk.begun.lock().unwrap(), requests);
+}

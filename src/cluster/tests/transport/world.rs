@@ -36,11 +36,14 @@ pub(crate) struct EchoHandler {
     pub(crate) now: watch::Sender<usize>,
     /// The peak number of concurrent requests.
     pub(crate) most: AtomicUsize,
+    /// The requests in the order in which their handling began.
+    pub(crate) begun: std::sync::Mutex<Vec<Bytes>>,
 }
 
 #[async_trait]
 impl Handler for EchoHandler {
     async fn handle(&self, request: TransportRequest) -> Bytes {
+        self.begun.lock().unwrap().push(request.payload.clone());
         self.now.send_modify(|now| *now += 1);
         self.most.fetch_max(*self.now.borrow(), Ordering::Relaxed);
         tokio::task::yield_now().await;
@@ -108,6 +111,7 @@ impl Plan {
             node: node.to_string(),
             gate: Semaphore::new(0),
             now: watch::channel(0).0,
+            begun: std::sync::Mutex::default(),
             most: AtomicUsize::new(0),
         });
         let world = TransportDeps { network, clock: self.clock, seed: 1 };
