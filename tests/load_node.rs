@@ -37,7 +37,11 @@ async fn touches(node: &Node, key: &str) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_acknowledged_message_is_applied_once_and_none_is_quarantined() {
     let directory = tempfile::tempdir().expect("a directory");
-    let files = integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    let mut files =
+        integration::read_files(&Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/load")).unwrap();
+    // As in `scripts/load`, so that an acknowledged message is a processed one.
+    let source = files.get_mut("sources/load.yaml").unwrap();
+    *source = source.replace("intake: 1 GiB", "intake: off");
     let node = NodeBuilder::new(directory.path(), &files)
         .deny_warnings()
         .env("SYNCLINE_LOAD_SECRET", SECRET)

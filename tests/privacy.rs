@@ -39,3 +39,9 @@ fn a_store_is_sealed_moved_to_a_cluster_and_erased_there() {
 fn a_receipt_names_the_receivers_of_streams_and_no_replay_uses_erased_data() {
     run("Erasure.test_streams_and_replays");
 }
+
+#[test]
+#[ignore = "full: long"]
+fn a_backlog_is_sealed_holds_up_an_erasure_and_is_unreadable_in_backups_after_it() {
+    run("Erasure.test_intake");
+}

@@ -31,6 +31,6 @@ pub use count::{
     record_effect_end, record_http_request, record_journal_call, record_process_end, record_step_duration,
     register_access,
 };
-pub use disk::record_flush;
+pub use disk::{measure_disk, record_flush};
 pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, IntakeGauges, SloGauges};
 pub use recorder::Metrics;

@@ -154,7 +154,7 @@ impl TimerDriver {
     }
 
     async fn fire(&self, row: TimerRow) -> (EntityId, Arc<str>, u64) {
-        let mut envelope = self.build_envelope(&row);
+        let mut envelope = build_firing(&row, self.clock.now());
         let span = trace::begin_delivery(&mut envelope);
         if let Err(error) = self.entities.deliver(envelope, Priority::INSIDE).await {
             if let Some(span) = &span {
@@ -163,22 +163,6 @@ impl TimerDriver {
             tracing::warn!(entity = %row.entity, timer = %row.name, %error, "timer not delivered; it will be fired again");
         }
         key(&row)
-    }
-
-    fn build_envelope(&self, row: &TimerRow) -> Envelope {
-        Envelope {
-            id: format!("{}/{}", row.name, row.token).into(),
-            source: SOURCE.into(),
-            subject: row.entity.clone(),
-            correlation_id: row.correlation_id.clone(),
-            causation_id: Some(format!("{}#{}", row.entity, row.token).into()),
-            traceparent: None,
-            time: Some(row.due),
-            at: self.clock.now(),
-            remember_ms: None,
-            body: Body::Timer(TimerFired { name: row.name.clone(), token: row.token }),
-            evidence: None,
-        }
     }
 
     /// Sleeps until the next timer is due, a hint announces an earlier one, or `patience` has passed.
@@ -199,6 +183,23 @@ impl TimerDriver {
                 return;
             }
         }
+    }
+}
+
+/// Returns the message by which a timer fires `at` a time.
+pub fn build_firing(row: &TimerRow, at: Timestamp) -> Envelope {
+    Envelope {
+        id: format!("{}/{}", row.name, row.token).into(),
+        source: SOURCE.into(),
+        subject: row.entity.clone(),
+        correlation_id: row.correlation_id.clone(),
+        causation_id: Some(format!("{}#{}", row.entity, row.token).into()),
+        traceparent: None,
+        time: Some(row.due),
+        at,
+        remember_ms: None,
+        body: Body::Timer(TimerFired { name: row.name.clone(), token: row.token }),
+        evidence: None,
     }
 }
 

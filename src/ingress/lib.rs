@@ -223,6 +223,8 @@ pub struct Ingress {
     decoder: OnceLock<Arc<dyn decode::MessageDecoder>>,
     /// Keeps the webhooks of a spike. Set after the start, because it reads the store.
     intake: OnceLock<Arc<syncline_intake::Intake>>,
+    /// Takes the messages from the intake to their entities.
+    backlog_entities: OnceLock<Arc<dyn Deliver>>,
     folders: Opaque<watch::WatchedFolders>,
 }
 
@@ -297,6 +299,7 @@ impl Ingress {
             clicks: OnceLock::new(),
             decoder: OnceLock::new(),
             intake: OnceLock::new(),
+            backlog_entities: OnceLock::new(),
             folders: Opaque::new(watch::WatchedFolders::default()),
         };
         Ok(Arc::new(ingress))

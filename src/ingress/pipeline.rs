@@ -56,6 +56,8 @@ pub(crate) struct VerifiedRequest<'d> {
     pub(crate) priority: Priority,
     /// The person who uploaded the messages, and whose rights are checked for each; `None` for those of a system.
     pub(crate) by: Option<&'d Principal>,
+    /// True if it has waited in the intake.
+    pub(crate) is_queued: bool,
 }
 
 /// The next step for a message: deliver it to an entity, keep it in quarantine, or only count it because the source's file says so.

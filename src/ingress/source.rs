@@ -16,7 +16,7 @@ use syncline_formats::{BodyFormat, CONVERTED};
 use syncline_model::builtin::letter;
 use syncline_model::class::ServiceClass;
 use syncline_model::definitions::DataType;
-use syncline_model::document::{Fields, Item, Spanned};
+use syncline_model::document::{Fields, Item, Spanned, YamlKind};
 use syncline_model::envelope::Evidence;
 use syncline_model::id::{EntityId, IdError, is_region};
 use syncline_model::people::Owner;
@@ -362,20 +362,18 @@ fn parse_size(item: &Item<'_>) -> Option<usize> {
 }
 
 fn parse_intake(item: &Item<'_>, takes_webhooks: bool) -> Option<usize> {
-    let text = item.text()?;
-    if text.value == "off" {
-        return Some(0);
-    }
-    let size = text.value.parse().ok().map(ByteSize::bytes).filter(|bytes| *bytes >= 1 << 10);
+    let size = match &item.node().kind {
+        YamlKind::Text(text) if text == "off" => return Some(0),
+        YamlKind::Text(text) => text.parse().ok().map(ByteSize::bytes).filter(|bytes| *bytes >= 1 << 10),
+        _ => None,
+    };
     if size.is_none() {
-        let message = format!("`{}` is not a size of 1 KiB or more", text.value);
-        text.refuse(item.reader(), message, "write e.g. `intake: 256 MiB`, or `intake: off`");
-    } else if !takes_webhooks {
-        text.refuse(
-            item.reader(),
-            "only webhooks wait in an intake, and this source takes none",
-            "delete `intake`",
+        item.refuse(
+            "this is not a whole number of KiB, MiB or GiB",
+            "write e.g. `intake: 256 MiB`, or `intake: off`",
         );
+    } else if !takes_webhooks {
+        item.refuse("only webhooks wait in an intake, and this source takes none", "delete `intake`");
     }
     size
 }

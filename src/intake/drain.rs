@@ -18,7 +18,7 @@ use crate::payload;
 use crate::pressure::SenderPressure;
 use crate::round::{BlockedShards, RoundStep, deliver_round};
 
-/// A round ends once it has this many requests, or this many bytes of them.
+/// A round ends once it has this many requests or steps, or this many bytes of them.
 const ROUND_REQUESTS: u64 = 2_048;
 const ROUND_BYTES: u64 = 2 << 20;
 
@@ -133,7 +133,7 @@ impl QueueDrain {
         let read = self.deps.store.read_batches(&self.queue, after, ROUND_REQUESTS, ROUND_BYTES / 4).await;
         let (mut round, mut bytes, mut planned) = (PlannedRound::default(), 0, 0_usize);
         for queued in read.map_err(|error| error.0)? {
-            if bytes >= ROUND_BYTES {
+            if bytes >= ROUND_BYTES || round.steps.len() as u64 >= ROUND_REQUESTS {
                 break;
             }
             round.last = Some(queued.id.position);

@@ -54,17 +54,20 @@ impl RoundStep {
 pub(crate) struct BlockedShards {
     /// `None` stands for a step that may reach any shard.
     shards: BTreeSet<Option<ShardId>>,
+    /// The entities that are full, which does not concern the others of their shards.
+    entities: BTreeSet<EntityId>,
     /// The last failure.
     pub(crate) cause: Option<DeliverError>,
 }
 
 impl BlockedShards {
-    /// Returns true if a step for this shard, or for any, would overtake one that was left behind. Then it is left behind too.
-    pub(crate) fn hold_back(&mut self, shard: Option<ShardId>) -> bool {
-        if shard.is_none() && !self.shards.is_empty() {
+    /// Returns true if a step for this entity, or for any, would overtake one that was left behind. Then it is left behind too.
+    pub(crate) fn hold_back(&mut self, entity: Option<&EntityId>) -> bool {
+        if entity.is_none() && self.cause.is_some() {
             self.shards.insert(None);
         }
-        self.has_all() || self.shards.contains(&shard)
+        self.has_all()
+            || entity.is_some_and(|entity| self.has(entity.shard()) || self.entities.contains(entity))
     }
 
     pub(crate) fn has(&self, shard: ShardId) -> bool {
@@ -116,8 +119,8 @@ async fn deliver_to_entity<'s>(
     mut steps: Vec<&'s RoundStep>,
     blocked: &Mutex<BlockedShards>,
 ) -> Vec<&'s RoundStep> {
-    let (shard, mut failing) = (steps[0].find_shard(), None);
-    while !steps.is_empty() && !blocked.lock().hold_back(shard) {
+    let (entity, mut failing) = (steps[0].step.entity(), None);
+    while !steps.is_empty() && !blocked.lock().hold_back(entity) {
         let began = Instant::now();
         let count = count_together(&steps);
         let attempts: Vec<_> = steps[..count].iter().map(|step| step.step.deliver()).collect();
@@ -132,7 +135,10 @@ async fn deliver_to_entity<'s>(
                 backoff.wait().await;
             } else {
                 let mut blocked = blocked.lock();
-                blocked.shards.insert(shard);
+                match entity {
+                    Some(entity) if error.affects_one_entity() => blocked.entities.insert(entity.clone()),
+                    _ => blocked.shards.insert(entity.map(EntityId::shard)),
+                };
                 blocked.cause = Some(error);
             }
         }

@@ -31,7 +31,7 @@ const BATCH_INTERVAL: Duration = Duration::from_millis(8);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IntakeRefusal {
     /// The backlog has reached the limit of its source.
-    #[error("the backlog of this source has reached its limit, `intake` in the source's file")]
+    #[error("the backlog of this source would exceed its limit, `intake` in the source's file")]
     Full,
     /// The store needs its remaining room for draining.
     #[error("the store is too full to keep a backlog")]

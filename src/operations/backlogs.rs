@@ -51,14 +51,18 @@ impl OperationsService {
         Ok(backlogs)
     }
 
-    /// Returns the gauges of the intakes; none if the store does not answer.
-    pub(super) async fn load_intake_gauges(&self) -> BTreeMap<String, IntakeGauges> {
-        let (backlogs, now) = (self.ingress.load_backlogs().await.unwrap_or_default(), self.clock.now());
+    /// Returns the gauges of the intakes, and the sources of those that the store does not answer for.
+    pub(super) async fn load_intake_gauges(&self) -> (BTreeMap<String, IntakeGauges>, Vec<String>) {
+        let Ok(backlogs) = self.ingress.load_backlogs().await else {
+            let names = self.ingress.sources().map(|source| source.name.to_string());
+            return (BTreeMap::new(), names.filter(|name| self.ingress.has_intake(name)).collect());
+        };
+        let now = self.clock.now();
         let show = |(name, backlog): (String, IntakeBacklog)| {
             let IntakeBacklog { requests, bytes, bytes_max, drain_in, .. } = backlog;
             (name, IntakeGauges { requests, bytes, bytes_max, oldest: measure_age(&backlog, now), drain_in })
         };
-        backlogs.into_iter().map(show).collect()
+        (backlogs.into_iter().map(show).collect(), Vec::new())
     }
 }
 

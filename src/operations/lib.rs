@@ -987,6 +987,7 @@ impl OperationsService {
             }
         }
         let (is_deletion_paused, damage) = self.maintenance.gauges();
+        let (intakes, unread_intakes) = self.load_intake_gauges().await;
         let mut snapshot = GaugeSnapshot {
             is_deletion_paused,
             damage,
@@ -994,7 +995,8 @@ impl OperationsService {
             polls,
             files,
             queues,
-            intakes: self.load_intake_gauges().await,
+            intakes,
+            unread_intakes,
             balance: self.balance.load_gauges().await.unwrap_or_default(),
             instances: self.journal.census().await.unwrap_or_default(),
             exceptions,

@@ -161,7 +161,7 @@ impl Eraser {
         merge_items(&mut case.report, &survey, &[PersonItemFate::Cleaned, PersonItemFate::Stays]);
         case.report.status = ErasureStatus::Running;
         self.save(case).await?;
-        self.store.shred_intake().await?;
+        self.store.destroy_intake_keys().await?;
         self.erase_surveyed(&survey).await?;
         merge_items(&mut case.report, &survey, &[PersonItemFate::Erased, PersonItemFate::Retained]);
         if is_first {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use syncline_actors::id::ShardId;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::DeliverError;
+use syncline_base::telemetry::measure_disk;
 use syncline_intake::IntakeSite;
 use syncline_journal::StoreMemory;
 use syncline_routing::Router;
@@ -39,11 +40,7 @@ impl IntakeSite for IntakeNode {
         if let Some(StoreMemory { used, limit: Some(limit) }) = self.memory.read_last() {
             return (limit / 100 * FILLED_MAX).saturating_sub(used);
         }
-        let Some(disk) = self.file.as_ref().and_then(|file| rustix::fs::statvfs(file).ok()) else {
-            return u64::MAX;
-        };
-        let (size, free) =
-            (disk.f_blocks.saturating_mul(disk.f_frsize), disk.f_bavail.saturating_mul(disk.f_frsize));
+        let Some((size, free)) = self.file.as_deref().and_then(measure_disk) else { return u64::MAX };
         free.saturating_sub(DISK_RESERVE.min(size / 100 * (100 - FILLED_MAX)))
     }
 

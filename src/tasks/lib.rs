@@ -7,6 +7,7 @@
 pub mod archiver;
 pub mod balance;
 pub mod clocks;
+pub mod deadlines;
 pub mod deployment;
 mod error;
 pub mod findings;

@@ -92,3 +92,84 @@ async fn a_month_cannot_be_signed_while_a_request_from_before_its_end_may_wait()
     }
     assert!(node.stop().await);
 }
+
+const SALE: &str = "
+process: sale
+version: 1
+title: Sales
+owner: {team: post, escalate: post-desk}
+initial: new
+fields: {}
+messages:
+  sale.placed: {is: event, starts: true}
+  sale.paid: {is: event, out_of_turn: ignore}
+effects: {}
+states:
+  new:
+    on: {sale.placed: {to: open}}
+  open:
+    on: {sale.paid: {to: shipped}}
+    after: {10s: {to: released}}
+  shipped: {end: completed}
+  released: {end: completed}
+";
+
+const SHOP: &str = "
+source: shop
+owner: {team: post, escalate: post-desk}
+preset: standard-webhooks
+secrets: [{id: current, ref: 'env:SCANNER_SECRET'}]
+intake: 1 MiB
+messages:
+  placed: {send: [{event: sale.placed, to: {process: sale, key: body.key}, map: {}}]}
+  paid: {send: [{event: sale.paid, to: {process: sale, key: body.key}, map: {}}]}
+";
+
+/// Returns a batch of one request, in the form in which it is stored.
+fn build_batch(at: Timestamp, kind: &str, key: &str) -> IntakeBatch {
+    let prefix = |part: &[u8]| [&u32::try_from(part.len()).unwrap().to_be_bytes(), part].concat();
+    let body = format!(r#"{{"type":"{kind}","key":"{key}"}}"#);
+    let parts = ["current", &body, "webhook-id", kind].map(|part| prefix(part.as_bytes()));
+    let plain = prefix(&[&at.0.to_be_bytes()[..], &parts.concat()].concat());
+    let length = u8::try_from(plain.len()).unwrap();
+    IntakeBatch {
+        requests: 1,
+        oldest: at,
+        payload: [&[1, length, 0, 0, 0, 0xf0, length - 15][..], &plain].concat().into(),
+    }
+}
+
+#[tokio::test]
+async fn a_deadline_is_judged_by_the_arrival_of_a_message_however_long_that_waits() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = Redb::open(directory.path().join("journal.redb"), RedbOptions::default()).unwrap();
+    let queue =
+        IntakeQueue { home: EntityId::new("intake", "queues").unwrap().shard(), source: "shop".into() };
+    let (mark, start) =
+        (PushMark { node: "earlier".into(), run: 1, after: 0, number: 1 }, SystemClock.now().0 - 3_600_000);
+    let placed = ["punctual", "late", "never"].map(|key| (0, "placed", key));
+    // The repetitions leave the overdue timer time to fire.
+    let between = std::iter::repeat_n((0, "placed", "punctual"), 20);
+    for (second, kind, key) in
+        placed.into_iter().chain(between).chain([(9, "paid", "punctual"), (11, "paid", "late")])
+    {
+        let batch = build_batch(Timestamp(start + second * 1_000), kind, key);
+        store.push_batch(&queue, &mark, Some(&batch), u64::MAX).await.unwrap();
+    }
+    let files =
+        [("processes/sale.yaml".into(), SALE.into()), ("sources/shop.yaml".into(), SHOP.into())].into();
+    let node = build_node(directory.path(), &files).journal(Some(Arc::new(store))).start().await;
+    for (key, end) in [("punctual", "shipped"), ("late", "released"), ("never", "released")] {
+        let id = EntityId::new("sale", key).unwrap();
+        let ended = async {
+            loop {
+                match node.operate().entity(&id).await {
+                    Ok(sale) if sale.status != "open" => return sale.status,
+                    _ => tokio::time::sleep(std::time::Duration::from_millis(20)).await,
+                }
+            }
+        };
+        assert_eq!(tokio::time::timeout(crate::support::PATIENCE, ended).await.unwrap(), end, "{key}");
+    }
+    assert!(node.stop().await);
+}

@@ -84,6 +84,44 @@ class Erasure(Company):
         self.assertEqual((self.find("erik", node), self.find("neighb", node)), ([], ["customer/2", "order/2"]))
         self.assertNotIn(b"Erika", self.request("/v1/entities/order/1/timeline", node=node))
 
+    def test_intake(self) -> None:
+        config = shutil.copytree(HERE / "config", self.folder / "config")
+        shop = config / "sources/shop.yaml"
+        with_intake = shop.read_text() + "intake: 1 MiB\n"
+        shop.write_text(with_intake)
+        keys = {name: self.settings.pop(name) for name in ("privacy.key", "privacy.keys_dir")}
+        self.settings |= {"node.config_dir": str(config), "limits.in_flight_per_entity": 1}
+        self.start()
+        self.send("customer", {"1": ERIKA, "2": MAX})
+        # The mailbox takes one of these at a time, so the request is still in the intake at the kill.
+        events = [{"id": str(n), "type": "customer", "key": "1", **ERIKA, "unread": "QWXZJKVB"} for n in range(30)]
+        self.request("/hooks/shop", {"events": [*events, {"id": "last", "type": "customer", "key": "3", **MAX}]})
+        self.nodes.pop("a").kill()
+        self.settings |= keys | {"limits.in_flight_per_entity": None}
+        self.cli("store seal", self.write_settings())
+
+        shop.write_text(with_intake.replace("source: shop", "source: other"))
+        self.start()
+        self.cli("store backup backlog.redb")
+        self.assertNotIn(b"qwxzjkvb", read_all(self.folder / "backlog.redb", None))
+        self.assertIn("intake/shop", [one["record"] for one in self.erase("")["items"] if one["fate"] == "open"])
+        self.stop()
+
+        shop.write_text(with_intake)
+        self.start()
+        wait_until(lambda: all(one["fate"] != "open" for one in self.erase("")["items"]))
+        self.assertGreater(self.show("customer/1")["seq"], 30)
+        self.assertEqual(self.list_exceptions("upkeep"), [])
+        self.assertIn(b"qwxzjkvb", read_all(self.folder / "backlog.redb", Keys(self.folder / "keys", self.env["KEY"])))
+        self.assertEqual(self.erase()["status"], "done")
+        self.assertNotIn(b"qwxzjkvb", read_all(self.folder / "backlog.redb", Keys(self.folder / "keys", self.env["KEY"])))
+        self.stop()
+
+        self.cli("store restore backlog.redb", self.write_settings())
+        self.start()
+        wait_until(lambda: "before an erasure" in json.dumps(self.list_exceptions("upkeep")))
+        self.assertEqual(self.show("customer/1")["fields"]["name"], "[erased]")
+
     def test_no_file_has_the_person(self) -> None:
         (self.folder / "archive").mkdir()
         self.settings |= {"archive.folder": str(self.folder / "archive"), "archive.after": "1h", "archive.every": "1s"}

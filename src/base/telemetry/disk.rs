@@ -1,4 +1,4 @@
-//! Reports a slow disk, so that its stalls are not taken for the node's.
+//! Measures the store's disk: its free part, and its stalls, so that those are not taken for the node's.
 
 use std::time::Duration;
 
@@ -25,6 +25,12 @@ pub fn record_flush(took: Duration) {
         *warned_at = Some(Instant::now());
         tracing::warn!(?took, "slow disk: all messages waited for a flush; see syncline_disk_stall_seconds");
     }
+}
+
+/// Returns the size of the disk on which `path` lies and its free part, in bytes; `None` if it does not tell them.
+pub fn measure_disk(path: &std::path::Path) -> Option<(u64, u64)> {
+    let disk = rustix::fs::statvfs(path).ok().filter(|disk| disk.f_blocks > 0)?;
+    Some((disk.f_blocks.saturating_mul(disk.f_frsize), disk.f_bavail.saturating_mul(disk.f_frsize)))
 }
 
 #[cfg(test)]

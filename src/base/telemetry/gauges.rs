@@ -126,6 +126,8 @@ pub struct GaugeSnapshot {
     pub files: BTreeMap<String, u64>,
     /// Messages that wait in the queues that this node reads, by source.
     pub queues: BTreeMap<String, u64>,
+    /// The sources whose intake could not be read.
+    pub unread_intakes: Vec<String>,
     /// Intakes by source.
     pub intakes: BTreeMap<String, IntakeGauges>,
     /// This node's part of the message counts, by source.
@@ -223,6 +225,11 @@ impl GaugeSnapshot {
         }
         for (name, waiting) in &self.queues {
             put(SOURCE_WAITING, &[name], to_float(*waiting));
+        }
+        for source in &self.unread_intakes {
+            for metric in [INTAKE_REQUESTS, INTAKE_BYTES, INTAKE_OLDEST, INTAKE_DRAIN] {
+                put(metric, &[source], f64::NAN);
+            }
         }
         for (source, intake) in &self.intakes {
             put(INTAKE_REQUESTS, &[source], to_float(intake.requests));

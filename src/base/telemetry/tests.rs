@@ -26,6 +26,7 @@ fn snapshot() -> GaugeSnapshot {
             "crm".to_owned(),
             BalanceGauges { received: 9, applied: 7, ..BalanceGauges::default() },
         )]),
+        unread_intakes: vec!["bank".to_owned()],
         intakes: BTreeMap::from([(
             "shop".to_owned(),
             IntakeGauges { requests: 4, ..IntakeGauges::default() },
@@ -202,6 +203,7 @@ fn what_is_counted_is_read() {
         r#"syncline_slo_target_ratio{slo="order-booked"} 0.9"#,
         r#"syncline_slo_error_budget_remaining_ratio{slo="order-booked"} 0.5"#,
         r#"syncline_intake_requests{source="shop"} 4"#,
+        r#"syncline_intake_requests{source="bank"} NaN"#,
         r#"syncline_intake_drain_seconds{source="shop"} NaN"#,
         "syncline_fenced_total 1",
         "syncline_shards_owned 85",

@@ -132,6 +132,7 @@ pub(crate) async fn receive(
         now,
         priority,
         by: None,
+        is_queued: false,
     };
     Ok(receiver.ack(request.keep(&body.bytes).await?))
 }
@@ -164,7 +165,11 @@ fn verify_packed(
     let body = match unpacked {
         Ok(bytes) => ingress.hold(bytes.into(), receiver.source.class.criticality)?,
         // An unauthenticated sender learns nothing about the limits.
-        Err(_) if verified.is_err() => return Ok((verified, packed)),
+        Err(error) if verified.is_err() => {
+            let source = &receiver.source.name;
+            sampled!(warn, source, %source, "only the compressed bytes of a request were verified: {error}");
+            return Ok((verified, packed));
+        }
         Err(error) => return Err(reject_packed(receiver, &error)),
     };
     let verified = verified.or_else(|_refusal| verify(receiver, parts, &body.bytes, now));

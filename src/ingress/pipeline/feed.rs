@@ -151,6 +151,7 @@ impl Ingress {
             now: self.clock.now(),
             priority: Priority::Outside(class),
             by: sender.by,
+            is_queued: false,
         }
     }
 }

@@ -28,6 +28,8 @@ pub(crate) struct SourceReceiver {
     pub(crate) unpacking: tokio::sync::Mutex<()>,
     /// Set at the start if its webhooks may wait in the store.
     pub(crate) intake: OnceLock<ReceiverIntake>,
+    /// Set instead if its intake was turned off while requests waited in it.
+    pub(crate) former_intake: OnceLock<Arc<SourceIntake>>,
     handshakes: Handshakes,
     /// The hashes of the secrets that only answer handshakes.
     handshake_tokens: Renewable<Vec<[u8; 32]>>,
@@ -63,6 +65,7 @@ impl SourceReceiver {
                     asking: tokio::sync::Mutex::default(),
                     unpacking: tokio::sync::Mutex::default(),
                     intake: OnceLock::new(),
+                    former_intake: OnceLock::new(),
                     // Mistakes were reported when the source was read.
                     handshakes: Handshakes::compile(&source.preset.handshake, &mut Vec::new()),
                     handshake_tokens: Renewable::new(hash_handshake_secrets(&source, lookup)),

@@ -331,6 +331,7 @@ impl Ingress {
             now: self.clock.now(),
             priority: Priority::OUTSIDE,
             by: None,
+            is_queued: false,
         };
         let statements = request.read_statements(&Bytes::copy_from_slice(&kept.evidence.body.0)).await?;
         let statements = statements.map_err(|error| {

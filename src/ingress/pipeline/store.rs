@@ -1,5 +1,6 @@
 //! Delivers planned messages to their entities or to the quarantine, and counts the outcomes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -41,9 +42,10 @@ impl VerifiedRequest<'_> {
         }
         let mut steps = steps.into_iter();
         while steps.len() > 0 {
+            let count = if self.is_queued { count_distinct(steps.as_slice()) } else { CONCURRENT_MAX };
             let some = steps
                 .by_ref()
-                .take(CONCURRENT_MAX)
+                .take(count)
                 .map(|(event_type, step)| self.store_message(event_type, step, None));
             // Boxed, like the quarantine calls below: a request's future is as large as its largest branch.
             let stored = Box::pin(join_all(some)).await;
@@ -78,8 +80,14 @@ impl VerifiedRequest<'_> {
                 }
                 // Cheap: the clone shares its parts.
                 let spare = envelope.clone();
+                let entities = self
+                    .ingress
+                    .backlog_entities
+                    .get()
+                    .filter(|_| self.is_queued)
+                    .unwrap_or(&self.ingress.entities);
                 let delivered = match check_external_id(&envelope.id) {
-                    Ok(()) => self.ingress.entities.deliver(envelope, self.priority).await,
+                    Ok(()) => entities.deliver(envelope, self.priority).await,
                     Err(reserved) => Err(reserved.into()),
                 };
                 let reused = match &delivered {
@@ -162,6 +170,19 @@ impl VerifiedRequest<'_> {
     pub(super) fn metric_label<'t>(&self, event_type: &'t str) -> &'t str {
         if self.receiver.source.messages.contains_key(event_type) { event_type } else { "unknown" }
     }
+}
+
+/// Returns the number of steps at the beginning that go to different entities. A queued message may first wait for its entity's timers,
+/// so the next one for that entity could overtake it.
+fn count_distinct(steps: &[(Arc<str>, IngressStep)]) -> usize {
+    let mut seen = BTreeSet::new();
+    let first = steps.iter().take(CONCURRENT_MAX);
+    first
+        .take_while(|(_, step)| match step {
+            IngressStep::Deliver(message) => seen.insert(&message.subject),
+            IngressStep::Keep(_) | IngressStep::Ignore => true,
+        })
+        .count()
 }
 
 /// Returns true if the message can never be delivered, but may be stored. Nothing may be stored of one for a region that is not served.

@@ -9,6 +9,7 @@ use syncline_console as console;
 use syncline_host::timer::{self, TimerDriver};
 use syncline_intake::IntakeDeps;
 use syncline_operations::OperationsService;
+use syncline_tasks::deadlines::{BacklogDelivery, PatientTimers};
 use syncline_tasks::deployment::DeploymentFollower;
 use syncline_tasks::intake::IntakeNode;
 use syncline_tasks::monitor::Monitor;
@@ -43,7 +44,8 @@ impl Startup<'_> {
             run: syncline_base::clock::seed(),
             regions: router.regions().names().map(Arc::from).collect(),
         };
-        let opened = operator.ingress.open_intake(deps, settings.cluster.region.as_deref()).await;
+        let entities = Arc::new(BacklogDelivery::new(router.clone()));
+        let opened = operator.ingress.open_intake(deps, entities, settings.cluster.region.as_deref()).await;
         let intake = opened.map_err(|error| syncline_journal::Error::Unavailable(error.0))?;
         self.tasks.spawn_cancellable("intake", intake.run(operator.ingress.clone()));
         Ok(())
@@ -141,7 +143,8 @@ impl Startup<'_> {
         background: BackgroundTasks,
     ) {
         let (host, waker) = (&entities.host, entities.hints.timers.clone());
-        let (journal, clock) = (self.journal.clone(), self.clock.clone());
+        let journal = Arc::new(PatientTimers::new(self.journal.clone(), operator.ingress.clone()));
+        let clock = self.clock.clone();
         let timers =
             TimerDriver::new(timer::TimerConfig::default(), journal, Arc::new(host.clone()), clock, waker);
         self.tasks.spawn("timers", |_| timers.run(self.tasks.wait_for_stop()));

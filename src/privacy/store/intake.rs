@@ -117,7 +117,7 @@ impl SealedJournal {
     ///
     /// # Errors
     /// [`Error::Unavailable`] if requests still wait. They stay readable, and the call can be repeated.
-    pub(crate) async fn shred_intake(&self) -> Result<(), Error> {
+    pub(crate) async fn destroy_intake_keys(&self) -> Result<(), Error> {
         let keys = self.load_keys(&name_keys()).await?;
         let (shard, number, mut mark) = (keys.entity.shard(), keys.number, keys.mark);
         mark.generation += 1;

@@ -86,6 +86,7 @@ impl BacklogRequest {
             now: self.kept.at,
             priority: Priority::Outside(receiver.source.class),
             by: None,
+            is_queued: true,
         }
     }
 

@@ -7,10 +7,11 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use bytes::Bytes;
 use syncline_base::clock;
+use syncline_base::deliver::Deliver;
 use syncline_base::intake::{IntakeBacklog, IntakeStoreError};
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry::{self, sample::sampled};
-use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource};
+use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource, list_homes};
 
 use super::kept;
 use crate::pipeline::receiver::{ReceiverIntake, SourceReceiver};
@@ -28,24 +29,38 @@ pub(super) enum KeptIn {
 }
 
 impl Ingress {
-    /// Opens the intakes of the sources, on a node in `region`. Has an effect once, before the first request. The caller runs the result.
+    /// Opens the intakes of the sources, on a node in `region`; their messages will go to `entities`. Has an effect once, before the
+    /// first request. The caller runs the result.
     ///
     /// # Errors
     /// If the store does not answer.
     pub async fn open_intake(
         &self,
         deps: IntakeDeps,
+        entities: Arc<dyn Deliver>,
         region: Option<&str>,
     ) -> Result<Arc<Intake>, IntakeStoreError> {
+        let _ = self.backlog_entities.set(entities);
+        let queues = deps.store.list_queues(&list_homes(&deps.regions)).await?;
         let describe = |SourceReceiver { source, .. }: &SourceReceiver| {
-            let bytes_max = source.intake.filter(|bytes| *bytes > 0)? as u64;
-            Some(IntakeSource { name: source.name.clone(), region: source.region.clone(), bytes_max })
+            let bytes_max = source.intake.unwrap_or_default() as u64;
+            let has_backlog =
+                queues.iter().any(|(queue, depth)| queue.source == source.name && depth.first.is_some());
+            (bytes_max > 0 || has_backlog).then(|| IntakeSource {
+                name: source.name.clone(),
+                region: source.region.clone(),
+                bytes_max,
+            })
         };
         let (sources, has_regions) =
             (self.receivers.values().filter_map(describe).collect(), !deps.regions.is_empty());
         let intake = Intake::open(deps, sources).await?;
-        for SourceReceiver { source, intake: place, .. } in self.receivers.values() {
+        for SourceReceiver { source, intake: place, former_intake, .. } in self.receivers.values() {
             let Some(queue) = intake.find_source(&source.name) else { continue };
+            if source.intake.unwrap_or_default() == 0 {
+                let _ = former_intake.set(queue.clone());
+                continue;
+            }
             if source.region.is_some() && source.region.as_deref() != region {
                 tracing::warn!(source = %source.name, "intake not used on this node, which is outside the source's region");
                 continue;
@@ -55,6 +70,11 @@ impl Ingress {
             let _ = place.set(ReceiverIntake { queue: queue.clone(), checks_regions });
         }
         Ok(self.intake.get_or_init(|| intake).clone())
+    }
+
+    /// Returns true if requests of a source may be in an intake.
+    pub fn has_intake(&self, source: &str) -> bool {
+        self.intake.get().is_some_and(|intake| intake.find_source(source).is_some())
     }
 
     /// Returns the backlog of each source that has an intake or waiting requests, in the whole cluster.
@@ -86,6 +106,15 @@ impl VerifiedRequest<'_> {
             && self.may_queue(intake, body)
         {
             return self.queue(intake, body, None).await;
+        }
+        if let Some(former) = self.receiver.former_intake.get()
+            && former.must_queue().await
+        {
+            telemetry::count_ingress_event(&source.name, "unknown", "throttled");
+            return Err(HttpProblem::shed(
+                RETRY_SPREAD_SECONDS,
+                "the intake of this source is off, and earlier requests still wait in it",
+            ));
         }
         let problem = match self.ingress.admission.admit(&source.name, source.class.criticality) {
             Ok(_admitted) => {

@@ -79,7 +79,7 @@ impl Site {
             run: 1,
             regions,
         };
-        let intake = world.ingress.open_intake(deps, region).await.unwrap();
+        let intake = world.ingress.open_intake(deps, world.entities.clone(), region).await.unwrap();
         world.says(BUSY);
         Self { world, intake, store }
     }
@@ -184,7 +184,10 @@ async fn a_backlog_outlasts_its_source_and_is_drained_without_the_key() {
         Site::on(first.store.clone(), &SHOP.replace("source: shop", "source: store"), &[], None).await;
     assert_eq!(renamed.drain().await, 1);
     let back = Site::on(first.store, &format!("{SHOP}intake: off"), &[], None).await;
-    assert_eq!((back.drain().await, back.list_ids()), (0, vec!["m1".to_owned()]));
+    back.world.says(NextAnswer::Yes);
+    assert_eq!(back.pay("m2", "A-1").await, 429, "it must not overtake the backlog");
+    assert_eq!((back.drain().await, back.pay("m2", "A-1").await), (0, 200));
+    assert_eq!(back.list_ids(), ["m1", "m2"]);
 }
 
 #[tokio::test(start_paused = true)]
