@@ -38,6 +38,7 @@ mod rolling;
 #[path = "../../../tests/simulation/simulation/runner.rs"]
 mod runner;
 mod site;
+mod spike;
 #[path = "../../../tests/simulation/simulation/vendor.rs"]
 mod vendor;
 mod weather;

@@ -18,6 +18,16 @@ use super::{checks, course};
 
 /// Runs one seed from start to end, in simulated time.
 pub(crate) fn run(seed: u64, bug: Option<Bug>, show: TraceLevel) -> Report {
+    run_course(seed, bug, show, course::live)
+}
+
+/// Like [`run`], with the script `live`.
+pub(crate) fn run_course(
+    seed: u64,
+    bug: Option<Bug>,
+    show: TraceLevel,
+    live: impl AsyncFnOnce(&Arc<Simulation>),
+) -> Report {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
     let runtime = runtime.expect("a runtime needs nothing but memory");
     let ground = {
@@ -29,7 +39,7 @@ pub(crate) fn run(seed: u64, bug: Option<Bug>, show: TraceLevel) -> Report {
             tokio::select! {
                 biased;
                 () = ground.until_violated() => {}
-                () = course::live(&ground) => {}
+                () = live(&ground) => {}
             }
         });
     }));

@@ -22,6 +22,7 @@ use syncline_outbox::EpochLookup;
 
 use super::ground::Simulation;
 use super::life::Life;
+use super::spike::bugs::IntakeBug;
 
 /// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,6 +49,8 @@ pub(crate) enum Bug {
     FencedIsUnavailable,
     /// A message that finds no owner is acknowledged.
     NobodyIsAcked,
+    /// A bug that only the runs with spikes can find.
+    Intake(IntakeBug),
 }
 
 impl Bug {

@@ -77,7 +77,7 @@ async fn keep_in_time(ground: Arc<Simulation>, index: usize) {
 }
 
 /// Checks that every loss of data raises an alarm.
-async fn listen_for_alarms(ground: Arc<Simulation>) {
+pub(crate) async fn listen_for_alarms(ground: Arc<Simulation>) {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let overdue = ground.losses().overdue(ground.now());
@@ -91,7 +91,7 @@ async fn listen_for_alarms(ground: Arc<Simulation>) {
 // ---- after the last fault ----
 
 /// Waits until each shard has a holder and the nodes have found each other.
-async fn heal(ground: &Arc<Simulation>) {
+pub(crate) async fn heal(ground: &Arc<Simulation>) {
     let mut lacking: BTreeSet<_> = ShardId::all().collect();
     if tokio::time::timeout(OWNED_WITHIN, all_owned(ground, &mut lacking)).await.is_err() {
         return ground.record_violation(format!(

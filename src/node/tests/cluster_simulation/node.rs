@@ -30,6 +30,7 @@ use super::life::Life;
 use super::net::{SEEDS, Socket, Wires, address};
 use super::parts::{CATALOG, CONNECTORS, DRAIN, HintForwarder, LivingHost, check_bounds};
 use super::path::Path;
+use super::spike::entrance::{Entrance, IntakeHost};
 use super::vendor::Line;
 
 /// How long after its last lease renewal a node still answers; the default setting.
@@ -46,6 +47,7 @@ pub(crate) struct Running {
     pub(crate) index: usize,
     pub(crate) boot: u64,
     pub(crate) life: Arc<Life>,
+    pub(crate) entrance: Option<Entrance>,
     host: Host,
     router: Router,
     cluster: ClusterMembership,
@@ -157,7 +159,8 @@ fn host_config(ground: &Simulation, me: usize) -> HostConfig {
     let config = HostConfig {
         resident_max: temper.resident_max,
         idle: temper.idle,
-        entity_in_flight_max: temper.entity_in_flight_max,
+        // With an intake, a small spike is to overflow.
+        entity_in_flight_max: if ground.receipts().has_intake { 3 } else { temper.entity_in_flight_max },
         bytes_in_flight_max: temper.bytes_in_flight_max,
         snapshot_tail: 3,
         snapshot_every: 7,
@@ -252,7 +255,9 @@ impl Running {
         );
         let timers = tokio::spawn(timers.run(std::future::pending()));
         let router = cluster.router();
+        let intake = IntakeHost { ground: ground.clone(), life: life.clone(), router: router.clone(), me };
         Ok(Self {
+            entrance: intake.open(handle.clone()).await?,
             index: me,
             boot,
             life,

@@ -34,6 +34,8 @@ const READS: &[&str] = &[
     "tallies",
     "definitions",
     "orders",
+    "read_batches",
+    "list_queues",
 ];
 
 /// A path without delays or faults.

@@ -15,6 +15,7 @@ use super::chance::Chance;
 use super::ground::{Simulation, lock};
 use super::net::Net;
 use super::path::DirectPath;
+use super::spike::receipts::Receipts;
 use super::witness::{Losses, Notary};
 
 /// How long a shard is held without a renewal; the default setting.
@@ -86,6 +87,7 @@ pub(crate) struct Site {
     /// The simulation's own handle on the store.
     own: Arc<GroupHandle>,
     losses: Mutex<Losses>,
+    receipts: Mutex<Receipts>,
     /// The operator's placement overrides; never set.
     pub(crate) orders: watch::Sender<Arc<PlacementOverrides>>,
     /// The restores that the nodes know of.
@@ -106,6 +108,7 @@ impl Site {
             group,
             own,
             losses: Mutex::default(),
+            receipts: Mutex::default(),
             orders,
             rollbacks: RollbackLog::default(),
             requests: Mutex::default(),
@@ -123,6 +126,10 @@ impl Site {
 
     pub(crate) fn losses(&self) -> MutexGuard<'_, Losses> {
         lock(&self.losses)
+    }
+
+    pub(crate) fn receipts(&self) -> MutexGuard<'_, Receipts> {
+        lock(&self.receipts)
     }
 
     /// Ends every fault of the network and the store.

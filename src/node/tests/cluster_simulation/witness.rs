@@ -91,6 +91,10 @@ impl StoreObserver for Notary {
         let Some(ground) = self.0.upgrade() else { return };
         let checked = ground.book().note_grant(grant.shard, grant.epoch);
         ground.check(checked);
+        if ground.receipts().has_intake {
+            // These runs cut a holder off right after a promotion. Once its shard is taken over, it owes an alarm instead of the records.
+            ground.losses().owed.retain(|(entity, _)| entity.shard() != grant.shard);
+        }
         let before = ground.losses().granted.insert((grant.shard, grant.epoch), (node.clone(), boot));
         if let Some(before) = before.filter(|before| *before != (node.clone(), boot)) {
             ground.count("epoch given twice, the first was lost");
@@ -223,6 +227,11 @@ impl Simulation {
     /// Accepts the loss: from now on the entity has only `left` records.
     pub(crate) fn give_up(&self, entity: &EntityId, left: u64) {
         self.line(&format!("{entity} goes on after {left}"));
+        if !self.temper.waits
+            && let Some(kept) = self.book().entities.get(entity)
+        {
+            self.receipts().give_up(kept.records.get(usize::try_from(left).unwrap()..).unwrap_or_default());
+        }
         let keys = cut(&mut self.book(), entity, left);
         self.forgive(keys);
         let mut losses = self.losses();
@@ -245,6 +254,9 @@ impl Simulation {
             self.count("promotion: epochs lost");
         }
         self.line(&format!("PROMOTION {writes} writes, {entities:?}, {} epochs", epochs.len()));
+        if !self.temper.waits {
+            self.receipts().note_gap(self.now(), self.temper.lag);
+        }
         let until = self.now().plus(super::site::LEASE + Duration::from_secs(2));
         let mut book = self.book();
         let mut losses = self.losses();
