@@ -178,7 +178,14 @@ enum RecoveredShard {
 pub async fn recover_on_change<S: RecoverableStore>(store: Weak<S>, mut changes: watch::Receiver<u64>) {
     while changes.changed().await.is_ok() {
         let Some(store) = store.upgrade() else { return };
-        recover_all(&*store).await;
+        // A further change may lose what was just written again, so the recovery then begins anew.
+        loop {
+            tokio::select! {
+                biased;
+                Ok(()) = changes.changed() => {}
+                () = recover_all(&*store) => break,
+            }
+        }
     }
 }
 

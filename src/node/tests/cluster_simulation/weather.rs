@@ -152,10 +152,6 @@ fn crash(ground: &Simulation, index: usize) {
 
 /// Fails the store over: it is briefly unreachable, and the promoted replica may lack the last writes.
 async fn promote(ground: &Arc<Simulation>) {
-    // A known limit: the journal's recovery does not begin again if a second promotion interrupts it. A spike makes it long enough for that.
-    if ground.receipts().may_be_recovering(ground.now()) {
-        return;
-    }
     let away = ground.net.begin(Trouble::StoreAway);
     ground.group().promote();
     let pause = ground.chance("promotion", |chance| chance.millis(0, 600));

@@ -83,11 +83,6 @@ impl Receipts {
         self.gaps.push((Timestamp(now.0 - i64::try_from(lag.as_millis()).unwrap()), now));
     }
 
-    /// Returns true if a run with spikes has lost writes in the last seconds.
-    pub(crate) fn may_be_recovering(&self, now: Timestamp) -> bool {
-        self.has_intake && self.gaps.last().is_some_and(|(_, at)| now.since(*at) < Duration::from_secs(5))
-    }
-
     pub(crate) fn give_up(&mut self, records: &[Record]) {
         for record in records.iter().filter(|_| self.has_intake) {
             self.requests[read_number(record)].is_given_up = true;
