@@ -22,6 +22,7 @@ use axum::Router;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::watch;
+use tokio::task::unconstrained;
 
 use crate::secret::renew::Renewal;
 use connection::{Connections, ListenerPhase};
@@ -170,8 +171,9 @@ impl HttpListener {
         let mut newcomer = None;
         loop {
             tokio::select! {
-                accepted = accept(&self.socket), if newcomer.is_none() => newcomer = Some(accepted),
-                place = places.acquire(), if newcomer.is_some() => {
+                // Outside the task's budget: a busy node would take a few dozen a turn, while their senders open ever more.
+                accepted = unconstrained(accept(&self.socket)), if newcomer.is_none() => newcomer = Some(accepted),
+                place = unconstrained(places.acquire()), if newcomer.is_some() => {
                     if let Some((stream, peer)) = newcomer.take() {
                         connections.begin(stream, peer, watched.clone(), &places, place);
                     }

@@ -16,10 +16,10 @@ use tokio::time::{Instant, sleep};
 use crate::deps::{IntakeDeps, IntakeReader};
 use crate::payload;
 use crate::pressure::SenderPressure;
-use crate::round::{BlockedShards, RoundStep, deliver_round};
+use crate::round::{HeldBackTargets, RoundStep, deliver_round};
 
 /// A round ends once it has this many requests or steps, or this many bytes of them.
-const ROUND_REQUESTS: u64 = 2_048;
+const ROUND_REQUESTS: u64 = 1_024;
 const ROUND_BYTES: u64 = 2 << 20;
 
 /// The number of requests that are planned before other tasks get their turn.
@@ -82,7 +82,7 @@ impl QueueDrain {
 
     /// Makes one pass. Returns false if the queue was empty.
     async fn run_pass(&mut self) -> Result<bool, String> {
-        let (began, blocked) = (Instant::now(), Mutex::<BlockedShards>::default());
+        let (began, blocked) = (Instant::now(), Mutex::<HeldBackTargets>::default());
         let newest_begun = self.begun.last_key_value().map_or(0, |(id, _)| id.position);
         let mut round = self.plan_round(0, &blocked).await?;
         let Some(mut position) = round.last else { return Ok(false) };
@@ -129,7 +129,7 @@ impl QueueDrain {
     }
 
     /// Reads and plans the batches after a position.
-    async fn plan_round(&self, after: u64, blocked: &Mutex<BlockedShards>) -> Result<PlannedRound, String> {
+    async fn plan_round(&self, after: u64, blocked: &Mutex<HeldBackTargets>) -> Result<PlannedRound, String> {
         let read = self.deps.store.read_batches(&self.queue, after, ROUND_REQUESTS, ROUND_BYTES / 4).await;
         let (mut round, mut bytes, mut planned) = (PlannedRound::default(), 0, 0_usize);
         for queued in read.map_err(|error| error.0)? {

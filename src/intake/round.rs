@@ -25,7 +25,7 @@ const ENTITIES_MAX: usize = 256;
 
 /// While senders are pressing, this many entities get their steps, and then the drain pauses.
 const ENTITIES_PRESSED: usize = 16;
-const PRESSED_PAUSE: Duration = Duration::from_millis(10);
+const PRESSED_PAUSE: Duration = Duration::from_millis(25);
 
 /// The number of steps that one entity gets at a time; fewer than its mailbox takes.
 const TOGETHER_MAX: usize = 32;
@@ -49,9 +49,9 @@ impl RoundStep {
     }
 }
 
-/// The shards for which a pass has left a step behind.
+/// The shards and entities for which a pass has left a step behind.
 #[derive(Debug, Default, Clone)]
-pub(crate) struct BlockedShards {
+pub(crate) struct HeldBackTargets {
     /// `None` stands for a step that may reach any shard.
     shards: BTreeSet<Option<ShardId>>,
     /// The entities that are full, which does not concern the others of their shards.
@@ -60,7 +60,7 @@ pub(crate) struct BlockedShards {
     pub(crate) cause: Option<DeliverError>,
 }
 
-impl BlockedShards {
+impl HeldBackTargets {
     /// Returns true if a step for this entity, or for any, would overtake one that was left behind. Then it is left behind too.
     pub(crate) fn hold_back(&mut self, entity: Option<&EntityId>) -> bool {
         if entity.is_none() && self.cause.is_some() {
@@ -82,11 +82,11 @@ impl BlockedShards {
 /// Delivers the steps, and returns those that are left.
 pub(crate) async fn deliver_round<'s>(
     steps: &'s [RoundStep],
-    blocked: &Mutex<BlockedShards>,
+    blocked: &Mutex<HeldBackTargets>,
     pressure: &SenderPressure,
 ) -> Vec<&'s RoundStep> {
     let parts: Vec<_> =
-        steps.chunk_by(|one, next| one.step.entity().and(next.step.entity()).is_some()).collect();
+        steps.chunk_by(|one, next| one.step.entity().is_some() && next.step.entity().is_some()).collect();
     let mut left = Vec::new();
     for part in parts {
         let mut by_entity = BTreeMap::<_, Vec<_>>::new();
@@ -117,7 +117,7 @@ fn count_together(steps: &[&RoundStep]) -> usize {
 /// Delivers the steps of one entity, and returns those that are left.
 async fn deliver_to_entity<'s>(
     mut steps: Vec<&'s RoundStep>,
-    blocked: &Mutex<BlockedShards>,
+    blocked: &Mutex<HeldBackTargets>,
 ) -> Vec<&'s RoundStep> {
     let (entity, mut failing) = (steps[0].step.entity(), None);
     while !steps.is_empty() && !blocked.lock().hold_back(entity) {
@@ -130,7 +130,8 @@ async fn deliver_to_entity<'s>(
         if results.iter().any(Result::is_ok) {
             failing = None;
         } else if let Some(error) = results.into_iter().find_map(Result::err) {
-            let (since, backoff) = failing.get_or_insert((began, Backoff::new(PATIENCE / 100, PATIENCE / 4)));
+            let (since, backoff) =
+                failing.get_or_insert_with(|| (began, Backoff::new(PATIENCE / 100, PATIENCE / 4)));
             if since.elapsed() < PATIENCE {
                 backoff.wait().await;
             } else {

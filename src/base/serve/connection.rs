@@ -125,7 +125,9 @@ impl SharedConnection {
             tracing::debug!(%peer, %error, "cannot set TCP_NODELAY");
         }
         let Some(tls) = &self.tls else { return self.serve(stream, peer, stage, requests).await };
-        match timeout(self.header_timeout, tls.acceptor().accept(stream)).await {
+        // Boxed: the state of TLS is large, and each future that holds it would have its own room for it.
+        let accepting = Box::pin(async { tls.acceptor().accept(stream).await.map(Box::new) });
+        match timeout(self.header_timeout, accepting).await {
             Ok(Ok(stream)) => self.serve(stream, peer, stage, requests).await,
             Ok(Err(error)) => sampled!(info, "", %peer, %error, "TLS handshake failed"),
             Err(_elapsed) => sampled!(info, "", %peer, "TLS handshake timed out"),

@@ -94,6 +94,8 @@ impl ConnectionSlots {
             id
         };
         let seat = ConnectionSlotGuard { places: self.clone(), id, _place: place };
+        // Boxed: the task would otherwise have room for it twice.
+        let connection = Box::pin(connection);
         let task = tokio::spawn(async move {
             let _seat = seat;
             connection.await;

@@ -67,8 +67,23 @@ impl AdmissionControl {
         sender: &'a Arc<str>,
         criticality: Criticality,
     ) -> Result<AdmissionGuard<'a>, HttpProblem> {
+        self.admit_with(sender, criticality, true)
+    }
+
+    /// Like [`Self::admit`], but lets a burst exceed the limit only if `may_burst`.
+    pub(crate) fn admit_with<'a>(
+        &'a self,
+        sender: &'a Arc<str>,
+        criticality: Criticality,
+        may_burst: bool,
+    ) -> Result<AdmissionGuard<'a>, HttpProblem> {
         let now = Instant::now();
-        if self.0.lock().try_admit(sender, criticality, now, read_busy_time) {
+        let is_admitted = {
+            let mut shares = self.0.lock();
+            (may_burst || !shares.is_full_for(sender, criticality))
+                && shares.try_admit(sender, criticality, now, read_busy_time)
+        };
+        if is_admitted {
             return Ok(AdmissionGuard { control: self, sender });
         }
         telemetry::count_limit_reached("messages");
@@ -170,6 +185,11 @@ impl FairShares {
         self.total += 1;
         *self.by_sender.entry(sender.clone()).or_default() += 1;
         true
+    }
+
+    fn is_full_for(&self, sender: &str, criticality: Criticality) -> bool {
+        let limit = criticality.share_of(self.requests_max);
+        self.total >= limit && !self.is_below_share(sender, limit)
     }
 
     /// Returns the number of requests in progress at which the node is full for `sender`.

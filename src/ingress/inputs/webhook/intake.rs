@@ -116,20 +116,24 @@ impl VerifiedRequest<'_> {
                 "the intake of this source is off, and earlier requests still wait in it",
             ));
         }
-        let problem = match self.ingress.admission.admit(&source.name, source.class.criticality) {
-            Ok(_admitted) => {
-                let storing = std::pin::pin!(self.store_whole(body));
-                let stored = match intake {
-                    Some(intake) => self.limit_wait(intake, body, storing).await,
-                    None => storing.await,
-                };
-                match stored {
-                    Err(problem) if intake.is_some() && is_temporary(&problem) => problem,
-                    stored => return stored.map(|()| KeptIn::Entities),
+        // A burst can wait in the intake, where it delays no other source.
+        let may_burst = intake.is_none_or(|intake| intake.checks_regions);
+        let problem =
+            match self.ingress.admission.admit_with(&source.name, source.class.criticality, may_burst) {
+                Ok(_admitted) => {
+                    // Boxed, so that the thousands of requests that wait for the intake take little memory.
+                    let storing = Box::pin(self.store_whole(body));
+                    let stored = match intake {
+                        Some(intake) => self.limit_wait(intake, body, storing).await,
+                        None => storing.await,
+                    };
+                    match stored {
+                        Err(problem) if intake.is_some() && is_temporary(&problem) => problem,
+                        stored => return stored.map(|()| KeptIn::Entities),
+                    }
                 }
-            }
-            Err(problem) => problem,
-        };
+                Err(problem) => problem,
+            };
         if let Some(intake) = intake.filter(|intake| self.may_queue(intake, body)) {
             return self.queue(intake, body, Some(problem)).await;
         }
