@@ -121,7 +121,7 @@ fn list(out: Printer) -> Result<(), CliError> {
                 .filter(|one| one.sync.contains(&template) || one.order_to_cash && template == ORDER_TO_CASH);
             let names: Vec<&str> = usable.map(|one| one.system.as_str()).collect();
             let line = format!("For `syncline init --template {template} --use`: {}.", names.join(", "));
-            parts.push(init::wrap(&line, 0));
+            parts.push(super::output::wrap(&line, 0));
         }
         parts.join("\n\n")
     })

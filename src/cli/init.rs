@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde_json::json;
 use syncline_base::clock::{Clock as _, SystemClock};
 
-use super::output::{Printer, note};
+use super::output::{Printer, note, wrap};
 use super::{CliError, config_dir, schema};
 use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES};
 
@@ -18,9 +18,6 @@ Examples:
   syncline init --template      list the templates
   syncline init --template order-to-cash --use shopify,odoo,stripe
   syncline init --template customer-sync --use odoo,hubspot";
-
-/// The width of the texts that this command prints, in characters.
-const COLUMNS: usize = 80;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -216,21 +213,6 @@ fn render_settings(settings: &[&EnvSetting]) -> String {
         if one.about.is_empty() { format!("see {}", one.file) } else { one.about.clone() }
     };
     format!("{}\n{}", names.join("\n  "), wrap(&settings.first().map(describe).unwrap_or_default(), 6))
-}
-
-/// Breaks `text` into lines of at most [`COLUMNS`] that begin with `indent` spaces. A longer word has a line of its own.
-pub(super) fn wrap(text: &str, indent: usize) -> String {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split_whitespace() {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() + word.chars().count() < COLUMNS => {
-                line.push(' ');
-                line.push_str(word);
-            }
-            _ => lines.push(format!("{}{word}", " ".repeat(indent))),
-        }
-    }
-    lines.join("\n")
 }
 
 pub(super) fn quote_for_shell(word: &str) -> String {

@@ -6,8 +6,7 @@ use serde_json::json;
 use syncline_actors::document::{Problems, Severity};
 use syncline_integration::LoadOutcome;
 
-use super::init::wrap;
-use super::output::Printer;
+use super::output::{Printer, wrap};
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};

@@ -242,6 +242,24 @@ fn escape_controls(text: &str, colour: bool) -> Cow<'_, str> {
     Cow::Owned(rendered)
 }
 
+/// The width of wrapped texts, in characters.
+const COLUMNS: usize = 80;
+
+/// Breaks `text` into lines of at most [`COLUMNS`] that begin with `indent` spaces. A longer word has a line of its own.
+pub(super) fn wrap(text: &str, indent: usize) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + word.chars().count() < COLUMNS => {
+                line.push(' ');
+                line.push_str(word);
+            }
+            _ => lines.push(format!("{}{word}", " ".repeat(indent))),
+        }
+    }
+    lines.join("\n")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -128,7 +128,7 @@ pub(crate) fn read_batch(position: u64, value: &[u8]) -> QueuedBatch {
 /// Returns true if a row of `meta` belongs to the intake and is damaged.
 pub(crate) fn is_damaged_row(key: &[u8], value: &[u8]) -> bool {
     if key.starts_with(SUMMARIES) {
-        return read_summary_key(key).and(IntakeSummary::read(value)).is_none();
+        return read_summary_key(key).is_none() || IntakeSummary::read(value).is_none();
     }
     key.starts_with(BATCHES) && !(read_batch_key(key).is_some() && is_whole(value))
 }

@@ -54,6 +54,7 @@ mod refusal;
 mod rewrite;
 mod runs;
 mod salvage;
+mod table_name;
 mod tables;
 mod untouched;
 mod writer;

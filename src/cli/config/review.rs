@@ -6,9 +6,9 @@ use super::LOOK;
 use crate::cli::CliError;
 use crate::cli::client::Client;
 use crate::cli::diff::{DiffReport, render_report};
-use crate::cli::init::wrap;
 use crate::cli::lint::plural;
 use crate::cli::output::Printer;
+use crate::cli::output::wrap;
 use crate::cli::paint::Style;
 
 /// Posts a deployment until the node has checked it.

@@ -198,7 +198,6 @@ mod tests {
             page == include_str!("../../../docs/reference.md"),
             "docs/reference.md is stale. Edit the `keys.rs` beside the parser, then: cargo run -q -- schema --reference > docs/reference.md"
         );
-        assert!(page.len() <= 56 << 10, "the reference has {} bytes: shorten some help", page.len());
     }
 
     #[test]

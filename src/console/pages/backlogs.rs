@@ -1,14 +1,10 @@
-//! The webhooks that wait in the intake: their table, and their line in the banner.
+//! The table of the webhooks that wait in the intake.
 
 use maud::{Markup, html};
 use syncline_api::BacklogInfo;
 
 use super::board::format_duration;
-use super::inbox::format::{capitalize, format_count, format_number};
-use super::words::render_minute;
-
-/// The address of the table.
-pub(super) const TABLE_PATH: &str = "/integrations#intake";
+use super::inbox::format::{capitalize, format_number};
 
 /// Renders the backlogs that are not empty, the oldest first. Renders nothing if no source has an intake.
 pub(super) fn render_table(mut backlogs: Vec<&BacklogInfo>) -> Markup {
@@ -50,17 +46,4 @@ fn render_row(backlog: &BacklogInfo) -> Markup {
 pub(super) fn render_state(backlog: &BacklogInfo) -> Markup {
     let state = capitalize(backlog.describe_state());
     html! { span.pill.bad[backlog.needs_attention()].now[!backlog.needs_attention()] { (state) } }
-}
-
-pub(super) fn render_banner_line(backlog: &BacklogInfo) -> Markup {
-    html! {
-        p.down {
-            span {
-                strong { "Messages from " (backlog.title) " are delayed" }
-                " · " (format_count(backlog.requests, "webhook")) " waiting"
-                @if let Some(oldest) = &backlog.oldest { " since " (render_minute(oldest)) }
-            }
-            a href=(TABLE_PATH) { "View" }
-        }
-    }
 }

@@ -7,12 +7,12 @@ use maud::{Markup, html};
 use syncline_api::csv;
 use syncline_api::{CloseChecklist, CloseItem, CloseTotal, OpenItems};
 
-use super::backlogs::TABLE_PATH;
 use super::columns::{ListRow, load_rows};
 use super::decide;
 use super::inbox::format::{capitalize, format_count, format_number, format_sums, pluralize};
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::locale::Locale;
+use super::navigation::INTAKE_PATH;
 use super::visitor::Visitor;
 use super::words::{render_entity_link, render_minute};
 use crate::extractors::QueryParams;
@@ -130,7 +130,7 @@ async fn render_page(
         div.month {
             (render_head(list))
             @if let Some(problem) = refused.1 { p.said role="alert" { (capitalize(problem)) "." } }
-            @if let Some(why) = list.describe_backlogs() { p.notice { (capitalize(&why)) ". " a href=(TABLE_PATH) { "See what is waiting" } } }
+            @if let Some(why) = list.describe_backlogs() { p.notice { (capitalize(&why)) ". " a href=(INTAKE_PATH) { "See what is waiting" } } }
             (render_tiles(list))
             (totals::render_coverage(&list.coverage))
             div.split {

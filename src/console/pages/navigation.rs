@@ -8,7 +8,6 @@ use axum::response::Response;
 use maud::{Markup, html};
 use syncline_api::{ConnectorInfo, ConsoleStatus, SignInStatus};
 
-use super::backlogs::{TABLE_PATH, render_banner_line};
 use super::inbox::format::{format_count, format_number};
 use super::visitor::Visitor;
 use super::words::render_minute;
@@ -138,8 +137,8 @@ pub(super) fn render_banner() -> Markup {
         html! {
             @for connector in stopped.iter().take(NAMED_MAX) { (render_stopped(connector)) }
             @if stopped.len() > NAMED_MAX { p { a href="/systems" { (stopped.len() - NAMED_MAX) " more" } } }
-            @for backlog in backlogs.iter().take(NAMED_MAX) { (render_banner_line(backlog)) }
-            @if backlogs.len() > NAMED_MAX { p { a href=(TABLE_PATH) { (backlogs.len() - NAMED_MAX) " more" } } }
+            @for backlog in backlogs.iter().take(NAMED_MAX) { (render_backlog_line(backlog)) }
+            @if backlogs.len() > NAMED_MAX { p { a href=(INTAKE_PATH) { (backlogs.len() - NAMED_MAX) " more" } } }
         }
     };
     html! { div id="stopped" { (STATUS.try_with(render).unwrap_or_default()) } }
@@ -159,6 +158,22 @@ fn render_stopped(connector: &ConnectorInfo) -> Markup {
                 @if let Some(count @ 1..) = connector.waiting { " · " (format_count(count, "request")) " queued" }
             }
             a href="/systems" { "View" }
+        }
+    }
+}
+
+/// The address of the table of backlogs.
+pub(super) const INTAKE_PATH: &str = "/integrations#intake";
+
+fn render_backlog_line(backlog: &syncline_api::BacklogInfo) -> Markup {
+    html! {
+        p.down {
+            span {
+                strong { "Messages from " (backlog.title) " are delayed" }
+                " · " (format_count(backlog.requests, "webhook")) " waiting"
+                @if let Some(oldest) = &backlog.oldest { " since " (render_minute(oldest)) }
+            }
+            a href=(INTAKE_PATH) { "View" }
         }
     }
 }

@@ -21,7 +21,7 @@ impl IntegrationDiff {
                     format!("gets an intake of {limit}: in a spike, webhooks are acknowledged before they are applied")
                 }
                 (Some(_), Some(None)) => {
-                    "loses its intake: a spike is refused, and new webhooks may overtake those that still wait".to_owned()
+                    "loses its intake: a spike is refused, and so is every webhook until the backlog is drained".to_owned()
                 }
                 (Some(was), Some(Some(is))) if was != is => format!("its intake was {was}, and is {is}"),
                 _ => continue,

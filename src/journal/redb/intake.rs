@@ -108,9 +108,10 @@ fn remove(
         }
     }
     let (from, to) = (build_batch_key(queue, summary.first), build_batch_key(queue, u64::MAX));
-    match tables.keys(TableName::Meta, &from, &to, 1)?.first() {
-        Some(first) => summary.first = require(read_batch_key(first))?.1,
-        None => (summary.requests, summary.bytes, summary.first) = (0, 0, summary.last + 1),
+    if let Some(first) = tables.keys(TableName::Meta, &from, &to, 1)?.first() {
+        summary.first = require(read_batch_key(first))?.1;
+    } else {
+        (summary.requests, summary.bytes, summary.first) = (0, 0, summary.last + 1);
     }
     tables.put(TableName::Meta, &summary_key, &summary.encode());
     Ok(())

@@ -21,11 +21,12 @@
 use ::redb::{ReadableTable, TableDefinition, WriteTransaction};
 
 use super::TransactionFailure;
-use super::tables::{Definition, TableName};
+use super::table_name::{Definition, TableName};
 use crate::{keys, rows};
 
 mod block;
 mod cache;
+mod checksum;
 mod filter;
 mod list;
 mod read;
@@ -112,17 +113,6 @@ pub(super) fn create_lists(transaction: &WriteTransaction) -> Result<(), Transac
         }
     }
     Ok(())
-}
-
-fn append_checksum(bytes: &mut Vec<u8>) {
-    let checksum = crc32c::crc32c(bytes);
-    bytes.extend_from_slice(&checksum.to_be_bytes());
-}
-
-/// Returns `bytes` without the checksum at their end; `None` if it does not match.
-fn strip_checksum(bytes: &[u8]) -> Option<&[u8]> {
-    let (content, checksum) = bytes.split_last_chunk()?;
-    (crc32c::crc32c(content).to_be_bytes() == *checksum).then_some(content)
 }
 
 #[cfg(test)]

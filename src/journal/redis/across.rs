@@ -35,7 +35,7 @@ impl Redis {
                 match answer {
                     // A long answer covers only the first shards.
                     Ok(Ok(Value::Array(values))) if !values.is_empty() => {
-                        found.extend(group.into_iter().zip(values))
+                        found.extend(group.into_iter().zip(values));
                     }
                     Ok(Ok(other)) => return Err(reply::reply_error(reader, &other)),
                     Ok(Err(error)) if group.len() > 1 && self.note_slot_refusal(&error) => {}

@@ -5,7 +5,7 @@
 //! ```
 //! Length and checksum are placed as in a frame of the codec, so that a salvage finds and repairs both in the same way.
 
-use super::{append_checksum, strip_checksum};
+use super::checksum::{append_checksum, strip_checksum};
 
 /// The first bytes of every block.
 pub(crate) const BLOCK_MAGIC: &[u8] = b"SYNR";

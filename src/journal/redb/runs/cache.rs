@@ -8,17 +8,11 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, VecDeque};
 
 use super::filter::KeyHash;
-use super::list::{RunList, SortedRun};
-use crate::redb::tables::TableName;
-
-/// The most memory for the filters of message ids, which every append asks.
-const ID_BUDGET_BYTES: usize = 64 << 20;
+use super::list::{ID_BUDGET_BYTES, RunList, SortedRun};
+use crate::redb::table_name::TableName;
 
 /// The most memory for the filters of each other table.
 const OTHER_BUDGET_BYTES: usize = 16 << 20;
-
-/// The number of message ids whose filters fit into their budget. An id takes less than a byte and a half.
-pub(super) const CACHED_IDS_MAX: u64 = ID_BUDGET_BYTES as u64 * 2 / 3;
 
 /// A key with its first bytes as a number, which decides most comparisons without following a pointer.
 #[derive(Debug, Clone, Copy)]

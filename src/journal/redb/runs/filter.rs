@@ -2,7 +2,7 @@
 //!
 //! Hash and probes are part of the stored format. The probes come from one hash (Kirsch and Mitzenmacher, 2006).
 
-use super::append_checksum;
+use super::checksum::append_checksum;
 
 /// With these two, about one in a hundred absent keys passes.
 const BITS_PER_KEY: usize = 10;
@@ -50,7 +50,7 @@ pub(super) fn encode_filter(keys: &[KeyHash]) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::strip_checksum;
+    use super::super::checksum::strip_checksum;
     use super::*;
 
     fn hash(n: u32) -> KeyHash {

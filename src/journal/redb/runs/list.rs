@@ -5,10 +5,15 @@
 
 use std::ops::Range;
 
-use super::cache::CACHED_IDS_MAX;
-use super::{append_checksum, strip_checksum};
+use super::checksum::{append_checksum, strip_checksum};
 use crate::keys;
-use crate::redb::tables::TableName;
+use crate::redb::table_name::TableName;
+
+/// The most memory for the filters of message ids, which every append asks.
+pub(super) const ID_BUDGET_BYTES: usize = 64 << 20;
+
+/// The number of message ids whose filters fit into their budget. An id takes less than a byte and a half.
+pub(super) const CACHED_IDS_MAX: u64 = ID_BUDGET_BYTES as u64 * 2 / 3;
 
 /// The most runs in one merge, as each of its steps reads a block of every one.
 const SOURCES_MAX: usize = 32;

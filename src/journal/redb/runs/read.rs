@@ -6,12 +6,10 @@ use ::redb::{Range, ReadOnlyTable, ReadTransaction, ReadableTable, TableError};
 use parking_lot::{Mutex, RwLock};
 
 use super::cache::{AbbreviatedKey, FilterCache, SegmentFilter};
+use super::checksum::strip_checksum;
 use super::filter::KeyHash;
 use super::list::{RunList, SortedRun};
-use super::{
-    KEY_PREFIX, LIST, RunItem, decode_block, find_owner, find_run_table, list_corruption_error,
-    strip_checksum,
-};
+use super::{KEY_PREFIX, LIST, RunItem, decode_block, find_owner, find_run_table, list_corruption_error};
 use crate::redb::TransactionFailure;
 use crate::redb::layers::split_row;
 use crate::redb::open::is_without_runs;

@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 use ::redb::ReadTransaction;
 
 use super::*;
-use crate::redb::runs::cache::{CACHED_IDS_MAX, FilterCache};
+use crate::redb::runs::cache::FilterCache;
+use crate::redb::runs::list::CACHED_IDS_MAX;
 
 const IDS: TableName = TableName::Dedup;
 

@@ -16,7 +16,7 @@ pub(crate) async fn batches_are_read_in_order_up_to_a_size(journal: SharedJourna
         positions.push(queue.push(number).await);
     }
     assert!(positions.is_sorted_by(|one, next| one < next), "{positions:?}");
-    assert_eq!(queue.list_waiting().await, Vec::from_iter(1..=20));
+    assert_eq!(queue.list_waiting().await, (1..=20).collect::<Vec<_>>());
     let depth = queue.measure().await;
     assert_eq!((depth.last, depth.drained), (positions[20], 0));
     let size = depth.bytes / 20;
