@@ -1,0 +1,86 @@
+# Avalara AvaTax: the tax of orders that arrive without any.
+#
+#   AVALARA_URL                            https://sandbox-rest.avatax.com, or https://rest.avatax.com
+#   AVALARA_ACCOUNT, AVALARA_LICENSE_KEY   the account's number and its license key
+#
+# Write your company code and the address from which you ship into tables/avalara.csv. Avalara returns no tax for a region in which the
+# company does not collect any. If the ERP has Avalara's own plug-in, switch it off for these orders, or they are reported twice.
+#
+# Compared with Avalara's library for Python: the address and sign-in of each request, and a sale's document with that of its builder
+# (tests/systems/described/test_avalara.py). That library declares no models; other names follow those of its library for JavaScript.
+# No account was called. Not checked: limits, which error code Avalara sends when, and how it rounds a refund.
+
+connector: avalara
+title: Avalara
+owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
+base_url: {ref: "env:AVALARA_URL"}
+auth:
+  scheme: basic
+  username: {ref: "env:AVALARA_ACCOUNT"}
+  password: {ref: "env:AVALARA_LICENSE_KEY"}
+  headers: {X-Avalara-Client: "Syncline; 0.1; Custom"}
+limits: {concurrency: 8, rate: 20/s}                  # Avalara publishes no numbers
+timeout: 60s
+retry: {base: 500ms, cap: 5m, within: 24h}
+breaker: {failures: 10, open_for: 30s}
+strict: true
+response_max: 33554432                                # each line comes back with a record for each jurisdiction
+
+outcomes:
+  - when: "status in [400, 403, 404, 409, 422]"
+    is: failed
+    detail: "(body.error.code + ': ' + body.error.message + ' ' + default(body.error.details[0].description, '')).trim()"
+
+operations:
+  # `document` is null if there is none. `type` is SalesInvoice or ReturnInvoice.
+  read_document:
+    method: GET
+    path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}"
+    query: {documentType: input.type, $include: "'Details'"}
+    outcomes:
+      - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
+      - {when: "status in [400, 404] && body.error.code == 'EntityNotFoundError'", is: ok, result: {document: "null"}}
+
+  # Replaces a document with the same code.
+  save_document:
+    method: POST
+    path: /api/v2/transactions/createoradjust
+    query: {$include: "'Details'"}
+    body: {createTransactionModel: input.document}
+    idempotency: natural
+    outcomes:
+      - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
+
+  commit_document:
+    method: POST
+    path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}/commit"
+    query: {documentType: input.type}
+    body: {commit: true}
+    result: {status: body.status}
+
+  void_document:
+    method: POST
+    path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}/void"
+    query: {documentType: "'SalesInvoice'"}
+    body: {code: "'DocVoided'"}
+    result: {status: body.status}
+
+  refund_document:
+    method: POST
+    path: "/api/v2/companies/{avalara_company()}/transactions/{input.code}/refund"
+    query: {documentType: "'SalesInvoice'", $include: "'Lines'"}
+    body:
+      refundTransactionCode: input.refund_code
+      refundDate: input.date
+      refundType: "input.percent == 100 ? 'Full' : 'Percentage'"
+      refundPercentage?: "input.percent == 100 ? null : input.percent"
+      referenceCode: input.code
+    outcomes:
+      - {when: "status in [200, 201] && has(body.code)", is: ok, result: {document: body}}
+
+  find_company:
+    method: GET
+    path: /api/v2/companies
+    query: {$filter: "\"companyCode eq '\" + lookup('avalara', 'company', 'value').replace(\"'\", \"''\") + \"'\""}
+    result: {companies: body.value}

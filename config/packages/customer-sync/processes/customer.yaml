@@ -1,0 +1,62 @@
+# A customer, kept the same in every system that subscribes to it (`subscribes` in a connector's file).
+#
+# Edits of different fields are merged. If two systems change the same field, a person decides, unless the field has a rule such as
+# `phone: {type: text, conflict: latest}` or `name: {type: text, prefer: [odoo]}`.
+
+process: customer
+version: 2
+title: Customer
+record: {when: "has(customer.name)"}
+owner: {team: integration, escalate: "#integration"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 1h}
+initial: new
+
+fields:
+  name: {type: text, search: true}
+  email: {type: text, search: true}
+  phone: text
+  tax_id: {type: text, search: true}
+  billing: map                          # {street, city, postal_code, country}; the country is a code such as DE
+  archived: bool
+  merged_into: text                     # the key of the customer that it has become a part of
+  ids: {type: map, search: true}        # its id in each system
+
+# When records of two systems are the same customer. The first rule that fits counts.
+match:
+  - key
+  - {same: tax_id, as: code}
+  - {same: email, as: email}
+  - {same: [name, billing.postal_code], as: name}
+  - {similar: name}                     # only suggested to a person
+
+# More than this in an hour waits for a person, so that one system's accident does not reach the others.
+brake: {changes: 5%, deletions: 1%}
+
+personal:
+  of: "'customer/' + customer.merged_into"
+  fields: [name, email, phone, tax_id, billing]
+
+messages:
+  customer.changed: {is: event, starts: true}           # from sources/customers.yaml
+  customer.close: {is: command, data: {reason?: text}}
+
+effects: {}                             # the systems that subscribe are called without one
+
+states:
+  new:
+    on:
+      out_of_sync: {to: changing}
+      in_sync: {to: ready}
+  changing:
+    on:
+      in_sync: {to: ready}
+  ready:
+    waits_for: [customer.changed, customer.close]
+    on:
+      out_of_sync: {to: changing}
+  closed: {end: completed}
+
+anywhere:
+  customer.changed:
+    set: {name: data.name, email??: data.email, phone??: data.phone, tax_id??: data.tax_id, "billing.*": "default(data.billing, {})"}
+  customer.close: {to: closed}

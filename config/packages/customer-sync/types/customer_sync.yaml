@@ -1,0 +1,17 @@
+# The input of the operations that write a customer: the members of `with`, and what Syncline adds to them.
+
+types:
+  customer_change:
+    id?: text               # in that system; absent if it is to be created
+    changed?: [text]        # the members to write; absent: all. One that is listed and has no value is cleared
+    key?: text
+    name: text
+    email?: text
+    phone?: text
+    tax_id?: text
+    street?: text
+    city?: text
+    postal_code?: text
+    country?: text
+    archived?: bool
+    revision?: any          # of the last reading, for systems that can refuse to overwrite a newer one

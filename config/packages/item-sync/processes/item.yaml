@@ -1,0 +1,53 @@
+# An item that is sold, kept the same in every system that subscribes to it (`subscribes` in a connector's file).
+#
+# Edits of different fields are merged. If two systems change the same field, a person decides, unless the field has a rule such as
+# `price: {type: number, prefer: [odoo]}`.
+
+process: item
+version: 1
+title: Item
+record: {when: "has(item.name)"}
+owner: {team: integration, escalate: "#integration"}
+class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
+initial: new
+
+fields:
+  sku: {type: text, search: true}
+  name: {type: text, search: true}
+  price: number                         # the list price without tax, in the currency of tables/items.csv
+  archived: bool
+  merged_into: text                     # the key of the item that it has become a part of
+  ids: {type: map, search: true}        # its id in each system
+
+# When records of two systems are the same item. The first rule that fits counts.
+match:
+  - key
+  - {same: sku, as: text}
+  - {similar: name}                     # only suggested to a person
+
+# More than this in an hour waits for a person, so that one system's accident does not reach the others.
+brake: {changes: 5%, deletions: 1%}
+
+messages:
+  item.changed: {is: event, starts: true}               # for a source of your own
+  item.close: {is: command, data: {reason?: text}}
+
+effects: {}                             # the systems that subscribe are called without one
+
+states:
+  new:
+    on:
+      out_of_sync: {to: changing}
+      in_sync: {to: ready}
+  changing:
+    on:
+      in_sync: {to: ready}
+  ready:
+    waits_for: [item.changed, item.close]
+    on:
+      out_of_sync: {to: changing}
+  closed: {end: completed}
+
+anywhere:
+  item.changed: {set: {sku: data.sku, name: data.name, price?: data.price}}
+  item.close: {to: closed}

@@ -1,0 +1,51 @@
+# NetSuite, by its REST web services: customers, sales orders, fulfilments, invoices, credit memos and payments. It needs no custom fields.
+#
+#   NETSUITE_URL              https://1234567.suitetalk.api.netsuite.com, with your account's id
+#   NETSUITE_CLIENT_ID        of an integration with the client credentials grant and the scope REST Web Services
+#   NETSUITE_CERTIFICATE_ID   from Setup, Integration, OAuth 2.0 Client Credentials (M2M) Setup
+#   NETSUITE_KEY              the private key of that certificate, in PEM
+#
+#   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 730 -subj /CN=syncline -keyout key.pem -out certificate.pem
+#
+# The account must have:
+#   - the features REST Web Services, OAuth 2.0, SuiteAnalytics Workbook, Multiple Currencies, Advanced Shipping and SuiteTax. REST web
+#     services do not support the older taxes (NetSuite's help, article_0814121722), and SuiteTax cannot be switched off again;
+#   - the preference Invoice in Advance of Fulfillment, if orders are paid before they are shipped;
+#   - automatic numbers for customers, or NetSuite refuses a second customer of the same name;
+#   - items whose names are your SKUs, and the items, accounts and tax codes of tables/netsuite.csv and tables/netsuite_taxes.csv;
+#   - a role that may edit the records above, journal entries, returns and item receipts, and the Tax Details Tab.
+# Not supported: lots, serial numbers and bins; item groups; approval of invoices; forms with further mandatory fields.
+# The poll does not see an invoice that is deleted.
+#
+# Written from its documentation: Oracle has no library and no description to download, and no account was called. Run `syncline connectors
+# check netsuite`, then `verify`, in a sandbox account first. The transformations, and most fields of customers, invoices, credit memos,
+# payments and refunds, were read in copies of Oracle's REST API Browser. Not checked: other fields, the queries, the texts of errors, limits,
+# and all that NetSuite does on saving. Least certain: that tax details may refer to lines that are new in the same request, that an
+# invoice takes over the tax details of its sales order, and the search by tax id.
+
+connector: netsuite
+title: NetSuite
+owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
+base_url: {ref: "env:NETSUITE_URL"}
+auth:
+  scheme: oauth2_client_credentials
+  token_url: /services/rest/auth/oauth2/v1/token
+  client_id: {ref: "env:NETSUITE_CLIENT_ID"}
+  assertion:
+    algorithm: ES256
+    key_id: {ref: "env:NETSUITE_CERTIFICATE_ID"}
+    key: {ref: "env:NETSUITE_KEY"}
+    claims: {scope: rest_webservices, sub: null}
+  headers: {X-NetSuite-PropertyNameValidation: Error}   # else a field that the account lacks is dropped with a warning
+limits: {concurrency: 4}                                # the smallest accounts allow 5 at once, for all their integrations together
+timeout: 2m
+retry: {base: 1s, cap: 5m, within: 24h}
+breaker: {failures: 10, open_for: 30s}
+strict: true
+response_max: 16777216                                  # an invoice comes with all its lines
+
+outcomes:
+  - {when: "status == 400 && netsuite_error(body).contains('This record already exists')", is: retry, detail: an earlier attempt has created it}
+  - {when: "status == 400 && netsuite_error(body).contains('Record has been changed')", is: busy, detail: somebody else has just saved the record}
+  - {when: "status in [400, 403, 404, 405, 422]", is: failed, detail: netsuite_error(body)}

@@ -1,0 +1,55 @@
+# Requests that the steps are made of, through Odoo's JSON-2 API. Each is one transaction.
+
+extends: odoo
+
+# An error of Python's own, such as an unknown field, has the status 500 and is rolled back.
+outcomes:
+  - {when: "status == 500 && default(body.name, '').startsWith('builtins.')", is: failed, detail: body.message}
+
+operations:
+  search:
+    method: POST
+    path: /json/2/{input.model}/search_read
+    body: {domain: input.domain, fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit}
+    idempotency: read
+    outcomes:
+      - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
+
+  # Calls a method that changes nothing.
+  ask:
+    method: POST
+    path: /json/2/{input.model}/{input.method}
+    body: "merge(input.arguments, has(input.ids) ? {'ids': input.ids} : {})"
+    idempotency: read
+    result: {answer: body}
+
+  create:
+    method: POST
+    path: /json/2/{input.model}/create
+    body: {vals_list: "[input.values]", context: odoo_context()}
+    idempotency: none
+    result: {id: "body[0]"}
+
+  # Fills in a dialog, which does nothing until its button is pressed. Odoo deletes it later.
+  open_form:
+    method: POST
+    path: /json/2/{input.model}/create
+    body: {vals_list: "[input.values]"}
+    idempotency: harmless
+    result: {id: "body[0]"}
+
+  write:
+    method: POST
+    path: /json/2/{input.model}/write
+    body: {ids: input.ids, vals: input.values, context: odoo_context()}
+    idempotency: natural
+    outcomes:
+      - {when: "status == 200 && body == true", is: ok, result: {}}
+
+  # Presses a button. The answer may be a dialog instead of success, so the steps read the record afterwards.
+  run:
+    method: POST
+    path: /json/2/{input.model}/{input.method}
+    body: {ids: input.ids, context: odoo_context()}
+    idempotency: none
+    result: {}

@@ -1,0 +1,426 @@
+# Unless a step says otherwise, the ERP answers that the invoice of 952.00 EUR is paid, and has booked a credit note of 119.00 EUR.
+
+process: invoice
+roles: {receivables: true, payments: false, mail: false, tax: false}
+from: order/shop-1
+
+data:
+  invoice.issued: {id: 9, email: ada@example.com, collect: true}
+  invoice.changed: {id: 9}
+  invoice.pay: {id: 9, reference: pi_1-1, channel: shop, date: "2025-11-24", amount: 952 EUR, text: Order 1}
+  invoice.credit_due: {amount: 119 EUR, date: "2025-11-20", reason: Broken, refunded: true}
+  invoice.credit: {amount: 119}
+
+answers:
+  read: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}
+  write_credit: {id: 3, number: CN3, total: 119 EUR, tax: 19 EUR}
+  book_payment: {id: 1}
+  book_refund: {id: 2}
+  reverse_payment: {id: 1}
+  pay_back: {id: re_1}
+  refund_tax: {}
+  create_link: {id: L1, url: "https://pay.example/1"}
+  close_link: {}
+  show_link: {}
+  ask_for_payment: {}
+
+cases:
+  - name: a payment is booked up to what is open, and the next waits for its turn
+    steps:
+      - when: invoice.issued
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1, amount: 1000 EUR}, then: {verdict: deferred}}
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+        then: {calls: {book_payment: {reference: L1-1, invoice_id: "9", customer_id: C1, account: bank, amount: 952 EUR}}}
+      - {when: book_payment.ok, then: {calls: {answer_payment: {to: payment/L1, data: {amount: 952 EUR}}, read: {}}}}
+      - {when: read.ok, then: {calls: {tell_order: {to: order/shop-1, data: {status: paid}}, read: {}}}}
+      - {when: read.ok, then: {state: settled, calls: {answer_payment: {to: payment/pi_1, data: {amount: 0 EUR, why: invoice INV9 is paid}}}}}
+      - {wait: 400d, then: {ended: completed}}
+      - {when: invoice.pay, then: {verdict: ignored, exceptions: []}}
+      - {when: invoice.issued, then: {exceptions: [{summary: had no effect}]}}
+
+  - name: a refund after two years reopens the invoice, and is booked
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {wait: 730d, then: {ended: completed}}
+      - when: invoice.credit_due
+      - run: true
+        then:
+          state: settled
+          calls: {read: {}, write_credit: {total: 119 EUR}, book_refund: {amount: 119 EUR}, explain_refund: {to: payment/pi_1}}
+
+  - name: a payment in another currency is not booked, and the ERP's own invoices get no reminders
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {amount: 952 USD}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+        then: {calls: {answer_payment: {data: {amount: 0 USD, why: invoice INV9 is in EUR}}}}
+      - {wait: 100d, then: {state: open, calls: []}}
+
+  - name: a refused payment is tried again under its reference, or handed back
+    steps:
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: book_payment.failed, detail: the period is closed, then: {exceptions: [{summary: the period is closed}]}}
+      - {decide: Try again, then: {calls: {book_payment: {reference: pi_1-1, account: clearing}}}}
+      - when: book_payment.failed
+      - {decide: Leave it unapplied, reason: later, then: {state: open, calls: {answer_payment: {data: {amount: 0 EUR}}}}}
+
+  - name: changes in the ERP during a reading cause one more, and the order learns of a cancellation
+    steps:
+      - when: invoice.issued
+      - when: invoice.changed
+      - when: invoice.changed
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: true, parts: []}
+        then: {state: settled, calls: {tell_order: {data: {status: cancelled}}}}
+      - {when: invoice.credit, then: {verdict: rejected}}
+
+  - name: an invoice that was deleted counts as cancelled
+    steps:
+      - when: invoice.issued
+      - when: read.failed
+      - {decide: Try again, then: {calls: [read]}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 8d
+      - {when: read.failed, detail: it was deleted, then: {exceptions: [{summary: it was deleted}]}}
+      - {decide: It was deleted, reason: a test, then: {state: settled, calls: {tell_order: {data: {status: cancelled}}}}}
+
+  - name: one that was never read hands its payment back
+    steps:
+      - {when: invoice.pay, from: payment/L1}
+      - {when: read.failed, detail: no such invoice}
+      - {decide: It was deleted, reason: a test, then: {calls: {answer_payment: {data: {amount: null, why: no such invoice}}}, exceptions: []}}
+
+  - name: a second invoice with this number takes no payment, and its refund is not credited on the first
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {when: invoice.pay, from: payment/pi_2, data: {id: 10}, then: {calls: {decline_payment: {to: payment/pi_2}}}}
+      - {when: invoice.issued, from: order/shop-2, data: {id: 10}, then: {state: other_invoice}}
+      - {when: invoice.credit_due, from: order/shop-2}
+      - {decide: The second is settled by hand, reason: renumbered}
+      - {run: true, then: {state: other_invoice, calls: []}}
+
+  - name: a shop's refund is a credit note and a refund from the clearing account, and the tax engine is told
+    key: INV9
+    roles: {tax: true}
+    steps:
+      - {when: invoice.issued, data: {tax_document: shop-1}}
+      - {when: invoice.pay, from: payment/pi_1}
+      - when: invoice.credit_due
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - when: book_payment.ok
+      - when: read.ok
+      - {when: read.ok, then: {calls: {write_credit: {reference: INV9-C1, total: 119 EUR, apply: 0 EUR, parts: [{net: 100 EUR, tax: 19 EUR}]}}}}
+      - when: write_credit.ok
+        then:
+          calls:
+            refund_tax: {reference: INV9-C1, document: shop-1, amount: 119 EUR, total: 952 EUR}
+            book_refund: {reference: INV9-R1, credit_note_id: "3", account: clearing, date: "2025-11-20", amount: 119 EUR}
+      - {run: true, then: {state: settled, calls: {explain_refund: {to: payment/pi_1, data: {amount: 119 EUR}}, read: {}}, fields: {status: paid}}}
+
+  - name: a refund that is larger than one payment is divided among them
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1, data: {amount: 902 EUR}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {when: invoice.pay, from: payment/gift, data: {amount: 50 EUR}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 50 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - when: read.ok
+      - {when: write_credit.ok, then: {calls: {book_refund: {amount: 50 EUR}}}}
+      - {when: book_refund.ok, then: {calls: {explain_refund: {to: payment/gift}, book_refund: {amount: 69 EUR}}}}
+      - {run: true, then: {state: settled, fields: {payments: [{payment: payment/pi_1, amount: 833 EUR}]}}}
+
+  - name: a refund is booked once if a person asks for it twice and the shop reports it later, in two parts
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {when: invoice.credit_due, from: payment/pi_1, data: {amount: null, keeps: 833 EUR, payment: payment/pi_1}}
+      - {when: invoice.credit_due, from: payment/pi_1, data: {amount: null, keeps: 833 EUR, payment: payment/pi_1}}
+      - {when: invoice.credit_due, data: {amount: 19 EUR}}
+      - {when: invoice.credit_due, data: {amount: 100 EUR}}
+      - {run: true, then: {state: settled, fields: {credited: [{net: 100 EUR}], payments: [{amount: 833 EUR}], foreseen: 0 EUR}}}
+
+  - name: and if the shop was first
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - {when: invoice.credit_due, from: payment/pi_1, data: {amount: null, keeps: 833 EUR, payment: payment/pi_1}}
+      - {run: true, then: {state: settled, fields: {credited: [{net: 100 EUR}], payments: [{amount: 833 EUR}]}}}
+
+  - name: the refund of a payment that is not booked here takes no revenue back
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1, data: {channel: transfer}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - {run: true, then: {calls: [], exceptions: [{summary: only 0.00 EUR of the refunded payment}]}}
+      - {decide: It is booked by hand, reason: paid twice}
+      - {run: true, then: {state: settled, fields: {credited: []}}}
+
+  - name: a credit note in the ERP may be for the shop's refund, so a person is asked
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, credited: 119 EUR,
+                 parts: [{net: 800 EUR, tax: 152 EUR}]}
+        then: {calls: [], exceptions: [{summary: somebody has written a credit note in the ERP}]}
+      - {decide: It is for something else, reason: a rebate}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, credited: 119 EUR,
+                 parts: [{net: 800 EUR, tax: 152 EUR}]}
+        then: {calls: {write_credit: {total: 119 EUR}}}
+
+  - name: a refused credit note keeps its reference, and one with another tax is not refunded until it is corrected
+    key: INV9
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - when: read.ok
+      - {when: write_credit.failed, detail: the period is closed, then: {exceptions: [{summary: the period is closed}]}}
+      - decide: Try again
+      - {when: read.ok, then: {calls: {write_credit: {reference: INV9-C1}}}}
+      - when: write_credit.ok
+        result: {id: 3, number: CN3, total: 119 EUR, tax: 18.99 EUR}
+        then: {calls: [], exceptions: [{summary: correct it to 119.00 EUR with 19.00 EUR of tax}]}
+      - {decide: It is corrected in the ERP, reason: done, then: {calls: [book_refund]}}
+
+  # 10.00 of 172.50 is 6.90 and 3.10, with 1.10 and 0.20 of tax. The shop's own 10.70 are all at 7 %.
+  - name: credit notes over two tax rates add up to the invoice's tax exactly
+    steps:
+      - when: invoice.issued
+      - {when: invoice.credit, data: {amount: 10}, then: {verdict: rejected}}
+      - run: true
+      - {when: invoice.credit, data: {amount: 10}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 172.50 EUR, tax: 22.50 EUR, open: 172.50 EUR, cancelled: false,
+                 parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR, booking: A}, {tax_rate: 7, net: 50 EUR, tax: 3.50 EUR, booking: B}]}
+        then: {calls: {write_credit: {apply: 10 EUR, parts: [{net: 5.80 EUR, tax: 1.10 EUR, booking: A}, {net: 2.90 EUR, tax: 0.20 EUR, booking: B}]}}}
+      - {when: write_credit.ok, result: {id: 3, number: CN3, total: 10 EUR, tax: 1.30 EUR}}
+      - run: true
+      - {when: invoice.credit_due, data: {amount: 10.70 EUR, parts: [{tax_rate: 7, net: 10 EUR, tax: 0.70 EUR}], refunded: false}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 172.50 EUR, tax: 22.50 EUR, open: 162.50 EUR, cancelled: false,
+                 parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR, booking: A}, {tax_rate: 7, net: 50 EUR, tax: 3.50 EUR, booking: B}]}
+        then: {calls: {write_credit: {parts: [{net: 10 EUR, tax: 0.70 EUR, booking: B}]}}}
+      - {when: write_credit.ok, result: {id: 4, number: CN4, total: 10.70 EUR, tax: 0.70 EUR}}
+      - run: true
+      - {when: invoice.credit_due, data: {amount: null, refunded: false}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 172.50 EUR, tax: 22.50 EUR, open: 151.80 EUR, cancelled: false,
+                 parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR, booking: A}, {tax_rate: 7, net: 50 EUR, tax: 3.50 EUR, booking: B}]}
+        then: {calls: {write_credit: {total: 151.80 EUR, apply: 151.80 EUR, parts: [{net: 94.20 EUR, tax: 17.90 EUR}, {net: 37.10 EUR, tax: 2.60 EUR}]}}}
+
+  - name: yen have no decimals, and nobody credits more than the invoice
+    steps:
+      - when: invoice.changed
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 1100 JPY, tax: 100 JPY, open: 1100 JPY, cancelled: false,
+                 parts: [{net: 1000 JPY, tax: 100 JPY}]}
+      - {when: invoice.credit, data: {amount: 1101}, then: {verdict: rejected}}
+      - {when: invoice.credit, data: {amount: 0.5}, then: {verdict: rejected}}
+      - {decide: Credit or refund, data: {amount: 500}, reason: broken}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 1100 JPY, tax: 100 JPY, open: 1100 JPY, cancelled: false,
+                 parts: [{net: 1000 JPY, tax: 100 JPY}]}
+        then: {calls: {write_credit: {total: 500 JPY, parts: [{net: 455 JPY, tax: 45 JPY}]}}}
+
+  - name: a person's credit note is paid back through the provider, or else by transfer
+    key: INV9
+    roles: {payments: true}
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1, data: {channel: provider}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit
+      - when: read.ok
+      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R1, payment: pi_1, amount: 119 EUR}}}}
+      - {when: pay_back.ok, then: {calls: {book_refund: {account: clearing, amount: 119 EUR}}}}
+      - {run: true, then: {state: settled}}
+      - when: invoice.credit
+      - when: read.ok
+      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R3}}}}
+      - {when: pay_back.failed, detail: it is too old}
+      - {run: true, then: {exceptions: [{owner: treasury, summary: "the payment provider has refused: it is too old"}]}}
+      - {decide: It is transferred, then: {calls: {book_refund: {account: bank, amount: 119 EUR}}}}
+      - {run: true, then: {state: settled, calls: {explain_refund: {data: {by_bank: true}}, read: {}}}}
+
+  - name: a shop's refund after a person's credit note needs no second one
+    roles: {payments: true}
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit
+      - {run: true, then: {calls: [write_credit, read], exceptions: [{summary: "119.00 EUR of invoice INV9 must be paid back: refund it in the shop"}]}}
+      - {when: invoice.credit_due, data: {amount: 100 EUR}}
+      - {run: true, then: {calls: [book_refund, explain_refund, read], exceptions: [{summary: 19.00 EUR of invoice}]}}
+      - {when: invoice.credit_due, data: {amount: 138 EUR}}
+      - {when: read.ok, then: {calls: {book_refund: {amount: 19 EUR}}}}
+      - {when: book_refund.ok, then: {calls: {explain_refund: {}, write_credit: {total: 119 EUR}}}}
+      - {run: true, then: {state: settled, fields: {payments: [{amount: 714 EUR}]}}}
+
+  - name: the order learns of a full credit note while its money is still to be transferred
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.pay, from: payment/pi_1, data: {channel: transfer}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {when: invoice.credit_due, data: {amount: 952 EUR, refunded: false}}
+      - when: read.ok
+      - {when: write_credit.ok, result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}}
+      - {run: true, then: {calls: {tell_order: {data: {status: credited}}}, exceptions: [{summary: "must be paid back: transfer it"}]}}
+      - {when: invoice.credit_due, data: {amount: null, refunded: false}, then: {verdict: deferred}}
+      - decide: Leave it on the customer's account
+      - {run: true, then: {state: settled, calls: [read, read]}}
+
+  - name: the link for paying follows what is open
+    roles: {payments: true, mail: true}
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - when: create_link.ok
+        then:
+          calls:
+            show_link: {url: "https://pay.example/1"}
+            ask_for_payment: {to: ada@example.com, text: "952.00 EUR of invoice INV9 are open. You can pay at https://pay.example/1"}
+      - when: invoice.changed
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 50 EUR, cancelled: false, parts: []}
+        then: {calls: {close_link: {id: L1}, create_link: {amount: 50 EUR}}}
+      - {when: create_link.failed, detail: too small, then: {exceptions: [{summary: too small}]}}
+      - decide: Try again
+      - {when: create_link.dead, then: {state: no_link}}
+      - {decide: Do without, then: {state: open, calls: []}}
+
+  - name: three reminders go out, and then a person decides
+    roles: {mail: true}
+    steps:
+      - when: invoice.issued
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: "2025-12-01", parts: []}
+      - {wait: 13d, then: {calls: []}}
+      - wait: 1d
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+        then: {calls: {ask_for_payment: {subject: "Reminder: invoice INV9"}}}
+      - wait: 7d
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 7d
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 7d
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+        then: {state: unpaid, calls: []}
+      - decide: Wait again
+      - wait: 7d
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 7d
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 7d
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {decide: Credit or refund, data: {amount: 952.01}, reason: insolvent, then: {verdict: rejected}}
+      - {decide: Write a credit note, reason: insolvent, then: {fields: {wanted: {amount: 952 EUR, reason: insolvent}}}}
+
+  - name: nobody is reminded of an invoice that was paid meanwhile
+    roles: {mail: true}
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - wait: 7d
+      - {run: true, then: {state: settled, calls: [read, tell_order]}}
+
+  - name: a payment gets its money back after the ERP has reversed it
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {run: true, then: {state: settled}}
+      - {when: invoice.release, from: payment/L1, data: {amount: 952 EUR}}
+      - {when: read.ok, then: {calls: {reverse_payment: {reference: L1-1, invoice_id: "9", date: "2025-11-24", amount: 952 EUR}}}}
+      - {when: reverse_payment.failed, then: {state: not_reversed}}
+      - {decide: Leave it applied, reason: the month is closed, then: {calls: {answer_release: {data: {amount: 0 EUR}}, read: {}}}}
+      - run: true
+      - {when: invoice.release, from: payment/L1, data: {amount: 952 EUR}}
+      - when: read.ok
+      - when: reverse_payment.failed
+      - decide: Try again
+      - {run: true, then: {fields: {payments: []}, calls: {answer_release: {to: payment/L1, data: {amount: 952 EUR}}, read: {}}}}
+
+  - name: a reversal by hand counts only once the ERP shows it
+    roles: {receivables.reverse_payment: false}
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {run: true, then: {state: settled}}
+      - {when: invoice.release, from: payment/L1, data: {amount: 952 EUR}}
+      - {run: true, then: {exceptions: [{summary: reverse payment L1-1 of 952.00 EUR}]}}
+      - {decide: It is reversed in the ERP, reason: done}
+      - {run: true, then: {exceptions: [{summary: has only 0.00 EUR open}]}}
+      - {decide: It is reversed in the ERP, reason: done now}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: read.ok, then: {calls: {answer_release: {data: {amount: 952 EUR}}}}}
+
+  - name: money that is credited to the customer is not unapplied
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {run: true, then: {state: settled}}
+      - when: invoice.credit
+      - {run: true, then: {state: refund_due}}
+      - {when: invoice.release, from: payment/L1, data: {amount: 952 EUR}}
+      - {when: read.ok, then: {state: refund_due, calls: {answer_release: {data: {amount: 0 EUR}}}}}
+
+  - name: a refund that exceeds the newest payment takes the rest from the one before
+    steps:
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1, amount: 900 EUR}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - {when: invoice.pay, from: payment/L2, data: {channel: transfer, reference: L2-1, amount: 52 EUR}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 52 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit
+      - run: true
+      - decide: It is transferred
+      - when: book_refund.ok
+        then:
+          calls: [explain_refund, explain_refund, read]
+          fields: {losses: [{amount: 67 EUR}, {amount: 52 EUR}], payments: [{payment: payment/L1, amount: 833 EUR}]}

@@ -1,0 +1,639 @@
+# An invoice of the ERP, under its number. The ERP is the record of what is owed: this reads it before and after each booking, and
+# whenever somebody has changed it there. Payments and credit notes pass through here one at a time, so that no cent is paid twice.
+
+process: invoice
+version: 1
+title: Invoice
+owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
+initial: new
+amount: {field: open}
+fields:
+  number: {type: text, search: true}
+  customer: {type: text, search: true}
+  open: money
+  status: text                 # open, paid, credited or cancelled
+  id: text
+  erp: invoice                 # as it was last read
+  stale: bool                  # it has changed in the ERP since
+  order: text                  # the entity that has issued it; null if somebody has in the ERP
+  told: text                   # the status that the order knows
+  email: text
+  collect: bool                # the customer is asked to pay it
+  tax_document: text
+  link: {type: {id: text, url: text, amount: money}}
+  links: number
+  reminders: number
+  offer: {type: {payment: text, reference: text, channel: text, date: date, amount: money, text: text}}
+  taken: money                 # of that offer
+  payments: [{payment: text, channel: text, amount: money, reference: text, date: date}]
+  offered_by: [text]           # all payments that have named it, also those that it did not take or has lost
+  release: {type: {payment: text, amount: money, done: money}}      # a payment that a person unapplies
+  wanted: {type: {amount?: money, keeps?: money, parts?: [part], date: date, reason: text, refunded: bool, payment?: text, by_person?: bool, confirmed?: bool}}
+  credit: money                # the credit note that is being written
+  credit_parts: [part]
+  applied: money               # of it, against the invoice
+  credit_note_id: text
+  credited: [part]             # by all our credit notes
+  bookings: number             # credit notes and refunds, for their references
+  back: money                  # what the customer is still owed of the credit note
+  refund: {type: {amount: money, account: text, payment?: text}}
+  on_account: money            # of credit notes, left on the customer's account
+  losses: [{payment: text, amount: money}]       # what each payment loses by it
+  foreseen: money              # refunds that were booked on the provider's word, and that the shop may still report
+  refusal: text                # of the provider, to pay back
+  trouble: text
+
+personal:
+  of: invoice.order
+  fields: [customer, email, erp.customer]
+  also: [link.url, offer.text, wanted.reason, trouble]
+  erase_in: [settled]
+  keep_years: 10               # check the law of your country
+
+messages:
+  invoice.issued: {is: event, starts: true, data: {id: text, email?: text, collect: bool, tax_document?: text}, out_of_turn: hold}
+  invoice.changed: {is: event, starts: true, data: {id: text}}
+  invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, date: date, amount: money, text: text}}
+  invoice.release: {is: event, data: {amount: money}}
+  # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
+  invoice.credit_due:
+    is: event
+    data: {amount?: money, keeps?: money, payment?: text, parts?: [part], date: date, reason: text, refunded: bool}
+    out_of_turn: hold
+  # Without an amount, all that is left. What was paid for it is paid back.
+  invoice.credit: {is: command, data: {amount?: number, reason?: text}}
+
+head:
+  Customer: invoice.customer
+  Total: invoice.erp.total
+  Paid: "invoice.erp.cancelled ? null : math.greatest(creditable(invoice.erp, invoice.credited) - invoice.open + owed_to_customer(invoice), invoice.open * 0)"
+  Credited: "invoice.erp.total - creditable(invoice.erp, invoice.credited)"
+  Open: invoice.open
+  Owed to the customer: "owed_to_customer(invoice) > 0 ? owed_to_customer(invoice) : null"
+  Due: invoice.erp.due
+  Order: invoice.order
+  Payments: invoice.payments.map(one, one.payment)
+
+page:
+  number: invoice.number
+  status: "entity.status in ['overdue', 'unpaid'] ? 'overdue' : invoice.status"
+  party: invoice.customer
+  total: invoice.erp.total
+  open: invoice.open
+  due: invoice.erp.due
+  related: invoice.offered_by
+  mentioned_in: [payment]
+  summary: >-
+    (invoice.open < open_by_us(invoice) ? (open_by_us(invoice) - invoice.open) + ' was settled directly in the ERP. ' : '')
+    + (invoice.status != 'open' ? '' : invoice.open + ' is open'
+    + (has(invoice.erp.due) ? ', and ' + (date(now) > invoice.erp.due ? 'was' : 'is') + ' due on ' + invoice.erp.due : '') + '.'
+    + (invoice.open == invoice.erp.total ? ' No payment is applied to it.' : ''))
+  details:
+    Billing email: invoice.email
+    Tax included: invoice.erp.tax
+    Link for paying: invoice.link.url
+  systems:
+    read:
+      label: Invoice, open part
+      amount: result.open
+      ours: "result.open < open_by_us(invoice) ? null : open_by_us(invoice)"
+      status: "result.open < open_by_us(invoice) ? 'also settled by bookings made there' : null"
+    book_payment:
+      label: Payment
+      number: input.reference
+      amount: input.amount
+      status: "invoice.payments.exists(one, one.reference == input.reference) ? null : 'reversed or paid back'"
+    reverse_payment: {label: Reversal of a payment, number: input.reference, amount: input.amount}
+    write_credit: {label: Credit note, amount: result.total, ours: input.total}
+    pay_back: {label: Refund, amount: input.amount}
+    book_refund: {label: Refund, number: input.reference, amount: input.amount}
+  history:
+    book_payment.ok: "system + ' booked a payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
+    answer_payment.ok: "default(input.data.amount, 0) > 0 ? null : input.to.replace('payment/', 'Payment ') + ' was declined: ' + input.data.why + '.'"
+    reverse_payment.ok: "system + ' reversed the payment of ' + input.amount + ' for invoice ' + invoice.number + '.'"
+    write_credit.ok: "system + ' booked credit note ' + result.number + ' for ' + result.total + '.'"
+    pay_back.ok: "system + ' refunded ' + input.amount + '.'"
+    book_refund.ok: "system + ' booked that ' + input.amount + ' went back.'"
+    ask_for_payment.ok: "'“' + input.subject + '” was sent to ' + input.to + '.'"
+
+actions:
+  Credit or refund:
+    when: "invoice_rests(entity.status) && invoice.back == 0 && creditable(invoice.erp, invoice.credited) > 0"
+    command: invoice.credit
+    ask: {amount: {currency: invoice.open.currency, max: "creditable(invoice.erp, invoice.credited)"}, reason: Reason}
+    confirm:
+      books: [write_credit, pay_back, book_refund]
+      amount: money(data.amount, invoice.open.currency)
+      text: "describe_credit(system, amount, invoice)"
+
+effects:
+  read: {call: receivables.read_invoice, with: {id: invoice.id}}
+  book_payment:
+    call: receivables.book_payment
+    with:
+      reference: invoice.offer.reference
+      customer_id: invoice.erp.customer_id
+      invoice_id: invoice.id
+      account: "invoice.offer.channel == 'transfer' ? 'bank' : 'clearing'"
+      date: invoice.offer.date
+      amount: invoice.taken
+      text: invoice.offer.text
+  answer_payment:
+    when: "invoice.offer != null"
+    send: {to: {entity: invoice.offer.payment}, event: invoice.taken}
+    with: {amount?: invoice.taken, customer_id?: invoice.erp.customer_id, why: invoice.trouble}
+    failure: exception
+  reverse_payment:
+    call: receivables.reverse_payment
+    with: {reference: "next_release(invoice).reference", invoice_id: invoice.id, date: "next_release(invoice).date", amount: "next_release(invoice).amount"}
+  answer_release:
+    send: {to: {entity: invoice.release.payment}, event: invoice.released}
+    with: {amount: invoice.release.done, why: invoice.trouble}
+    failure: exception
+  decline_payment:
+    send: {to: {entity: message.sender}, event: invoice.taken}
+    with: {why: "'the ERP has two invoices with the number ' + entity.key"}
+    failure: exception
+  write_credit:
+    call: receivables.credit_invoice
+    with:
+      reference: "entity.key + '-C' + string(invoice.bookings)"
+      invoice_id: invoice.id
+      customer_id: invoice.erp.customer_id
+      date: invoice.wanted.date
+      reason: invoice.wanted.reason
+      parts: invoice.credit_parts
+      total: invoice.credit
+      apply: invoice.applied
+    keep: {credit_note_id: result.id, credited: "invoice.credited + invoice.credit_parts"}
+  refund_tax:
+    when: "has_role('tax') && default(invoice.tax_document, '') != ''"
+    call: tax.refund_tax
+    with:
+      reference: "entity.key + '-C' + string(invoice.bookings)"
+      document: invoice.tax_document
+      date: invoice.wanted.date
+      amount: invoice.credit
+      total: invoice.erp.total
+    failure: exception
+  pay_back:
+    call: payments.pay_back
+    with: {reference: "entity.key + '-R' + string(invoice.bookings)", payment: "invoice.refund.payment.split('/')[1]", amount: invoice.refund.amount}
+  book_refund:
+    call: receivables.book_refund
+    with:
+      reference: "entity.key + '-R' + string(invoice.bookings)"
+      credit_note_id: invoice.credit_note_id
+      customer_id: invoice.erp.customer_id
+      account: invoice.refund.account
+      date: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now)"
+      amount: invoice.refund.amount
+    failure: exception
+  explain_refund:
+    send: {to: {entity: item.payment}, event: payment.refund_booked}
+    each: "invoice.losses.filter(one, one.amount > 0)"
+    with: {amount: item.amount, by_bank: "!has(invoice.refund.payment)"}
+    failure: exception
+  tell_order:
+    when: "invoice.order != null"
+    send: {to: {entity: invoice.order}, event: invoice.status_changed}
+    with: {status: invoice.status}
+    failure: exception
+  create_link:
+    call: payments.create_pay_link
+    with: {reference: "entity.key + '-L' + string(invoice.links)", invoice: invoice.number, amount: invoice.open}
+  close_link: {when: "has_role('payments.close_pay_link')", call: payments.close_pay_link, with: {id: invoice.link.id}, failure: exception}
+  show_link:
+    when: "has_role('receivables.add_pay_link')"
+    call: receivables.add_pay_link
+    with: {invoice_id: invoice.id, url: invoice.link.url}
+    failure: exception
+  ask_for_payment:
+    when: "has_role('mail') && default(invoice.email, '') != ''"
+    call: mail.write_customer
+    with:
+      to: invoice.email
+      subject: "(invoice.reminders > 0 ? 'Reminder: invoice ' : 'Invoice ') + invoice.number"
+      text: >-
+        invoice.open + ' of invoice ' + invoice.number + ' are open' + (has(invoice.erp.due) ? ', due on ' + invoice.erp.due : '') + '. '
+        + (invoice.link == null ? 'Please name the invoice in your transfer.' : 'You can pay at ' + invoice.link.url)
+    failure: exception
+
+states:
+  new:
+    waits_for: [invoice.issued, invoice.changed, invoice.pay]
+    set: {collect: false, link: null, links: 0, reminders: 0, payments: [], credited: [], bookings: 0,
+          offered_by: [], release: null, offer: null, wanted: null, order: null, told: "'open'"}
+
+  reading:
+    set: {stale: false}
+    call: [read]
+    on:
+      read.ok:
+        set:
+          erp: result
+          number: result.number
+          customer?: result.customer
+          open: result.open
+          back: "default(invoice.back, result.open * 0)"
+          foreseen: "default(invoice.foreseen, result.open * 0)"
+          status: >-
+            result.cancelled ? 'cancelled' : result.open > 0 ? 'open'
+            : result.total > 0 && math.greatest(gross(invoice.credited), default(result.credited, 0)) >= result.total ? 'credited' : 'paid'
+        to: deciding
+      read.failed: {set: {trouble: error.detail}, to: unreadable}
+
+  unreadable:
+    hold:
+      cause: "'Invoice cannot be read in the ERP'"
+      reason: "'invoice ' + entity.key + ' cannot be read in the ERP: ' + invoice.trouble"
+      choices:
+        Try again: {retry: true}
+        It was deleted: {to: deleted, ask: reason}
+    on:
+      retry: {to: reading}
+
+  deleted:
+    set: {status: "'cancelled'"}
+    always:
+      - {when: "!has(invoice.erp)", call: [answer_payment, tell_order], to: new}
+      - set: {open: "invoice.open * 0", erp: "merge(invoice.erp, {'cancelled': true})", wanted: null, stale: false}
+        to: deciding
+
+  deciding:
+    always:
+      - {when: "invoice.offer != null", to: offered}
+      - {when: "invoice.release != null", to: releasing}
+      - {when: "invoice.wanted != null", to: credit_wanted}
+      - {when: invoice.stale, to: reading}
+      - {when: "invoice.order != null && invoice.told != invoice.status", set: {told: invoice.status}, call: [tell_order], to: deciding}
+      - {when: "invoice.link != null && invoice.link.amount != invoice.open", call: [close_link], to: unlinked}
+      - {when: "invoice.back > 0", to: refund_due}
+      - {when: "invoice.status != 'open'", to: settled}
+      - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", set: {links: "invoice.links + 1"}, to: linking}
+      - {when: "invoice.reminders > 3", to: unpaid}
+      - {when: "invoice.reminders > 0", to: overdue}
+      - to: open
+
+  offered:
+    set:
+      taken: "invoice.offer.amount.currency == invoice.open.currency ? math.least(invoice.offer.amount, invoice.open) : invoice.offer.amount * 0"
+      trouble: >-
+        'invoice ' + invoice.number + (invoice.offer.amount.currency != invoice.open.currency ? ' is in ' + invoice.open.currency
+        : invoice.status == 'open' ? ' had only ' + invoice.open + ' open' : ' is ' + invoice.status)
+    always:
+      - {when: "invoice.taken > 0", to: paying}
+      - to: declined
+
+  paying:
+    call: [book_payment]
+    on:
+      book_payment.ok:
+        set:
+          payments: >-
+            invoice.payments + [{'payment': invoice.offer.payment, 'channel': invoice.offer.channel, 'amount': invoice.taken,
+            'reference': invoice.offer.reference, 'date': invoice.offer.date}]
+        to: answered
+      book_payment.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: payment_refused}
+
+  payment_refused:
+    hold:
+      cause: "'Payment not booked'"
+      reason: "'a payment of ' + invoice.taken + ' for invoice ' + invoice.number + ' is not booked, because ' + invoice.trouble"
+      choices:
+        Try again: {retry: true}
+        Leave it unapplied: {to: declined, ask: reason}
+    on:
+      retry: {to: paying}
+
+  declined:
+    always:
+      - {set: {taken: "invoice.offer.amount * 0"}, to: answered}
+
+  answered:
+    call: [answer_payment]
+    always:
+      - {when: "invoice.taken > 0", set: {offer: null}, to: reading}
+      - {set: {offer: null}, to: deciding}
+
+  # A payment gets back only what the ERP has taken off the invoice.
+  releasing:
+    always:
+      - {when: "invoice.release.done == invoice.release.amount", set: {trouble: "''"}, to: release_done}
+      - when: >-
+          paid_by(invoice.payments, invoice.release.payment) != invoice.release.amount - invoice.release.done
+          || sum(invoice.payments.map(one, one.amount)) > creditable(invoice.erp, invoice.credited)
+        set: {trouble: "'that invoice is cancelled, or the money is credited to the customer'"}
+        to: release_done
+      - {when: "has_role('receivables.reverse_payment')", to: reversing}
+      - {set: {trouble: "'its connector cannot do that'"}, to: not_reversed}
+
+  reversing:
+    call: [reverse_payment]
+    on:
+      reverse_payment.ok: {to: reversed}
+      reverse_payment.failed: {set: {trouble: "'it has refused: ' + error.detail"}, to: not_reversed}
+
+  not_reversed:
+    hold:
+      reason: >-
+        'delete or reverse payment ' + next_release(invoice).reference + ' of ' + next_release(invoice).amount + ' for invoice ' + invoice.number
+        + ' in the ERP (only to unmatch it would book it twice): ' + invoice.trouble
+      cause: "'a payment must be reversed in the ERP'"
+      choices:
+        It is reversed in the ERP: {to: checking_reversal, ask: reason}
+        Try again: {to: releasing}
+        Leave it applied: {to: release_kept, ask: reason}
+
+  # It may also have been reversed before it was unapplied here.
+  checking_reversal:
+    call: [read]
+    on:
+      read.ok:
+        - when: >-
+            result.open - next_release(invoice).amount
+            >= math.least(invoice.open, creditable(result, invoice.credited) - sum(invoice.payments.map(one, one.amount)))
+          to: reversed
+        - {set: {trouble: "'the invoice has only ' + result.open + ' open there'"}, to: not_reversed}
+      read.failed: {set: {trouble: error.detail}, to: not_reversed}
+
+  reversed:
+    set:
+      release: "merge(invoice.release, {'done': invoice.release.done + next_release(invoice).amount})"
+      payments: "cel.bind(gone, next_release(invoice), invoice.payments.filter(one, one.reference != gone.reference))"
+    always:
+      - to: reading
+
+  release_kept:
+    always:
+      - {set: {trouble: "''", stale: true}, to: release_done}
+
+  release_done:
+    call: [answer_release]
+    always:
+      - {set: {release: null}, to: deciding}
+
+  # Money that has gone back is set against what the customer is owed, and the rest of it gets a credit note first.
+  credit_wanted:
+    set: {credit: "credit_amount(invoice)", trouble: "invoice.credit == 0 ? '' : find_credit_trouble(invoice)"}
+    always:
+      - {when: "invoice.credit == 0", to: credit_done}
+      - when: "invoice.wanted.refunded && has(invoice.wanted.amount) && invoice.foreseen > 0"
+        set:
+          credit: "math.least(invoice.credit, invoice.foreseen)"
+          foreseen: "invoice.foreseen - invoice.credit"
+          wanted: "less_wanted(invoice.wanted, invoice.credit)"
+        to: credit_wanted
+      - {when: "invoice.trouble != ''", to: credit_refused}
+      - when: "invoice.back > 0"
+        set: {refund: "refund_of(math.least(invoice.credit, invoice.back), invoice.payments, default(invoice.wanted.payment, null))"}
+        to: booking_refund
+      - set:
+          credit_parts: "credit_parts(parts_left(invoice.erp.parts, invoice.credited), invoice.credit, default(invoice.wanted.parts, []))"
+          applied: "invoice.wanted.refunded ? invoice.credit * 0 : math.least(invoice.credit, invoice.open)"
+        to: crediting
+
+  credit_refused:
+    hold:
+      cause: "'Credit note not written'"
+      reason: "invoice.credit + ' (' + invoice.wanted.reason + ') are not credited on invoice ' + invoice.number + ': ' + invoice.trouble"
+      choices:
+        Try again: {retry: true}
+        It is for something else:
+          to: credit_confirmed
+          ask: reason
+          confirm:
+            books: [write_credit]
+            amount: invoice.credit
+            text: "system + ' will write another credit note, of ' + amount + ', to ' + default(invoice.customer, 'the customer') + '.'"
+        It is booked by hand: {to: credit_done, ask: reason}
+    on:
+      retry: {to: reading}
+
+  credit_confirmed:
+    always:
+      - {set: {wanted: "merge(invoice.wanted, {'confirmed': true})"}, to: reading}
+
+  crediting:
+    call: [write_credit]
+    on:
+      write_credit.ok:
+        - {when: "result.total != invoice.credit || result.tax != sum(invoice.credit_parts.map(part, part.tax))", to: miscredited}
+        - to: credited
+      write_credit.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: credit_refused}
+
+  miscredited:
+    hold:
+      cause: "'Credit note with another amount'"
+      reason: >-
+        'a credit note to invoice ' + invoice.number + ' has another total or tax in the ERP: correct it to ' + invoice.credit + ' with '
+        + sum(invoice.credit_parts.map(part, part.tax)) + ' of tax'
+      choices:
+        It is corrected in the ERP: {to: credited, ask: reason}
+
+  credited:
+    set: {back: "invoice.credit - invoice.applied", refusal: null}
+    call: [refund_tax]
+    always:
+      - to: refunding
+
+  # The newest payment is paid back first. Only a person's credit note moves money by itself: a shop pays back on its own.
+  refunding:
+    always:
+      - {when: "default(invoice.wanted.refunded, false)", to: credit_wanted}
+      - when: >-
+          has_role('payments') && invoice.back > 0 && default(invoice.wanted.by_person, false) && size(invoice.payments) > 0
+          && last(invoice.payments).channel == 'provider'
+        set: {refund: "refund_of(invoice.back, invoice.payments, last(invoice.payments).payment)"}
+        to: paying_back
+      - to: credit_done
+
+  credit_done:
+    always:
+      - {set: {wanted: null}, to: reading}
+
+  paying_back:
+    call: [pay_back]
+    on:
+      pay_back.ok: {to: booking_refund}
+      pay_back.failed: {set: {refusal: error.detail}, to: credit_done}
+
+  refund_due:
+    hold:
+      cause: "'Manual refund due'"
+      reason: >-
+        invoice.back + ' of invoice ' + invoice.number + ' must be paid back: '
+        + (invoice.refusal != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
+        : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it')
+      owner: treasury
+      choices:
+        It is transferred:
+          to: transferred
+          confirm:
+            books: [book_refund]
+            amount: invoice.back
+            text: "system + ' will book that you have transferred ' + amount + ' to ' + default(invoice.customer, 'the customer') + '.'"
+        Leave it on the customer's account: {to: left_on_account}
+
+  transferred:
+    always:
+      - {set: {refund: {amount: invoice.back, account: "'bank'"}}, to: booking_refund}
+
+  left_on_account:
+    always:
+      - {set: {on_account: "default(invoice.on_account, invoice.back * 0) + invoice.back", back: "invoice.back * 0"}, to: reading}
+
+  booking_refund:
+    call: [book_refund]
+    on:
+      book_refund.ok:
+        set:
+          back: "invoice.back - invoice.refund.amount"
+          losses: "refund_shares(invoice.payments, invoice.refund)"
+          payments: "less_shares(invoice.payments, invoice.losses)"
+          foreseen: "invoice.foreseen + (invoice.wanted != null && has(invoice.wanted.keeps) ? invoice.refund.amount : 0)"
+          wanted: "less_wanted(invoice.wanted, invoice.refund.amount)"
+          bookings: "invoice.bookings + 1"
+        call: [explain_refund]
+        to: refunding
+
+  linking:
+    call: [create_link]
+    on:
+      create_link.ok: {set: {link: {id: result.id, url: result.url, amount: invoice.open}}, call: [show_link, ask_for_payment], to: deciding}
+      create_link.failed: {set: {trouble: error.detail}, to: no_link}
+      create_link.dead: {set: {trouble: error.detail}, to: no_link}
+
+  # An amount can be too small for the provider. Payments and credit notes go on meanwhile.
+  no_link:
+    hold:
+      cause: "'Payment link missing'"
+      reason: "'invoice ' + invoice.number + ' has no link for paying: ' + invoice.trouble"
+      choices:
+        Try again: {to: deciding}
+        Do without: {retry: true}
+    on:
+      retry: {set: {collect: false}, to: deciding}
+
+  unlinked:
+    always:
+      - {set: {link: null}, to: deciding}
+
+  # Three reminders go out, a week apart and each after a new reading; then somebody decides. The ERP's own invoices get none.
+  open:
+    waits_for: [invoice.pay, invoice.changed]
+    at:
+      - {time: "invoice.order == null ? null : add_days(default(invoice.erp.due, entity.began_at), 7)", to: reminding}
+
+  overdue:
+    after:
+      7d: {to: reminding}
+
+  reminding:
+    call: [read]
+    on:
+      read.ok:
+        - {when: "result.open != invoice.open || invoice.stale", to: reading}
+        - {when: "invoice.reminders < 3", set: {reminders: "invoice.reminders + 1"}, call: [ask_for_payment], to: overdue}
+        - {set: {reminders: 4}, to: unpaid}
+      read.failed: {set: {trouble: error.detail}, to: unreadable}
+
+  unpaid:
+    hold:
+      cause: "'Four weeks overdue'"
+      reason: "invoice.open + ' of invoice ' + invoice.number + ' are at least four weeks overdue'"
+      missing: "['a payment, or a write-off in the ERP']"
+      choices:
+        Wait again: {retry: true}
+        Write a credit note:
+          command: invoice.credit
+          with: {amount: invoice.open.amount}
+          ask: reason
+          confirm:
+            books: [write_credit]
+            amount: invoice.open
+            text: "describe_credit(system, amount, invoice)"
+    on:
+      retry: {set: {reminders: 1}, to: overdue}
+
+  settled:
+    after:
+      400d: {to: closed}
+
+  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled}}
+
+  other_invoice:
+    hold:
+      cause: "'Duplicate invoice number'"
+      reason: "'the ERP has two invoices with the number ' + entity.key + ', and only the first is followed here'"
+      choices:
+        The second is settled by hand: {to: reading, ask: reason}
+
+# While a booking is under way, messages wait for their turn.
+anywhere:
+  invoice.issued:
+    - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", to: other_invoice}
+    - when: "invoice_rests(entity.status)"
+      set: {id: data.id, order: message.sender, email?: data.email, collect: data.collect, tax_document?: data.tax_document}
+      to: reading
+  invoice.changed:
+    - {when: "default(invoice.id, data.id) != data.id"}
+    - {when: "invoice_rests(entity.status)", set: {id: data.id}, to: reading}
+    - {set: {stale: true}}
+  invoice.pay:
+    - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", call: [decline_payment]}
+    - when: "invoice_rests(entity.status)"
+      set:
+        id: data.id
+        offered_by: "distinct(invoice.offered_by + [message.sender])"
+        offer: {payment: message.sender, reference: data.reference, channel: data.channel, date: data.date, amount: data.amount, text: data.text}
+      to: reading
+  invoice.release:
+    when: "invoice_rests(entity.status)"
+    set: {release: {payment: message.sender, amount: data.amount, done: "data.amount * 0"}}
+    to: reading
+  # While the customer is owed money, another credit note waits.
+  invoice.credit_due:
+    - {when: "invoice_rests(entity.status) && has(invoice.erp) && !has(data.keeps) && message.sender != invoice.order", to: other_invoice}
+    - when: "invoice_rests(entity.status) && has(invoice.erp) && (data.refunded || invoice.back == 0)"
+      set: {wanted: data, bookings: "invoice.bookings + 1"}
+      to: reading
+  # An amount that cannot be meant is refused, not adjusted: it may be a slip of the decimal point.
+  invoice.credit:
+    when: >-
+      invoice_rests(entity.status) && invoice.back == 0 && cel.bind(left, creditable(invoice.erp, invoice.credited).amount,
+      default(data.amount, left) > 0 && default(data.amount, left) <= left)
+    set:
+      wanted:
+        amount: "money(default(data.amount, creditable(invoice.erp, invoice.credited)), invoice.open.currency)"
+        date: "date(now)"
+        reason: "default(data.reason, 'Credit note')"
+        refunded: false
+        by_person: true
+      bookings: "invoice.bookings + 1"
+    to: reading
+
+milestones:
+  settled: {reached_in: [settled], counts: Invoices settled}
+goal: settled
+
+close:
+  interface: "'erp'"
+  currency: invoice.erp.total.currency
+  total: invoice.erp.total
+  parts:
+    paid: "sum(invoice.payments.map(one, one.amount))"
+    credited: "gross(invoice.credited)"
+    owed_to_customers: "-invoice.back - default(invoice.on_account, invoice.back * 0)"
+    # The remainder: what has changed the open amount in the ERP without passing through here.
+    settled_in_the_ERP: >-
+      invoice.erp.total - invoice.open - sum(invoice.payments.map(one, one.amount)) - gross(invoice.credited)
+      + invoice.back + default(invoice.on_account, invoice.back * 0)
+    open: invoice.open
+  unsettled:
+    refund_due: {with: bank, why: a refund must be made by hand, amount: invoice.back}
+    credit_refused: {with: erp, why: a credit note is not written, amount: invoice.credit}
+    payment_refused: {with: erp, why: a payment is not booked, amount: invoice.taken}
+    not_reversed: {with: erp, why: a payment must be reversed, amount: invoice.release.amount}
+    miscredited: {with: erp, why: a credit note has another amount, amount: invoice.credit}

@@ -1,0 +1,337 @@
+# The order is 10 mugs at 100.00 EUR, with 20 % off and 19 % tax: 952.00 EUR.
+
+process: order
+roles: {receivables: true, sales_orders: true, tax: false, warehouse: false, support: false}
+
+data:
+  order.reported:
+    changed_at: "2025-11-24T10:00:00Z"
+    shipped: false
+    order:
+      number: 1
+      date: "2025-11-24"
+      customer: {name: Ada, email: ada@example.com}
+      lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, discount: 200 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]
+      tax: 152 EUR
+      total: 952 EUR
+  debtor.found: {id: C1}
+  invoice.status_changed: {status: paid}
+
+answers:
+  calculate_tax: {lines: [{tax: 152 EUR, tax_rate: 19}]}
+  book_order: {id: 7, number: SO7}
+  ship_order: {id: W1}
+  stop_shipment: {stopped: true}
+  issue_invoice: {id: 9, number: INV/9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+  note_order: {id: 4}
+  commit_tax: {}
+  void_tax: {}
+  deliver_order: {}
+  cancel_order: {}
+  return_order: {}
+
+replies: {ask_debtor: debtor.found, pass_payment: payment.booked}
+
+cases:
+  - name: an order that is paid in the shop is invoiced at once, and delivered when it is shipped
+    key: shop-1
+    steps:
+      - when: order.reported
+      - {run: true, then: {state: awaiting_shipment, calls: {book_order: {reference: shop-1, customer_id: C1, order: {total: 952 EUR}}}}}
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - run: true
+        then:
+          calls:
+            open_invoice: {to: invoice/INV-9, data: {id: "9", collect: false, tax_document: null}}
+            pass_payment: {to: payment/pi_1, data: {channel: shop, amount: 952 EUR, found: [{id: "9"}]}}
+      - {when: invoice.status_changed, then: {state: awaiting_shipment}}
+      - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {calls: {deliver_order: {id: "7"}}}}
+      - {run: true, then: {state: paid, calls: []}}
+      - {when: order.reported, data: {changed_at: "2025-11-24T09:00:00Z", cancelled: true}, then: {verdict: ignored}}
+      - {wait: 730d, then: {ended: completed}}
+      - {when: order.reported, data: {changed_at: "2025-11-24T09:00:00Z"}, then: {verdict: ignored, ended: completed}}
+      - when: order.reported
+        data: {changed_at: "2027-11-24T10:00:00Z", shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}],
+               refunds: [{id: re_1, date: "2027-11-24", amount: 119 EUR}]}
+        then: {calls: {pass_refund: {to: invoice/INV-9, data: {amount: 119 EUR}}}, exceptions: []}
+      - {run: true, then: {state: paid}}
+      - {wait: 400d, then: {ended: completed}}
+
+  - name: a CRM's order is taxed, sent to the warehouse, and invoiced when it has left
+    key: crm-1
+    roles: {tax: true, warehouse: true, support: true}
+    steps:
+      - when: order.reported
+        data:
+          shipped: null
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, total: 800 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR}]}
+      - {run: true, then: {state: awaiting_shipment, calls: [calculate_tax, book_order, ship_order], fields: {sale: {tax: 152 EUR, total: 952 EUR}}}}
+      - when: order.shipped
+      - run: true
+        then:
+          state: awaiting_payment
+          calls:
+            issue_invoice: {sales_order_id: "7", order: {lines: [{tax: 152 EUR, tax_rate: 19}]}}
+            open_invoice: {data: {collect: true, tax_document: crm-1}}
+            commit_tax: {reference: crm-1}
+            note_order: {text: "Order 1, invoice INV/9, 952.00 EUR"}
+      - {when: invoice.status_changed, data: {status: cancelled}, then: {state: reversed}}
+
+  - name: a CRM's customer is the company, whoever its contact is
+    key: hubspot-1
+    steps:
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {id: 77, company: true, name: Acme, email: ada@example.com}, total: 5 EUR,
+                  lines: [{description: Advice, quantity: 1, unit_price: 5 EUR, net: 5 EUR}]}
+        then: {calls: {ask_debtor: {to: debtor/938b7fe44726a072}}}      # the SHA-256 of "hubspot 77"
+
+  - name: with only an accounting system, it is invoiced at once and taxed there
+    roles: {sales_orders: false}
+    steps:
+      - when: order.reported
+        data:
+          shipped: null
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, total: 800 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR}]}
+      - {run: true, then: {state: awaiting_payment, calls: [issue_invoice, open_invoice], fields: {total: 952 EUR}}}
+
+  - name: an order that is a cent off waits for its correction
+    steps:
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 152 EUR, total: 952.01 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+        then: {calls: [], exceptions: [{summary: "its lines add up to 952.00 EUR, and its total is 952.01 EUR"}]}
+      - {wait: 4h, then: {missed: [booked]}}
+      - {when: order.reported, then: {state: identifying}}
+
+  - name: or is booked by hand
+    steps:
+      - when: order.reported
+        data: {order: {number: 1, date: "2025-11-24", customer: {name: Ada}, lines: [], total: 5 EUR}}
+      - {decide: It is booked by hand, reason: a voucher, then: {ended: completed}}
+
+  - name: an invoice with another tax takes no payment until it is corrected
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - when: debtor.found
+      - when: issue_invoice.ok
+        result: {id: 9, number: INV/9, customer_id: C1, total: 952 EUR, tax: 151.99 EUR, open: 952 EUR, cancelled: false, parts: []}
+        then: {state: misbooked, calls: []}
+      - {decide: It is corrected in the ERP, reason: done, then: {calls: [open_invoice, pass_payment]}}
+
+  - name: a refused order is tried again, corrected in the shop, or cancelled there
+    key: shop-1
+    steps:
+      - when: order.reported
+      - {when: debtor.refused, data: {why: no such country}, then: {exceptions: [{summary: no such country}]}}
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada Ltd}, tax: 152 EUR, total: 952 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+        then: {calls: {ask_debtor: {data: {customer: {name: Ada Ltd}}}}, exceptions: []}
+      - when: debtor.found
+      - {when: book_order.failed, detail: no product MUG, then: {exceptions: [{summary: no product MUG}]}}
+      - {decide: Try again, then: {calls: [ask_debtor]}}
+      - {when: debtor.found, data: {id: survivor}, then: {calls: {book_order: {reference: shop-1-2, customer_id: survivor}}}}
+      - when: book_order.failed
+      - {when: order.reported, data: {cancelled: true}, then: {state: withdrawn, calls: [], exceptions: []}}
+
+  - name: a refused invoice may be written by hand
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - when: debtor.found
+      - when: issue_invoice.failed
+      - {decide: It is booked by hand, reason: done, then: {ended: completed}}
+
+  - name: a refused delivery does not hold up the money
+    steps:
+      - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - when: debtor.found
+      - when: book_order.ok
+      - {when: deliver_order.failed, detail: no stock}
+      - {run: true, then: {calls: [open_invoice, pass_payment], exceptions: [{owner: logistics, summary: no stock}]}}
+      - {decide: Try again, then: {calls: [deliver_order]}}
+      - when: deliver_order.failed
+      - when: invoice.status_changed
+      - {decide: It is booked by hand, reason: done, then: {state: paid, calls: []}}
+
+  - name: a payment that has ended does not answer, and the order goes on
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - when: debtor.found
+      - when: issue_invoice.ok
+      - {when: pass_payment.ok, result: {verdict: ignored, status: closed}, then: {state: awaiting_payment}}
+
+  - name: an abandoned checkout books nothing
+    steps:
+      - {when: order.reported, data: {cancelled: true}, then: {calls: [], exceptions: []}}
+      - {wait: 400d, then: {ended: cancelled, missed: []}}
+
+  - name: a cancellation takes back shipment, sales order and tax, and a person releases the shipment if it is reopened
+    key: crm-1
+    roles: {tax: true, warehouse: true}
+    steps:
+      - when: order.reported
+        data:
+          shipped: null
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, total: 800 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR}]}
+      - run: true
+      - {when: order.reported, data: {cancelled: true}, then: {calls: {stop_shipment: {id: W1}}}}
+      - {run: true, then: {state: withdrawn, calls: {cancel_order: {id: "7"}, void_tax: {reference: crm-1}}}}
+      - when: order.reported
+      - {run: true, then: {calls: {book_order: {reference: crm-1-2}}, exceptions: [{summary: release its shipment W1}]}}
+      - {decide: It is released, then: {state: awaiting_shipment, calls: []}}
+
+  - name: a first report that is paid, refunded and cancelled is booked in full, and nothing is shipped
+    roles: {warehouse: true}
+    steps:
+      - when: order.reported
+        data: {cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
+      - {run: true, then: {calls: [book_order, issue_invoice, open_invoice, pass_payment, pass_refund, credit_rest, cancel_order]}}
+      - {when: invoice.status_changed, data: {status: credited}, then: {state: reversed}}
+      - {wait: 400d, then: {ended: cancelled}}
+
+  - name: a cancelled order that is not refunded is asked about
+    steps:
+      - {when: order.reported, data: {cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - run: true
+      - when: invoice.status_changed
+      - {wait: 3d, then: {exceptions: [{summary: refund it in the shop}]}}
+      - {decide: We keep the money, reason: a fee, then: {ended: completed}}
+
+  - name: an order of no value needs no refund, and services do not come back
+    steps:
+      - when: order.reported
+        data:
+          cancelled: true
+          shipped: true
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada}, total: 0 JPY,
+                  lines: [{description: Trial, quantity: 1, unit_price: 0 JPY, net: 0 JPY}]}
+      - when: debtor.found
+      - when: book_order.ok
+      - when: deliver_order.ok
+      - when: issue_invoice.ok
+        result: {id: 9, number: INV/9, customer_id: C1, total: 0 JPY, tax: 0 JPY, open: 0 JPY, cancelled: false, parts: []}
+        then: {state: reversed}
+
+  - name: a cancellation during the delivery asks for the goods
+    key: shop-1
+    steps:
+      - {when: order.reported, data: {shipped: null}}
+      - when: debtor.found
+      - when: book_order.ok
+      - {when: order.reported, data: {shipped: null, cancelled: true}}
+      - {run: true, then: {state: returning, calls: [issue_invoice, open_invoice, credit_rest]}}
+      - {when: invoice.status_changed, data: {status: credited}}
+      - {decide: The goods are back, then: {calls: {return_order: {id: "7", reference: shop-1-return}}}}
+      - {run: true, then: {state: reversed}}
+
+  - name: a refund does not wait for the goods
+    steps:
+      - {when: order.reported, data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - {run: true, then: {state: returning, fields: {delivered: true}}}
+      - when: order.reported
+        data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
+        then: {state: returning, calls: {pass_refund: {to: invoice/INV-9, data: {amount: 952 EUR, refunded: true}}}}
+      - {decide: They do not come back, then: {state: awaiting_refund, calls: []}}
+
+  - name: goods that cannot be stopped are delivered, and a person books their return if the connector cannot
+    roles: {warehouse: true, sales_orders.return_order: false}
+    steps:
+      - when: order.reported
+      - run: true
+      - {when: order.reported, data: {cancelled: true}}
+      - {when: stop_shipment.ok, result: {stopped: false}}
+      - {run: true, then: {state: incomplete, calls: [issue_invoice, open_invoice, credit_rest]}}
+
+  - name: a person books the stock of a partial shipment, and of each later return
+    steps:
+      - {when: order.reported, data: {shipped: true, incomplete: true}}
+      - {run: true, then: {state: incomplete, calls: [book_order, issue_invoice, open_invoice]}}
+      - {decide: It is booked, then: {state: awaiting_payment}}
+      - when: order.reported
+        data: {shipped: true, incomplete: true, refunds: [{id: r1, date: "2025-11-24", amount: 95.20 EUR, by_bank: true}]}
+        then: {state: incomplete, calls: {pass_refund: {data: {refunded: false}}}}
+
+  - name: a refund is passed on once, then only what it grows by, and one that vanishes is asked about
+    steps:
+      - {when: order.reported, data: {refunds: [{id: r1, date: "2025-11-24", amount: 20 EUR}], payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - run: true
+      - when: order.reported
+        data: {refunds: [{id: r1, date: "2025-11-24", amount: 50 EUR}], payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}
+        then: {calls: {pass_refund: {data: {amount: 30 EUR}}}}
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {exceptions: [{summary: has lost a refund}]}}
+      - {decide: The difference is booked by hand, reason: reversed, then: {state: awaiting_payment, calls: []}}
+
+  - name: an order that is edited before its invoice is booked again
+    key: shop-1
+    steps:
+      - when: order.reported
+      - run: true
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 76 EUR, total: 476 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 5, unit_price: 80 EUR, net: 400 EUR, tax: 76 EUR, tax_rate: 19}]}
+      - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: shop-1-2, order: {total: 476 EUR}}}}}
+
+  - name: after its invoice an edit is left to a person, unless it is taken back, and so is a reopening
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - run: true
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 76 EUR, total: 476 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 5, unit_price: 80 EUR, net: 400 EUR, tax: 76 EUR, tax_rate: 19}]}
+        then: {calls: [], exceptions: [{summary: "was edited, and has 476.00 EUR instead of 952.00 EUR"}]}
+      - when: order.reported
+        data:
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 151.99 EUR, total: 952.00 EUR,
+                  lines: [{sku: MUG, description: Mug, quantity: 10.0, unit_price: 80 EUR, net: 800.01 EUR, tax: 151.99 EUR, tax_rate: 19}]}
+        then: {state: awaiting_payment, exceptions: []}
+      - {when: order.reported, data: {cancelled: true}, then: {calls: {credit_rest: {data: {amount: null, refunded: false}}}}}
+      - {when: order.reported, then: {exceptions: [{summary: was reopened}]}}
+      - {decide: The difference is booked by hand, reason: invoiced again, then: {calls: [], exceptions: []}}
+
+  - name: a new address is booked like any other edit before the invoice
+    key: shop-1
+    steps:
+      - when: order.reported
+      - run: true
+      - when: order.reported
+        data:
+          order:
+            number: 1
+            date: "2025-11-24"
+            customer: {name: Ada, email: ada@example.com}
+            ship_to: {street: New Street 9, country: DE}
+            lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]
+            tax: 152 EUR
+            total: 952 EUR
+        then: {calls: [cancel_order]}
+      - {run: true, then: {state: awaiting_shipment, calls: {ask_debtor: {}, book_order: {reference: shop-1-2, order: {ship_to: {street: New Street 9}}}}}}
+
+  - name: an order that a person has cancelled stays cancelled, whatever its shop reports
+    steps:
+      - when: order.reported
+      - run: true
+      - {decide: Cancel order, reason: ordered twice, then: {calls: [cancel_order]}}
+      - {run: true, then: {state: withdrawn}}
+      - {when: order.reported, then: {state: withdrawn, calls: []}}
+
+  - name: a person's cancellation credits what is open of the invoice
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - run: true
+      - decide: Cancel order
+        reason: sent back
+        confirms: >-
+          Order 1 of Ada over 952.00 EUR will be cancelled in the ERP, and what is open of invoice INV/9 will be credited. That cannot be undone.
+          Nothing is paid back, and the shop or CRM is not told: cancel it there too.
+        then: {state: returning, calls: [credit_rest]}

@@ -1,0 +1,248 @@
+process: payment
+roles: {receivables: true, receivables.suggest_invoices: false, payments: true}
+from: invoice/INV1
+
+data:
+  payment.received: {channel: transfer, payer: Ada, text: For INV1, date: "2025-11-24", amount: 119 EUR, invoices: [INV1]}
+  invoice.taken: {amount: 119 EUR, customer_id: C1, why: invoice INV1 is paid}
+  payment.refunded: {id: re_1, amount: 20 EUR, date: "2025-11-25"}
+  payment.refund_failed: {id: re_1, amount: 20 EUR}
+  payment.refund_booked: {amount: 20 EUR}
+  payment.disputed: {id: dp_1, amount: 119 EUR, status: open, reason: fraudulent}
+
+answers:
+  find_invoices: {invoices: [{id: 1, number: INV1, open: 119 EUR}]}
+  find_payouts: {payouts: [{id: po_1, date: "2025-11-24"}, {id: po_2, date: "2025-11-24"}]}
+  book_on_account: {id: 5}
+
+replies: {offer: invoice.taken}
+
+cases:
+  - name: a transfer is offered to its invoice once, also if its statement is imported twice
+    key: L1
+    steps:
+      - {when: payment.received, then: {calls: {find_invoices: {numbers: [INV1]}}}}
+      - {when: payment.received, then: {calls: []}}
+      - {run: true, then: {state: applied, calls: {offer: {to: invoice/INV1, data: {id: "1", reference: L1-1, channel: transfer, amount: 119 EUR}}}}}
+      - {when: payment.received, then: {state: applied, calls: []}}
+      - {wait: 400d, then: {ended: completed}}
+      - {when: payment.refunded, then: {state: awaiting_credit}}
+      - {when: payment.refund_booked, then: {state: applied, exceptions: []}}
+
+  - name: the same id with another amount or day is left to a person
+    steps:
+      - when: payment.received
+      - {when: payment.received, data: {amount: 119 USD}, then: {verdict: deferred}}
+      - {run: true, then: {exceptions: [{summary: now reported as 119.00 USD}]}}
+      - {decide: The difference is booked by hand, reason: a second payment, then: {state: applied, calls: []}}
+      - {when: payment.received, data: {date: "2025-12-24"}, then: {state: reported_twice}}
+
+  - name: invoices are paid in the order in which they are named, and the rest may stay on the account
+    key: L1
+    steps:
+      - {when: payment.received, data: {amount: 300 EUR, invoices: [inv2, INV1]}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, open: 119 EUR}, {id: 2, number: INV2, open: 100.10 EUR}]}
+        then: {calls: {offer: {to: invoice/INV2, data: {amount: 300 EUR}}}}
+      - {when: invoice.taken, from: invoice/INV2, data: {amount: 100.10 EUR}, then: {calls: {offer: {to: invoice/INV1, data: {amount: 199.90 EUR}}}}}
+      - {when: invoice.taken, then: {exceptions: [{summary: 80.90 EUR of a payment by Ada fit no invoice}]}}
+      - decide: Leave it on the customer's account
+        then: {calls: {book_on_account: {reference: L1-3, customer_id: C1, account: bank, amount: 80.90 EUR, invoice_id: null}}}
+      - {when: book_on_account.ok, then: {state: applied, fields: {rest: 0 EUR, on_account: 80.90 EUR}}}
+
+  - name: an equal amount is only a suggestion, and a person names the invoice
+    roles: {receivables.suggest_invoices: true}
+    steps:
+      - {when: payment.received, data: {invoices: []}, then: {calls: {suggest_invoices: {amount: 119 EUR}}}}
+      - when: suggest_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, customer: Ada Ltd, open: 119 EUR}]}
+        then: {calls: [], exceptions: [{summary: It may be for INV1 (Ada Ltd)}]}
+      - {decide: Leave it on the customer's account, then: {calls: [], exceptions: [{summary: the customer is not known}]}}
+      - {wait: 2d, then: {missed: [applied]}}
+      - {decide: Apply it, set: {named: " INV1, "}, then: {calls: {find_invoices: {numbers: [INV1]}}}}
+      - {run: true, then: {state: applied}}
+
+  - name: an invoice whose customer and amount both differ is paid only when a person says so
+    steps:
+      - {when: payment.received, data: {payer: Berg GmbH, amount: 35.31 EUR}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 30.66 EUR}]}
+        then: {calls: [], exceptions: [{summary: "INV1 of Müller GmbH with 30.66 EUR open, but neither name nor amount fits"}]}
+      - decide: Apply it
+      - {when: find_invoices.ok, result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 30.66 EUR}]}, then: {calls: [offer]}}
+
+  - name: a part of an invoice is paid by its customer, however the bank spells the name
+    steps:
+      - {when: payment.received, data: {payer: "MUELLER, JOERG", amount: 10 EUR}}
+      - {when: find_invoices.ok, result: {invoices: [{id: 1, number: INV1, customer: Jörg Müller, open: 30.66 EUR}]}, then: {calls: [offer]}}
+
+  - name: an invoice that has ended does not answer, and the payment goes on
+    steps:
+      - when: payment.received
+      - when: find_invoices.ok
+      - {when: offer.ok, result: {verdict: ignored, status: closed}, then: {exceptions: [{summary: more than 400 days ago}]}}
+      - {decide: It is booked by hand, reason: in the ERP, then: {state: applied, fields: {by_hand: 119 EUR}}}
+
+  - name: a transfer that is taken back is left to a person
+    steps:
+      - {when: payment.received, data: {amount: -119 EUR}, then: {calls: [], exceptions: [{summary: 119.00 EUR went back to Ada}]}}
+      - {decide: It is booked by hand, reason: reversed, then: {state: applied, fields: {by_hand: -119 EUR, rest: 0 EUR, uncovered: 0 EUR}}}
+
+  - name: the shop reports a payment and its refund before the provider does
+    steps:
+      - {when: payment.received, from: order/shop-1, data: {channel: shop, found: [{id: 1, number: INV1, open: 119 EUR}]}}
+      - {when: payment.received, data: {channel: provider, invoices: []}, then: {calls: []}}
+      - {run: true, then: {state: applied, calls: {tell_order: {to: order/shop-1}}}}
+      - {when: payment.refund_booked, then: {state: awaiting_refund}}
+      - {when: payment.refunded, then: {state: applied}}
+      - {when: payment.refunded, then: {state: applied, calls: [], fields: {applied: {invoice/INV1: 99 EUR}}}}
+
+  - name: the provider reports both first, even the refund before the payment, and the whole payment is booked
+    steps:
+      - {when: payment.refunded, then: {verdict: deferred}}
+      - {when: payment.received, data: {channel: provider, invoices: []}, then: {state: expecting}}
+      - {wait: 1h, then: {exceptions: [{summary: 99.00 EUR of a payment}]}}
+      - when: payment.received
+        from: order/shop-1
+        data: {channel: shop, found: [{id: 1, number: INV1, open: 119 EUR}]}
+        then: {calls: {offer: {data: {channel: shop, amount: 119 EUR}}}, exceptions: []}
+      - {run: true, then: {state: awaiting_credit, calls: [tell_order]}}
+      - {when: payment.refund_booked, then: {state: applied}}
+
+  - name: without a provider, nobody confirms a shop's refund
+    steps:
+      - {when: payment.received, from: order/shop-1, data: {channel: shop, found: [{id: 1, number: INV1, open: 119 EUR}]}}
+      - run: true
+      - when: payment.refund_booked
+      - {wait: 30d, then: {state: applied, exceptions: []}}
+
+  - name: a refund that the provider never makes is found
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - run: true
+      - when: payment.refund_booked
+      - {wait: 14d, then: {exceptions: [{summary: the payment provider reports no such refund}]}}
+      - {when: payment.refunded, then: {state: applied, exceptions: []}}
+
+  - name: a refund that fails before it is booked is found, and a late success is ignored
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - run: true
+      - {when: payment.refund_failed, then: {state: applied}}
+      - when: payment.refund_booked
+      - {when: payment.refunded, then: {exceptions: [{summary: 20.00 EUR are booked as paid back to Ada}]}}
+
+  - name: an overpayment that is refunded needs no booking, unless the refund fails
+    steps:
+      - {when: payment.received, data: {channel: provider, amount: 139 EUR}}
+      - {run: true, then: {state: unapplied}}
+      - {when: payment.refunded, then: {state: applied, calls: []}}
+      - {when: payment.refund_failed, then: {exceptions: [{summary: 20.00 EUR of a payment}]}}
+
+  - name: a refund at the provider alone needs a credit note, and asking twice asks for the same
+    key: pi_1
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - run: true
+      - when: payment.refunded
+      - {wait: 1h, then: {exceptions: [{summary: 20.00 EUR went back to Ada without a credit note}]}}
+      - decide: Write a credit note
+        then: {calls: {ask_for_credit: {to: invoice/INV1, data: {payment: payment/pi_1, keeps: 99 EUR, date: "2025-11-25", refunded: true}}}}
+      - wait: 1h
+      - {decide: Write a credit note, then: {calls: {ask_for_credit: {data: {keeps: 99 EUR}}}}}
+      - {when: payment.refund_booked, then: {state: applied}}
+      - {when: payment.refunded, data: {id: re_2, amount: 9 EUR}}
+      - wait: 1h
+      - {decide: Write a credit note, then: {calls: {ask_for_credit: {data: {keeps: 90 EUR}}}}}
+
+  - name: a chargeback is asked about once, and one that is lost and then won is found
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - {when: payment.disputed, then: {verdict: deferred}}
+      - {run: true, then: {exceptions: [{summary: "Ada disputes a payment of 119.00 EUR: fraudulent"}]}}
+      - decide: It is answered
+      - {when: payment.disputed, then: {state: applied}}
+      - {when: payment.disputed, data: {status: lost}}
+      - {when: payment.disputed, data: {status: lost}}
+      - {wait: 1h, then: {exceptions: [{summary: 119.00 EUR went back}]}}
+      - {decide: It is booked by hand, reason: written off, then: {state: applied}}
+      - {when: payment.disputed, data: {status: won}, then: {exceptions: [{summary: the chargeback was won}]}}
+      - {decide: It is corrected by hand, reason: reversed, then: {state: applied}}
+      - {when: payment.disputed, data: {status: lost}, then: {state: applied}}
+
+  - name: a chargeback has a deadline, so it goes before the question of the invoice
+    steps:
+      - {when: payment.received, data: {channel: provider, invoices: []}}
+      - wait: 1h
+      - {when: payment.disputed, then: {state: contested}}
+      - {when: payment.disputed, data: {status: won}, then: {state: unapplied}}
+
+  - name: money from the provider goes to the first payout that takes it
+    steps:
+      - {when: payment.received, data: {invoices: [], payout: true}}
+      - {when: find_payouts.ok, then: {calls: {tell_payout: {to: payout/po_1}}}}
+      - {when: tell_payout.failed, then: {calls: {tell_payout: {to: payout/po_2, data: {amount: 119 EUR}}}}}
+      - run: true
+      - {when: payment.received, then: {state: paid_out, calls: []}}
+      - {wait: 400d, then: {ended: completed}}
+
+  - name: if it fits no payout, a person may name an invoice
+    steps:
+      - {when: payment.received, data: {invoices: [], payout: true}}
+      - {when: find_payouts.ok, result: {payouts: []}, then: {exceptions: [{summary: it fits no payout}]}}
+      - {decide: Apply it, set: {named: INV1}, then: {calls: [find_invoices]}}
+
+  - name: a person divides a payment among invoices, and gets back what the ERP has reversed
+    key: L1
+    steps:
+      - {when: payment.received, data: {invoices: []}}
+      - {when: payment.apply, data: {shares: [{number: INV1, amount: 119.01}]}, then: {verdict: rejected}}
+      - decide: Apply to invoices
+        data: {shares: [{number: INV1, amount: 70}, {number: INV/2, amount: 40}]}
+        confirms: "receivables will apply 110.00 EUR from Ada: 70.00 EUR to invoice INV1, 40.00 EUR to invoice INV/2. The other 9.00 EUR stays unapplied."
+      - when: find_invoices.ok
+        result: {invoices: [{id: 2, number: INV/2, open: 119 EUR}, {id: 1, number: INV1, open: 119 EUR}]}
+        then: {calls: {offer: {to: invoice/INV1, data: {amount: 70 EUR}}}}
+      - {when: invoice.taken, data: {amount: 70 EUR}, then: {calls: {offer: {to: invoice/INV-2, data: {amount: 40 EUR}}}}}
+      - {when: invoice.taken, from: invoice/INV-2, data: {amount: 40 EUR}, then: {exceptions: [{summary: it is left over}]}}
+      - {decide: Unapply, data: {invoice: all}, reason: mixed up, then: {calls: {release: {to: invoice/INV-2, data: {amount: 40 EUR}}}}}
+      - {when: invoice.released, from: invoice/INV-2, data: {amount: 40 EUR, why: ""}, then: {calls: {release: {to: invoice/INV1}}}}
+      - {when: invoice.released, data: {amount: 0 EUR, why: it is credited}, then: {exceptions: [{summary: still applied to invoice INV1}]}}
+      - {decide: Leave it applied, then: {state: unapplied, fields: {loose: 49 EUR}}}
+      - {decide: It is booked by hand, reason: a fee, then: {state: applied}}
+      - {decide: Reopen, reason: it was not, then: {state: unapplied, fields: {loose: 49 EUR}}}
+      - {decide: Apply it, set: {named: INV1}}
+      - {when: find_invoices.ok, then: {calls: {offer: {data: {reference: L1-3, amount: 49 EUR}}}}}
+
+  - name: a payment is not unapplied after a refund
+    steps:
+      - when: payment.received
+      - run: true
+      - {when: payment.refund_booked, then: {state: applied}}
+      - {when: payment.unapply, data: {invoice: all}, then: {verdict: rejected}}
+
+  - name: a refund from the bank account lowers what is applied, and waits for no provider
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - run: true
+      - {when: payment.refund_booked, data: {by_bank: true}, then: {state: applied, fields: {applied: {invoice/INV1: 99 EUR}, explained: 0 EUR}}}
+      - {when: payment.unapply, data: {invoice: all}, then: {verdict: rejected}}
+
+  - name: a deduction stays on the invoice for which the payer states it
+    steps:
+      - when: payment.received
+        data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}
+        then: {calls: {find_invoices: {numbers: [INV1, INV2]}}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, open: 119 EUR}, {id: 2, number: INV2, open: 100 EUR}]}
+        then: {calls: {offer: {to: invoice/INV1, data: {amount: 19 EUR}}}}
+      - when: offer.ok
+      - {when: invoice.taken, data: {amount: 19 EUR}, then: {calls: {offer: {to: invoice/INV2, data: {amount: 100 EUR}}}}}
+
+  - name: what the payer states for an invoice that comes late does not fill a deduction on another
+    steps:
+      - {when: payment.received, data: {shares: [{number: INV1, amount: 19.00}, {number: INV2, amount: 100.00}]}}
+      - when: find_invoices.ok
+      - when: offer.ok
+      - {when: invoice.taken, data: {amount: 19 EUR}, then: {state: unapplied, fields: {trouble: the ERP has no invoice INV2}}}
+      - {decide: Apply it, then: {calls: {find_invoices: {numbers: [INV2]}}}}

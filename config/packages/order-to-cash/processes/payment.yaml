@@ -1,0 +1,546 @@
+# Money that has come in: by transfer, through the payment provider, or in the shop. It is offered to the invoices that it names, in their
+# order, and each books its share. What fits no invoice waits for a person, and so does money that goes back without a credit note.
+
+process: payment
+version: 2
+title: Payment
+owner: {team: cash-application, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
+initial: new
+amount: {field: amount}
+fields:
+  amount: money
+  payer: {type: text, search: true}
+  text: {type: text, search: true}
+  date: date
+  channel: text                # transfer, provider or shop
+  invoices: [text]             # the numbers that it may name
+  found: [invoice_match]       # the invoices that are still to be asked
+  offers: number
+  shares: [{number: text, amount: number}]       # if a person or the payer has divided it
+  stated: [{number: text, amount: number}]       # the payer's shares, until a person decides otherwise
+  asked: [text]                # the invoices that have answered an offer
+  releasing: [text]            # those that a person is taking it off
+  applied: map                 # by invoice, less the refunds that are booked there
+  rest: money                  # not booked
+  loose: money                 # of the rest, what has not gone back
+  on_account: money
+  by_hand: money
+  customer_id: text
+  order: text                  # the order that waits until it is booked
+  waited: bool                 # for the shop to say which order it pays
+  trouble: text
+  suggestions: [invoice_match]
+  suggested: {type: [text], search: true}        # their numbers, so that each one's page shows this payment
+  named: text                  # by a person
+  checked: bool                # a person has said which invoices it is for
+  payouts: [text]              # those that this line of the statement may be
+  returns: [{id: text, amount: money, date: date}]     # refunds and lost chargebacks, as the provider reports them
+  revoked: [text]              # those that failed or were won
+  explained: money             # the refunds that are booked
+  transferred: money           # paid back from the bank account, which no provider reports
+  uncovered: money             # what went back and is not booked; negative if more is booked than went back
+  by_provider: bool            # the provider has reported it, and so reports its refunds
+  disputes: [text]
+  dispute: text                # the reason of a chargeback that is not answered
+  other: text                  # the amount and day of a second payment with the same id
+
+personal:
+  of: "payment.applied.map(number, 'invoice/' + number)"
+  fields: []                   # the payer may be somebody else, such as a provider
+  also: [payer, text, dispute, trouble]
+  erase_in: [applied]
+  keep_years: 10
+
+messages:
+  payment.received:
+    is: event
+    starts: true
+    data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
+           shares?: [{number: text, amount: number}]}
+    out_of_turn: hold
+  invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
+  invoice.released: {is: event, data: {amount: money, why: text}}
+  payment.apply: {is: command, data: {shares: [{number: text, amount: number}]}}
+  payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
+  payment.reopen: {is: command, data: {reason?: text}}                      # takes back "It is booked by hand"
+  payment.refunded: {is: event, data: {id: text, amount: money, date: date}, out_of_turn: hold}
+  payment.refund_failed: {is: event, data: {id: text, amount: money}, out_of_turn: hold}
+  payment.disputed: {is: event, data: {id: text, amount: money, status: text, reason: text}, out_of_turn: hold}
+  payment.refund_booked: {is: event, data: {amount: money, by_bank?: bool}, out_of_turn: defer}
+
+head:
+  Payer: payment.payer
+  Amount: payment.amount
+  Not booked: payment.rest
+  Received: payment.date
+  Invoices: payment.applied.map(invoice, invoice)
+
+page:
+  party: payment.payer
+  total: payment.amount
+  related: payment.asked
+  summary: >-
+    entity.status == 'expecting' ? 'Waiting up to an hour for an order to name it.'
+    : entity.status in ['offering', 'releasing'] ? 'Waiting for the booking on the invoice.'
+    : entity.status == 'awaiting_credit' ? 'Waiting up to an hour for the credit note to its refund.'
+    : entity.status == 'awaiting_refund' ? 'Waiting for the payment provider to report the refund.' : ''
+  details:
+    Came by: payment.channel
+    Text: payment.text
+    Applied: "size(payment.applied) == 0 ? null : keys(payment.applied).map(id, id.split('/')[1] + ': ' + payment.applied[id])"
+    Transferred back: payment.transferred
+    On account: "payment.on_account == 0 ? null : payment.on_account"
+  systems:
+    book_on_account: {label: Payment on account, number: input.reference, amount: input.amount}
+  history:
+    payment.received: "'The ' + (data.channel == 'transfer' ? 'bank' : data.channel) + ' reported ' + data.amount + ' from ' + data.payer + '.'"
+    book_on_account.ok: "system + ' booked ' + input.amount + ' without an invoice.'"
+    invoice.taken: "default(data.amount, 0) == 0 ? null : data.amount + ' was applied to ' + message.sender.replace('/', ' ') + '.'"
+    invoice.released: "data.amount == 0 ? null : data.amount + ' was unapplied from ' + message.sender.replace('/', ' ') + '.'"
+    payment.refunded: "'The provider reported a refund of ' + data.amount + '.'"
+    payment.refund_failed: "'A refund of ' + data.amount + ' failed.'"
+    payment.disputed: "'A chargeback of ' + data.amount + ' is ' + data.status + '.'"
+  undo: {Apply to invoices: Unapply, Apply it: Unapply, It is booked by hand: Reopen}
+
+actions:
+  Apply to invoices:
+    command: payment.apply
+    allocate:
+      among: invoice
+      amount: payment.loose
+      text: payment.text
+      suggest: "(payment.invoices + default(payment.suggested, [])).map(number, to_key(number)) + payment.asked.map(id, id.split('/')[1])"
+    confirm:
+      books: [book_on_account]                   # names the ERP; the invoices book it
+      amount: "money(sum(data.shares.map(one, one.amount)), payment.amount.currency)"
+      text: >-
+        system + ' will apply ' + amount + ' from ' + payment.payer + ': ' + describe_shares(data.shares, amount.currency) + '.'
+        + (payment.loose == amount ? '' : ' The other ' + (payment.loose - amount) + ' stays unapplied.')
+  Unapply:
+    when: "can_unapply(payment, entity.status)"
+    command: payment.unapply
+    ask:
+      invoice:
+        choices: >-
+          keys(payment.applied).map(id, {'value': id.split('/')[1], 'label': '' + payment.applied[id]})
+          + [{'value': 'all', 'label': '' + sum(keys(payment.applied).map(id, payment.applied[id]))}]
+      reason: Reason
+    confirm:
+      books: [book_on_account]
+      amount: "sum(chosen_invoices(payment.applied, data.invoice).map(id, payment.applied[id]))"
+      text: >-
+        (has_role('receivables.reverse_payment') ? system + ' will reverse ' : 'You will be asked to reverse in ' + system + ' ') + amount + ' from '
+        + payment.payer + ' on ' + chosen_invoices(payment.applied, data.invoice).join(' and ').replace('/', ' ')
+        + '. It is then not in the books until you apply it again. No money leaves your account.'
+  Reopen: {when: "payment.by_hand > 0", command: payment.reopen, ask: reason}
+
+effects:
+  find_invoices: {call: receivables.find_invoices, with: {numbers: payment.invoices}, failure: exception}
+  suggest_invoices: {call: receivables.suggest_invoices, with: {amount: payment.loose}}
+  offer:
+    send: {to: {process: invoice, key: "to_key(payment.found[0].number)"}, event: invoice.pay}
+    with:
+      id: "payment.found[0].id"
+      reference: "entity.key + '-' + string(payment.offers)"
+      channel: payment.channel
+      date: payment.date
+      amount: next_offer(payment)
+      text: payment.text
+    failure: exception
+  release:
+    send: {to: {entity: "payment.releasing[0]"}, event: invoice.release}
+    with: {amount: "payment.applied[payment.releasing[0]]"}
+    failure: exception
+  book_on_account:
+    call: receivables.book_payment
+    with:
+      reference: "entity.key + '-' + string(payment.offers)"
+      customer_id: payment.customer_id
+      account: "payment.channel == 'transfer' ? 'bank' : 'clearing'"
+      date: payment.date
+      amount: payment.loose
+      text: payment.text
+    failure: exception
+  tell_order: {send: {to: {entity: payment.order}, event: payment.booked}, failure: exception}
+  ask_for_credit:
+    send: {to: {entity: "last(keys(payment.applied))"}, event: invoice.credit_due}
+    with:
+      payment: "'payment/' + entity.key"
+      keeps: "math.greatest(payment.applied[last(keys(payment.applied))] - payment.uncovered, payment.amount * 0)"
+      date: "last(payment.returns).date"
+      reason: "'Paid back by the payment provider'"
+      refunded: true
+    failure: exception
+  find_payouts: {call: payments.find_payouts, with: {amount: payment.amount, date: payment.date}, failure: exception}
+  tell_payout: {send: {to: {process: payout, key: "payment.payouts[0]"}, command: payout.received}, with: {amount: payment.amount, date: payment.date}}
+
+states:
+  new:
+    on:
+      payment.received:
+        set:
+          amount: data.amount
+          payer: data.payer
+          text: data.text
+          date: data.date
+          channel: data.channel
+          shares: "default(data.shares, [])"
+          stated?: data.shares
+          invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
+          found: "default(data.found, [])"
+          order: "data.channel == 'shop' ? message.sender : null"
+          rest: data.amount
+          loose: data.amount
+          on_account: "data.amount * 0"
+          by_hand: payment.on_account
+          explained: payment.on_account
+          applied: {}
+          returns: []
+          revoked: []
+          suggestions: []
+          offers: 0
+          asked: []
+          releasing: []
+          waited: "data.channel != 'provider' || size(data.invoices) > 0"
+          by_provider: "data.channel == 'provider'"
+          disputes: []
+          dispute: null
+          customer_id: null
+          named: "''"
+          checked: false
+          trouble: "default(data.payout, false) ? 'it fits no payout of the provider' : 'it names no invoice of the ERP'"
+          payouts: "default(data.payout, false) ? [] : null"
+        to: received
+
+  received:
+    always:
+      - {when: "payment.amount < 0", to: withdrawn}
+      - {when: "has_role('payments.find_payouts') && payment.payouts != null", to: finding_payout}
+      - {when: "size(payment.found) == 0 && size(payment.invoices) > 0", to: finding}
+      - to: deciding
+
+  finding:
+    call: [find_invoices]
+    on:
+      find_invoices.ok:
+        set:
+          found: "as_named(result.invoices, payment.invoices)"
+          trouble: "size(default(payment.stated, [])) == 0 ? payment.trouble : why_left_over(payment.invoices, payment.found.map(one, one.number.upper()))"
+        to: checking
+
+  # A digit may be mistyped, and a booking on another customer's invoice is hard to undo.
+  checking:
+    always:
+      - when: "!payment.checked && size(doubtful_invoices(payment)) > 0"
+        set:
+          trouble: >-
+            'it names ' + doubtful_invoices(payment).map(one, one.number + ' of ' + one.customer + ' with ' + one.open + ' open').join(' and ')
+            + ', but neither name nor amount fits'
+          found: []
+        to: deciding
+      - to: deciding
+
+  # Money that goes back before it was booked needs no booking. It is still offered, because a shop reports both the payment and its refund.
+  deciding:
+    set:
+      loose: "math.greatest(payment.rest - math.greatest(unexplained(payment), 0), payment.amount * 0)"
+      shares: "size(payment.found) == 0 ? [] : payment.shares"
+      uncovered: "unexplained(payment) - (payment.rest - payment.loose)"
+    always:
+      - {when: "size(payment.releasing) > 0", to: releasing}
+      - {when: "payment.rest > 0 && size(payment.found) > 0", set: {offers: "payment.offers + 1"}, to: offering}
+      - {when: "payment.order != null", call: [tell_order], to: order_told}
+      - {when: "payment.dispute != null", to: contested}
+      - {when: "payment.loose > 0 && !payment.waited", to: expecting}
+      - {when: "payment.loose > 0 && has_role('receivables.suggest_invoices')", to: suggesting}
+      - {when: "payment.loose > 0", to: unapplied}
+      - {when: "payment.uncovered > 0", to: awaiting_credit}
+      - {when: "payment.uncovered < 0 && size(payment.revoked) > 0", to: not_paid_back}
+      - {when: "payment.uncovered < 0 && payment.by_provider", to: awaiting_refund}
+      - to: applied
+
+  # An offer without an answer waits: the invoice may have booked the money, so no other gets it.
+  offering:
+    call: [offer]
+    waits_for: [invoice.taken]
+    on:
+      invoice.taken:
+        set:
+          trouble: "size(payment.shares) > 0 && default(data.amount, 0) == next_offer(payment) ? payment.trouble : data.why"
+          asked: "distinct(payment.asked + [message.sender])"
+          applied: "add_to(payment.applied, message.sender, default(data.amount, 0))"
+          rest: "payment.rest - default(data.amount, 0)"
+          customer_id?: data.customer_id
+          found: "all_but_first(payment.found)"
+        to: deciding
+      offer.ok:
+        - when: "result.verdict == 'ignored'"
+          set: {trouble: "'invoice ' + payment.found[0].number + ' was settled more than 400 days ago'", found: "all_but_first(payment.found)"}
+          to: deciding
+        - {}
+
+  releasing:
+    call: [release]
+    waits_for: [invoice.released]
+    on:
+      invoice.released:
+        set: {applied: "add_to(payment.applied, message.sender, -data.amount)", rest: "payment.rest + data.amount", trouble: data.why}
+        to: released
+      release.ok:
+        - {when: "result.verdict == 'ignored'", set: {trouble: "'that invoice was settled more than 400 days ago'"}, to: not_released}
+        - {}
+
+  released:
+    always:
+      - {when: "payment.trouble != ''", to: not_released}
+      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], trouble: "'it was unapplied'", customer_id: null}
+        to: deciding
+
+  not_released:
+    hold:
+      reason: "'the payment is still applied to ' + payment.releasing[0].replace('/', ' ') + ': ' + payment.trouble"
+      cause: "'a payment cannot be unapplied'"
+      choices:
+        Leave it applied: {retry: true}
+    on:
+      retry: {set: {trouble: "''"}, to: released}
+
+  order_told:
+    always:
+      - {set: {order: null}, to: deciding}
+
+  # A shop's order names its payment a little later than the provider does.
+  expecting:
+    after:
+      1h: {set: {waited: true}, to: deciding}
+
+  # Only a suggestion: an equal amount does not prove what a payment is for.
+  suggesting:
+    set: {suggestions: []}
+    call: [suggest_invoices]
+    on:
+      suggest_invoices.ok: {set: {suggestions: result.invoices, suggested: "result.invoices.map(one, one.number)"}, to: unapplied}
+      suggest_invoices.failed: {to: unapplied}
+      suggest_invoices.dead: {to: unapplied}
+
+  unapplied:
+    hold:
+      reason: >-
+        payment.loose + ' of a payment by ' + payment.payer + ' fit no invoice: ' + payment.trouble + (size(payment.suggestions) == 0 ? ''
+        : '. It may be for ' + payment.suggestions.map(one, one.number + (has(one.customer) ? ' (' + one.customer + ')' : '')).join(' or '))
+      cause: >-
+        payment.trouble.startsWith('it names no invoice') ? 'Payment without a known reference' : payment.trouble.contains(' had only ') ? 'Overpayment'
+        : payment.trouble.endsWith(' is paid') ? 'Payment for a settled invoice' : payment.trouble.contains(' is in ') ? 'Payment in another currency'
+        : payment.trouble.startsWith('it fits no payout') ? 'Unknown payout' : 'Unapplied payment'
+      missing: "['the invoice that this is for: ' + payment.text]"
+      fix: {named: {label: Number of the invoice, help: Several with commas. Empty to look for the same ones again.}}
+      choices:
+        Apply it:
+          label: Apply by number
+          retry: true
+          confirm:
+            amount: payment.loose
+            text: "'Up to ' + amount + ' from ' + payment.payer + ' will be booked on ' + default(or_null(payment.named), 'the invoices that its text names') + ' in the ERP.'"
+        Leave it on the customer's account:
+          to: leaving
+          confirm:
+            books: [book_on_account]
+            amount: payment.loose
+            text: "system + ' will book ' + amount + ' from ' + payment.payer + ' without an invoice.'"
+        It is booked by hand: {to: settled_by_hand, ask: reason}
+    on:
+      retry:
+        set:
+          stated: "or_null(payment.named) != null ? [] : default(payment.stated, []).filter(one, !('invoice/' + to_key(one.number) in payment.applied))"
+          shares: payment.stated
+          invoices: >-
+            size(payment.shares) > 0 ? payment.shares.map(one, one.number) : or_null(payment.named) == null ? payment.invoices
+            : payment.named.split(',').map(number, number.trim() != '', number.trim())
+          trouble: "or_null(payment.named) == null ? payment.trouble : 'the ERP has no invoice ' + payment.named"
+          payouts: "or_null(payment.named) == null ? payment.payouts : null"
+          named: "''"
+          checked: true
+          found: []
+        to: received
+      payment.apply:
+        when: "shares_fit(data.shares, payment.loose)"
+        set: {shares: data.shares, stated: [], invoices: "data.shares.map(one, one.number)", trouble: "'it is left over'", payouts: null, checked: true}
+        to: finding
+
+  leaving:
+    always:
+      - {when: "payment.customer_id == null", set: {trouble: "'the customer is not known: name one of their invoices first'"}, to: unapplied}
+      - {set: {offers: "payment.offers + 1"}, to: booking_on_account}
+
+  booking_on_account:
+    call: [book_on_account]
+    on:
+      book_on_account.ok: {set: {on_account: "payment.on_account + payment.loose", rest: "payment.rest - payment.loose"}, to: deciding}
+
+  settled_by_hand:
+    always:
+      - {set: {by_hand: "payment.by_hand + payment.loose", rest: "payment.rest - payment.loose"}, to: deciding}
+
+  applied:
+    on:
+      payment.reopen:
+        when: "payment.by_hand > 0"
+        set: {rest: "payment.rest + payment.by_hand", by_hand: "payment.by_hand * 0", trouble: "'it was reopened'"}
+        to: deciding
+    after:
+      400d: {to: closed}
+
+  contested:
+    hold:
+      cause: "'Chargeback'"
+      reason: "payment.payer + ' disputes a payment of ' + payment.amount + ': ' + payment.dispute"
+      missing: "['an answer at the payment provider']"
+      owner: accounts-receivable
+      choices:
+        It is answered: {retry: true}
+    on:
+      retry: {set: {dispute: null}, to: deciding}
+
+  # The credit note for a refund in the shop, or for one of ours, is on its way.
+  awaiting_credit:
+    after:
+      1h: {to: uncovered}
+
+  uncovered:
+    hold:
+      cause: "'Refund without a credit note'"
+      reason: "payment.uncovered + ' went back to ' + payment.payer + ' without a credit note'"
+      owner: accounts-receivable
+      choices:
+        Write a credit note:
+          to: asking_for_credit
+          confirm:
+            amount: payment.uncovered
+            text: "'The ERP will credit the ' + amount + ' that went back to ' + payment.payer + '.'"
+        It is booked by hand: {to: explained_by_hand, ask: reason}
+
+  asking_for_credit:
+    always:
+      - {when: "size(payment.applied) == 0", to: uncovered}
+      - {call: [ask_for_credit], to: awaiting_credit}
+
+  # A refund to a bank account can take days until the provider reports it.
+  awaiting_refund:
+    after:
+      14d: {to: not_paid_back}
+
+  not_paid_back:
+    hold:
+      cause: "'Refund booked but not made'"
+      reason: >-
+        -payment.uncovered + ' are booked as paid back to ' + payment.payer + ', but ' + (size(payment.revoked) > 0
+        ? 'the refund has failed or the chargeback was won' : 'the payment provider reports no such refund') + ': pay it, or reverse the booking'
+      owner: accounts-receivable
+      choices:
+        It is corrected by hand: {to: explained_by_hand, ask: reason}
+
+  explained_by_hand:
+    always:
+      - {set: {explained: "payment.explained + payment.uncovered"}, to: deciding}
+
+  withdrawn:
+    hold:
+      cause: "'Withdrawal not booked'"
+      reason: "-payment.amount + ' went back to ' + payment.payer + ': ' + payment.text"
+      missing: "['the reversal of their payment in the ERP']"
+      choices:
+        It is booked by hand: {to: settled_by_hand, ask: reason}
+
+  reported_twice:
+    hold:
+      cause: "'Payment reported twice'"
+      reason: "'payment ' + entity.key + ' is ' + payment.amount + ' of ' + payment.date + ', and is now reported as ' + payment.other"
+      choices:
+        The difference is booked by hand: {to: deciding, ask: reason}
+
+  finding_payout:
+    call: [find_payouts]
+    on:
+      find_payouts.ok: {set: {payouts: "result.payouts.map(one, one.id)"}, to: matching_payout}
+
+  matching_payout:
+    always:
+      - {when: "size(payment.payouts) > 0", to: telling_payout}
+      - to: unapplied
+
+  # A payout that has its line of the statement refuses a second one.
+  telling_payout:
+    call: [tell_payout]
+    on:
+      tell_payout.ok: {set: {rest: "payment.rest * 0", loose: payment.rest, by_hand: payment.amount}, to: paid_out}
+      tell_payout.failed: {set: {payouts: "all_but_first(payment.payouts)"}, to: matching_payout}
+
+  paid_out:
+    after:
+      400d: {to: closed}
+
+  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied}}
+
+# While a booking is under way, messages wait for their turn. The shop and the provider may both report one payment.
+anywhere:
+  payment.unapply:
+    when: "can_unapply(payment, entity.status) && size(chosen_invoices(payment.applied, data.invoice)) > 0"
+    set: {releasing: "chosen_invoices(payment.applied, data.invoice)"}
+    to: deciding
+  payment.received:
+    - when: "payment_rests(entity.status) && is_other_payment(data, message.id, payment)"
+      set: {other: "data.amount + ' of ' + data.date", order: "data.channel == 'shop' ? message.sender : null", found: "default(data.found, [])"}
+      to: reported_twice
+    - when: "payment_rests(entity.status) && data.channel == 'shop'"
+      set: {channel: data.channel, payer: data.payer, order: message.sender, found: "default(data.found, [])", waited: true}
+      to: deciding
+    - {when: "!is_other_payment(data, message.id, payment) && data.channel != 'shop'", set: {by_provider: "data.channel == 'provider'"}}
+  payment.refunded:
+    - {when: "data.id in payment.revoked + payment.returns.map(one, one.id)"}
+    - {when: "payment_rests(entity.status)", set: {returns: "payment.returns + [data]"}, to: deciding}
+  payment.refund_failed:
+    when: "payment_rests(entity.status)"
+    set: {returns: "payment.returns.filter(one, one.id != data.id)", revoked: "payment.revoked + [data.id]"}
+    to: deciding
+  payment.disputed:
+    - {when: "data.id in payment.revoked"}
+    - when: "payment_rests(entity.status) && data.status == 'won'"
+      set: {returns: "payment.returns.filter(one, one.id != data.id)", revoked: "payment.revoked + [data.id]", dispute: null}
+      to: deciding
+    - {when: "data.id in payment.returns.map(one, one.id) + (data.status == 'open' ? payment.disputes : []) && data.status != 'won'"}
+    - when: "payment_rests(entity.status) && data.status == 'lost'"
+      set: {returns: "payment.returns + [{'id': data.id, 'amount': data.amount, 'date': date(now)}]", dispute: null}
+      to: deciding
+    - {when: "payment_rests(entity.status)", set: {dispute: data.reason, disputes: "payment.disputes + [data.id]"}, to: deciding}
+  payment.refund_booked:
+    - when: "payment_rests(entity.status) && default(data.by_bank, false)"
+      set: {transferred: "data.amount + default(payment.transferred, 0)", applied: "add_to(payment.applied, message.sender, -data.amount)"}
+    - when: "payment_rests(entity.status)"
+      set: {explained: "payment.explained + data.amount", applied: "add_to(payment.applied, message.sender, -data.amount)"}
+      to: deciding
+
+milestones:
+  applied: {reached_in: [applied, paid_out, awaiting_refund], within: 2d, saves: Manual reconciliations saved}
+goal: applied
+
+close:
+  day: payment.date
+  interface: "payment.channel == 'transfer' ? 'bank' : 'payments'"
+  currency: payment.amount.currency
+  total: payment.amount
+  parts:
+    applied: "sum(payment.applied.map(invoice, payment.applied[invoice]))"
+    on_account: payment.on_account
+    booked_otherwise: payment.by_hand
+    paid_back: "payment.amount - sum(payment.applied.map(invoice, payment.applied[invoice])) - payment.on_account - payment.by_hand - payment.loose"
+    unapplied: payment.loose
+  open_items: {unapplied: Unapplied payments}
+  unsettled:
+    offering: {with: erp, why: it is not booked yet, amount: payment.rest}
+    expecting: {with: erp, why: no order has named it yet, amount: payment.loose}
+    unapplied: {with: erp, why: it fits no invoice, amount: payment.loose}
+    reported_twice: {with: erp, why: it was reported again with another amount or day}
+    withdrawn: {with: erp, why: money went back and is not booked}
+    uncovered: {with: erp, why: money went back without a credit note, amount: payment.uncovered}
+    not_paid_back: {with: erp, why: a refund is booked that was not made, amount: payment.uncovered}

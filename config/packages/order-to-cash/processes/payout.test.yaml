@@ -1,0 +1,70 @@
+process: payout
+roles: {payments: true, receivables: true}
+
+data:
+  payout.paid: {amount: 970.50 EUR, date: "2025-11-24"}
+  payout.received: {amount: 970.50 EUR, date: "2025-11-26"}
+  payout.failed: {reason: the account is closed}
+
+answers:
+  sum_lines: {gross: 1000 EUR, fees: 29.50 EUR, other: 0 EUR}
+  book_payout: {id: 1}
+
+cases:
+  - name: a payout is booked once, with the fees of all its pages and on the bank's day
+    key: po_1
+    steps:
+      - {when: payout.paid, then: {state: expected, calls: []}}
+      - {when: payout.received, then: {calls: {sum_lines: {id: po_1, currency: EUR, after: null}}}}
+      - {when: payout.received, then: {verdict: rejected}}
+      - {when: sum_lines.ok, result: {gross: 600 EUR, fees: 17.70 EUR, other: 0 EUR, next: txn_9}, then: {calls: {sum_lines: {after: txn_9}}}}
+      - when: sum_lines.ok
+        result: {gross: 400 EUR, fees: 11.80 EUR, other: 0 EUR}
+        then: {calls: {book_payout: {reference: po_1, date: "2025-11-26", amount: 970.50 EUR, fees: 29.50 EUR}}}
+      - {run: true, then: {state: matched}}
+      - {when: payout.failed, then: {exceptions: [{summary: had no effect}]}}
+
+  - name: the bank may be first
+    steps:
+      - when: payout.received
+      - {when: payout.paid, then: {verdict: ignored}}
+      - {run: true, then: {state: matched, calls: [book_payout]}}
+
+  - name: lines that are a cent off are not booked, and are added up anew
+    steps:
+      - when: payout.received
+      - {when: sum_lines.ok, result: {gross: 1000 EUR, fees: 29.49 EUR, other: 0 EUR}, then: {calls: [], exceptions: [{summary: 29.49 EUR of fees}]}}
+      - decide: Read it again
+      - {run: true, then: {calls: {book_payout: {fees: 29.50 EUR}}}}
+
+  - name: a reserve is left to a person
+    steps:
+      - when: payout.received
+      - {when: sum_lines.ok, result: {gross: 1100 EUR, fees: 29.50 EUR, other: -100 EUR}, then: {state: unbooked}}
+      - {decide: It is booked by hand, reason: reserve, then: {ended: completed, calls: []}}
+
+  - name: so is a payout that the ERP's connector cannot book
+    roles: {receivables.book_payout: false}
+    steps:
+      - when: payout.received
+      - {run: true, then: {exceptions: [{summary: the fees are 29.50 EUR}]}}
+
+  - name: and one whose fees the provider does not tell
+    roles: {payments.sum_payout: false}
+    steps:
+      - {when: payout.received, then: {exceptions: [{summary: its fees are not known}]}}
+
+  - name: a payout that no statement has is asked about after a week
+    steps:
+      - when: payout.paid
+      - {wait: 7d, then: {state: missing}}
+      - {decide: Keep waiting, then: {exceptions: []}}
+      - wait: 7d
+      - {decide: It is booked by hand, reason: other bank, then: {ended: completed}}
+
+  - name: a payout that has failed takes no late report and no line of a statement
+    steps:
+      - {when: payout.failed, then: {exceptions: [{summary: the account is closed}]}}
+      - {when: payout.paid, then: {verdict: ignored}}
+      - {when: payout.received, then: {verdict: rejected}}
+      - {decide: It is dealt with, reason: new account, then: {ended: cancelled}}

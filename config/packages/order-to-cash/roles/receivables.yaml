@@ -1,0 +1,137 @@
+# The books of what customers owe: an ERP or an accounting system.
+#
+# Each `reference` is unique, and stays the same when a call is repeated. An operation that gets a known reference completes what is
+# missing and returns the same result. Amounts are booked exactly as given, tax as tax; if the system would book others, the operation
+# fails before anything is posted. `account` is `bank`, or `clearing` for money that a payment provider holds.
+
+role: receivables
+
+operations:
+  # Takes the customer that has this reference, else this tax id, else this email address (for a `company`: this name, in any letter case), and
+  # creates one if there is none. Fails if several fit equally well. Changes no existing customer's data.
+  ensure_customer:
+    input: {reference: text, customer: party, currency: text}
+    returns: {id: text}
+
+  # Posts an invoice. If the order has no `tax`, the system computes its own.
+  issue_invoice:
+    input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text}
+    returns: invoice
+
+  read_invoice:
+    input: {id: text}
+    returns: invoice
+
+  # Returns the posted invoices among these numbers, most of which may be none.
+  find_invoices:
+    input: {numbers: [text]}
+    returns: {invoices: [invoice_match]}
+
+  # Returns up to five invoices of which exactly this amount is open.
+  suggest_invoices:
+    optional: true
+    input: {amount: money}
+    returns: {invoices: [invoice_match]}
+
+  # Lists the invoices that were posted, paid, credited or cancelled since `cursor.since`. `cursor.after` is the `next` of the page before.
+  # `revision` differs whenever the open amount may.
+  list_changed_invoices:
+    input: {cursor: map, page?: number}
+    returns: {changes: [{id: text, number: text, revision: text, changed_at: text}], next?: map, more: bool}
+
+  # Books money for one invoice, or without one on the customer's account.
+  book_payment:
+    input: {reference: text, customer_id: text, account: text, date: date, amount: money, invoice_id?: text, text?: text}
+    returns: {id: text}
+
+  # Takes back what `book_payment` has booked for an invoice under `reference`, as of its own `date`: the invoice is open again, and the
+  # money is off the account. Without it, a person does that in the ERP.
+  reverse_payment:
+    optional: true
+    input: {reference: text, invoice_id: text, date: date, amount: money}
+    returns: {id: text}
+
+  # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.
+  credit_invoice:
+    input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money}
+    returns: {id: text, number: text, total: money, tax: money}
+
+  # Books money that went back to the customer for a credit note.
+  book_refund:
+    input: {reference: text, credit_note_id: text, customer_id: text, account: text, date: date, amount: money}
+    returns: {id: text}
+
+  # Moves `amount` from the clearing account to the bank, and `fees` from it to the expenses.
+  book_payout:
+    optional: true
+    input: {reference: text, date: date, amount: money, fees: money}
+    returns: {id: text}
+
+  # Shows a link for paying on the invoice.
+  add_pay_link:
+    optional: true
+    input: {invoice_id: text, url: text}
+    returns: {}
+
+# `syncline connectors verify` runs these steps. They leave a customer with a balance of zero.
+verify:
+  sample: {currency: EUR, country: DE, tax_rate: 19}
+  steps:
+    order: {result: "sample_order(input)"}
+    customer:
+      call: ensure_customer
+      with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
+    invoice:
+      call: issue_invoice
+      with: {reference: input.run, customer_id: steps.customer.id, date: input.today, order: steps.order}
+      expect:
+        - that: "result.total == steps.order.total && result.tax == steps.order.tax && result.open == result.total"
+          else: "'sent ' + steps.order.total + ' with ' + steps.order.tax + ' tax; booked ' + result.total + ' with ' + result.tax + ', ' + result.open + ' open'"
+        - that: "sum(result.parts.map(part, part.net + part.tax)) == result.total"
+          else: "'the parts do not add up to the total'"
+    found:
+      call: find_invoices
+      with: {numbers: "[steps.invoice.number, 'NO-SUCH-0']"}
+      expect: [{that: "result.invoices.map(one, one.id) == [steps.invoice.id]", else: "'the invoice is not found by its number'"}]
+    payment:
+      call: book_payment
+      with:
+        reference: "input.run + '-P'"
+        customer_id: steps.customer.id
+        account: "'bank'"
+        date: input.today
+        amount: "money(10, input.currency)"
+        invoice_id: steps.invoice.id
+    partly_paid:
+      call: read_invoice
+      with: {id: steps.invoice.id}
+      expect:
+        - that: "result.open == result.total - money(10, input.currency)"
+          else: "result.open + ' of ' + result.total + ' are open after a payment of 10'"
+    credit_note:
+      call: credit_invoice
+      with:
+        reference: "input.run + '-C'"
+        invoice_id: steps.invoice.id
+        customer_id: steps.customer.id
+        date: input.today
+        reason: "'Test of the connector'"
+        parts: steps.invoice.parts
+        total: steps.invoice.total
+        apply: steps.partly_paid.open
+      expect:
+        - that: "result.total == steps.invoice.total && result.tax == steps.invoice.tax"
+          else: "'credited ' + result.total + ' with ' + result.tax + ' tax, not the whole invoice'"
+    refund:
+      call: book_refund
+      with:
+        reference: "input.run + '-R'"
+        credit_note_id: steps.credit_note.id
+        customer_id: steps.customer.id
+        account: "'bank'"
+        date: input.today
+        amount: "money(10, input.currency)"
+    settled:
+      call: read_invoice
+      with: {id: steps.invoice.id}
+      expect: [{that: "result.open == 0", else: "result.open + ' are open after the credit note'"}]

@@ -1,0 +1,52 @@
+# Sales orders and stock in the ERP. Without this role an order becomes an invoice and nothing else.
+#
+# An order may be invoiced before or after it is delivered. References are as in receivables.yaml.
+
+role: sales_orders
+
+operations:
+  # Confirms a sales order. Its tax may differ from the order's by rounding; the invoice's does not.
+  book_order:
+    input: {reference: text, customer_id: text, order: order}
+    returns: {id: text, number: text}
+
+  # Takes all its goods out of stock. An order of services has none, and succeeds.
+  deliver_order:
+    input: {id: text, reference: text, date: date}
+    returns: {}
+
+  # Ends an order that was not delivered, so that it reserves no stock. Its invoice, if it has one, stays.
+  cancel_order:
+    input: {id: text}
+    returns: {}
+
+  # Puts all the goods that were delivered back into stock.
+  return_order:
+    optional: true
+    input: {id: text, reference: text, date: date}
+    returns: {}
+
+# With `--set sku=…`, the orders have a product, and one of them is delivered and returned.
+verify:
+  sample: {currency: EUR, country: DE, tax_rate: 19}
+  steps:
+    order: {result: "sample_order(input)"}
+    customer:
+      call: receivables.ensure_customer
+      with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
+    booked:
+      call: book_order
+      with: {reference: "input.run + '-1'", customer_id: steps.customer.id, order: steps.order}
+    cancelled: {call: cancel_order, with: {id: steps.booked.id}}
+    second:
+      when: "has(input.sku) && has_role('sales_orders.return_order')"
+      call: book_order
+      with: {reference: "input.run + '-2'", customer_id: steps.customer.id, order: steps.order}
+    delivered:
+      when: "steps.second != null"
+      call: deliver_order
+      with: {id: steps.second.id, reference: "input.run + '-2'", date: input.today}
+    returned:
+      when: "steps.second != null"
+      call: return_order
+      with: {id: steps.second.id, reference: "input.run + '-2-return'", date: input.today}

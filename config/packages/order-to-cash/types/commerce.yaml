@@ -1,0 +1,92 @@
+# The shapes that sources, processes and connectors exchange. A member with `?` may be absent.
+
+types:
+  address:
+    name?: text
+    street?: text
+    street2?: text
+    city?: text
+    region?: text
+    postal_code?: text
+    country?: text             # ISO 3166, two letters
+
+  party:
+    id?: text                  # in the system that the order comes from; a guest has none
+    name: text
+    company?: bool             # an account of a CRM: its name identifies it, and `email` is only a contact's
+    email?: text
+    tax_id?: text
+    address?: address
+
+  line:
+    sku?: text                 # absent for shipping, fees, tips and other lines without a product
+    description: text
+    shipping?: bool
+    quantity: number
+    unit_price: price          # net / quantity
+    discount?: money           # as the customer saw it; `net` has it deducted already
+    net: money                 # after all discounts, also those on the whole order, and without tax
+    tax?: money                # every line has it, or none
+    tax_rate?: number          # in percent; there whenever `tax` is
+    tax_class?: text           # for a tax engine
+
+  # An order as it was placed: later refunds and cancellations take nothing off it.
+  order:
+    number: text
+    date: date
+    customer: party
+    ship_to?: address
+    purchase_order?: text      # the customer's own number
+    lines: [line]
+    tax?: money                # absent if nobody has taxed it yet
+    total: money               # as its system states it, and never added up from the lines: they are checked against it
+
+  # All that a shop or CRM knows of an order now.
+  order_report:
+    order: order
+    changed_at: text           # sorts by time; an older report is ignored
+    cancelled?: bool
+    shipped?: bool             # true once nothing is left to ship; absent if the system does not track shipping
+    incomplete?: bool          # some goods were cancelled or came back, so the stock must be booked by hand
+    payments?: [payment]       # what the shop has taken itself, without what arrives on the bank statement
+    refunds?: [refund]         # what it has paid back of that
+
+  payment:
+    id: text                   # the payment provider's id if the shop has it, so that both reports are one payment
+    date: date
+    amount: money
+
+  refund:
+    id: text
+    date: date
+    amount: money              # with tax
+    reason?: text
+    parts?: [part]             # by tax rate, if the shop knows them
+    payment?: text             # the id of the payment that it pays back
+    by_bank?: bool             # the order was paid by transfer, so a person pays it back
+
+  # The share of a document that has one tax rate.
+  part:
+    tax_rate?: number
+    net: money
+    tax: money
+    booking?: any              # the ERP's own account and tax code, which it gets back for a credit note
+
+  invoice:
+    id: text
+    number: text
+    customer_id: text
+    customer?: text            # the name
+    due?: date
+    total: money
+    tax: money
+    open: money                # what is still owed; zero if it is cancelled
+    credited?: money           # by the credit notes that the ERP links to it
+    cancelled: bool
+    parts: [part]              # they add up to `total`
+
+  invoice_match:
+    id: text
+    number: text
+    customer?: text
+    open: money

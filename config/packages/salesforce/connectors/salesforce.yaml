@@ -1,0 +1,49 @@
+# Salesforce. Order to cash only reads: the opportunities of sources/salesforce.yaml, by their standard fields.
+#
+#   SALESFORCE_URL                                   https://your-domain.my.salesforce.com
+#   SALESFORCE_CLIENT_ID, SALESFORCE_CLIENT_SECRET   of an app with the client credentials flow. Its user must see all opportunities with their
+#                                                    products, accounts and contacts
+#
+# The edition must have the API. The poll makes about 900 calls a day, and three more for each 25 opportunities that change.
+#
+# Validated against a library: objects, fields and relationships, with JSforce's standard schema (tests/systems/described/test_salesforce.py).
+# Not checked: a real org, the grammar of the queries, `CurrencyIsoCode`, and /connect/organization, which JSforce does not describe.
+
+connector: salesforce
+title: Salesforce
+owner: {team: sales-operations, escalate: "#sales-ops"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 30m}
+base_url: {ref: "env:SALESFORCE_URL"}
+auth:
+  scheme: oauth2_client_credentials
+  token_url: /services/oauth2/token
+  client_id: {ref: "env:SALESFORCE_CLIENT_ID"}
+  client_secret: {ref: "env:SALESFORCE_CLIENT_SECRET"}
+limits: {concurrency: 2, rate: 5/s}
+timeout: 60s
+retry: {base: 1s, cap: 5m, within: 24h}
+breaker: {failures: 10, open_for: 30s}
+strict: true
+response_max: 8388608
+
+outcomes:
+  - {when: "status == 403 && default(body[0].errorCode, '') == 'REQUEST_LIMIT_EXCEEDED'", is: throttled, wait: "300"}
+  - {when: "status in [400, 403, 404]", is: failed, detail: "default(body[0].message, 'status ' + string(status))"}
+
+operations:
+  # `next` is the `nextRecordsUrl` of an earlier answer, or of a list within it.
+  query:
+    method: GET
+    path: /services/data/v62.0/query
+    follow: "default(input.next, null)"
+    query: {q?: input.query}
+    result: {records: body.records, done: body.done, next: "default(body.nextRecordsUrl, null)"}
+
+  # Records have a currency only in an org with multiple currencies (Connect REST API, "Organization").
+  get_organization:
+    method: GET
+    path: /services/data/v62.0/connect/organization
+    result:
+      multiple_currencies: body.features.multiCurrency
+      currency: "default(body.features.defaultCurrencyIsoCode, null)"
+      timezone: "default(body.userSettings.timeZone.name, 'UTC')"

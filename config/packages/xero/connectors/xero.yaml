@@ -1,0 +1,190 @@
+# Xero: contacts, invoices and payments.
+#
+#   XERO_CLIENT_ID, XERO_CLIENT_SECRET   of a custom connection (developer.xero.com), which belongs to one organisation
+#
+# Custom connections exist in Australia, New Zealand, the UK and the US, and for the demo company. Elsewhere a person signs in
+# (docs/connectors.md, "Authentication"). Write this instead of `auth`, with the id of the organisation in XERO_TENANT_ID:
+#
+#   auth:
+#     scheme: oauth2_authorization_code
+#     authorize_url: https://login.xero.com/identity/connect/authorize
+#     token_url: https://identity.xero.com/connect/token
+#     style: basic
+#     client_id: {ref: "env:XERO_CLIENT_ID"}
+#     client_secret: {ref: "env:XERO_CLIENT_SECRET"}
+#     scope: offline_access accounting.contacts accounting.invoices accounting.payments accounting.banktransactions accounting.settings.read
+#     refresh_lasts: 60d
+#     redirect_url: {ref: "env:SYNCLINE_CONNECT_URL"}
+#     sealing_key: {ref: "env:SYNCLINE_SEALING_KEY"}
+#     headers: {Accept: application/json, Xero-Tenant-Id: {ref: "env:XERO_TENANT_ID"}}
+#
+# Checked against Xero's own library (tests/vendors/calls/xero.mjs). Not checked: limits, and that a contact is found by its number.
+
+connector: xero
+class: {latency: realtime, criticality: high, failure_tolerance: 15m}
+title: Xero
+owner: {team: integration, escalate: "#integration"}
+base_url: {ref: "env:XERO_URL", default: "https://api.xero.com"}
+auth:
+  scheme: oauth2_client_credentials
+  token_url: https://identity.xero.com/connect/token
+  style: basic
+  client_id: {ref: "env:XERO_CLIENT_ID"}
+  client_secret: {ref: "env:XERO_CLIENT_SECRET"}
+  # The app must have them all. Only order to cash needs the last two.
+  scope: accounting.contacts accounting.invoices accounting.payments accounting.banktransactions accounting.settings.read
+  headers: {Accept: application/json}                 # Xero answers in XML otherwise
+# 5 at once, 60 a minute and 5,000 a day, or fewer in a small plan, which the header tells (developer.xero.com, "API limits").
+limits: {concurrency: 4, rate: 55/m, burst: 5, daily: {calls: 5000, left: "headers['x-daylimit-remaining']"}}
+timeout: 30s
+retry: {base: 1s, cap: 10m, within: 24h}
+breaker: {failures: 10, open_for: 1m}
+strict: true
+link: "https://go.xero.com/app/contacts/contact/{id}"
+response_max: 16777216                                # an invoice comes back with all its lines
+
+outcomes:
+  - {when: "status in [400, 403, 404]", is: failed, detail: "default(body.Elements[0].ValidationErrors[0].Message, default(body.Message, body.Detail))"}
+
+operations:
+  # Creates the contact, or changes the one with this id or number. An address is sent if all of it is known, or if `changed` names a
+  # part of it. With an id and `changed`, only those members are written, and one without a value is cleared.
+  save_contact:
+    input: {id?: any, changed?: [text], number: text, name: text, email?: text, phone?: text, street?: text, city?: text, postal_code?: text, country?: text}
+    method: POST
+    path: /api.xro/2.0/Contacts
+    headers: {Idempotency-Key: sha256(key)}
+    body:
+      Contacts: >-
+        cel.bind(given, keys(input).filter(name, input[name] != null), cel.bind(is_edit, 'id' in given && 'changed' in given,
+        cel.bind(changed, is_edit ? input.changed : given,
+        cel.bind(address, {'AddressLine1': 'street', 'City': 'city', 'PostalCode': 'postal_code', 'Country': 'country'},
+        [{'ContactID': default(input.id, null), 'ContactNumber': input.number, 'Name': 'name' in changed ? input.name : null,
+          'EmailAddress': 'email' in changed ? default(input.email, '') : null,
+          'Phones': 'phone' in changed ? [{'PhoneType': 'DEFAULT', 'PhoneNumber': default(input.phone, '')}] : null,
+          'Addresses': (is_edit ? address.exists(field, member, member in changed) : address.all(field, member, member in given))
+            ? [merge({'AddressType': 'POBOX'}, address.transformMap(field, member, default(input[member], '')))] : null
+         }.transformMap(field, value, value != null, value)]))))
+    idempotency: natural
+    outcomes:
+      - {when: "status == 200", is: ok, result: {id: "body.Contacts[0].ContactID"}}
+    batch:
+      size: 50                                        # as Xero's documentation advises
+      method: POST
+      path: /api.xro/2.0/Contacts
+      headers: {Idempotency-Key: sha256(key)}
+      query: {summarizeErrors: "'false'"}             # each contact is answered in its place, with its own errors
+      body: {Contacts: "items.map(item, item.body.Contacts[0])"}
+      parts: body.Contacts
+      answer:
+        status: "default(part.ValidationErrors, []) == [] ? 200 : 400"
+        body: "default(part.ValidationErrors, []) == [] ? {'Contacts': [part]} : {'Elements': [part]}"
+
+  # What has changed since a time, the oldest change first. Poll it with `by: {time: item.changed_at, id: item.id, order: time}`.
+  list_contacts:
+    method: GET
+    path: /api.xro/2.0/Contacts
+    headers: {If-Modified-Since: input.cursor.since}
+    query: {order: "'UpdatedDateUTC ASC'", page: "int(default(input.cursor.skip, 0) / 100) + 1", pageSize: "100"}
+    outcomes:
+      - when: "status == 200"
+        is: ok
+        result:
+          contacts: >-
+            body.Contacts.map(one, {'id': one.ContactID, 'name': one.Name, 'email': default(one.EmailAddress, ''),
+            'changed_at': parse_time(one.UpdatedDateUTC, 'odata')})
+          more: body.pagination.page < body.pagination.pageCount
+
+  # Creates the invoice, or changes the one with this number. Amounts are without tax.
+  save_invoice:
+    method: POST
+    path: /api.xro/2.0/Invoices
+    headers: {Idempotency-Key: sha256(key)}
+    query: {unitdp: "4"}                              # Xero rounds prices to two decimals otherwise
+    body:
+      Invoices:
+        - Type: "'ACCREC'"
+          Status: "'AUTHORISED'"
+          LineAmountTypes: "'Exclusive'"
+          InvoiceNumber: input.number
+          Reference?: input.reference
+          Contact: {ContactID: input.contact_id}
+          Date: input.date
+          DueDate: input.due_date
+          CurrencyCode: input.currency
+          LineItems: >-
+            input.lines.map(line, {'Description': line.description, 'Quantity': line.quantity, 'UnitAmount': line.unit_price,
+            'AccountCode': line.account})
+    idempotency: natural
+    outcomes:
+      - {when: "status == 200", is: ok, result: {id: "body.Invoices[0].InvoiceID", total: "body.Invoices[0].Total"}}
+    expect:
+      - that: >-
+          body.Invoices[0].SubTotal == sum(input.lines.map(line, (dec(line.quantity) * dec(line.unit_price)).round(2)))
+          && body.Invoices[0].CurrencyCode == input.currency
+        else: >-
+          'sent ' + string(sum(input.lines.map(line, (dec(line.quantity) * dec(line.unit_price)).round(2)))) + ' ' + input.currency + ' before tax, but '
+          + input.number + ' has ' + string(body.Invoices[0].SubTotal) + ' ' + body.Invoices[0].CurrencyCode
+
+  # `id` is Xero's id or your number.
+  get_invoice:
+    method: GET
+    path: "/api.xro/2.0/Invoices/{input.id}"
+    outcomes:
+      - when: "status == 200"
+        is: ok
+        result:
+          id: "body.Invoices[0].InvoiceID"
+          status: "body.Invoices[0].Status"
+          total: "body.Invoices[0].Total"
+          open: "body.Invoices[0].AmountDue"
+
+  # `account` is the code of the bank account that got the money. `amount` is in the currency of the invoice.
+  create_payment:
+    method: POST
+    path: /api.xro/2.0/Payments
+    headers: {Idempotency-Key: sha256(key)}
+    body:
+      Invoice: {InvoiceID: input.invoice_id}
+      Account: {Code: input.account}
+      Date: input.date
+      Amount: input.amount
+      Reference: input.reference
+    idempotency: header
+    key_kept: 6m
+    uncertain: probe
+    outcomes:
+      - {when: "status == 200", is: ok, result: {id: "body.Payments[0].PaymentID", amount: "body.Payments[0].Amount"}}
+    expect:
+      - that: "result.amount == dec(input.amount)"
+        else: "'sent ' + string(input.amount) + ', but the payment has ' + string(result.amount)"
+    # One transfer may pay several invoices, so the reference alone does not identify a payment.
+    probe:
+      method: GET
+      path: /api.xro/2.0/Payments
+      query: {where: "'Invoice.InvoiceID==guid(\"' + input.invoice_id + '\")'"}
+      found: >-
+        status == 200 && size(body.Payments.filter(one, one.Status != 'DELETED' && default(one.Reference, '') == input.reference
+        && one.Amount == dec(input.amount) && date(parse_time(one.Date, 'odata')) == date(input.date))) == 1
+      absent: >-
+        status == 200 && size(body.Payments.filter(one, one.Status != 'DELETED' && default(one.Reference, '') == input.reference
+        && one.Amount == dec(input.amount) && date(parse_time(one.Date, 'odata')) == date(input.date))) == 0
+      result:
+        amount: dec(input.amount)
+        id: >-
+          body.Payments.filter(one, one.Status != 'DELETED' && default(one.Reference, '') == input.reference
+          && one.Amount == dec(input.amount) && date(parse_time(one.Date, 'odata')) == date(input.date))[0].PaymentID
+
+subscribes:
+  customer:
+    operation: save_contact
+    with:
+      number: entity.key
+      name: customer.name
+      email: "default(customer.email, null)"
+      phone: "default(customer.phone, null)"
+      street: "default(customer.billing.street, null)"
+      city: "default(customer.billing.city, null)"
+      postal_code: "default(customer.billing.postal_code, null)"
+      country: "default(customer.billing.country, null)"
+    id: result.id

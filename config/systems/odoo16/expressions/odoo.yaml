@@ -1,1 +1,0 @@
-../../odoo/expressions/odoo.yaml

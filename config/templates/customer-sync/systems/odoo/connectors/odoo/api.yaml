@@ -1,1 +1,0 @@
-../../../../../../systems/odoo/connectors/odoo/api.yaml

@@ -1,1 +1,0 @@
-../../../../../../systems/odoo16/connectors/odoo/api.yaml

@@ -1,1 +1,0 @@
-../../../odoo/connectors/odoo/customers.yaml

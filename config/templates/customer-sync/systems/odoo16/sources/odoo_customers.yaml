@@ -1,1 +1,0 @@
-../../odoo/sources/odoo_customers.yaml

@@ -1,1 +1,0 @@
-../../customer-sync/expressions/sync.yaml

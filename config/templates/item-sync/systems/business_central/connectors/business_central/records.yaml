@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/business_central/connectors/business_central/records.yaml

@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/hubspot/connectors/hubspot/records.yaml

@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/netsuite/connectors/netsuite/records.yaml

@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/netsuite/expressions/netsuite_records.yaml

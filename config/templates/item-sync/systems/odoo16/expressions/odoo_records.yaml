@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/odoo/expressions/odoo_records.yaml

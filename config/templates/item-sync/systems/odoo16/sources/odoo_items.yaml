@@ -1,1 +1,0 @@
-../../odoo/sources/odoo_items.yaml

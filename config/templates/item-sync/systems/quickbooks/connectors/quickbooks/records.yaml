@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/quickbooks/connectors/quickbooks/records.yaml

@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/quickbooks/expressions/quickbooks_records.yaml

@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/salesforce/connectors/salesforce/records.yaml

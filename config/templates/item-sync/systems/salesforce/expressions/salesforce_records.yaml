@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/salesforce/expressions/salesforce_records.yaml

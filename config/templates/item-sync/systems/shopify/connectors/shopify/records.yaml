@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/shopify/connectors/shopify/records.yaml

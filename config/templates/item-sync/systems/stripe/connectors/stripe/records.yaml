@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/stripe/connectors/stripe/records.yaml

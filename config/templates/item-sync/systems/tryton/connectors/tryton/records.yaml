@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/tryton/connectors/tryton/records.yaml

@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/tryton/expressions/tryton_records.yaml

@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/vendure/connectors/vendure/records.yaml

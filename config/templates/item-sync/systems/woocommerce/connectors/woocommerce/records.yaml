@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/woocommerce/connectors/woocommerce/records.yaml

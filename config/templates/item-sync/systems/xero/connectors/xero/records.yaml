@@ -1,1 +1,0 @@
-../../../../../customer-sync/systems/xero/connectors/xero/records.yaml

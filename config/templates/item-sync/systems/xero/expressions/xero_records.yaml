@@ -1,1 +1,0 @@
-../../../../customer-sync/systems/xero/expressions/xero_records.yaml
