@@ -29,6 +29,7 @@ types:
     tax?: money                # every line has it, or none
     tax_rate?: number          # in percent; there whenever `tax` is
     tax_class?: text           # for a tax engine
+    extra?: line_extra         # your own fields: `extra` in company.yaml
 
   # An order as it was placed: later refunds and cancellations take nothing off it.
   order:
@@ -40,6 +41,7 @@ types:
     lines: [line]
     tax?: money                # absent if nobody has taxed it yet
     total: money               # as its system states it, and never added up from the lines: they are checked against it
+    extra?: order_extra        # your own fields; an absent one equals an empty one
 
   # All that a shop or CRM knows of an order now.
   order_report:

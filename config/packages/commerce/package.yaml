@@ -1,0 +1,6 @@
+package: commerce
+version: 2
+kind: library
+about: The shapes of orders and invoices, and the rules that order to cash shares with shops and ERPs.
+changes:
+  - {version: 2, note: Orders and their lines can have extra fields.}

@@ -1,0 +1,76 @@
+package: order-to-cash
+version: 2
+kind: processes
+about: Books the orders of shops and CRMs in the ERP, with their invoices, payments, refunds and payouts.
+needs: [commerce]
+per_company: true
+routes: {order: order_routing}
+
+extra:
+  order: Your own fields of an order. A shop's hook `order_extra` fills them, and an ERP's hooks can write them.
+  line: Your own fields of an order's line. A shop's hook `line_extra` fills them.
+
+settings:
+  remind_after:
+    about: >-
+      The wait before each reminder. The first counts from the due date, and each further one from the reminder before it.
+      When the last wait has passed once more, a person decides. An empty list turns off both.
+    type: [duration]
+    default: [7d, 7d, 7d]
+  finance_group:
+    about: The group that may decide about money, besides admins.
+    type: text
+    default: finance
+
+hooks:
+  hold_order:
+    about: Why a person must release an order before it is booked, or null. A released order is held again only if it is edited.
+    takes: {order: order}
+    returns?: text
+    default: "null"
+  skip_order:
+    about: Why an order is left out, or null. An order that was booked before is never left out.
+    takes: {order: order}
+    returns?: text
+    default: "null"
+  company_of:
+    about: The company that books an order of a shop without a `company`. If it is null or unknown, a person decides.
+    takes: {order: order}
+    returns?: text
+    default: "null"
+  reminder_subject:
+    about: The subject of a reminder. `reminder` counts from 1, and `link` is the address for paying, or null.
+    takes: {invoice: invoice, reminder: number, link?: text}
+    returns: text
+    default: "'Reminder: invoice ' + invoice.number"
+  reminder_text:
+    about: The whole text of a reminder.
+    takes: {invoice: invoice, reminder: number, link?: text}
+    returns: text
+    default: describe_debt(invoice, link)
+  link_subject:
+    about: The subject of the mail with the link for paying an invoice.
+    takes: {invoice: invoice, link: text}
+    returns: text
+    default: "'Invoice ' + invoice.number"
+  link_text:
+    about: The whole text of the mail with the link for paying an invoice.
+    takes: {invoice: invoice, link: text}
+    returns: text
+    default: describe_debt(invoice, link)
+  invoice_numbers:
+    about: The words in a transfer's text that may be numbers of invoices. The ERP says which of them are.
+    takes: {text: text}
+    returns: [text]
+    default: find_invoice_numbers(text)
+  is_provider:
+    about: True if a payer on the bank statement is the payment provider, so that the line is a payout.
+    takes: {name: text}
+    returns: bool
+    default: "name.upper().matches('^STRIPE($|[ ,])')"
+
+changes:
+  - version: 2
+    note: >-
+      Adds settings, hooks, extra fields and companies. Days follow the company's zone.
+      Running orders, invoices and payments move to the new versions without a booking.
