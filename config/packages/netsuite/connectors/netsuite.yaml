@@ -49,3 +49,5 @@ outcomes:
   - {when: "status == 400 && netsuite_error(body).contains('This record already exists')", is: retry, detail: an earlier attempt has created it}
   - {when: "status == 400 && netsuite_error(body).contains('Record has been changed')", is: busy, detail: somebody else has just saved the record}
   - {when: "status in [400, 403, 404, 405, 422]", is: failed, detail: netsuite_error(body)}
+
+operations: {}

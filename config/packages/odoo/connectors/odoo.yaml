@@ -5,7 +5,7 @@
 #   ODOO_KEY        an API key (Preferences, Account Security); it lasts three months at most, so renew it in time
 #
 # On Odoo Online, the external API needs the Custom plan (Odoo's documentation, "External JSON-2 API"). For a server in your own network,
-# add `allow_private: true`.
+# write `connectors: {odoo: {allow_private: true}}` in company.yaml, or add that key to your own copy of this file. Set `link` likewise.
 #
 # Run against Odoo 19.0 Community with the German chart of accounts. Not run: Odoo Online and its limits, the Enterprise edition, and what
 # other modules of your database require.

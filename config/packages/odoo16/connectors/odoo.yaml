@@ -5,7 +5,8 @@
 #   ODOO_USER_ID    the number of the key's user, which the address shows when you open it under Settings, Users
 #   ODOO_KEY        an API key (Preferences, Account Security)
 #
-# On Odoo Online, the external API needs the Custom plan. For a server in your own network, add `allow_private: true`.
+# On Odoo Online, the external API needs the Custom plan. For a server in your own network, write
+# `connectors: {odoo: {allow_private: true}}` in company.yaml.
 #
 # Run only against /jsonrpc of Odoo 19, with the version set to 19. Odoo 16, 17 and 18 were not run: what differs in them (`odoo_names` and
 # the other uses of `odoo_version`) is written from the source of 16 and 17, and from parts of that of 18. `connectors check` compares the fields.

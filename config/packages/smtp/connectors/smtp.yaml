@@ -3,7 +3,8 @@
 #   SMTP_URL                   smtps://smtp.acme.example (port 465), or smtp://smtp.acme.example (STARTTLS, port 587)
 #   SMTP_USER, SMTP_PASSWORD   an account that may send under the address in `from`
 #
-# This file signs in with a password; docs/files.md shows OAuth. For a server in your own network, add `allow_private: true`.
+# This file signs in with a password; docs/files.md shows OAuth. For a server in your own network, write
+# `connectors: {smtp: {allow_private: true}}` in company.yaml, or add that key to your own copy of this file.
 #
 # A test checks the mail that is made of a notice. Not checked: any provider's server, and its limits.
 

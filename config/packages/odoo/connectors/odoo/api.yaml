@@ -10,7 +10,7 @@ operations:
   search:
     method: POST
     path: /json/2/{input.model}/search_read
-    body: {domain: input.domain, fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit}
+    body: {domain: input.domain, fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit, context?: odoo_company_context()}
     idempotency: read
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
@@ -34,7 +34,7 @@ operations:
   open_form:
     method: POST
     path: /json/2/{input.model}/create
-    body: {vals_list: "[input.values]"}
+    body: {vals_list: "[input.values]", context?: odoo_company_context()}
     idempotency: harmless
     result: {id: "body[0]"}
 

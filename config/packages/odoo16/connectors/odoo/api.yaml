@@ -12,7 +12,8 @@ operations:
       params:
         service: "'object'"
         method: "'execute_kw'"
-        args: [~, ~, ~, input.model, "'search_read'", "[input.domain]", {fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit}]
+        args: [~, ~, ~, input.model, "'search_read'", "[input.domain]",
+               {fields: input.fields, order: "default(input.order, 'id')", limit?: input.limit, context?: odoo_company_context()}]
     idempotency: read
     result: {rows: body.result}
 
@@ -53,7 +54,7 @@ operations:
       params:
         service: "'object'"
         method: "'execute_kw'"
-        args: [~, ~, ~, input.model, "'create'", "[[input.values]]", "{}"]
+        args: [~, ~, ~, input.model, "'create'", "[[input.values]]", {context?: odoo_company_context()}]
     idempotency: harmless
     result: {id: "body.result[0]"}
 

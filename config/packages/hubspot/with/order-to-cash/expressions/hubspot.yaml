@@ -2,7 +2,8 @@
 
 expressions:
   hubspot_associated_types(): >-
-    [{'type': 'line_items', 'properties': ['name', 'hs_sku', 'quantity', 'price', 'amount', 'recurringbillingfrequency', 'hs_position_on_quote']},
+    [{'type': 'line_items',
+      'properties': distinct(['name', 'hs_sku', 'quantity', 'price', 'amount', 'recurringbillingfrequency', 'hs_position_on_quote'] + line_fields())},
      {'type': 'companies', 'properties': ['name', 'address', 'address2', 'city', 'state', 'zip', 'country']},
      {'type': 'contacts', 'properties': ['firstname', 'lastname', 'email', 'address', 'city', 'state', 'zip', 'country']}]
 
@@ -56,7 +57,7 @@ expressions:
     cel.bind(net, round(price(dec(line.amount), currency)), cel.bind(discount,
       round(price(dec(default(hubspot_text(line, 'price'), 0)) * dec(line.quantity), currency)) - net,
     {'sku': hubspot_text(line, 'hs_sku'), 'description': line.name, 'quantity': dec(line.quantity), 'unit_price': unit_price(net, dec(line.quantity)),
-     'discount': discount > 0 ? discount : null, 'net': net}))
+     'discount': discount > 0 ? discount : null, 'net': net, 'extra': line_extra(line)}))
 
   # HubSpot lists line items in no fixed order, and a report with another order of lines would look like an edit.
   hubspot_sort(lines): >-
@@ -68,6 +69,7 @@ expressions:
     cel.bind(currency, default(hubspot_text(deal.properties, 'deal_currency_code'), deal.account.currency),
     cel.bind(total, round(price(dec(deal.properties.amount), currency)),
     {'order': {'number': deal.id, 'date': date(hubspot_first_win(deal), deal.account.timezone), 'customer': hubspot_customer(deal), 'total': total,
+       'extra': order_extra(deal.properties),
        'lines': size(deal.lines) == 0 ? [{'description': deal.properties.dealname, 'quantity': 1, 'unit_price': unit_price(total, 1), 'net': total}]
          : hubspot_sort(deal.lines).map(line, dec(line.quantity) != 0, hubspot_line(line, currency))},
      'changed_at': string(timestamp(deal.changed_at)), 'cancelled': deal.outcome == 'lost'}))

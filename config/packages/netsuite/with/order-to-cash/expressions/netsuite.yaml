@@ -22,11 +22,9 @@ expressions:
 
   # An external id. NetSuite allows few characters in it, ignores their case, and has one set of them for all types of transactions.
   netsuite_key(kind, reference): >-
-    'syncline-' + kind + '-' + regex.replace(reference, '[^A-Za-z0-9_-]+', '-').substring(0, 40) + '-' + sha256(reference).substring(0, 16)
+    'syncline-' + kind + '-' + regex.replace(reference, '[^A-Za-z0-9_-]+', '-').substring(0, 40) + '-' + sha256(netsuite_own(reference)).substring(0, 16)
 
   netsuite_tax_id(customer): "regex.replace(default(customer.tax_id, '').upper(), '[^A-Z0-9]', '')"
-
-  netsuite_error(body): "default(body['o:errorDetails'], []).map(error, error.detail).join(' ')"
 
   # A text in SuiteQL.
   netsuite_text(text): >-
@@ -101,9 +99,23 @@ expressions:
     parts + [{'net': netsuite_money(invoice.total, currency) - tax - sum(parts.map(part, part.net)), 'tax': tax - sum(parts.map(part, part.tax))}]
     .filter(rest, rest.net != 0 || rest.tax != 0)))
 
+  # A further condition of a query: the transaction `t` belongs to the subsidiary, which its lines name (fivetran/dbt_netsuite,
+  # get_transaction_lines_columns.sql).
+  netsuite_own_transactions(): >-
+    !netsuite_is_shared(netsuite_setting('subsidiary')) ? ''
+    : " AND EXISTS (SELECT s.id FROM transactionLine s WHERE s.transaction = t.id AND s.mainline = 'T' AND s.subsidiary = "
+      + string(int(netsuite_setting('subsidiary'))) + ')'
+
+  netsuite_customer_query(): >-
+    "SELECT id FROM customer WHERE isinactive = 'F'" + netsuite_customers_of(netsuite_setting('subsidiary'), 'id')
+
+  netsuite_describe_stranger(number, reference): >-
+    number + ' has the external id of ' + reference + ', but belongs to another customer in NetSuite: correct its customer or its external id '
+    + 'there. Two shops need different names in company.yaml'
+
   netsuite_invoice_query(): >-
     "SELECT t.id, t.tranid, t.foreignamountunpaid, c.symbol, BUILTIN.DF(t.entity) AS customer FROM transaction t"
-    + " JOIN currency c ON c.id = t.currency WHERE t.type = 'CustInvc' AND t.posting = 'T' AND t.voided = 'F'"
+    + " JOIN currency c ON c.id = t.currency WHERE t.type = 'CustInvc' AND t.posting = 'T' AND t.voided = 'F'" + netsuite_own_transactions()
 
   netsuite_invoice_match(row): >-
     {'id': row.id, 'number': row.tranid, 'customer': default(row.customer, null), 'open': netsuite_money(default(row.foreignamountunpaid, 0), row.symbol)}

@@ -1,8 +1,6 @@
-# Errors, ids and times of NetSuite.
+# Ids and times of NetSuite.
 
 expressions:
-  netsuite_error(body): "default(body['o:errorDetails'], []).map(error, error.detail).join(' ')"
-
   # NetSuite allows few characters in an external id, and ignores their case.
   netsuite_external_id(key): "'syncline-' + sha256(key).substring(0, 32)"
 

@@ -2,8 +2,7 @@
 
 expressions:
   # Which contacts are customers: not your companies and users, and not the people and addresses within another contact.
-  # Add ['customer_rank', '>', 0] to leave out suppliers, and all who have bought nothing yet.
-  odoo_customer_domain(): "[['parent_id', '=', false], ['ref_company_ids', '=', false]]"
+  odoo_customer_domain(): "[['parent_id', '=', false], ['ref_company_ids', '=', false]] + (only_buyers() ? [['customer_rank', '>', 0]] : [])"
 
   # Internal users, and those that stand for a website's visitors. Customers with a portal account are not among them.
   odoo_own_users(): "[odoo_with_archived(), '|', '|', ['share', '=', false], ['login', 'in', ['public', 'portaltemplate']], ['login', '=like', 'public-user@%']]"

@@ -3,9 +3,6 @@
 expressions:
   odoo_setting(name): "lookup('odoo', name, 'value')"
 
-  # Keeps Odoo from answering with a dialog instead of doing what it is asked.
-  odoo_context(): "{'skip_sms': true, 'disable_cancel_warning': true}"
-
   # Fields and methods whose names depend on the version.
   odoo_names(): >-
     {'sale_taxes': odoo_version() < 19 ? 'tax_id' : 'tax_ids',
@@ -64,6 +61,7 @@ expressions:
     flatten(order.lines.map(line, odoo_split(line).transformList(i, piece, merge(piece, {
       'name': coalesce(or_null(line.description), line.sku, '-'),
       'code': has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product'),
+      'values': line_values(line, order),
       'rate': has(line.tax) ? string(line.tax_rate) : '',
       'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
 

@@ -1,9 +1,6 @@
 # Values of Odoo.
 
 expressions:
-  # Syncline's own writes send no mail, and make its user no follower.
-  odoo_context(): "{'mail_create_nosubscribe': true, 'mail_auto_subscribe_no_notify': true}"
-
   odoo_with_archived(): "['active', 'in', [true, false]]"
 
   # A page of a list: by id, and for a poll only what has changed. Odoo hides the fraction of a second.

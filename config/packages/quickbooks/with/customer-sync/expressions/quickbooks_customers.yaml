@@ -3,7 +3,7 @@
 expressions:
   quickbooks_to_customer(row): >-
     cel.bind(address, default(row.BillAddr, {}),
-    {'id': row.Id, 'revision': row.SyncToken, 'changed_at': row.MetaData.LastUpdatedTime, 'name': quickbooks_name(row.DisplayName, row.Active),
+    {'id': row.Id, 'revision': row.SyncToken, 'changed_at': row.MetaData.LastUpdatedTime, 'name': quickbooks_read_name(row.DisplayName, row.Active),
      'email': to_text(default(row.PrimaryEmailAddr.Address, null)), 'phone': to_text(default(row.PrimaryPhone.FreeFormNumber, null)),
      'billing': to_address(default(address.Line1, null), default(address.City, null), default(address.PostalCode, null), default(address.Country, null)),
      'archived': !row.Active})

@@ -29,7 +29,7 @@ expressions:
     {'DetailType': 'SalesItemLineDetail', 'Amount': line.net.amount,
      'Description': ((is_exact ? '' : string(line.quantity) + ' × ') + line.description + (has(line.sku) ? ' (' + line.sku + ')' : '')).substring(0, 4000),
      'SalesItemLineDetail': merge({'ItemRef': {'value': line.item}, 'Qty': is_exact ? line.quantity : 1, 'UnitPrice': is_exact ? unit : line.net.amount},
-       line.code == null ? {} : {'TaxCodeRef': {'value': line.code}})}))
+       merge(line.code == null ? {} : {'TaxCodeRef': {'value': line.code}}, default(line.values, {})))}))
 
   # Like `allocate`, and in equal shares if the weights add up to zero.
   quickbooks_share(total, weights): "allocate(total, sum(weights) == 0 ? weights.map(weight, 1) : weights)"

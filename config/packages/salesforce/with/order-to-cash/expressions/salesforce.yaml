@@ -4,10 +4,15 @@ expressions:
   salesforce_quote(text): >-
     "'" + text.replace('\\', '\\\\').replace("'", "\\'") + "'"
 
+  # Syncline's own fields and the user's, each only once.
+  salesforce_select(own, more): "(own + distinct(more).filter(name, !own.exists(known, known.lower() == name.lower()))).join(', ')"
+
   salesforce_query(cursor, won_stages, multiple_currencies): >-
-    'SELECT Id, Name, Amount, CloseDate, IsWon, IsClosed, SystemModstamp, ' + (multiple_currencies ? 'CurrencyIsoCode, ' : '') + 'AccountId, Account.Name, '
-    + flatten(['Billing', 'Shipping'].map(kind, ['Street', 'City', 'State', 'PostalCode', 'Country'].map(part, 'Account.' + kind + part))).join(', ')
-    + ', (SELECT Product2.Name, ProductCode, Quantity, UnitPrice, TotalPrice FROM OpportunityLineItems ORDER BY SortOrder, Id)'
+    'SELECT ' + salesforce_select(['Id', 'Name', 'Amount', 'CloseDate', 'IsWon', 'IsClosed', 'SystemModstamp']
+      + (multiple_currencies ? ['CurrencyIsoCode'] : []) + ['AccountId', 'Account.Name']
+      + flatten(['Billing', 'Shipping'].map(kind, ['Street', 'City', 'State', 'PostalCode', 'Country'].map(part, 'Account.' + kind + part))), order_fields())
+    + ', (SELECT ' + salesforce_select(['Product2.Name', 'ProductCode', 'Quantity', 'UnitPrice', 'TotalPrice'], line_fields())
+    + ' FROM OpportunityLineItems ORDER BY SortOrder, Id)'
     + ', (SELECT Contact.Email FROM OpportunityContactRoles ORDER BY IsPrimary DESC, Id LIMIT 1)'
     + ', (SELECT CreatedDate FROM OpportunityHistories WHERE StageName IN (' + won_stages.map(name, salesforce_quote(name)).join(', ')
     + ') ORDER BY CreatedDate LIMIT 1)'
@@ -38,13 +43,13 @@ expressions:
   salesforce_line(line, currency): >-
     cel.bind(net, round(price(line.TotalPrice, currency)), cel.bind(discount, round(price(line.UnitPrice * line.Quantity, currency)) - net,
     {'sku': or_null(line.ProductCode), 'description': line.Product2.Name, 'quantity': line.Quantity, 'unit_price': unit_price(net, line.Quantity),
-     'discount': discount > 0 ? discount : null, 'net': net}))
+     'discount': discount > 0 ? discount : null, 'net': net, 'extra': line_extra(line)}))
 
   salesforce_report(opportunity): >-
     cel.bind(currency, opportunity.organization.multiple_currencies ? opportunity.CurrencyIsoCode : opportunity.organization.currency,
     cel.bind(total, round(price(opportunity.Amount, currency)), cel.bind(lines, opportunity.OpportunityLineItems.records,
     {'order': {'number': opportunity.Id, 'date': date(salesforce_time(salesforce_first_win(opportunity)), opportunity.organization.timezone),
-      'total': total,
+       'total': total, 'extra': order_extra(opportunity),
        'customer': {'id': opportunity.AccountId, 'name': opportunity.Account.Name, 'company': true, 'address': salesforce_address(opportunity.Account, 'Billing'),
          'email': or_null(default(opportunity.OpportunityContactRoles.records[0].Contact.Email, null))},
        'ship_to': salesforce_address(opportunity.Account, 'Shipping'),

@@ -1,5 +1,5 @@
 # Salesforce's won opportunities. The order's number is the opportunity's id, and its date the day on which it was first won; those won before
-# the time in `salesforce_is_booked` (expressions/salesforce.yaml) are left out. One that is lost afterwards is cancelled.
+# the day `since` in company.yaml are left out. One that is lost afterwards is cancelled.
 # One that is deleted is not noticed.
 #
 # Amounts are without tax, and a product's code is its SKU. An opportunity without products is one line. Schedules of products are not read.
@@ -33,5 +33,5 @@ messages:
       the opportunity has too many products to be read: body.OpportunityLineItems.done
     send:
       - event: order.reported
-        to: {process: order, key: "'salesforce-' + to_key(body.Id)"}
+        to: {process: order, key: "system_name() + '-' + to_key(body.Id)"}
         map: salesforce_report(body)

@@ -8,6 +8,18 @@ expressions:
 
   shopify_unknown_gateways(gateways): "distinct(gateways.map(name, !(shopify_paid_to(name) in ['shop', 'stripe', 'bank']), name.lower()))"
 
+  # A list of names and values as a map. A value is text, as in GraphQL's type Attribute; one that is empty is left out.
+  shopify_attributes(pairs): >-
+    index_by(pairs.map(pair, default(pair.value, '') != '', {'name': coalesce(pair.key, pair.name), 'value': string(pair.value)}), 'name')
+    .transformMap(name, same, last(same).value)
+
+  shopify_raw_order(order, tags, attributes): >-
+    {'name': order.name, 'note': or_null(default(order.note, null)), 'tags': tags.map(tag, tag.trim() != '', tag.trim()),
+     'attributes': shopify_attributes(attributes)}
+
+  shopify_raw_line(line, properties): >-
+    {'sku': or_null(default(line.sku, null)), 'vendor': or_null(default(line.vendor, null)), 'properties': shopify_attributes(properties)}
+
   shopify_customer(id, names, email, billing, shipping): >-
     {'id': id == null ? null : string(id), 'email': or_null(email), 'address': default(billing, shipping),
      'name': coalesce(billing.name, or_null(names.join(' ')), shipping.name, or_null(email), 'Guest')}
@@ -15,7 +27,7 @@ expressions:
   shopify_line(item, net, tax, rate, currency): >-
     {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
      'discount': item.discount == 0 ? null : money(item.discount, currency), 'net': money(net, currency), 'tax': money(tax, currency),
-     'unit_price': unit_price(money(net, currency), item.quantity), 'tax_rate': rate * 100}
+     'unit_price': unit_price(money(net, currency), item.quantity), 'tax_rate': rate * 100, 'extra': default(item.extra, null)}
 
   # Several taxes on a line are each on all of it, and their rates add up. Only shipping can be divided among the rates of the goods instead.
   shopify_is_divided(item, net, taxes, currency): >-
@@ -57,7 +69,7 @@ expressions:
         merge(one, {'id': shopify_payment_id(one, sale)})), 'id')
       .transformList(id, charges, {'id': id, 'date': last(charges).date, 'amount': money(sum(charges.map(one, one.amount)), sale.currency)})
   shopify_payment_id(charge, sale): >-
-    shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0] : 'shopify-' + string(sale.id)
+    shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0] : system_name() + '-' + string(sale.id)
 
   # The payment that a refund pays back; null unless its gateways fit exactly one.
   shopify_refunded_payment(refund, sale): >-
@@ -81,11 +93,11 @@ expressions:
   shopify_refunds(sale, lines_by_item): >-
     flatten(sale.refunds.map(refund, [false, true].map(by_bank, shopify_refunded(refund, by_bank) > 0,
       cel.bind(amount, shopify_refunded(refund, by_bank),
-    {'id': 'shopify-' + string(refund.id) + (by_bank ? '-bank' : ''), 'date': refund.date, 'reason': or_null(refund.note), 'by_bank': by_bank,
+    {'id': system_name() + '-' + string(refund.id) + (by_bank ? '-bank' : ''), 'date': refund.date, 'reason': or_null(refund.note), 'by_bank': by_bank,
      'payment': by_bank ? null : shopify_refunded_payment(refund, sale),
      'amount': money(amount, sale.currency), 'parts': shopify_refund_parts(refund, amount, lines_by_item, sale.currency)}))))
 
-  shopify_has_channel_tax(sale): "sale.items.exists(item, item.taxes.exists(tax, tax.by_channel && tax.amount != 0))"
+  shopify_has_channel_tax(items): "items.exists(item, item.taxes.exists(tax, tax.by_channel && tax.amount != 0))"
 
   # An order that is refunded in full before anything has left counts as cancelled.
   shopify_report(sale): >-
@@ -95,7 +107,7 @@ expressions:
     cel.bind(cancelled, sale.cancelled_at != null || sale.financial_status == 'refunded'
       && !(sale.fulfillment_status in ['fulfilled', 'partial', 'partially_fulfilled']),
     {'order': {'number': sale.name, 'date': sale.date, 'customer': sale.customer, 'ship_to': sale.ship_to,
-      'purchase_order': or_null(sale.purchase_order),
+      'purchase_order': or_null(sale.purchase_order), 'extra': sale.extra,
        'lines': flatten(items.map(item, item.lines)), 'tax': money(sale.tax - sum(removed.map(one, one.tax)), sale.currency),
        'total': money(sale.total - sum(removed.map(one, one.net + one.tax)), sale.currency)},
      'changed_at': string(timestamp(sale.changed_at)), 'cancelled': cancelled,

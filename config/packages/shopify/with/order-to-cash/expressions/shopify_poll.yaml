@@ -6,7 +6,7 @@ expressions:
     fragment Tax on TaxLine { rate channelLiable priceSet { ...Money } }
     fragment Lines on LineItemConnection { pageInfo { hasNextPage endCursor } nodes {
       id sku name quantity originalUnitPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax }
-      duties { id price { ...Money } taxLines { ...Tax } } } }'''
+      vendor customAttributes { key value } duties { id price { ...Money } taxLines { ...Tax } } } }'''
 
   shopify_lines_query(): >-
     'query($id: ID!, $after: String!) { order(id: $id) { lineItems(first: 250, after: $after) { ...Lines } } } ' + shopify_line_fragments()
@@ -16,7 +16,7 @@ expressions:
       legacyResourceId name test edited processedAt updatedAt cancelledAt poNumber email presentmentCurrencyCode taxesIncluded dutiesIncluded
       displayFinancialStatus displayFulfillmentStatus totalPriceSet { ...Money } totalTaxSet { ...Money } currentTotalPriceSet { ...Money }
       customer { legacyResourceId firstName lastName } billingAddress { ...Address } shippingAddress { ...Address }
-      lineItems(first: 250) { ...Lines }
+      note tags customAttributes { key value } lineItems(first: 250) { ...Lines }
       shippingLines(first: 20, includeRemovals: true) { pageInfo { hasNextPage } nodes {
         id title originalPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax } } }
       additionalFees { id name price { ...Money } taxLines { ...Tax } }
@@ -46,7 +46,8 @@ expressions:
        'by_channel': tax.channelLiable == true})}
 
   shopify_polled_items(order, lines): >-
-    lines.map(line, shopify_polled_item(line, line.name, line.quantity, line.originalUnitPriceSet))
+    lines.map(line, merge(shopify_polled_item(line, line.name, line.quantity, line.originalUnitPriceSet),
+      {'extra': line_extra(shopify_raw_line(line, default(line.customAttributes, [])))}))
     + (order.dutiesIncluded ? [] : flatten(lines.map(line, line.duties.map(duty, shopify_polled_item(duty, 'Duty: ' + line.name, 1, duty.price)))))
     + order.additionalFees.map(fee, shopify_polled_item(fee, fee.name, 1, fee.price))
     + order.shippingLines.nodes.map(line, merge(shopify_polled_item(line, default(or_null(line.title), 'Shipping'), 1, line.originalPriceSet),
@@ -78,6 +79,7 @@ expressions:
      'customer': shopify_customer(default(order.customer.legacyResourceId, null),
        [default(order.customer.firstName, ''), default(order.customer.lastName, '')],
        order.email, shopify_polled_address(order.billingAddress), shopify_polled_address(order.shippingAddress)),
+     'extra': order_extra(shopify_raw_order(order, default(order.tags, []), default(order.customAttributes, []))),
      'ship_to': shopify_polled_address(order.shippingAddress),
      'items': shopify_polled_items(order, order.lineItems.nodes + default(polled.more_lines.nodes, [])),
      'charges': shopify_polled_charges(order.transactions, polled.timezone),

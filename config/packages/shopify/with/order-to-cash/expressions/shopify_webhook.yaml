@@ -12,8 +12,8 @@ expressions:
     && shopify_is_booked(default(order.test, false), coalesce(order.processed_at, order.created_at, '9999-01-01T00:00:00Z'))
 
   # The poll asks a person about the others, once.
-  shopify_webhook_is_enough(order, received_at): >-
-    shopify_webhook_is_complete(order) && !shopify_has_channel_tax(shopify_webhook_sale(order, received_at))
+  shopify_webhook_is_enough(order): >-
+    shopify_webhook_is_complete(order) && !shopify_has_channel_tax(shopify_webhook_items(order))
 
   # `price` is in the shop's currency, and `price_set` has it in the customer's too.
   shopify_webhook_amount(holder, name): "dec(default(holder[name + '_set'].presentment_money.amount, holder[name]))"
@@ -33,7 +33,8 @@ expressions:
        'by_channel': default(tax.channel_liable, false)})}
 
   shopify_webhook_items(order): >-
-    order.line_items.map(line, shopify_webhook_item(line, default(line.name, line.title), line.quantity))
+    order.line_items.map(line, merge(shopify_webhook_item(line, default(line.name, line.title), line.quantity),
+      {'extra': line_extra(shopify_raw_line(line, default(line.properties, [])))}))
     + (default(order.duties_included, false) ? [] : flatten(order.line_items.map(line,
       default(line.duties, []).map(duty, shopify_webhook_item(duty, 'Duty: ' + default(line.name, line.title), 1)))))
     + order.shipping_lines.map(line, merge(shopify_webhook_item(line, default(or_null(line.title), 'Shipping'), 1), {'shipping': true}))
@@ -55,6 +56,7 @@ expressions:
      'cancelled_at': default(order.cancelled_at, null), 'purchase_order': default(order.po_number, null), 'financial_status': order.financial_status,
      'fulfillment_status': default(order.fulfillment_status, 'unfulfilled'), 'currency': default(order.presentment_currency, order.currency),
      'tax_included': order.taxes_included, 'total': shopify_webhook_amount(order, 'total_price'), 'tax': shopify_webhook_amount(order, 'total_tax'),
+     'extra': order_extra(shopify_raw_order(order, default(order.tags, '').split(','), default(order.note_attributes, []))),
      'edited_total': null, 'ship_to': ship_to, 'items': shopify_webhook_items(order),
      'customer': shopify_customer(default(order.customer.id, null), [default(order.customer.first_name, ''), default(order.customer.last_name, '')],
        coalesce(order.email, order.customer.email, null), shopify_webhook_address(default(order.billing_address, null)), ship_to),

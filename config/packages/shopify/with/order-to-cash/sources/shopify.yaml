@@ -1,7 +1,7 @@
 # Shopify's webhooks bring orders at once. They are optional: shopify_poll.yaml finds every order, and says how orders are booked.
 #
 #   SHOPIFY_WEBHOOK_SECRET   shown under Settings, Notifications, Webhooks. There, send "Order payment" and "Order update" as JSON
-#                            to https://<your node>/hooks/shopify
+#                            to https://<your node>/hooks/shopify, which ends with the system's name in company.yaml
 #
 # A webhook that does not say enough is left to the poll: payments in parts or by Stripe, removed items, import fees.
 # Written from the vendor's documentation; a test compares a webhook's order with that of the poll.
@@ -21,14 +21,14 @@ messages:
   orders/paid:
     send:
       - event: order.reported
-        to: {process: order, key: "'shopify-' + to_key(body.name)"}
-        when: shopify_webhook_is_enough(body, string(now))
+        to: {process: order, key: "system_name() + '-' + to_key(body.name)"}
+        when: shopify_webhook_is_enough(body)
         map: shopify_report(shopify_webhook_sale(body, string(now)))
   orders/updated:
     send:
       - event: order.reported
-        to: {process: order, key: "'shopify-' + to_key(body.name)"}
-        when: shopify_webhook_is_enough(body, string(now))
+        to: {process: order, key: "system_name() + '-' + to_key(body.name)"}
+        when: shopify_webhook_is_enough(body)
         map: shopify_report(shopify_webhook_sale(body, string(now)))
 
 ignore: [orders/*]             # the poll reads every change of an order, also cancellations and refunds

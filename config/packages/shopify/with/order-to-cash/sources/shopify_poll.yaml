@@ -1,5 +1,5 @@
 # Shopify's orders, with their payments and refunds, in the currency in which the customer pays. Test orders are left out, and so are those
-# from before the time in `shopify_is_booked` (expressions/shopify.yaml). tables/shopify_gateways.csv says where each gateway's money arrives.
+# from before the day `since` in company.yaml. tables/shopify_gateways.csv says where each gateway's money arrives.
 #
 # Tips, gift cards, duties and import fees are lines without a product. They are booked as revenue, and a payment by gift card on the clearing
 # account: move them in your books if you keep them as liabilities. Shopify's payouts and fees are not read.
@@ -26,8 +26,8 @@ messages:
       its payment gateway must be in tables/shopify_gateways.csv: >-
         size(shopify_unknown_gateways(shopify_polled_charges(body.order.transactions, body.timezone).map(one, one.gateway))) == 0
       an edited order must add up with what was paid, or be booked by hand: shopify_edits_add_up(shopify_polled_sale(body))
-      an order whose tax a marketplace pays must be booked by hand: "!shopify_has_channel_tax(shopify_polled_sale(body))"
+      an order whose tax a marketplace pays must be booked by hand: "!shopify_has_channel_tax(shopify_polled_sale(body).items)"
     send:
       - event: order.reported
-        to: {process: order, key: "'shopify-' + to_key(body.order.name)"}
+        to: {process: order, key: "system_name() + '-' + to_key(body.order.name)"}
         map: shopify_report(shopify_polled_sale(body))

@@ -2,6 +2,7 @@
 #
 #   STRIPE_WEBHOOK_SECRET   of an endpoint (Developers, Webhooks) with a node's address and the path /hooks/stripe
 #
+# The path ends with the system's name in company.yaml. Each system needs a Stripe account of its own, or both would book each payment.
 # Give the endpoint the API version of connectors/stripe.yaml, and these events: charge.succeeded, charge.captured, charge.dispute.*,
 # refund.*, payout.paid, payout.failed. A payment names its invoices in `metadata[invoice]`, separated by commas; a link sets that.
 #

@@ -1,8 +1,8 @@
 # A party of Tryton as a customer (trytond/modules/party).
 
 expressions:
-  # Which parties are customers, besides that they are no company or employee of yours. E.g. [['categories.name', '=', 'Customer']].
-  tryton_customer_domain(): "[]"
+  # Which parties are customers, besides that they are no company or employee of yours.
+  tryton_customer_domain(): "size(customer_categories()) == 0 ? [] : [['categories.name', 'in', customer_categories()]]"
 
   tryton_party_fields(): >-
     'name active replaced_by last_modified_at _timestamp tax_identifier '

@@ -6,10 +6,11 @@ expressions:
     + 'template.list_price template.products.id template.last_modified_at template._timestamp template.list_prices.last_modified_at'
 
   tryton_to_item(row): >-
+    keep_price(sync_prices(), 'price',
     {'id': string(row.id), 'revision': tryton_revision([[row, row.template]]), 'sku': to_text(row.code), 'name': to_text(row.template.name),
      'changed_at': tryton_changed_at([row, row.template] + row.list_prices + row.template.list_prices),
      'price': to_price(coalesce(row.list_price.decimal, row.template.list_price.decimal, null)),
-     'archived': !tryton_is_active(row) || !tryton_is_active(row.template)}
+     'archived': !tryton_is_active(row) || !tryton_is_active(row.template)})
 
   tryton_price(input): "has(input.price) ? {'__class__': 'Decimal', 'decimal': string(input.price)} : null"
 
@@ -17,7 +18,7 @@ expressions:
   tryton_variant_values(row, input): >-
     cel.bind(own_price, row.list_price != null || size(row.template.products) > 1,
     cel.bind(values, merge(input, {'price': tryton_price(input), 'archived': !default(input.archived, false)}),
-    merge(merge(changed_fields(values, own_price ? {} : {'list_price': 'price'}, null), changed_fields(values, {'name': 'name'}, null)),
+    merge(merge(changed_fields(values, own_price || !sync_prices() ? {} : {'list_price': 'price'}, null), changed_fields(values, {'name': 'name'}, null)),
     merge(is_changed(input, ['sku']) ? {'code': null} : {}, merge(is_changed(input, ['archived']) && values.archived ? {'active': true} : {},
     {'products': [['write', [row.id],
-      changed_fields(values, merge({'suffix_code': 'sku', 'active': 'archived'}, own_price ? {'list_price': 'price'} : {}), null)]]})))))
+      changed_fields(values, merge({'suffix_code': 'sku', 'active': 'archived'}, own_price && sync_prices() ? {'list_price': 'price'} : {}), null)]]})))))

@@ -47,13 +47,13 @@ expressions:
   tryton_product_fields(): >-
     'code default_uom sale_uom ' + ['', 'parent.', 'parent.parent.', 'parent.parent.parent.']
     .map(level, tryton_fields('account_category.' + level, 'account_parent account_revenue')).join(' ')
-  tryton_sale_fields(): "'number state currency.code untaxed_amount line_lines.product.account_category line_lines.taxes.id'"
-  tryton_credit_note_fields(): "'number state currency.code untaxed_amount tax_amount total_amount'"
+  tryton_sale_fields(): "'number state party.name currency.code untaxed_amount line_lines.product.account_category line_lines.taxes.id'"
+  tryton_credit_note_fields(): "'number state currency.code untaxed_amount tax_amount total_amount party.name'"
   tryton_invoice_fields(): >-
-    tryton_credit_note_fields() + ' party.name amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
+    tryton_credit_note_fields() + ' amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
     + tryton_fields('line_lines.', 'amount account product.account_category taxes.name') + ' '
     + tryton_fields('taxes.', 'base amount account description tax.rate tax.parent.parent')
   tryton_move_fields(): >-
     'state ' + tryton_fields('lines.', 'account description debit credit currency.code amount_second_currency second_currency.code '
-    + 'invoice_payment reconciliation')
+    + 'invoice_payment reconciliation party')
   tryton_balance_fields(): "'state party currency amount_to_pay lines_to_pay.reconciliation'"

@@ -27,7 +27,7 @@ expressions:
 
   # The name of the tax for a country and a rate; null if the table has none.
   tryton_tax_name(country, rate): >-
-    cel.bind(rows, table('tryton_taxes').filter(row, dec(row.rate) == rate),
+    cel.bind(rows, table('tryton_taxes').filter(row, row.rate != '*' && dec(row.rate) == rate),
     ((rows.filter(row, row.country == country) + rows.filter(row, row.country == '*')).map(row, row.code) + [null])[0])
 
   # A tax may consist of others, which apply together or at different times.
@@ -47,10 +47,10 @@ expressions:
     abs(quantity) <= 1 || tryton_round(round(exact, 4) * quantity, places) == net.amount ? [[quantity, round(exact, 4)]]
     : cel.bind(lower, math.trunc(exact * 10000) / 10000, [[quantity - 1, lower], [1, net.amount - tryton_round(lower * (quantity - 1), places)]])))
 
-  tryton_lines(line, product, taxes): >-
-    tryton_pieces(line.quantity, line.net).map(piece, {'account': product == null ? null : tryton_revenue_account(product), 'values': merge(
+  tryton_lines(line, order, product, taxes): >-
+    tryton_pieces(line.quantity, line.net).map(piece, {'account': product == null ? null : tryton_revenue_account(product), 'values': merge(merge(
       {'description': line.description, 'quantity': piece[0], 'unit_price': tryton_decimal(piece[1]), 'taxes': [['add', taxes]]},
-      product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)})})
+      product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)}), line_values(line, order))})
 
   # The order's tax for each of Tryton's taxes.
   tryton_order_taxes(order): >-

@@ -5,10 +5,11 @@ expressions:
 
   # Amounts are whole numbers with the two decimals of Vendure's default MoneyStrategy.
   vendure_to_item(row): >-
+    keep_price(sync_prices(), 'price',
     {'id': row.id, 'changed_at': row.updatedAt, 'sku': to_text(row.sku), 'name': to_text(row.name), 'archived': !row.enabled,
-     'price': to_price(default(row.prices.filter(one, one.currencyCode == item_currency())[0].price, 0) / 100)}
+     'price': to_price(default(row.prices.filter(one, one.currencyCode == item_currency())[0].price, 0) / 100)})
 
   vendure_variant_input(input, language): >-
     merge(merge(changed_fields(merge(input, {'archived': !default(input.archived, false)}), {'sku': 'sku', 'enabled': 'archived'}, ''),
-    is_changed(input, ['price']) ? {'price': int(round(default(input.price, 0) * 100, 0))} : {}),
+    (sync_prices() || !has(input.id)) && is_changed(input, ['price']) ? {'price': int(round(default(input.price, 0) * 100, 0))} : {}),
     is_changed(input, ['name']) ? {'translations': [{'languageCode': language, 'name': input.name}]} : {})

@@ -25,16 +25,21 @@ expressions:
     'street': address.streetLine1, 'street2': or_null(address.streetLine2), 'city': or_null(address.city), 'region': or_null(address.province),
     'postal_code': or_null(address.postalCode), 'country': or_null(address.countryCode)}
 
-  # Vendure keeps a customer for a guest too, without a user. A deleted customer is null.
+  # Vendure keeps a customer for a guest too, without a user. Its id counts only for the customer sync. A deleted customer is null.
   vendure_customer(order): >-
     cel.bind(address, coalesce(vendure_address(order.billingAddress), vendure_address(order.shippingAddress), null),
-    {'id': default(order.customer.user, null) == null ? null : order.customer.id, 'email': default(order.customer.emailAddress, null), 'address': address,
+    {'id': default(order.customer.user, null) != null || system_name() in systems_of('customer-sync') ? default(order.customer.id, null) : null,
+     'email': default(order.customer.emailAddress, null), 'address': address,
      'name': coalesce(or_null(default(order.billingAddress.company, null)),
        or_null(default(order.customer.firstName, '') + ' ' + default(order.customer.lastName, '')), address.name, order.customer.emailAddress)})
 
   # An order is in the default channel and, if it was placed in another, in that one.
-  vendure_prices_include_tax(order): >-
-    (order.channels.filter(channel, channel.code != '__default_channel__') + order.channels)[0].pricesIncludeTax
+  vendure_channel(order): "(order.channels.filter(channel, channel.code != '__default_channel__') + order.channels)[0]"
+
+  # A part of a query. Without custom fields, `customFields` is plain JSON and takes no selection (graphql-custom-fields.ts in @vendure/core).
+  vendure_select_custom(names): "size(names) == 0 ? '' : ' customFields { ' + names.join(' ') + ' }'"
+
+  vendure_raw_order(order): "{'code': order.code, 'channel': vendure_channel(order).code, 'customFields': default(order.customFields, {})}"
 
   # A line that was added or raised after the order was placed has more than `orderPlacedQuantity`.
   vendure_ordered(line): "math.greatest(line.quantity, line.orderPlacedQuantity)"
@@ -55,10 +60,11 @@ expressions:
       : open && line.quantity > 0 ? round(line.proratedLinePriceWithTax * quantity / line.quantity, 0) : listed,
     {'id': line.id, 'sku': or_null(line.productVariant.sku), 'description': line.productVariant.name, 'quantity': quantity, 'rate': line.taxRate,
      'gross': gross, 'net': line.quantity == quantity ? line.proratedLinePrice : vendure_net(gross, line.taxRate), 'open': open, 'gone': line.quantity == 0,
-     'listed': size(line.discounts) == 0 ? null : with_tax ? listed : line.unitPrice * quantity, 'with_tax': with_tax}))))
+     'listed': size(line.discounts) == 0 ? null : with_tax ? listed : line.unitPrice * quantity, 'with_tax': with_tax,
+     'extra': line_extra({'sku': or_null(line.productVariant.sku), 'customFields': default(line.customFields, {})})}))))
 
   vendure_goods(order): >-
-    cel.bind(with_tax, vendure_prices_include_tax(order),
+    cel.bind(with_tax, vendure_channel(order).pricesIncludeTax,
     cel.bind(items, order.lines.filter(line, vendure_ordered(line) > 0).map(line, vendure_item(line, with_tax)),
     !items.exists(item, item.open) ? items : vendure_restore_discounts(items,
       vendure_total(order) - sum((items + vendure_surcharges(order) + vendure_shipping(order)).map(item, item.gross)))))
@@ -105,6 +111,7 @@ expressions:
     cel.bind(net, vendure_money(item.net, order),
     {'sku': default(item.sku, null), 'description': item.description, 'shipping': default(item.shipping, null), 'quantity': item.quantity,
      'unit_price': unit_price(net, item.quantity), 'net': net, 'tax': vendure_money(item.gross - item.net, order), 'tax_rate': item.rate,
+     'extra': default(item.extra, null),
      'discount': default(item.listed, null) == null ? null : vendure_money(item.listed - (item.with_tax ? item.gross : item.net), order)})
 
   vendure_tax(order): >-
@@ -127,7 +134,7 @@ expressions:
   vendure_is_by_bank(payment): "{'bank': true, 'shop': false}[lookup('vendure_payment_methods', payment.method, 'arrives')]"
 
   # Stripe's id where the record has it, so that Stripe's own report is the same payment or refund.
-  vendure_id(record, prefix): "default(record.transactionId, '').startsWith(prefix) ? record.transactionId : 'vendure-' + record.id"
+  vendure_id(record, prefix): "default(record.transactionId, '').startsWith(prefix) ? record.transactionId : system_name() + '-' + record.id"
 
   vendure_refund(refund, payment, order): >-
     {'id': vendure_id(refund, 're_'), 'date': vendure_date(refund.updatedAt), 'amount': vendure_money(refund.total, order), 'reason': or_null(refund.reason),

@@ -25,7 +25,7 @@ messages:
   order.changed:
     send:
       - event: order.reported
-        to: {process: order, key: "'vendure-' + to_key(body.code)"}
+        to: {process: order, key: "system_name() + '-' + to_key(body.code)"}
         when: "body.state != 'Modifying'"             # it is read again when the change is complete
         map:
           order:
@@ -38,6 +38,7 @@ messages:
               .map(item, vendure_line(item, body))
             tax: "vendure_money(vendure_tax(vendure_edited(body)), body)"
             total: "vendure_money(vendure_total(vendure_edited(body)), body)"
+            extra?: order_extra(vendure_raw_order(body))
           changed_at: vendure_changed_at(body)
           cancelled: "body.state == 'Cancelled'"
           shipped: vendure_is_shipped(body)

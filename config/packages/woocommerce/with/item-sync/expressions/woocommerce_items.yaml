@@ -2,10 +2,12 @@
 
 expressions:
   woocommerce_to_item(row): >-
+    keep_price(sync_prices(), 'price',
     {'id': string(row.id), 'changed_at': timestamp(row.date_modified_gmt + 'Z'), 'sku': to_text(row.sku), 'name': to_text(row.name.replace('&amp;', '&')),
-     'price': to_price(row.regular_price), 'archived': row.status == 'private'}
+     'price': to_price(row.regular_price), 'archived': row.status == 'private'})
 
   # WordPress stores a name as HTML. A product without a price cannot be bought.
   woocommerce_item_values(input): >-
+    keep_price(sync_prices(), 'regular_price',
     changed_fields(merge(input, {'price': has(input.price) ? string(input.price) : null, 'archived': default(input.archived, false) ? 'private' : 'draft'}),
-    {'sku': 'sku', 'name': 'name', 'regular_price': 'price', 'status': 'archived'}, '')
+    {'sku': 'sku', 'name': 'name', 'regular_price': 'price', 'status': 'archived'}, ''))

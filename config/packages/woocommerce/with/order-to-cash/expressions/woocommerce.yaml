@@ -11,6 +11,12 @@ expressions:
 
   woocommerce_meta(order, name): "or_null(default(order.meta_data.filter(one, one.key == name)[0].value, null))"
 
+  woocommerce_all_meta(holder): "index_by(default(holder.meta_data, []), 'key').transformMap(key, same, same[0].value)"
+
+  woocommerce_raw_order(order): >-
+    {'number': order.number, 'customer_note': or_null(default(order.customer_note, null)), 'payment_method': or_null(order.payment_method),
+     'meta': woocommerce_all_meta(order)}
+
   # Only WooPayments marks the orders of its test mode.
   woocommerce_is_booked(order): >-
     woocommerce_stage(order) != 'none' && woocommerce_meta(order, '_wcpay_mode') != 'test'
@@ -47,7 +53,7 @@ expressions:
   # The lines of an order or a refund before rounding, each with one tax rate.
   woocommerce_items(document, rates, cent): >-
     flatten((document.line_items + document.fee_lines + document.shipping_lines).map(line, woocommerce_shares(line, rates, cent).map(share,
-    merge(share, {'sku': or_null(default(line.sku, null)), 'shipping': has(line.method_title), 'quantity': default(line.quantity, 1),
+    merge(share, {'sku': or_null(default(line.sku, null)), 'shipping': has(line.method_title), 'quantity': default(line.quantity, 1), 'line': line,
       'description': coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)),
         has(line.method_title) ? 'Shipping' : 'Fee'),
       'discount': has(line.subtotal) ? woocommerce_number(line.subtotal) - share.net : 0,
@@ -67,7 +73,8 @@ expressions:
     items.transformList(i, item, item.net != 0 || item.quantity != 0 && !item.shipping, cel.bind(net, money(nets[i], order.currency),
     cel.bind(discount, round(price(item.discount + (order.prices_include_tax ? item.discount_tax : 0), order.currency)),
     {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
-      'unit_price': unit_price(net, item.quantity),
+     'unit_price': unit_price(net, item.quantity),
+     'extra': has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null,
      'discount': discount > 0 ? discount : null, 'net': net, 'tax': money(taxes[i], order.currency), 'tax_rate': item.rate})))))
 
   # The refund by tax rate; null unless its lines, which are negative, explain all of the amount.
@@ -80,7 +87,7 @@ expressions:
 
   woocommerce_refunds(refunds, by_bank, rates, cent, currency): >-
     refunds.map(refund, dec(refund.amount) != 0, cel.bind(amount, money(refund.amount, currency),
-    {'id': 'woocommerce-' + string(refund.id), 'date': refund.date_created.substring(0, 10), 'amount': amount, 'reason': or_null(refund.reason),
+    {'id': system_name() + '-' + string(refund.id), 'date': refund.date_created.substring(0, 10), 'amount': amount, 'reason': or_null(refund.reason),
      'by_bank': by_bank, 'parts': woocommerce_refund_parts(woocommerce_items(refund, rates, cent), amount, currency)}))
 
   # Stripe's plugin keeps the payment intent in `_stripe_intent_id`, and the charge in `transaction_id`
@@ -90,7 +97,7 @@ expressions:
     : [{'date': order.date_paid.substring(0, 10), 'amount': money(order.total, order.currency),
         'id': coalesce(woocommerce_paid_to(order) != 'stripe' ? null : coalesce(woocommerce_meta(order, '_stripe_intent_id'),
           or_null(order.transaction_id), null),
-          'woocommerce-' + string(order.id))}]
+          system_name() + '-' + string(order.id))}]
 
   # `cent` is the smallest amount of the shop, which may have fewer decimals than its currency.
   # An order that is refunded in full before it has left counts as cancelled.
@@ -105,7 +112,7 @@ expressions:
          'name': coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name),
            or_null(order.billing.email), 'Guest')},
        'lines': woocommerce_lines(order, woocommerce_items(order, rates, cent), tax, cent),
-       'tax': money(tax, order.currency), 'total': money(order.total, order.currency)},
+       'tax': money(tax, order.currency), 'total': money(order.total, order.currency), 'extra': order_extra(woocommerce_raw_order(order))},
      'changed_at': string(timestamp(order.date_modified_gmt + 'Z')), 'cancelled': cancelled, 'shipped': shipped,
      'incomplete': !cancelled && refunds.exists(refund, refund.line_items.exists(line, line.quantity != 0)),
      'payments': woocommerce_payments(order), 'refunds': woocommerce_refunds(refunds, woocommerce_paid_to(order) == 'bank', rates, cent,

@@ -1,5 +1,5 @@
 # WooCommerce's orders, with their payments and refunds. They are polled: the shop never repeats a webhook, and one has no details of refunds.
-# Orders from before the time in `woocommerce_is_booked` (expressions/woocommerce.yaml) are left out.
+# Orders from before the day `since` in company.yaml are left out.
 #
 # tables/woocommerce_methods.csv says where each payment method's money arrives, and tables/woocommerce_statuses.csv what each status means.
 # Cancel an order before you move it to the trash, where the poll does not see it. Cancel one whose payment has failed for good, too.
@@ -33,5 +33,5 @@ messages:
       a refund of an unpaid order must be credited by hand: "body.order.date_paid != null || body.refunds.all(refund, dec(refund.amount) == 0)"
     send:
       - event: order.reported
-        to: {process: order, key: "'woocommerce-' + to_key(body.order.number)"}
+        to: {process: order, key: "system_name() + '-' + to_key(body.order.number)"}
         map: woocommerce_report(body.order, body.refunds, body.decimals)

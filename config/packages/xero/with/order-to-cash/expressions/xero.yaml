@@ -39,7 +39,7 @@ expressions:
 
   xero_lines(order): >-
     cel.bind(taxes, distinct(order.lines.map(line, has(line.tax), line.tax_rate)).map(rate, [rate, xero_tax(tax_country(order), rate)]),
-    order.lines.map(line, xero_line(line, has(line.tax) ? taxes.filter(one, one[0] == line.tax_rate)[0][1] : null)))
+    order.lines.map(line, merge(xero_line(line, has(line.tax) ? taxes.filter(one, one[0] == line.tax_rate)[0][1] : null), line_values(line, order))))
     + (has(order.purchase_order) ? [{'Description': 'Your order: ' + order.purchase_order}] : [])
 
   # The share of the lines that have one account and tax type.

@@ -7,10 +7,11 @@ extends: business_central
 
 checks:
   currency of prices:
+    when: sync_prices()
     call: list_records
     with: {kind: "'companyInformation'"}
     expect: [{that: "result.rows[0].currencyCode == item_currency()", else: "'the company keeps its prices in ' + result.rows[0].currencyCode"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -33,7 +34,7 @@ operations:
     input: item_change
     steps:
       found:
-        when: "is_changed(input, ['price'])"
+        when: "sync_prices() && is_changed(input, ['price'])"
         call: read_record
         with: {kind: "'items'", id: input.id}
         expect: [{that: "!default(result.row.priceIncludesTax, false)", else: "'the price of this item includes tax in Business Central: change it there'"}]
@@ -50,6 +51,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

@@ -8,9 +8,10 @@ extends: hubspot
 
 checks:
   currency of prices:
+    when: sync_prices()
     call: read_currency
     expect: [{that: "result.currency == item_currency()", else: "'the account keeps its prices in ' + result.currency"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -53,5 +54,5 @@ subscribes:
     create: add_item
     operation: change_item
     delete: remove_item
-    with: {sku: "default(item.sku, null)", name: item.name, price: "default(item.price, null)"}
+    with: {sku: "default(item.sku, null)", name: item.name, price: "sync_prices() ? default(item.price, null) : null"}
     id: result.id

@@ -114,7 +114,7 @@ operations:
         with:
           type: "'deals'"
           ids: steps.page.ids
-          properties: "['dealname', 'dealstage', 'amount', 'deal_currency_code', 'closedate']"
+          properties: "distinct(['dealname', 'dealstage', 'amount', 'deal_currency_code', 'closedate'] + order_fields())"
           history: "['dealstage']"
       deals: {result: "default(steps.changed.records, []).map(deal, hubspot_deal(deal, steps.stages)).filter(deal, hubspot_is_booked(deal))"}
       account: {when: "size(steps.deals) > 0", call: get_account, with: {}}

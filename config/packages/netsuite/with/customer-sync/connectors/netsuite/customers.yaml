@@ -23,7 +23,11 @@ operations:
 
   scan_customers:
     steps:
-      page: {call: search_records, with: {select: netsuite_customer_select(), cursor?: input.cursor}}
+      page:
+        call: search_records
+        with:
+          select: "netsuite_customer_select() + netsuite_customers_of(default(lookup('netsuite_customers', 'subsidiary', 'value'), ''), 'r.id')"
+          cursor?: input.cursor
     result: {records: "steps.page.rows.map(row, netsuite_to_customer(row))", next: steps.page.next}
 
   add_customer:
@@ -31,7 +35,7 @@ operations:
     steps:
       own:
         result:
-          externalId: netsuite_external_id(input.key)
+          externalId: netsuite_external_id(netsuite_own(input.key))
           isPerson: false
           subsidiary?: "cel.bind(id, default(lookup('netsuite_customers', 'subsidiary', 'value'), ''), id == '' ? null : {'id': id})"
       created: {call: create_record, with: {type: "'customer'", values: "merge(netsuite_customer_values(input, false, []), steps.own)"}}

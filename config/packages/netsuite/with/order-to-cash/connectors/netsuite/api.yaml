@@ -144,8 +144,8 @@ operations:
       shippingAddress?: "has(input.order.ship_to) ? netsuite_address(input.order.ship_to, input.order.customer.name) : null"
       item:
         items: >-
-          input.order.lines.transformList(position, line, merge(netsuite_line(steps.items.ids[netsuite_item_name(line)], line.description,
-          line.quantity, line.net), has(input.order.tax) ? {'taxDetailsReference': netsuite_line_name(position)} : {}))
+          input.order.lines.transformList(position, line, merge(merge(netsuite_line(steps.items.ids[netsuite_item_name(line)], line.description,
+          line.quantity, line.net), has(input.order.tax) ? {'taxDetailsReference': netsuite_line_name(position)} : {}), line_values(line, input.order)))
       taxDetailsOverride: has(input.order.tax)
       taxDetails?: >-
         !has(input.order.tax) ? null : {'items': input.order.lines.transformList(position, line,

@@ -10,13 +10,14 @@ operations:
   ensure_customer:
     steps:
       key: {result: "netsuite_key('customer', input.reference)"}
-      own: {call: find, with: {type: "'customer'", key: steps.key}, result: result.id}
+      marked: {when: "!has(input.known_id)", call: find, with: {type: "'customer'", key: steps.key}, result: result.id}
+      own: {result: "default(input.known_id, steps.marked)"}
       by_tax_id:
         when: "steps.own == null && netsuite_tax_id(input.customer) != ''"
         call: query
         with:
           sql: >-
-            "SELECT id FROM customer WHERE isinactive = 'F' AND REGEXP_REPLACE(UPPER(BUILTIN.DF(defaulttaxreg)), '[^A-Z0-9]', '') = "
+            netsuite_customer_query() + " AND REGEXP_REPLACE(UPPER(BUILTIN.DF(defaulttaxreg)), '[^A-Z0-9]', '') = "
             + netsuite_text(netsuite_tax_id(input.customer))
         expect:
           - that: "size(result.rows) <= 1"
@@ -27,7 +28,7 @@ operations:
         call: query
         with:
           sql: >-
-            "SELECT id FROM customer WHERE isinactive = 'F' AND " + (default(input.customer.company, false)
+            netsuite_customer_query() + " AND " + (default(input.customer.company, false)
             ? 'LOWER(companyname) = ' + netsuite_text(input.customer.name.substring(0, 83).lower())
             : 'LOWER(email) = ' + netsuite_text(input.customer.email.lower()))
         expect:
@@ -67,6 +68,7 @@ operations:
 
   issue_invoice:
     steps:
+      hooks: {expect: [{that: "netsuite_check_invoice_hooks(input.order) == ''", else: "netsuite_check_invoice_hooks(input.order)"}]}
       key: {result: "netsuite_key('invoice', input.reference)"}
       known: {call: find, with: {type: "'invoice'", key: steps.key}, result: result.id}
       sales_order:
@@ -92,7 +94,9 @@ operations:
           from: "'salesOrder'"
           id: input.sales_order_id
           type: "'invoice'"
-          values: {externalId: steps.key, tranDate: input.date, item: {items: "steps.lines.map(line, {'orderLine': line.line, 'quantity': line.quantity})"}}
+          values: >-
+            merge({'externalId': steps.key, 'tranDate': input.date,
+            'item': {'items': steps.lines.map(line, {'orderLine': line.line, 'quantity': line.quantity})}}, invoice_values(input.order))
       sale:
         when: "steps.known == null && !has(input.sales_order_id)"
         call: prepare_sale
@@ -100,11 +104,13 @@ operations:
       created:
         unless: "steps.sale == null"
         call: create
-        with: {type: "'invoice'", values: "merge(steps.sale, {'externalId': steps.key, 'tranDate': input.date})"}
+        with: {type: "'invoice'", values: "merge(steps.sale, merge({'externalId': steps.key, 'tranDate': input.date}, invoice_values(input.order)))"}
       invoice:
         call: read_invoice
         with: {id: "coalesce(steps.known, steps.billed.id, steps.created.id)"}
         expect:
+          - that: "steps.known == null || result.customer_id == input.customer_id"
+            else: "netsuite_describe_stranger(result.number, input.reference)"
           - that: "has(input.order.tax) ? result.total == input.order.total && result.tax == input.order.tax : result.total - result.tax == input.order.total"
             else: >-
               'NetSuite has posted ' + result.number + ' with ' + result.total + ', of which ' + result.tax + ' are tax, but the order has '
@@ -178,7 +184,7 @@ operations:
             + " WHERE i.type = 'CustInvc' AND i." + steps.recent
             + " UNION SELECT k.previousdoc AS id, TO_CHAR(SYS_EXTRACT_UTC(p.lastmodifieddate), 'YYYY-MM-DD HH24:MI:SS') AS changed"
             + " FROM nextTransactionLineLink k JOIN transaction p ON p.id = k.nextdoc WHERE p." + steps.recent
-            + ") c ON c.id = t.id WHERE t.type = 'CustInvc' AND (c.changed > " + steps.since
+            + ") c ON c.id = t.id WHERE t.type = 'CustInvc'" + netsuite_own_transactions() + " AND (c.changed > " + steps.since
             + " OR (c.changed = " + steps.since + " AND t.id > " + string(int(default(input.cursor.after.id, 0))) + ")) ORDER BY c.changed, t.id"
     result:
       changes: >-
@@ -223,6 +229,8 @@ operations:
         call: read
         with: {type: "'customerPayment'", id: "coalesce(steps.known, steps.created.id)"}
         expect:
+          - that: "steps.known == null || result.record.customer.id == input.customer_id"
+            else: "netsuite_describe_stranger(result.record.tranId, input.reference)"
           - that: "result.record.payment == input.amount.amount && result.record.currency.id == steps.currency.id"
             else: "'the payment ' + result.record.tranId + ' is of ' + string(result.record.payment) + ', not of ' + input.amount"
           - that: "steps.created == null || default(result.record.account.id, '') == steps.account.id"
@@ -282,6 +290,8 @@ operations:
         call: read
         with: {type: "'creditMemo'", id: "coalesce(steps.known, steps.created.id)"}
         expect:
+          - that: "steps.known == null || result.record.entity.id == input.customer_id"
+            else: "netsuite_describe_stranger(result.record.tranId, input.reference)"
           - that: "result.record.total == input.total.amount && default(result.record.taxTotal, 0) == sum(input.parts.map(part, part.tax.amount))"
             else: >-
               'NetSuite has posted ' + result.record.tranId + ' with ' + string(result.record.total) + ', of which ' + string(default(result.record.taxTotal, 0))

@@ -5,6 +5,7 @@ extends: netsuite
 operations:
   book_order:
     steps:
+      hooks: {expect: [{that: "netsuite_check_sales_order_hooks(input.order) == ''", else: "netsuite_check_sales_order_hooks(input.order)"}]}
       key: {result: "netsuite_key('order', input.reference)"}
       size: {expect: [{that: "size(input.order.lines) <= 1000", else: "'the order has more than 1000 lines'"}]}
       known: {call: find, with: {type: "'salesOrder'", key: steps.key}, result: result.id}
@@ -14,11 +15,15 @@ operations:
         call: create
         with:
           type: "'salesOrder'"
-          values: "merge(steps.sale, {'externalId': steps.key, 'tranDate': input.order.date, 'orderStatus': {'id': 'B'}})"     # B: approved
+          # The status B is "approved".
+          values: >-
+            merge(steps.sale, merge({'externalId': steps.key, 'tranDate': input.order.date, 'orderStatus': {'id': 'B'}}, sales_order_values(input.order)))
       order:
         call: read
         with: {type: "'salesOrder'", id: "coalesce(steps.known, steps.created.id)"}
         expect:
+          - that: "steps.known == null || result.record.entity.id == input.customer_id"
+            else: "netsuite_describe_stranger(result.record.tranId, input.reference)"
           - that: "netsuite_difference(result.record, input.order) == ''"
             else: "'the sales order ' + netsuite_difference(result.record, input.order)"
         result: {id: result.record.id, number: result.record.tranId}

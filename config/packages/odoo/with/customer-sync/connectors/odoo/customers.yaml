@@ -1,6 +1,6 @@
 # Contacts as customers. The user needs the right Contact Creation, and the database the app Invoicing.
 #
-# Suppliers are contacts too: to leave them out, edit `odoo_customer_domain` in expressions/odoo_customers.yaml. A contact that Syncline
+# Suppliers are contacts too: to leave them out, turn on this system's setting `only_buyers` in company.yaml. A contact that Syncline
 # creates has its key as Reference. One that is deleted elsewhere is archived here. Odoo cannot refuse a write to a record that has changed,
 # so an edit of the same field in the moment between Syncline's reading and its write is overwritten.
 #

@@ -9,16 +9,18 @@ extends: odoo
 
 checks:
   currency of prices:
+    when: sync_prices()
     call: search
     with: {model: "'product.product'", domain: "[['sale_ok', '=', true]]", fields: "['currency_id']", limit: "100"}
     expect: [{that: "result.rows.all(row, row.currency_id[1] == item_currency())", else: "'not all prices are in ' + item_currency()"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
   prices without tax:
+    when: sync_prices()
     call: search
     with: {model: "'product.product'", domain: "[['sale_ok', '=', true], ['taxes_id.price_include', '=', true]]", fields: "['name']", limit: "1"}
     expect: [{that: "size(result.rows) == 0", else: "'the price of ' + result.rows[0].name + ' includes tax'"}]
-    fix: Remove `price` from this system's `with` and records.
+    fix: Turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -45,7 +47,7 @@ operations:
     input: item_change
     steps:
       alone:
-        when: "is_changed(input, ['name', 'price'])"
+        when: "is_changed(input, sync_prices() ? ['name', 'price'] : ['name'])"
         call: search
         with: {model: "'product.product'", domain: "[['id', '=', int(input.id)], odoo_with_archived()]", fields: "['product_variant_count']"}
         expect:
@@ -57,7 +59,7 @@ operations:
           ids: "[int(input.id)]"
           values: >-
             changed_fields(merge(input, {'archived': !default(input.archived, false)}),
-            {'default_code': 'sku', 'name': 'name', 'lst_price': 'price', 'active': 'archived'}, false)
+            keep_price(sync_prices(), 'lst_price', {'default_code': 'sku', 'name': 'name', 'lst_price': 'price', 'active': 'archived'}), false)
     result: {id: input.id}
 
   search_items:
@@ -67,8 +69,9 @@ operations:
         with: {model: "'product.product'", domain: input.domain, fields: "['default_code', 'name', 'lst_price', 'active', 'write_date']", limit: "200"}
     result:
       records: >-
-        steps.found.rows.map(row, {'id': string(row.id), 'changed_at': odoo_read_time(row.write_date), 'sku': to_text(row.default_code),
-        'name': to_text(row.name), 'price': to_price(round(row.lst_price, 6)), 'archived': !row.active})
+        steps.found.rows.map(row, keep_price(sync_prices(), 'price',
+        {'id': string(row.id), 'changed_at': odoo_read_time(row.write_date), 'sku': to_text(row.default_code),
+        'name': to_text(row.name), 'price': to_price(round(row.lst_price, 6)), 'archived': !row.active}))
 
 subscribes:
   item:
@@ -80,6 +83,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

@@ -30,7 +30,18 @@ checks:
       - {that: size(result.rows) > 0, else: "'there is no sales journal'"}
       - that: "size(distinct(result.rows.map(row, row.company_id[0]))) <= 1"
         else: "'the user works for ' + distinct(result.rows.map(row, row.company_id[1])).join(', ')"
-    fix: Choose a fiscal localization under Invoicing, Configuration, Settings. Under Settings, Users, allow the key's user only one company.
+    fix: >-
+      Choose a fiscal localization under Invoicing, Configuration, Settings. Under Settings, Users, allow the key's user only one company,
+      or give this system the setting `company_id` in company.yaml.
+
+  currency of the books:
+    when: "company_currency() != null"
+    call: search
+    with: {model: "'res.currency'", domain: "[]", fields: "['name', 'is_current_company_currency']"}
+    expect:
+      - that: "result.rows.filter(row, row.is_current_company_currency)[0].name == default(company_currency(), '')"
+        else: "'the books are kept in ' + result.rows.filter(row, row.is_current_company_currency)[0].name"
+    fix: Correct `currency` in company.yaml, or this system's setting `company_id`.
 
   taxes:
     each: "table('odoo_taxes')"

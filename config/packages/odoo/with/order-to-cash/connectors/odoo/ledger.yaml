@@ -12,7 +12,7 @@ operations:
           model: "'account.move'"
           domain: >-
             [['move_type', '=', input.type], ['invoice_origin', '=', input.reference], '|', ['state', '!=', 'cancel'], ['posted_before', '=', true]]
-          fields: "['name', 'state', 'posted_before', 'amount_total', 'amount_tax', 'currency_id', 'reversed_entry_id']"
+          fields: "['name', 'state', 'posted_before', 'amount_total', 'amount_tax', 'currency_id', 'reversed_entry_id', 'partner_id']"
         expect:
           - that: size(result.rows) <= 1
             else: "'Odoo has several documents with the source ' + input.reference + ': delete the drafts that are too many'"
@@ -113,6 +113,7 @@ operations:
   # The rest stays on the customer's account.
   book_money:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       type: {result: "input.amount < 0 ? 'outbound' : 'inbound'"}
       found: {call: find_payment, with: {reference: input.reference, amount: input.amount}}
       document:
@@ -124,6 +125,10 @@ operations:
             else: "'the document that ' + input.reference + ' pays is not posted in Odoo'"
           - that: "result.items.all(one, one.amount.currency == input.amount.currency)"
             else: "'the document that ' + input.reference + ' pays is in ' + result.items[0].amount.currency + ', not in ' + input.amount.currency"
+      ours:
+        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(default(steps.document.items[0].partner, input.customer_id))"
+        call: confirm_customer
+        with: {kind: "'payment'", reference: input.reference, row: steps.found.row, customer_id: "default(steps.document.items[0].partner, input.customer_id)"}
       currency:
         when: "steps.found.row == null && steps.document == null"
         call: find_currency
@@ -174,7 +179,7 @@ operations:
         with:
           model: "'account.payment'"
           domain: "[['partner_type', '=', 'customer'], ['payment_reference', '=', input.reference]]"
-          fields: "['state', 'amount', 'currency_id', 'payment_type']"
+          fields: "['state', 'amount', 'currency_id', 'payment_type', 'partner_id']"
         expect:
           - that: size(result.rows) <= 1
             else: "'Odoo has several payments with the reference ' + input.reference + ': delete the drafts that are too many'"

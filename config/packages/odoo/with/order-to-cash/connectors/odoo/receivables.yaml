@@ -11,7 +11,9 @@ operations:
   # A contact person stands for the company. An archived customer is used, and stays archived.
   ensure_customer:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
+        when: "!has(input.known_id)"
         call: search
         with:
           model: "'res.partner'"
@@ -27,7 +29,8 @@ operations:
           .filter(one, one.score >= 4)
       best:
         result: >-
-          cel.bind(top, math.greatest([0] + steps.found.map(one, one.score)),
+          has(input.known_id) ? [[int(input.known_id), input.customer.name]]
+          : cel.bind(top, math.greatest([0] + steps.found.map(one, one.score)),
           distinct(steps.found.filter(one, one.score == top).map(one, one.partner)))
       unique:
         expect:
@@ -52,7 +55,13 @@ operations:
 
   issue_invoice:
     steps:
+      hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found: {call: find_document, with: {type: "'out_invoice'", reference: input.reference}}
+      ours:
+        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
+        call: confirm_customer
+        with: {kind: "'invoice'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
       is_posted: {result: "default(steps.found.row.posted_before, false)"}
       resolved:
         when: "!steps.is_posted"
@@ -67,25 +76,28 @@ operations:
         unless: steps.found.row != null
         call: ensure_ship_to
         with: {customer_id: steps.customer.id, order: input.order}
+      values:
+        when: "steps.found.row == null"
+        result:
+          move_type: "'out_invoice'"
+          invoice_origin: input.reference
+          ref: odoo_order_text(input.order)
+          partner_id: int(steps.customer.id)
+          partner_shipping_id: steps.ship_to.id
+          currency_id: steps.currency.id
+          invoice_date: input.date
+          invoice_line_ids: >-
+            steps.resolved.lines.map(line, [0, 0, merge(merge(merge(merge(
+              {'name': line.name, 'product_id': line.product_id, 'quantity': line.quantity, 'price_unit': line.price},
+              line.tax_ids == null ? {} : {'tax_ids': [[6, 0, line.tax_ids]]}),
+              line.account_id == null ? {} : {'account_id': line.account_id}),
+              has(line.sale_line) ? {'sale_line_ids': [[4, line.sale_line]]} : {}), line.values)])
       created:
         unless: steps.found.row != null
         call: create
         with:
           model: "'account.move'"
-          values:
-            move_type: "'out_invoice'"
-            invoice_origin: input.reference
-            ref: odoo_order_text(input.order)
-            partner_id: int(steps.customer.id)
-            partner_shipping_id: steps.ship_to.id
-            currency_id: steps.currency.id
-            invoice_date: input.date
-            invoice_line_ids: >-
-              steps.resolved.lines.map(line, [0, 0, merge(merge(merge(
-                {'name': line.name, 'product_id': line.product_id, 'quantity': line.quantity, 'price_unit': line.price},
-                line.tax_ids == null ? {} : {'tax_ids': [[6, 0, line.tax_ids]]}),
-                line.account_id == null ? {} : {'account_id': line.account_id}),
-                has(line.sale_line) ? {'sale_line_ids': [[4, line.sale_line]]} : {})])
+          values: "merge(steps.values, invoice_values(input.order))"
       posted:
         unless: steps.is_posted
         call: post_draft
@@ -154,6 +166,7 @@ operations:
 
   find_invoices:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
         when: size(input.numbers) > 0
         call: search
@@ -165,6 +178,7 @@ operations:
 
   suggest_invoices:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
         call: search
         with:
@@ -180,6 +194,7 @@ operations:
   # A credit note counts as a change of its invoice.
   list_changed_invoices:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
         call: search
         with:
@@ -214,6 +229,7 @@ operations:
   # Cancels the payment. Before version 18, only its reset to draft takes it off the invoice.
   reverse_payment:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       payment:
         call: search
         with:
@@ -243,7 +259,12 @@ operations:
   # Odoo sets all it can of a credit note against the invoice that it names. So it is linked to the invoice only after it is posted.
   credit_invoice:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found: {call: find_document, with: {type: "'out_refund'", reference: input.reference}}
+      ours:
+        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
+        call: confirm_customer
+        with: {kind: "'credit note'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
       is_posted: {result: "default(steps.found.row.posted_before, false)"}
       invoice:
         when: "!steps.is_posted"
@@ -320,6 +341,7 @@ operations:
   # A journal entry in the clearing journal. Each amount has its own pair of items, so that it balances in the company's currency too.
   book_payout:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found: {call: find_payout, with: input}
       clearing: {when: steps.found.row == null, call: find_method, with: {account: "'clearing'", type: "'inbound'"}}
       bank: {when: steps.found.row == null, call: find_method, with: {account: "'bank'", type: "input.amount < 0 ? 'outbound' : 'inbound'"}}

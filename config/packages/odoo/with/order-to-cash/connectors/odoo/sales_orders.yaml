@@ -9,7 +9,13 @@ extends: odoo
 operations:
   book_order:
     steps:
+      hooks: {expect: [{that: "odoo_check_sales_order_hooks(input.order) == ''", else: "odoo_check_sales_order_hooks(input.order)"}]}
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found: {call: find_order, with: {reference: input.reference}}
+      ours:
+        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
+        call: confirm_customer
+        with: {kind: "'sales order'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
       resolved:
         when: steps.found.row == null
         call: resolve_lines
@@ -30,21 +36,24 @@ operations:
         unless: steps.found.row != null
         call: ensure_ship_to
         with: {customer_id: steps.customer.id, order: input.order}
+      values:
+        when: "steps.found.row == null"
+        result:
+          origin: input.reference
+          client_order_ref: odoo_order_text(input.order)
+          partner_id: int(steps.customer.id)
+          partner_shipping_id: steps.ship_to.id
+          pricelist_id: "default(steps.price_list.rows[0].id, false)"
+          order_line: >-
+            cel.bind(taxes, odoo_names().sale_taxes, steps.resolved.lines.map(line, [0, 0, merge(merge(
+              {'name': line.name, 'product_id': line.product_id, 'product_uom_qty': line.quantity, 'price_unit': line.price, 'discount': 0},
+              line.tax_ids == null ? {} : {taxes: [[6, 0, line.tax_ids]]}), line.values)]))
       created:
         unless: steps.found.row != null
         call: create
         with:
           model: "'sale.order'"
-          values:
-            origin: input.reference
-            client_order_ref: odoo_order_text(input.order)
-            partner_id: int(steps.customer.id)
-            partner_shipping_id: steps.ship_to.id
-            pricelist_id: "default(steps.price_list.rows[0].id, false)"
-            order_line: >-
-              cel.bind(taxes, odoo_names().sale_taxes, steps.resolved.lines.map(line, [0, 0, merge(
-                {'name': line.name, 'product_id': line.product_id, 'product_uom_qty': line.quantity, 'price_unit': line.price, 'discount': 0},
-                line.tax_ids == null ? {} : {taxes: [[6, 0, line.tax_ids]]})]))
+          values: "merge(steps.values, sales_order_values(input.order))"
       draft:
         when: steps.created != null
         call: find_order

@@ -7,7 +7,10 @@ operations:
     steps:
       found:
         call: search
-        with: {model: "'sale.order'", domain: "[['origin', '=', input.reference]]", fields: "['name', 'state', 'amount_untaxed', 'currency_id']"}
+        with:
+          model: "'sale.order'"
+          domain: "[['origin', '=', input.reference]]"
+          fields: "['name', 'state', 'amount_untaxed', 'currency_id', 'partner_id']"
         expect:
           - that: size(result.rows) <= 1
             else: "'Odoo has several sales orders with the source ' + input.reference + ': delete the quotations that are too many'"

@@ -11,9 +11,10 @@ checks:
   income account: {call: find_income_account, fix: Correct tables/quickbooks_items.csv.}
 
   currency of prices:
-    call: read_currency
+    when: sync_prices()
+    call: read_home_currency
     expect: [{that: "result.currency == item_currency()", else: "'the company keeps its prices in ' + result.currency"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -55,7 +56,7 @@ operations:
       - {when: "status == 200 && body.QueryResponse == {}", is: failed, detail: "'QuickBooks has no account with the name in tables/quickbooks_items.csv'"}
     result: {id: "body.QueryResponse.Account[0].Id"}
 
-  read_currency:
+  read_home_currency:
     method: GET
     path: /preferences
     query: {minorversion: "75"}
@@ -71,6 +72,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

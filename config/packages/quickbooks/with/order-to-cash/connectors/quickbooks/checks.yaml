@@ -13,6 +13,15 @@ checks:
     expect: [{that: "!default(result.rows[0].SalesFormsPrefs.AutoApplyCredit, false)", else: "'credit memos would go to the oldest open invoice'"}]
     fix: Turn off "Automatically apply credits" under Settings, Account and settings, Advanced, Automation.
 
+  currency of the books:
+    when: "company_currency() != null"
+    call: query
+    with: {kind: "'Preferences'"}
+    expect:
+      - that: "result.rows[0].CurrencyPrefs.HomeCurrency.value == default(company_currency(), '')"
+        else: "'the books are kept in ' + result.rows[0].CurrencyPrefs.HomeCurrency.value"
+    fix: Correct `currency` in company.yaml, or connect the right company.
+
   accounts:
     each: "table('quickbooks').filter(row, row.name.matches('^(bank|clearing|fees)(_|$)'))"
     call: query

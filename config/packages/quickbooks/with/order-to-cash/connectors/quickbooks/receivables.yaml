@@ -23,15 +23,21 @@ operations:
           cel.bind(name, quickbooks_name(input.customer.name),
           [name, name + ' (' + quickbooks_name(quickbooks_short(input.reference)) + ' ' + input.currency + ')'])
       email: {result: "or_null(default(input.customer.email, null))"}
-      named: {call: query, with: {kind: "'Customer'", where: "quickbooks_in('DisplayName', steps.names)"}, result: result.rows}
+      known:
+        when: has(input.known_id)
+        call: query
+        with: {kind: "'Customer'", where: "'Id = ' + quickbooks_quote(input.known_id)"}
+        result: "default(result.rows.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)[0], null)"
+      named: {when: steps.known == null, call: query, with: {kind: "'Customer'", where: "quickbooks_in('DisplayName', steps.names)"}, result: result.rows}
       mailed:
-        when: "steps.email != null && !default(input.customer.company, false)"
+        when: "steps.known == null && steps.email != null && !default(input.customer.company, false)"
         call: query
         with: {kind: "'Customer'", where: "'PrimaryEmailAddr = ' + quickbooks_quote(steps.email)"}
         result: "result.rows.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)"
       fitting:
         result: >-
-          cel.bind(mailed, default(steps.mailed, []),
+          steps.known != null ? [steps.known]
+          : cel.bind(mailed, default(steps.mailed, []),
           cel.bind(all, distinct(mailed + steps.named.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)),
           cel.bind(tail, default(input.customer.tax_id, '').reverse().substring(0, 5).reverse(),
           ([all.filter(row, default(row.Notes, '').contains(quickbooks_mark(input.reference))),
@@ -66,10 +72,24 @@ operations:
   # Without tax in the order, the service's tax code applies; in the US, the automated sales tax for the address.
   issue_invoice:
     steps:
+      hooks: {expect: [{that: "quickbooks_check_invoice_hooks(input.order) == ''", else: "quickbooks_check_invoice_hooks(input.order)"}]}
       setup: {call: read_setup}
       found:
         call: find_marked
         with: {kind: "'Invoice'", where: "quickbooks_recent(input.customer_id, input.date)", reference: input.reference}
+      record:
+        result:
+          CustomerRef: {value: input.customer_id}
+          DocNumber?: "steps.setup.has_own_numbers ? 'AUTO_GENERATE' : null"
+          TxnDate: input.date
+          DueDate: "date(add_days(input.date, int(quickbooks_setting('days_to_pay'))))"
+          PrivateNote: "quickbooks_mark(input.reference)"
+          CustomerMemo:
+            value: >-
+              ('Order ' + input.order.number + (has(input.order.purchase_order) ? ', your order ' + input.order.purchase_order : '')).substring(0, 300)
+          ShipAddr?: >-
+            has(input.order.ship_to) || has(input.order.customer.address)
+            ? quickbooks_address(coalesce(input.order.ship_to, input.order.customer.address)) : null
       posted:
         call: post_document
         with:
@@ -77,21 +97,10 @@ operations:
           setup: steps.setup
           found?: steps.found.row
           country: "tax_country(input.order)"
-          lines: input.order.lines
+          lines: "input.order.lines.map(line, merge(line, {'values': line_values(line, input.order)}))"
           total: input.order.total
           tax?: input.order.tax
-          record:
-            CustomerRef: {value: input.customer_id}
-            DocNumber?: "steps.setup.has_own_numbers ? 'AUTO_GENERATE' : null"
-            TxnDate: input.date
-            DueDate: "date(add_days(input.date, int(quickbooks_setting('days_to_pay'))))"
-            PrivateNote: "quickbooks_mark(input.reference)"
-            CustomerMemo:
-              value: >-
-                ('Order ' + input.order.number + (has(input.order.purchase_order) ? ', your order ' + input.order.purchase_order : '')).substring(0, 300)
-            ShipAddr?: >-
-              has(input.order.ship_to) || has(input.order.customer.address)
-              ? quickbooks_address(coalesce(input.order.ship_to, input.order.customer.address)) : null
+          record: "merge(steps.record, invoice_values(input.order))"
       invoice: {call: describe_invoice, with: {row: steps.posted, setup: steps.setup}}
     result: steps.invoice
 

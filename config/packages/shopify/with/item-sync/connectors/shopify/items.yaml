@@ -10,12 +10,13 @@ extends: shopify
 
 checks:
   prices:
+    when: sync_prices()
     call: query
     with: {query: "'{ shop { currencyCode taxesIncluded } }'"}
     expect:
       - {that: "result.shop.currencyCode == item_currency()", else: "'the shop has prices in ' + result.shop.currencyCode"}
       - {that: "!result.shop.taxesIncluded", else: "'the prices of the shop include tax'"}
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -60,12 +61,13 @@ operations:
         with: {id: input.id}
         expect:
           - {that: "result.row != null", else: "'Shopify has no variant with the id ' + input.id"}
-          - {that: "has(input.price) || !is_changed(input, ['price'])", else: "'without a price, the item would be free in the shop'"}
+          - that: "has(input.price) || !sync_prices() || !is_changed(input, ['price'])"
+            else: "'without a price, the item would be free in the shop'"
           - that: "result.row.product.hasOnlyDefaultVariant || !is_changed(input, ['name', 'archived'])"
             else: "'several variants share this name and status in Shopify: change them there'"
         result: result.row
       variant:
-        when: "is_changed(input, ['sku', 'price'])"
+        when: "is_changed(input, sync_prices() ? ['sku', 'price'] : ['sku'])"
         call: mutate
         with:
           query: >-
@@ -108,6 +110,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

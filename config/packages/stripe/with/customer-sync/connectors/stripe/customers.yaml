@@ -16,12 +16,12 @@ checks:
 operations:
   read_customer:
     steps:
-      found: {call: read_object, with: {kind: "'customers'", id: input.id}}
+      found: {call: read_record, with: {kind: "'customers'", id: input.id}}
     result: {record: "steps.found.row == null ? null : stripe_to_customer(steps.found.row)"}
 
   scan_customers:
     steps:
-      page: {call: list_objects, with: {kind: "'customers'", after?: input.cursor}}
+      page: {call: list_records, with: {kind: "'customers'", after?: input.cursor}}
     result: {records: "steps.page.rows.map(row, stripe_to_customer(row))", next: steps.page.next}
 
   poll_customers:
@@ -52,13 +52,13 @@ operations:
   change_customer:
     input: customer_change
     steps:
-      found: {when: "is_changed(input, address_members())", call: read_object, with: {kind: "'customers'", id: input.id}}
+      found: {when: "is_changed(input, address_members())", call: read_record, with: {kind: "'customers'", id: input.id}}
       written: {call: update_object, with: {kind: "'customers'", id: input.id, values: "stripe_customer_values(default(steps.found.row, {}), input)"}}
     result: {id: input.id, record: stripe_to_customer(steps.written.row)}
 
   remove_customer:
     steps:
-      found: {call: read_object, with: {kind: "'customers'", id: input.id}}
+      found: {call: read_record, with: {kind: "'customers'", id: input.id}}
       unused:
         unless: steps.found.row == null
         call: count_subscriptions

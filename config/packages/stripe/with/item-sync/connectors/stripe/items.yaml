@@ -14,12 +14,12 @@ checks:
 operations:
   read_item:
     steps:
-      found: {call: read_object, with: {kind: "'products'", id: input.id}}
+      found: {call: read_record, with: {kind: "'products'", id: input.id}}
     result: {record: "steps.found.row == null ? null : stripe_to_item(steps.found.row)"}
 
   scan_items:
     steps:
-      page: {call: list_objects, with: {kind: "'products'", after?: input.cursor}}
+      page: {call: list_records, with: {kind: "'products'", after?: input.cursor}}
     result: {records: "steps.page.rows.map(row, stripe_to_item(row))", next: steps.page.next}
 
   poll_items:

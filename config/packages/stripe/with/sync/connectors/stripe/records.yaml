@@ -3,7 +3,7 @@
 extends: stripe
 
 operations:
-  read_object:
+  read_record:
     method: GET
     path: "/v1/{input.kind}/{input.id}"
     outcomes:
@@ -12,7 +12,7 @@ operations:
       - {when: "status == 404 && input.kind == 'products' && body.error.code == 'resource_missing'", is: ok, result: {row: "null"}}
 
   # The newest first.
-  list_objects:
+  list_records:
     method: GET
     path: "/v1/{input.kind}"
     query: {limit: "100", starting_after?: input.after}

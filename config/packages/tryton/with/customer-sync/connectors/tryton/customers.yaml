@@ -1,7 +1,7 @@
 # Parties as customers: the first email address and phone number, the tax identifier and the invoice address of each.
 #
-# The user needs the group Party Administration, and the module `company`. Suppliers are parties too: to leave them out, edit
-# `tryton_customer_domain` in expressions/tryton_customers.yaml. A party that is deleted elsewhere becomes inactive here. Merging is
+# The user needs the group Party Administration, and the module `company`. Suppliers are parties too: to leave them out, use
+# this system's setting `customer_categories` in company.yaml. A party that is deleted elsewhere becomes inactive here. Merging is
 # Tryton's "Replace", which moves all documents. If the first of two email addresses is cleared, the second takes its place, and a
 # person is asked. A phone number or address that is deleted outside its party's form arrives only with the daily comparison.
 #

@@ -16,9 +16,10 @@ checks:
     fix: Add the group to the user under Administration, Users, Access Permissions.
 
   currency of prices:
+    when: sync_prices()
     call: get_company
     expect: [{that: "result.currency == item_currency()", else: "'the company keeps its prices in ' + result.currency"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -114,6 +115,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

@@ -11,6 +11,15 @@ checks:
         else: "'the user works for the company with the id ' + string(default(result.value.company, 'none')) + ', not ' + string(tryton_company())"
     fix: Set the user's current company under Administration, Users, or correct `company` in tables/tryton.csv.
 
+  currency of the books:
+    when: "company_currency() != null"
+    call: read
+    with: {model: "'company.company'", id: tryton_company(), fields: "'currency.code'"}
+    expect:
+      - that: "result.currency.code == default(company_currency(), '')"
+        else: "'the books are kept in ' + result.currency.code"
+    fix: Correct `currency` in company.yaml, or `company` in tables/tryton.csv.
+
   password:
     call: get_date_by_rpc
     with: {}
@@ -64,7 +73,7 @@ checks:
     call: find
     with: {model: "'account.tax'", domain: "tryton_tax_domain([item.code])", fields: "'rate childs.rate'"}
     expect:
-      - that: "size(result.rows.filter(tax, tryton_has_rate(tax, dec(item.rate)))) == 1"
+      - that: "item.rate != '*' && size(result.rows.filter(tax, tryton_has_rate(tax, dec(item.rate)))) == 1"
         else: "'there is not exactly one sales tax named ' + item.code + ' with the rate ' + item.rate + ' %'"
     fix: Create it under Financial, Configuration, Taxes, or correct tables/tryton_taxes.csv.
 

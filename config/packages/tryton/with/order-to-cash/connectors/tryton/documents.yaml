@@ -48,6 +48,23 @@ operations:
       merge(steps.party, steps.address == null ? {'invoice_address': steps.fixed[0].id}
       : {'invoice_address': steps.address.id, 'addresses': steps.party.addresses + [steps.address]})
 
+  # For a document that has our reference, but another `party` than `customer_id`. That is right only if one has replaced the other.
+  confirm_customer:
+    steps:
+      same:
+        call: find
+        with:
+          model: "'party.party'"
+          domain: "[['id', 'in', [input.party, int(input.customer_id)]]]"
+          context: {active_test: "false"}
+          fields: "'replaced_by'"
+        expect:
+          - that: "size(result.rows) == 2 && size(distinct(result.rows.map(row, default(row.replaced_by, row.id)))) == 1"
+            else: >-
+              'the ' + input.kind + ' with the reference ' + input.reference + ' belongs to another customer in Tryton: correct its customer or '
+              + 'its reference there. Two shops need different names in company.yaml'
+    result: {}
+
   # Returns the id of the order's currency, and the values of its lines, each with its product's revenue account if there is one.
   prepare_lines:
     steps:
@@ -96,7 +113,7 @@ operations:
     result:
       currency: steps.currency.rows[0].id
       lines: >-
-        flatten(input.order.lines.map(line, tryton_lines(line, has(line.sku) ? steps.products[line.sku][0] : null,
+        flatten(input.order.lines.map(line, tryton_lines(line, input.order, has(line.sku) ? steps.products[line.sku][0] : null,
         has(line.tax) ? steps.taxes.filter(tax, tax.rate == line.tax_rate)[0].ids : [])))
 
   # Gives the lines of a draft `document`, which have no taxes, Tryton's own, and returns it. They depend on the customer's tax rule and on
@@ -160,8 +177,8 @@ operations:
             journal: steps.journal.rows[0].id
             currency: steps.lines.currency
             lines: >-
-              [['create', steps.lines.lines.map(line, merge(line.values,
-              {'currency': steps.lines.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue)}))]]
+              [['create', steps.lines.lines.map(line, merge(
+              {'currency': steps.lines.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue)}, line.values))]]
     result: {id: "steps.created == null ? steps.found.rows[0].id : steps.created.id"}
 
   # Posts the draft `id` with `values`. It must then have `net`, and `tax` if that is given. `expected` is a list of {key, tax}: the amount
@@ -177,7 +194,8 @@ operations:
         with:
           model: "'account.invoice'"
           domain: >-
-            [['type', '=', 'out'], ['invoice_date', '>', tryton_date(input.date)], ['move.period.fiscalyear.start_date', '<=', tryton_date(input.date)]]
+            [['type', '=', 'out'], ['company', '=', tryton_company()], ['invoice_date', '>', tryton_date(input.date)],
+             ['move.period.fiscalyear.start_date', '<=', tryton_date(input.date)]]
           order: "[['invoice_date', 'DESC']]"
           limit: "1"
           fields: "'invoice_date'"

@@ -19,6 +19,12 @@ operations:
           - {that: "size(result.rows) > 0 || default(input.obstacle, '') == ''", else: "default(input.obstacle, '')"}
           - {that: "size(steps.lines) > 0", else: "'the amount is zero'"}
       new: {result: "size(steps.found.rows) == 0"}
+      parties: {when: "!steps.new", result: "steps.lines.map(line, default(line.party, null) != null, line.party)"}
+      ours:
+        each: "steps.new || size(steps.parties) == 0 ? [] : steps.found.rows[0].lines.filter(line, default(line.party, null) != null)"
+        when: "item.party != int(steps.parties[0])"
+        call: confirm_customer
+        with: {kind: "'move'", reference: input.reference, party: item.party, customer_id: "steps.parties[0]"}
       period:
         when: steps.new
         call: find

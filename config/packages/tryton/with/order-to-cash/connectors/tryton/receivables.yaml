@@ -12,6 +12,7 @@ operations:
       name: {result: "default(input.customer.company, false) ? or_null(default(tryton_text(input.customer.name), '').lower()) : null"}
       email: {result: "default(input.customer.company, false) ? null : or_null(default(input.customer.email, '').lower())"}
       found:
+        when: "!has(input.known_id)"
         call: find
         with:
           model: "'party.party'"
@@ -26,7 +27,8 @@ operations:
             + 'contact_mechanisms.value contact_mechanisms.active'
       best:
         result: >-
-          ([tryton_best(steps.found.rows.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])),
+          has(input.known_id) ? [int(input.known_id)]
+          : ([tryton_best(steps.found.rows.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])),
             steps.tax_id == null ? [] : tryton_best(steps.found.rows.map(party,
               [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])),
             tryton_best(steps.found.rows.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])),
@@ -61,6 +63,7 @@ operations:
   # The invoice of a sale is made by the sale, which then knows that it is invoiced. One that a person has made of it is taken over.
   issue_invoice:
     steps:
+      hooks: {expect: [{that: "tryton_check_invoice_hooks(input.order) == ''", else: "tryton_check_invoice_hooks(input.order)"}]}
       net: {result: "sum(input.order.lines.map(line, line.net))"}
       found:
         call: find
@@ -70,11 +73,16 @@ operations:
             has(input.sales_order_id)
             ? ['OR', tryton_invoice_domain(input.reference), [['sales', 'in', [int(input.sales_order_id)]], tryton_is_live()]]
             : tryton_invoice_domain(input.reference)
-          fields: "'state number currency.code untaxed_amount tax_amount'"
+          fields: "'state number currency.code untaxed_amount tax_amount party.name sales.id'"
         expect:
           - that: "size(result.rows.filter(row, row.number != null)) <= 1"
             else: "'Tryton has several invoices for this order: ' + result.rows.filter(row, row.number != null).map(row, row.number).join(', ')"
-        result: {posted: "result.rows.filter(row, row.number != null)", ids: "result.rows.map(row, row.id)"}
+        result: {rows: result.rows, posted: "result.rows.filter(row, row.number != null)", ids: "result.rows.map(row, row.id)"}
+      ours:
+        each: steps.found.rows
+        when: "item.party.id != int(input.customer_id) && !default(item.sales, []).exists(sale, string(sale.id) == default(input.sales_order_id, ''))"
+        call: confirm_customer
+        with: {kind: "'invoice'", reference: input.reference, party: item.party.id, customer_id: input.customer_id}
       sale:
         when: "size(steps.found.ids) == 0 && has(input.sales_order_id)"
         call: read_sale
@@ -91,16 +99,18 @@ operations:
         when: "size(steps.found.ids) == 0 && !has(input.sales_order_id)"
         call: draft_invoice
         with: {reference: input.reference, customer_id: input.customer_id, order: input.order}
+      values:
+        result:
+          reference: input.reference
+          description: tryton_text(input.order.number)
+          comment?: tryton_comment(input.order)
       posted:
         when: "size(steps.found.posted) == 0"
         call: post_invoice
         with:
           id: "size(steps.found.ids) > 0 ? steps.found.ids[0] : default(steps.of_sale, steps.alone).id"
           date: input.date
-          values:
-            reference: input.reference
-            description: tryton_text(input.order.number)
-            comment?: tryton_comment(input.order)
+          values: "merge(steps.values, invoice_values(input.order))"
           net: steps.net
           tax?: input.order.tax
           expected: tryton_order_taxes(input.order)
@@ -222,7 +232,7 @@ operations:
         with:
           model: "'account.move'"
           domain: "[['description', '=', input.reference], ['company', '=', tryton_company()], ['state', '=', 'posted']]"
-          fields: "tryton_move_fields() + ' journal period.state lines.party'"
+          fields: "tryton_move_fields() + ' journal period.state'"
         expect:
           - that: "size(result.rows) == 1 && result.rows[0].lines.exists(line, tryton_line_amount(line) == input.amount)"
             else: "'Tryton does not have exactly one move ' + input.reference + ' of ' + input.amount"
@@ -279,6 +289,11 @@ operations:
           - {that: "input.total > 0 && steps.net + steps.tax == -input.total", else: "'the parts do not add up to ' + input.total"}
           - {that: "input.apply >= 0 && input.apply <= input.total", else: "input.apply + ' cannot be applied of ' + input.total"}
           - {that: "steps.parts.all(part, size(part.groups) > 0)", else: "'a part has a tax rate that the invoice does not have'"}
+      ours:
+        each: steps.found.rows
+        when: "item.party.id != int(steps.invoice.party.id)"
+        call: confirm_customer
+        with: {kind: "'credit note'", reference: input.reference, party: item.party.id, customer_id: steps.invoice.party.id}
       obstacle:
         result: >-
           input.apply.amount <= tryton_number(steps.invoice.amount_to_pay) ? ''

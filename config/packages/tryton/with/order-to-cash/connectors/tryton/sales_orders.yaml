@@ -6,6 +6,7 @@ extends: tryton
 operations:
   book_order:
     steps:
+      hooks: {expect: [{that: "tryton_check_sales_order_hooks(input.order) == ''", else: "tryton_check_sales_order_hooks(input.order)"}]}
       found:
         call: find
         with:
@@ -13,6 +14,11 @@ operations:
           domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()]]"
           order: "[['number', 'ASC NULLS LAST'], ['id', 'ASC']]"
           fields: tryton_sale_fields()
+      ours:
+        each: steps.found.rows
+        when: "item.party.id != int(input.customer_id)"
+        call: confirm_customer
+        with: {kind: "'sale'", reference: input.reference, party: item.party.id, customer_id: input.customer_id}
       new: {result: "size(steps.found.rows) == 0"}
       lines: {when: steps.new, call: prepare_lines, with: {order: input.order}}
       party: {when: steps.new, call: prepare_customer, with: {id: input.customer_id, order: input.order}}
@@ -23,25 +29,28 @@ operations:
         with: {model: "'stock.location'", domain: tryton_warehouse_domain(), fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton does not have exactly one warehouse with the code in tables/tryton.csv'"}]
         result: result.rows[0]
+      values:
+        when: "steps.new"
+        result:
+          reference: input.reference
+          description: tryton_text(input.order.number)
+          comment?: tryton_comment(input.order)
+          sale_date: tryton_date(input.order.date)
+          party: steps.party.id
+          invoice_address: steps.party.invoice_address
+          shipment_address: default(steps.ship_to.id, steps.party.invoice_address)
+          payment_term?: steps.party.customer_payment_term
+          warehouse?: steps.warehouse.id
+          currency: steps.lines.currency
+          invoice_method: "'manual'"
+          shipment_method: "'order'"
+          lines: "[['create', steps.lines.lines.map(line, line.values)]]"
       created:
         unless: "!steps.new"
         call: create
         with:
           model: "'sale.sale'"
-          values:
-            reference: input.reference
-            description: tryton_text(input.order.number)
-            comment?: tryton_comment(input.order)
-            sale_date: tryton_date(input.order.date)
-            party: steps.party.id
-            invoice_address: steps.party.invoice_address
-            shipment_address: default(steps.ship_to.id, steps.party.invoice_address)
-            payment_term?: steps.party.customer_payment_term
-            warehouse?: steps.warehouse.id
-            currency: steps.lines.currency
-            invoice_method: "'manual'"
-            shipment_method: "'order'"
-            lines: "[['create', steps.lines.lines.map(line, line.values)]]"
+          values: "merge(steps.values, sales_order_values(input.order))"
           fields: tryton_sale_fields()
       sale: {result: "steps.new ? steps.created : steps.found.rows[0]"}
       net: {result: "sum(input.order.lines.map(line, line.net))"}

@@ -14,13 +14,14 @@ checks:
     fix: Give the key's role the permissions that the top of this file names.
 
   prices:
+    when: sync_prices()
     call: ask
     with: {query: "'{ activeChannel { defaultCurrencyCode pricesIncludeTax } globalSettings { serverConfig { moneyStrategyPrecision } } }'"}
     expect:
       - {that: "result.activeChannel.defaultCurrencyCode == item_currency()", else: "'the channel has prices in ' + result.activeChannel.defaultCurrencyCode"}
       - {that: "!result.activeChannel.pricesIncludeTax", else: "'the prices of the channel include tax'"}
       - {that: "result.globalSettings.serverConfig.moneyStrategyPrecision == 2", else: "'the shop does not keep amounts with two decimals'"}
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -76,7 +77,8 @@ operations:
         with: {filter: {id: {eq: input.id}}}
         expect:
           - {that: "size(result.rows) == 1", else: "'Vendure has no variant with the id ' + input.id"}
-          - {that: "has(input.price) || !is_changed(input, ['price'])", else: "'without a price, the item would be free in the shop'"}
+          - that: "has(input.price) || !sync_prices() || !is_changed(input, ['price'])"
+            else: "'without a price, the item would be free in the shop'"
       written:
         call: change
         with:
@@ -104,6 +106,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

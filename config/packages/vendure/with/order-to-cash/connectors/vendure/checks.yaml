@@ -14,6 +14,12 @@ checks:
         else: "'the shop keeps amounts with ' + string(result.decimals) + ' decimals'"
     fix: Correct `decimals` in tables/vendure.csv.
 
+  custom fields:
+    when: "size(order_fields() + line_fields()) > 0"
+    call: read_orders
+    with: {ids: "[]"}
+    fix: Correct this system's settings `order_fields` and `line_fields` in company.yaml.
+
   payment methods:
     call: list_payment_methods
     expect:

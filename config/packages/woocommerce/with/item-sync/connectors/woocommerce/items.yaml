@@ -9,16 +9,18 @@ extends: woocommerce
 
 checks:
   currency of prices:
+    when: sync_prices()
     call: read_setting
     with: {group: "'general'", name: "'woocommerce_currency'"}
     expect: [{that: "result.value == item_currency()", else: "'the shop has prices in ' + result.value"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
   prices without tax:
+    when: sync_prices()
     call: read_setting
     with: {group: "'tax'", name: "'woocommerce_prices_include_tax'"}
     expect: [{that: "result.value != 'yes'", else: "'the prices of the shop include tax'"}]
-    fix: Remove `price` from this system's `with` and records.
+    fix: Turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -72,6 +74,6 @@ subscribes:
     with:
       sku: "default(item.sku, null)"
       name: item.name
-      price: "default(item.price, null)"
+      price: "sync_prices() ? default(item.price, null) : null"
       archived: "default(item.archived, false)"
     id: result.id

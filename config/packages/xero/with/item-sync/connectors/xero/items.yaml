@@ -1,4 +1,7 @@
-# Items that are sold: code, name and sales price. Add the scope accounting.settings in connectors/xero.yaml and to the app.
+# Items that are sold: code, name and sales price. Give the app the scope accounting.settings, and ask for it in company.yaml:
+#
+#   connectors:
+#     xero: {auth: {scope: accounting.contacts accounting.invoices accounting.payments accounting.banktransactions accounting.settings}}
 #
 # Xero lists all items in one answer, so this works for up to 10,000. It cannot archive one by the API, and refuses to delete one that
 # documents use. It does not say whether prices include tax.
@@ -9,9 +12,10 @@ extends: xero
 
 checks:
   currency of prices:
+    when: sync_prices()
     call: read_currency
     expect: [{that: "result.currency == item_currency()", else: "'the organisation keeps its prices in ' + result.currency"}]
-    fix: Correct tables/items.csv, or remove `price` from this system's `with` and records.
+    fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
 
 operations:
   read_item:
@@ -57,11 +61,6 @@ operations:
       - {when: "status == 404", is: ok, result: {row: "null"}}
     result: {row: "body.Items[0]"}
 
-  read_currency:
-    method: GET
-    path: /api.xro/2.0/Organisation
-    result: {currency: "body.Organisations[0].BaseCurrency"}
-
 subscribes:
   item:
     when: "default(item.ids.xero, '') != '' || is_new_item(default(item.sku, ''), default(item.archived, false))"
@@ -70,5 +69,5 @@ subscribes:
     create: add_item
     operation: change_item
     delete: remove_item
-    with: {sku: "default(item.sku, null)", name: item.name, price: "default(item.price, null)"}
+    with: {sku: "default(item.sku, null)", name: item.name, price: "sync_prices() ? default(item.price, null) : null"}
     id: result.id

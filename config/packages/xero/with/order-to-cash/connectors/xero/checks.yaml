@@ -44,6 +44,15 @@ checks:
       Correct tables/xero_taxes.csv, whose rows are those of the UK, or add the rate in Xero's tax settings. The rate * stands for any rate,
       as sales taxes in the US need it.
 
+  currency of the books:
+    when: "company_currency() != null"
+    call: read_currency
+    with: {}
+    expect:
+      - that: "result.currency == default(company_currency(), '')"
+        else: "'the books are kept in ' + result.currency"
+    fix: Correct `currency` in company.yaml, or connect the right organisation.
+
   permissions:
     each: "['Contacts', 'Invoices', 'CreditNotes', 'Payments', 'BankTransactions']"
     call: search

@@ -19,7 +19,9 @@ operations:
           name: "xero_name(input.customer.name)"
           tax_id: "or_null(default(input.customer.tax_id, null))"
           email: "or_null(default(input.customer.email, null))"
+      known: {when: has(input.known_id), call: read, with: {kind: "'Contacts'", id: input.known_id}}
       contacts:
+        when: "!has(input.known_id)"
         call: search
         with:
           kind: "'Contacts'"
@@ -30,10 +32,11 @@ operations:
           page: 1
           page_size: 1000
         result: result.rows
-      active: {result: "steps.contacts.filter(one, one.ContactStatus == 'ACTIVE')"}
+      active: {result: "default(steps.contacts, []).filter(one, one.ContactStatus == 'ACTIVE')"}
       fitting:
         result: >-
-          cel.bind(numbered, steps.contacts.filter(one, default(one.ContactNumber, '') == steps.wanted.number),
+          steps.known != null ? [steps.known.row]
+          : cel.bind(numbered, steps.contacts.filter(one, default(one.ContactNumber, '') == steps.wanted.number),
           cel.bind(taxed, steps.active.filter(one, default(one.TaxNumber, '').upper() == default(steps.wanted.tax_id, '"').upper()),
           cel.bind(alike, steps.active.filter(one, default(input.customer.company, false) ? one.Name.lower() == steps.wanted.name.lower()
             : default(one.EmailAddress, '').lower() == default(steps.wanted.email, '"').lower()),
@@ -69,6 +72,7 @@ operations:
   # Without tax in the order, each line gets the tax rate of its account.
   issue_invoice:
     steps:
+      hooks: {expect: [{that: "xero_check_invoice_hooks(input.order) == ''", else: "xero_check_invoice_hooks(input.order)"}]}
       reference: {result: "xero_reference(input.reference, 255)"}
       unknown_rates:
         result: "distinct(input.order.lines.map(line, has(line.tax), line.tax_rate)).filter(rate, xero_tax(tax_country(input.order), rate) == null)"
@@ -82,22 +86,25 @@ operations:
         result: >-
           cel.bind(rows, xero_with_reference(result.rows, steps.reference).filter(row, row.Contact.ContactID == input.customer_id),
           (rows.filter(row, row.Status in ['AUTHORISED', 'PAID']) + rows.filter(row, xero_is_draft(row)) + rows + [null])[0])
+      record:
+        when: "steps.found == null || xero_is_draft(steps.found)"
+        result:
+          InvoiceID?: "steps.found == null ? null : steps.found.InvoiceID"
+          Type: "'ACCREC'"
+          Status: "'DRAFT'"
+          Reference: steps.reference
+          Contact: {ContactID: input.customer_id}
+          Date: input.date
+          DueDate: "date(add_days(input.date, int(xero_setting('days_to_pay'))))"
+          CurrencyCode: input.order.total.currency
+          LineAmountTypes: "'Exclusive'"
+          LineItems: "xero_lines(input.order)"
       draft:
         unless: "steps.found != null && !xero_is_draft(steps.found)"
         call: save
         with:
           kind: "'Invoices'"
-          record:
-            InvoiceID?: "steps.found == null ? null : steps.found.InvoiceID"
-            Type: "'ACCREC'"
-            Status: "'DRAFT'"
-            Reference: steps.reference
-            Contact: {ContactID: input.customer_id}
-            Date: input.date
-            DueDate: "date(add_days(input.date, int(xero_setting('days_to_pay'))))"
-            CurrencyCode: input.order.total.currency
-            LineAmountTypes: "'Exclusive'"
-            LineItems: "xero_lines(input.order)"
+          record: "merge(steps.record, invoice_values(input.order))"
         result: result.row
       saved: {result: "coalesce(steps.draft, steps.found)"}
       compared:
@@ -258,6 +265,11 @@ operations:
         call: search
         with: {kind: "'CreditNotes'", where: "'Type==\"ACCRECCREDIT\" AND Reference==\"' + steps.reference + '\"'", page: 1}
         result: "(xero_with_reference(result.rows, steps.reference).filter(row, row.Status != 'VOIDED') + [null])[0]"
+      ours:
+        when: "steps.found != null"
+        expect:
+          - that: "steps.found.Contact.ContactID == input.customer_id"
+            else: "'the credit note with the reference ' + steps.reference + ' belongs to another customer in Xero: correct its reference there'"
       to_apply:
         result: >-
           input.apply.amount - sum(default(steps.found.Allocations, []).map(one,

@@ -1,0 +1,44 @@
+package: hubspot
+version: 2
+kind: system
+about: HubSpot's won deals as orders, its companies as customers, and its products.
+copy_only: [subscribes]
+
+settings:
+  order_fields:
+    about: The internal names of further properties of a deal, which the hook `order_extra` can then read.
+    with: order-to-cash
+    type: [text]
+    default: []
+  line_fields:
+    about: The internal names of further properties of a line item, which the hook `line_extra` can then read.
+    with: order-to-cash
+    type: [text]
+    default: []
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  order_extra:
+    about: The extra fields of an order. `raw` has the deal's properties, such as `dealname` and those in `order_fields`.
+    with: order-to-cash
+    takes: {raw: map}
+    returns?: order_extra
+    default: "null"
+  line_extra:
+    about: The extra fields of a line with a product. `raw` has the line item's properties, such as `hs_sku` and those in `line_fields`.
+    with: order-to-cash
+    takes: {raw: map}
+    returns?: line_extra
+    default: "null"
+
+changes:
+  - version: 2
+    note: >-
+      Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
+      company.yaml.

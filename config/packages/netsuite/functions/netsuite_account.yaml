@@ -1,0 +1,27 @@
+# Errors and subsidiaries of a NetSuite account.
+
+functions:
+  netsuite_error:
+    takes: {body: any}
+    returns: text
+    is: "default(body['o:errorDetails'], []).map(error, error.detail).join(' ')"
+
+  # External ids are unique in the whole account, so those of a further system include its name.
+  netsuite_own:
+    takes: {reference: text}
+    returns: text
+    is: "system_name() == 'netsuite' ? reference : system_name() + '/' + reference"
+
+  # With several companies, each sees only its subsidiary's records. An account without OneWorld has no subsidiaries.
+  netsuite_is_shared:
+    takes: {subsidiary: text}
+    returns: bool
+    is: "size(company_names()) > 1 && subsidiary != ''"
+
+  # A further condition of a query: the customer in `column` belongs to the subsidiary (NetSuite's help, section_1507907354).
+  netsuite_customers_of:
+    takes: {subsidiary: text, column: text}
+    returns: text
+    is: >-
+      !netsuite_is_shared(subsidiary) ? ''
+      : ' AND ' + column + ' IN (SELECT s.entity FROM customerSubsidiaryRelationship s WHERE s.subsidiary = ' + string(int(subsidiary)) + ')'

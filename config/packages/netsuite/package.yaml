@@ -1,0 +1,36 @@
+package: netsuite
+version: 2
+kind: system
+about: Sales orders, invoices, payments, customers and items in NetSuite.
+fills: [receivables, sales_orders]
+
+hooks:
+  sales_order_values:
+    about: Further fields of a new sales order, by their names in the REST record service.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  invoice_values:
+    about: Further fields of a new invoice.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  line_values:
+    about: Further fields of a sales order's line, or of an invoice's line if there is no sales order.
+    with: order-to-cash
+    takes: {line: line, order: order}
+    returns: map
+    default: "{}"
+
+changes:
+  - version: 2
+    fixes: money
+    note: >-
+      A document that has Syncline's reference but another customer is refused. Before, an order of a second shop with the same number
+      could take over that customer's sales order and invoice.
+  - version: 2
+    note: >-
+      Hooks add values to sales orders, invoices and their lines. With several companies, each sees only the customers and invoices of its
+      subsidiary.

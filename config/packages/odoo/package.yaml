@@ -1,0 +1,55 @@
+package: odoo
+version: 2
+kind: system
+about: Sales orders, invoices, payments, customers and items in Odoo 19 or later.
+fills: [receivables, sales_orders]
+copy_only: [subscribes]
+
+settings:
+  company_id:
+    about: The id of the company in Odoo. With 0, the key's user must work for only one company.
+    type: number
+    default: 0
+  only_buyers:
+    about: Whether the sync leaves out suppliers, and all other contacts who have bought nothing yet.
+    with: customer-sync
+    type: bool
+    default: false
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  sales_order_values:
+    about: Further fields of a new sales order (sale.order), by their technical names.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  invoice_values:
+    about: Further fields of a new invoice (account.move).
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  line_values:
+    about: Further fields of a line. Both sale.order.line and account.move.line get them, so both must have them.
+    with: order-to-cash
+    takes: {line: line, order: order}
+    returns: map
+    default: "{}"
+
+changes:
+  - version: 2
+    fixes: money
+    note: >-
+      A document that has Syncline's reference but another customer is refused. Before, an order of a second shop with the same number
+      could take over that customer's sales order and invoice.
+  - version: 2
+    note: >-
+      Hooks add values to sales orders, invoices and their lines. The setting `company_id` chooses a company of the database. The user of
+      the key no longer becomes a follower of the documents that it creates, and Odoo sends no notice of their assignment.

@@ -1,0 +1,2 @@
+tables:
+  odoo_version: {name: text, value?: code, meaning?: text}

@@ -1,0 +1,38 @@
+package: salesforce
+version: 2
+kind: system
+about: Salesforce's won opportunities as orders, its accounts as customers, and its products.
+
+settings:
+  order_fields:
+    about: The API names of further fields of an opportunity, which the hook `order_extra` can then read.
+    with: order-to-cash
+    type: [text]
+    default: []
+  line_fields:
+    about: The API names of further fields of an opportunity's product, which the hook `line_extra` can then read.
+    with: order-to-cash
+    type: [text]
+    default: []
+
+hooks:
+  order_extra:
+    about: The extra fields of an order. `raw` is the opportunity, with fields such as `Name` and those in `order_fields`.
+    with: order-to-cash
+    takes: {raw: map}
+    returns?: order_extra
+    default: "null"
+  line_extra:
+    about: >-
+      The extra fields of a line with a product. `raw` is the OpportunityLineItem, with fields such as `ProductCode` and those in
+      `line_fields`.
+    with: order-to-cash
+    takes: {raw: map}
+    returns?: line_extra
+    default: "null"
+
+changes:
+  - version: 2
+    note: >-
+      Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
+      company.yaml.

@@ -1,0 +1,33 @@
+package: shopify
+version: 2
+kind: system
+about: Orders, payments, refunds, customers and items of a Shopify shop.
+
+settings:
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  order_extra:
+    about: The extra fields of an order. `raw` has its `name`, `note`, `tags` and `attributes`, alike by poll and by webhook.
+    with: order-to-cash
+    takes: {raw: shopify_raw_order}
+    returns?: order_extra
+    default: "null"
+  line_extra:
+    about: The extra fields of a line with a product. `raw` has its `sku`, `vendor` and `properties`.
+    with: order-to-cash
+    takes: {raw: shopify_raw_line}
+    returns?: line_extra
+    default: "null"
+
+changes:
+  - version: 2
+    note: >-
+      Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
+      company.yaml.

@@ -1,0 +1,10 @@
+package: stripe
+version: 2
+kind: system
+about: Payments, payment links, refunds, payouts, customers and products of Stripe.
+fills: [payments]
+copy_only: [subscribes]
+
+changes:
+  - version: 2
+    note: It can be used twice, with two accounts. Order to cash and a sync can use it together.

@@ -1,0 +1,48 @@
+package: tryton
+version: 2
+kind: system
+about: Sales, invoices, payments, customers and items in Tryton 8.2.
+fills: [receivables, sales_orders]
+
+settings:
+  customer_categories:
+    about: The names of the categories whose parties are customers. If it is empty, all parties are, including suppliers.
+    with: customer-sync
+    type: [text]
+    default: []
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  sales_order_values:
+    about: Further fields of a new sale (sale.sale), by their internal names.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  invoice_values:
+    about: Further fields of an invoice (account.invoice). A retry writes them again, so they must not create related records.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  line_values:
+    about: Further fields of a sale's line, or of an invoice's line if there is no sale.
+    with: order-to-cash
+    takes: {line: line, order: order}
+    returns: map
+    default: "{}"
+
+changes:
+  - version: 2
+    fixes: money
+    note: >-
+      A document that has Syncline's reference but another customer is refused. Before, an order of a second shop with the same number
+      could take over that customer's sales order and invoice.
+  - version: 2
+    note: Hooks add values to sales, invoices and their lines. It can be used twice, also for two companies of one database.

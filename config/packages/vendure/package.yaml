@@ -1,0 +1,43 @@
+package: vendure
+version: 2
+kind: system
+about: Orders, payments, refunds, customers and items of a Vendure shop.
+
+settings:
+  order_fields:
+    about: The custom fields of an order that the hook `order_extra` can read.
+    with: order-to-cash
+    type: [text]
+    default: []
+  line_fields:
+    about: The custom fields of an order's line that the hook `line_extra` can read.
+    with: order-to-cash
+    type: [text]
+    default: []
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  order_extra:
+    about: The extra fields of an order. `raw` has its `code`, the code of its `channel`, and the `customFields` that `order_fields` names.
+    with: order-to-cash
+    takes: {raw: vendure_raw_order}
+    returns?: order_extra
+    default: "null"
+  line_extra:
+    about: The extra fields of a line with a product. `raw` has its `sku`, and the `customFields` that `line_fields` names.
+    with: order-to-cash
+    takes: {raw: vendure_raw_line}
+    returns?: line_extra
+    default: "null"
+
+changes:
+  - version: 2
+    note: >-
+      Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
+      company.yaml.

@@ -1,0 +1,9 @@
+# Reads the organisation, for the checks of order to cash and of the item sync.
+
+extends: xero
+
+operations:
+  read_currency:
+    method: GET
+    path: /api.xro/2.0/Organisation
+    result: {currency: "body.Organisations[0].BaseCurrency"}

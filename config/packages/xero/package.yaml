@@ -1,0 +1,35 @@
+package: xero
+version: 2
+kind: system
+about: Invoices, payments, customers and items in Xero.
+fills: [receivables]
+copy_only: [subscribes]
+
+settings:
+  sync_prices:
+    about: >-
+      Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
+      sync.
+    with: item-sync
+    type: bool
+    default: true
+
+hooks:
+  invoice_values:
+    about: Further members of a new Invoice, such as `BrandingThemeID`.
+    with: order-to-cash
+    takes: {order: order}
+    returns: map
+    default: "{}"
+  line_values:
+    about: Further members of an invoice's LineItem, such as `Tracking`.
+    with: order-to-cash
+    takes: {line: line, order: order}
+    returns: map
+    default: "{}"
+
+changes:
+  - version: 2
+    note: >-
+      Hooks add values to invoices and their lines. A credit note that has Syncline's reference but another contact is refused. It can be
+      used twice, under different names.

@@ -1,0 +1,18 @@
+# The fields that hooks may not set in Xero, because they decide a document's amounts, customer, company or reference.
+# The amounts of the draft are also compared, so a field that these lists lack cannot change them unnoticed.
+
+functions:
+  xero_check_invoice_hooks:
+    takes: {order: order}
+    returns: text
+    is: >-
+      xero_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
+      ['InvoiceID', 'InvoiceNumber', 'Type', 'Status', 'Reference', 'Contact', 'Date', 'CurrencyCode', 'CurrencyRate',
+       'LineAmountTypes', 'LineItems', 'SubTotal', 'TotalTax', 'Total'])
+
+  xero_check_line_hook:
+    takes: {order: order}
+    returns: text
+    is: >-
+      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order),
+      ['LineItemID', 'Quantity', 'UnitAmount', 'LineAmount', 'DiscountRate', 'DiscountAmount', 'TaxType', 'TaxAmount']))).join('')
