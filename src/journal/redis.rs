@@ -414,20 +414,6 @@ impl Redis {
         Ok(())
     }
 
-    /// Calls a reading function for every shard in `shards` concurrently.
-    async fn ask_each<T>(
-        &self,
-        shards: impl IntoIterator<Item = ShardId>,
-        call: impl Fn(String) -> FunctionCall,
-        take: impl Fn(ShardId, Value) -> Result<T, Error>,
-    ) -> Result<Vec<T>, Error> {
-        let asked = shards.into_iter().map(|shard| {
-            let command = self.read_command(&call(self.shared.names.lease(shard)));
-            async move { Ok::<_, Error>((shard, self.read_shard(shard, &command).await?)) }
-        });
-        try_join_all(asked).await?.into_iter().map(|(shard, value)| take(shard, value)).collect()
-    }
-
     fn list_held(&self) -> Vec<ShardId> {
         self.shared.lock_held().keys().copied().collect()
     }

@@ -8,13 +8,16 @@ use syncline_base::intake::{
 use syncline_model::id::ShardId;
 
 use super::layers::StoreView;
+use super::read::require;
 use super::tables::{TableBatch, TableName};
 use super::{Redb, TransactionFailure};
 use crate::intake::{
     IntakeSummary, SUMMARIES, build_batch_key, build_summary_key, encode_batch, read_batch, read_batch_key,
     read_header, read_summary_key,
 };
-use crate::{keys, rows};
+use crate::keys;
+
+const ROW: &str = "a row of the intake";
 
 #[async_trait]
 impl IntakeStore for Redb {
@@ -61,12 +64,12 @@ impl IntakeStore for Redb {
     }
 }
 
-fn require<T>(part: Option<T>) -> Result<T, TransactionFailure> {
-    part.ok_or_else(|| rows::corruption_error("a row of the intake").into())
-}
-
 fn load_summary(tables: &mut TableBatch, key: &[u8]) -> Result<IntakeSummary, TransactionFailure> {
-    Ok(tables.get(TableName::Meta, key, IntakeSummary::read)?.map(require).transpose()?.unwrap_or_default())
+    Ok(tables
+        .get(TableName::Meta, key, IntakeSummary::read)?
+        .map(|row| require(row, ROW))
+        .transpose()?
+        .unwrap_or_default())
 }
 
 fn push(
@@ -109,7 +112,7 @@ fn remove(
     }
     let (from, to) = (build_batch_key(queue, summary.first), build_batch_key(queue, u64::MAX));
     if let Some(first) = tables.keys(TableName::Meta, &from, &to, 1)?.first() {
-        summary.first = require(read_batch_key(first))?.1;
+        summary.first = require(read_batch_key(first), ROW)?.1;
     } else {
         (summary.requests, summary.bytes, summary.first) = (0, 0, summary.last + 1);
     }
@@ -127,7 +130,7 @@ fn read(
     let Some(summary) = table.get(&build_summary_key(queue), IntakeSummary::read)? else {
         return Ok(Vec::new());
     };
-    let from = build_batch_key(queue, require(summary)?.first.max(after + 1));
+    let from = build_batch_key(queue, require(summary, ROW)?.first.max(after + 1));
     let to = build_batch_key(queue, u64::MAX);
     let (mut rows, mut found, mut sum) =
         (table.seek(&from, Some(&to))?, Vec::new(), IntakeSummary::default());
@@ -136,7 +139,7 @@ fn read(
         && let Some((key, value)) = rows.row()
     {
         if let Some(value) = value {
-            sum.add(require(read_batch_key(key))?.1, value);
+            sum.add(require(read_batch_key(key), ROW)?.1, value);
             found.push(read_batch(sum.last, value));
         }
         rows.advance()?;
@@ -147,11 +150,12 @@ fn read(
 fn list(view: &StoreView<'_>) -> Result<Vec<(IntakeQueue, IntakeDepth)>, TransactionFailure> {
     let table = view.table(TableName::Meta)?;
     table.scan(SUMMARIES, keys::prefix_end(SUMMARIES).as_deref(), usize::MAX, |key, value| {
-        let queue = require(read_summary_key(key))?;
-        let IntakeSummary { requests, bytes, drained, first, last } = require(IntakeSummary::read(value))?;
+        let queue = require(read_summary_key(key), ROW)?;
+        let IntakeSummary { requests, bytes, drained, first, last } =
+            require(IntakeSummary::read(value), ROW)?;
         let (from, to) = (build_batch_key(&queue, first), build_batch_key(&queue, u64::MAX));
         let mut first = table.scan(&from, Some(&to), 1, |key, value| {
-            Ok(Some((require(read_batch_key(key))?.1, read_header(value).2)))
+            Ok(Some((require(read_batch_key(key), ROW)?.1, read_header(value).2)))
         })?;
         Ok(Some((queue, IntakeDepth { requests, bytes, drained, first: first.pop(), last })))
     })

@@ -21,7 +21,7 @@ use crate::{
 /// Number of exceptions examined in one read.
 const PART: usize = 256;
 
-fn require<T>(value: Option<T>, what: &str) -> Result<T, TransactionFailure> {
+pub(super) fn require<T>(value: Option<T>, what: &str) -> Result<T, TransactionFailure> {
     value.ok_or_else(|| rows::corruption_error(what).into())
 }
 

@@ -42,9 +42,10 @@ impl Redis {
     /// # Errors
     /// If the store does not answer.
     pub async fn is_empty(&self) -> Result<bool, Error> {
-        let call = |lease| FunctionCall::reading("heads", lease).arg("-").arg("+").arg("1");
-        let found = self.ask_each(ShardId::all(), call, |_, value| reply::read_list("heads", value)).await?;
-        Ok(found.iter().all(Vec::is_empty))
+        let found = self.read_across(ShardId::all().collect(), "heads", &[b"-", b"+", b"1"]).await?;
+        found
+            .into_values()
+            .try_fold(true, |is_empty, heads| Ok(is_empty && reply::read_list("heads", heads)?.is_empty()))
     }
 
     /// Deletes everything in the store, and writes the rows of `file`. The note [`CLOSED_MARK`] is neither deleted nor written, so that the
