@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::deps::{IntakeDeps, IntakeReader};
 use crate::payload;
-use crate::pressure::SenderPressure;
+use crate::pressure::{PORTION_PAUSE, SenderPressure};
 use crate::round::{HeldBackTargets, RoundStep, deliver_round};
 
 /// A round ends once it has this many requests or steps, or this many bytes of them.
@@ -25,7 +25,7 @@ const ROUND_BYTES: u64 = 2 << 20;
 /// The number of requests that are planned before other tasks get their turn.
 const PLANNED_AT_ONCE: usize = 32;
 
-/// The pause at the end of the queue, and in planning while senders are pressing.
+/// The pause at the end of the queue.
 const IDLE_PAUSE: Duration = Duration::from_millis(10);
 
 /// The time for which an empty queue is watched, and the least time until something that has failed is tried again.
@@ -155,12 +155,10 @@ impl QueueDrain {
                 for step in self.reader.clone().plan(&self.queue.source, request).await? {
                     steps.push((planned, step));
                 }
-                if planned.is_multiple_of(PLANNED_AT_ONCE) {
-                    if self.pressure.is_high() {
-                        sleep(IDLE_PAUSE).await;
-                    } else {
-                        tokio::task::yield_now().await;
-                    }
+                if self.pressure.find_portion().is_some_and(|portion| planned.is_multiple_of(portion)) {
+                    sleep(PORTION_PAUSE).await;
+                } else if planned.is_multiple_of(PLANNED_AT_ONCE) {
+                    tokio::task::yield_now().await;
                 }
             }
             for (place, (request, step)) in steps.into_iter().enumerate() {

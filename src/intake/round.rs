@@ -17,15 +17,11 @@ use syncline_model::id::{EntityId, ShardId};
 use tokio::time::Instant;
 
 use crate::deps::IntakeStep;
-use crate::pressure::SenderPressure;
+use crate::pressure::{PORTION_PAUSE, SenderPressure};
 
 /// The number of entities that get steps at the same time. The backlog thus takes few permits and a short place in the runtime's queues,
 /// so requests, timers and outcomes wait for little of it.
 const ENTITIES_MAX: usize = 256;
-
-/// While senders are pressing, this many entities get their steps, and then the drain pauses.
-const ENTITIES_PRESSED: usize = 16;
-const PRESSED_PAUSE: Duration = Duration::from_millis(25);
 
 /// The number of steps that one entity gets at a time; fewer than its mailbox takes.
 const TOGETHER_MAX: usize = 32;
@@ -95,9 +91,9 @@ pub(crate) async fn deliver_round<'s>(
         }
         let mut running = FuturesUnordered::new();
         for steps in by_entity.into_values() {
-            if running.len() >= ENTITIES_PRESSED && pressure.is_high() {
+            if pressure.find_portion().is_some_and(|portion| running.len() >= portion) {
                 left.extend(running.by_ref().concat().await);
-                tokio::time::sleep(PRESSED_PAUSE).await;
+                tokio::time::sleep(PORTION_PAUSE).await;
             } else if running.len() == ENTITIES_MAX {
                 left.extend(running.next().await.into_iter().flatten());
             }
