@@ -56,8 +56,20 @@ pub(crate) struct VerifiedRequest<'d> {
     pub(crate) priority: Priority,
     /// The person who uploaded the messages, and whose rights are checked for each; `None` for those of a system.
     pub(crate) by: Option<&'d Principal>,
-    /// True if it has waited in the intake.
-    pub(crate) is_queued: bool,
+    pub(crate) stage: IntakeStage,
+}
+
+/// The relation of a request to the intake of its source.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum IntakeStage {
+    /// It never queues: it is no webhook, or its source has no intake.
+    Bypassing,
+    /// It may queue if its entities do not take it.
+    Arriving,
+    /// It is mapped only to learn its regions, so nothing is counted.
+    Probing,
+    /// It has waited in the intake.
+    Queued,
 }
 
 /// The next step for a message: deliver it to an entity, keep it in quarantine, or only count it because the source's file says so.

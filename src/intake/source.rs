@@ -109,6 +109,11 @@ impl SourceIntake {
         self.read_passage()
     }
 
+    /// Returns false while the store is too full to keep a backlog.
+    pub fn has_room(&self) -> bool {
+        self.allowance.load(Ordering::Relaxed) > 0
+    }
+
     /// Stores a request that arrived `at`. It is durable when this returns, and will be delivered.
     ///
     /// # Errors
@@ -118,7 +123,7 @@ impl SourceIntake {
         let needs_writer = {
             let mut entrance = self.entrance.lock();
             // Without a backlog, a refusal must not keep later requests from their entities.
-            if self.allowance.load(Ordering::Relaxed) == 0 {
+            if !self.has_room() {
                 telemetry::count_intake(&self.queue.source, "refused", 1);
                 return Err(IntakeRefusal::NoRoom);
             }

@@ -32,14 +32,14 @@ const ROOM_PART: u64 = 16;
 /// The number of looks over which the pace of a drain is measured.
 const PACE_LOOKS: usize = 20;
 
-/// A source that has an intake.
+/// A source that has an intake, or may have had one.
 #[derive(Debug, Clone)]
 pub struct IntakeSource {
     /// Its name.
     pub name: Arc<str>,
     /// The region that its requests must not leave.
     pub region: Option<Arc<str>>,
-    /// The most bytes that may wait.
+    /// The most bytes that may wait. With zero, the source is opened only if it has a backlog.
     pub bytes_max: u64,
 }
 
@@ -82,7 +82,11 @@ impl Intake {
                 )),
             )
         };
-        let sources = sources.into_iter().map(open).collect();
+        let is_used = |source: &IntakeSource| {
+            source.bytes_max > 0
+                || depths.iter().any(|(queue, depth)| queue.source == source.name && depth.first.is_some())
+        };
+        let sources = sources.into_iter().filter(is_used).map(open).collect();
         Ok(Arc::new(Self { deps, homes, sources, allowance, pressure, progress: Mutex::default() }))
     }
 

@@ -35,6 +35,12 @@ fn list_timed(catalog: &Catalog) -> BTreeSet<Arc<str>> {
     timed.map(|process| process.name.clone()).collect()
 }
 
+/// Returns true if no request of a backlog arrived by `due`. Its first one arrived at `first`, but a request that has waited for its
+/// entity lies behind later ones.
+fn is_before_backlog(due: Timestamp, first: Timestamp) -> bool {
+    first.since(due) > Ingress::QUEUED_WITHIN
+}
+
 /// The timers of a store, without those that a request in the intake may still clear.
 #[derive(Debug)]
 pub struct PatientTimers {
@@ -67,7 +73,9 @@ impl TimerStore for PatientTimers {
         let backlogs = self.ingress.load_backlogs().await.map_err(|error| Error::Unavailable(error.0))?;
         let may_fire = |row: &TimerRow| {
             let sources = self.senders.get(row.entity.kind()).into_iter().flatten();
-            sources.filter_map(|source| backlogs.get(&**source)?.oldest).all(|oldest| row.due < oldest)
+            sources
+                .filter_map(|source| backlogs.get(&**source)?.oldest)
+                .all(|oldest| is_before_backlog(row.due, oldest))
         };
         let may_search = self.searched_at.lock().is_none_or(|at| at.elapsed() >= SEARCH_EVERY);
         if may_search && due.len() == limit && !due.iter().all(may_fire) {
@@ -167,6 +175,12 @@ impl EntityRefusals {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_timer_waits_for_a_request_that_was_queued_three_seconds_after_its_arrival() {
+        let may_fire = |first| is_before_backlog(Timestamp(10_000), Timestamp(first));
+        assert_eq!([0, 10_000, 13_250, 15_001].map(may_fire), [false, false, false, true]);
+    }
 
     #[test]
     fn an_entity_is_stuck_after_a_minute_without_progress_and_until_its_refusals_end() {

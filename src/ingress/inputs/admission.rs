@@ -42,6 +42,10 @@ const BUSY_PART: f64 = 0.85;
 /// The limit is lowered to at most this fraction (1/n). Enough requests must remain to share the store's flushes.
 const LOWEST_PART: usize = 6;
 
+/// A request that can queue is refused at this fraction (1/n) of the limit. Processing takes five times the CPU of queueing, and at the
+/// start of a spike the node needs that for the new connections.
+const QUEUEING_PART: usize = 4;
+
 /// Admits or refuses the requests of authenticated senders.
 #[derive(Debug)]
 pub(crate) struct AdmissionControl(Mutex<FairShares>);
@@ -67,23 +71,18 @@ impl AdmissionControl {
         sender: &'a Arc<str>,
         criticality: Criticality,
     ) -> Result<AdmissionGuard<'a>, HttpProblem> {
-        self.admit_with(sender, criticality, true)
+        self.admit_with(sender, criticality, false)
     }
 
-    /// Like [`Self::admit`], but lets a burst exceed the limit only if `may_burst`.
+    /// Like [`Self::admit`], but refuses early if the request `can_queue` in an intake.
     pub(crate) fn admit_with<'a>(
         &'a self,
         sender: &'a Arc<str>,
         criticality: Criticality,
-        may_burst: bool,
+        can_queue: bool,
     ) -> Result<AdmissionGuard<'a>, HttpProblem> {
         let now = Instant::now();
-        let is_admitted = {
-            let mut shares = self.0.lock();
-            (may_burst || !shares.is_full_for(sender, criticality))
-                && shares.try_admit(sender, criticality, now, read_busy_time)
-        };
-        if is_admitted {
+        if self.0.lock().try_admit(sender, criticality, can_queue, now, read_busy_time) {
             return Ok(AdmissionGuard { control: self, sender });
         }
         telemetry::count_limit_reached("messages");
@@ -159,14 +158,22 @@ impl FairShares {
         &mut self,
         sender: &Arc<str>,
         criticality: Criticality,
+        can_queue: bool,
         now: Instant,
         read_busy_time: impl Fn() -> Duration,
     ) -> bool {
         if self.overload.as_ref().is_some_and(|overload| now.duration_since(overload.last_at) >= CALM_TIME) {
             self.overload = None;
         }
-        let limit = criticality.share_of(self.find_limit(sender));
+        let limit = criticality.share_of(if can_queue {
+            self.requests_max.div_ceil(QUEUEING_PART)
+        } else {
+            self.find_limit(sender)
+        });
         if self.total >= limit && !self.is_below_share(sender, limit) {
+            if can_queue {
+                return false;
+            }
             let requests_max = self.requests_max;
             let overload =
                 self.overload.get_or_insert_with(|| OverloadPeriod::new(requests_max, now, read_busy_time()));
@@ -185,11 +192,6 @@ impl FairShares {
         self.total += 1;
         *self.by_sender.entry(sender.clone()).or_default() += 1;
         true
-    }
-
-    fn is_full_for(&self, sender: &str, criticality: Criticality) -> bool {
-        let limit = criticality.share_of(self.requests_max);
-        self.total >= limit && !self.is_below_share(sender, limit)
     }
 
     /// Returns the number of requests in progress at which the node is full for `sender`.
@@ -222,7 +224,17 @@ mod tests {
     /// Sends requests until one is refused, and returns the number admitted. The cores are idle.
     fn flood(shares: &mut FairShares, sender: &str, criticality: Criticality, now: Instant) -> usize {
         let sender: Arc<str> = sender.into();
-        (0..10_000).take_while(|_| shares.try_admit(&sender, criticality, now, || Duration::ZERO)).count()
+        (0..10_000)
+            .take_while(|_| shares.try_admit(&sender, criticality, false, now, || Duration::ZERO))
+            .count()
+    }
+
+    #[test]
+    fn a_sender_that_can_queue_stops_at_a_quarter_of_the_limit_and_begins_no_overload() {
+        let (mut shares, sender, now) = (FairShares::new(8), Arc::from("shop"), Instant::now());
+        let admit = |_: &u8| shares.try_admit(&sender, Criticality::High, true, now, || Duration::ZERO);
+        assert_eq!((0..99).take_while(admit).count(), 2);
+        assert!(shares.overload.is_none());
     }
 
     /// Floods once in each [`ADJUST_TIME`], in which the cores work for the given milliseconds. Returns the numbers admitted.
@@ -232,7 +244,7 @@ mod tests {
             *now += ADJUST_TIME;
             busy_time += Duration::from_millis(*ms);
             let mut admitted = 0;
-            while shares.try_admit(&sender, Criticality::High, *now, || busy_time) {
+            while shares.try_admit(&sender, Criticality::High, false, *now, || busy_time) {
                 admitted += 1;
             }
             for _ in 0..admitted {

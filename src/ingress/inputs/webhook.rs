@@ -20,8 +20,8 @@ use syncline_model::class::Criticality;
 use syncline_model::time::Timestamp;
 
 use super::body::BufferedBody;
-use crate::pipeline::VerifiedRequest;
 use crate::pipeline::receiver::SourceReceiver;
+use crate::pipeline::{IntakeStage, VerifiedRequest};
 use crate::source::handshake::{HandshakeReply, HandshakeRequest};
 use crate::verify::{KeyRequest, RawRequest, Verification, VerifyError, VerifyScheme};
 use crate::{Ingress, IngressState};
@@ -132,7 +132,7 @@ pub(crate) async fn receive(
         now,
         priority,
         by: None,
-        is_queued: false,
+        stage: if receiver.intake.get().is_some() { IntakeStage::Arriving } else { IntakeStage::Bypassing },
     };
     Ok(receiver.ack(request.keep(&body.bytes).await?))
 }

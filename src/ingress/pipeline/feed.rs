@@ -18,7 +18,7 @@ use syncline_model::value::Value;
 
 use super::fate::Fate;
 use super::receiver::SourceReceiver;
-use super::{IngressStep, VerifiedRequest, WebhookContext};
+use super::{IngressStep, IntakeStage, VerifiedRequest, WebhookContext};
 use crate::Ingress;
 use crate::identify::{MessageIdentity, RawMessage};
 use crate::verify::Verification;
@@ -151,7 +151,7 @@ impl Ingress {
             now: self.clock.now(),
             priority: Priority::Outside(class),
             by: sender.by,
-            is_queued: false,
+            stage: IntakeStage::Bypassing,
         }
     }
 }

@@ -312,6 +312,16 @@ pub fn check_and_map(
     schemas: &Schemas,
     received: &ReceivedMessage<'_>,
 ) -> Result<MappedMessages, GateError> {
+    check_and_map_with(source, schemas, received, Some(&schemas.book))
+}
+
+/// Like [`check_and_map`], but records drift only if there is a `log`.
+pub(super) fn check_and_map_with(
+    source: &SourceDef,
+    schemas: &Schemas,
+    received: &ReceivedMessage<'_>,
+    log: Option<&DriftLog>,
+) -> Result<MappedMessages, GateError> {
     let Some(meaning) = source.messages.get(received.event_type) else {
         let (source_name, event_type) = (source.name.to_string(), received.event_type.to_owned());
         return Err(GateError::Type { source_name, event_type });
@@ -320,7 +330,7 @@ pub fn check_and_map(
         && let Some(body) = schemas.fit(meaning, received.body)
     {
         let fitted = ReceivedMessage { body: &body, is_untyped: false, ..received.clone() };
-        return check_and_map(source, schemas, &fitted);
+        return check_and_map_with(source, schemas, &fitted, log);
     }
     let identifiers = (received.id, received.event_type);
     let message = LazyVariable::new(&identifiers, |(id, event_type)| {
@@ -331,7 +341,7 @@ pub fn check_and_map(
     let about = Scope::new().with("headers", received.headers).with("message", &message).with("now", &now);
     let about = about.with("outer", outer);
     let version =
-        check_schema(source, meaning, schemas, received, &about.clone().with("body", received.body))?;
+        check_schema(source, meaning, schemas, received, &about.clone().with("body", received.body), log)?;
     let lifted = apply_upcasts(meaning, schemas, received, version, &about)?;
     let about = about.with("body", lifted.as_ref().unwrap_or(received.body));
     check_rules(source, meaning, received.event_type, &about)?;
@@ -375,6 +385,7 @@ fn check_schema(
     schemas: &Schemas,
     received: &ReceivedMessage<'_>,
     scope: &Scope<'_>,
+    log: Option<&DriftLog>,
 ) -> Result<Option<String>, GateError> {
     if meaning.schemas.is_empty() {
         return Ok(None);
@@ -390,7 +401,9 @@ fn check_schema(
     };
     let checked = schemas.check(&file.value, received.body, meaning.versions.drift);
     let (Ok(drift) | Err((_, drift))) = &checked;
-    schemas.book.record(&source.name, received.event_type, drift, received.at);
+    if let Some(log) = log {
+        log.record(&source.name, received.event_type, drift, received.at);
+    }
     match checked {
         Ok(_) => Ok(Some(version)),
         Err((problems, drift)) => {

@@ -13,9 +13,10 @@ use syncline_model::builtin::quarantine::QuarantinedMessage;
 use syncline_model::envelope::{Envelope, Evidence, RawBytes};
 use syncline_model::value::{Oddity, ParsedBody, Value};
 
-use super::gate::{GateError, ReceivedMessage, check_and_map, find_target};
+use super::gate::{GateError, ReceivedMessage, check_and_map_with, find_target};
 use super::quarantine::QuarantineReason;
-use super::{IngressStep, UNTYPED, VerifiedRequest, WebhookContext};
+use super::{IngressStep, IntakeStage, UNTYPED, VerifiedRequest, WebhookContext};
+use crate::drift::DriftLog;
 use crate::identify::{IdentifyError, ListElement, MessageIdentity, RawMessage};
 use crate::traceparent;
 
@@ -25,15 +26,20 @@ const CONTENT_TYPE_MAX: usize = 128;
 impl VerifiedRequest<'_> {
     /// Plans the steps for the messages of a body, each with its type. The files that they refer to are durable when this returns.
     pub(crate) async fn prepare(&self, body: &Bytes) -> Result<Vec<(Arc<str>, IngressStep)>, DeliverError> {
-        if self.format.has_statements() {
-            return Box::pin(self.prepare_statements(body)).await;
+        if !self.needs_store(body) {
+            let mut steps = self.receiver.turns.run(|| self.plan(body)).await;
+            self.hold_foreign_references(&mut steps, &[]);
+            Ok(steps)
+        } else if self.format.has_statements() {
+            Box::pin(self.prepare_statements(body)).await
+        } else {
+            Box::pin(self.prepare_with_blobs(body)).await
         }
-        if self.format.has_blobs() || body.len() > self.ingress.limits.body_max {
-            return Box::pin(self.prepare_with_blobs(body)).await;
-        }
-        let mut steps = self.receiver.turns.run(|| self.plan(body)).await;
-        self.hold_foreign_references(&mut steps, &[]);
-        Ok(steps)
+    }
+
+    /// Returns true if [`Self::prepare`] reads or writes the store for this body.
+    pub(crate) fn needs_store(&self, body: &[u8]) -> bool {
+        self.format.has_statements() || self.format.has_blobs() || body.len() > self.ingress.limits.body_max
     }
 
     /// Splits a body into messages and returns the steps for each, with its type.
@@ -113,13 +119,18 @@ impl VerifiedRequest<'_> {
 
     /// Records oddities of a message's text as schema drift. The message is accepted all the same.
     pub(super) fn record_oddities(&self, event_type: &str, oddities: &[Oddity]) {
-        let source = &self.receiver.source.name;
-        self.ingress.schemas.drift().record_oddities(
-            source,
-            self.metric_label(event_type),
-            oddities,
-            self.now,
-        );
+        if let Some(log) = self.find_drift_log() {
+            log.record_oddities(
+                &self.receiver.source.name,
+                self.metric_label(event_type),
+                oddities,
+                self.now,
+            );
+        }
+    }
+
+    fn find_drift_log(&self) -> Option<&DriftLog> {
+        (self.stage != IntakeStage::Probing).then_some(self.ingress.schemas.drift())
     }
 
     /// Returns the steps for a message, each with its type. `json` is the parsed message, if it was parsed already.
@@ -192,10 +203,11 @@ impl VerifiedRequest<'_> {
         let unread = |why: &GateError| {
             QuarantineReason::from_gate_error(why, find_target(&self.receiver.source, &received))
         };
-        let understood = Budget::MESSAGE
-            .enforce(|| check_and_map(&self.receiver.source, &self.ingress.schemas, &received));
+        let understood = Budget::MESSAGE.enforce(|| {
+            check_and_map_with(&self.receiver.source, &self.ingress.schemas, &received, self.find_drift_log())
+        });
         let understood = understood.map_err(|why| unread(&why))?;
-        for (name, count) in &understood.dropped {
+        for (name, count) in understood.dropped.iter().filter(|_| self.stage != IntakeStage::Probing) {
             let items = format!("items `{name}` of {event_type}");
             self.ingress.ignored.add(&self.receiver.source.name, &items, *count);
         }

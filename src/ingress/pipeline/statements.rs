@@ -27,7 +27,7 @@ use syncline_model::value::Value;
 
 use super::receiver::SourceReceiver;
 use super::replay::{ReplayError, ReplayInput};
-use super::{IngressStep, VerifiedRequest, WebhookContext};
+use super::{IngressStep, IntakeStage, VerifiedRequest, WebhookContext};
 use crate::Ingress;
 use crate::identify::{IdentifyError, RawMessage};
 use crate::verify::Verification;
@@ -331,7 +331,7 @@ impl Ingress {
             now: self.clock.now(),
             priority: Priority::OUTSIDE,
             by: None,
-            is_queued: false,
+            stage: IntakeStage::Bypassing,
         };
         let statements = request.read_statements(&Bytes::copy_from_slice(&kept.evidence.body.0)).await?;
         let statements = statements.map_err(|error| {

@@ -16,7 +16,7 @@ use syncline_model::people::ActionKind;
 
 use super::fate::Fate;
 use super::rejected::describe_unheard;
-use super::{IngressStep, VerifiedRequest};
+use super::{IngressStep, IntakeStage, VerifiedRequest};
 use crate::to_problem;
 
 /// Messages of one request that are delivered concurrently. Must be less than an entity accepts at a time, or a long list for one entity
@@ -42,7 +42,11 @@ impl VerifiedRequest<'_> {
         }
         let mut steps = steps.into_iter();
         while steps.len() > 0 {
-            let count = if self.is_queued { count_distinct(steps.as_slice()) } else { CONCURRENT_MAX };
+            let count = if self.stage == IntakeStage::Queued {
+                count_distinct(steps.as_slice())
+            } else {
+                CONCURRENT_MAX
+            };
             let some = steps
                 .by_ref()
                 .take(count)
@@ -84,7 +88,7 @@ impl VerifiedRequest<'_> {
                     .ingress
                     .backlog_entities
                     .get()
-                    .filter(|_| self.is_queued)
+                    .filter(|_| self.stage == IntakeStage::Queued)
                     .unwrap_or(&self.ingress.entities);
                 let delivered = match check_external_id(&envelope.id) {
                     Ok(()) => entities.deliver(envelope, self.priority).await,
@@ -125,7 +129,7 @@ impl VerifiedRequest<'_> {
                 "invalid"
             }
             // The request is queued, or counted if that fails.
-            Err(error) if error.is_transient() && self.receiver.intake.get().is_some() => {
+            Err(error) if error.is_transient() && self.stage != IntakeStage::Bypassing => {
                 return Err(error.clone());
             }
             Err(_) => "throttled",

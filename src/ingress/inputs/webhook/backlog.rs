@@ -15,7 +15,7 @@ use syncline_model::id::EntityId;
 use super::intake::is_temporary;
 use super::kept::{self, KeptRequest};
 use crate::Ingress;
-use crate::pipeline::{IngressStep, VerifiedRequest};
+use crate::pipeline::{IngressStep, IntakeStage, VerifiedRequest};
 use crate::verify::Verification;
 
 const PANICKED: &str = "the program failed while it read the request; report this as a bug";
@@ -86,7 +86,7 @@ impl BacklogRequest {
             now: self.kept.at,
             priority: Priority::Outside(receiver.source.class),
             by: None,
-            is_queued: true,
+            stage: IntakeStage::Queued,
         }
     }
 

@@ -11,11 +11,11 @@ use syncline_base::deliver::Deliver;
 use syncline_base::intake::{IntakeBacklog, IntakeStoreError};
 use syncline_base::problem::HttpProblem;
 use syncline_base::telemetry::{self, sample::sampled};
-use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource, list_homes};
+use syncline_intake::{Intake, IntakeDeps, IntakeRefusal, IntakeSource};
 
 use super::kept;
 use crate::pipeline::receiver::{ReceiverIntake, SourceReceiver};
-use crate::pipeline::{IngressStep, VerifiedRequest};
+use crate::pipeline::{IngressStep, IntakeStage, VerifiedRequest};
 use crate::{Ingress, RETRY_SPREAD_SECONDS};
 
 /// The time for which a request waits for its entities before it is queued. Shopify, for one, gives up after five seconds.
@@ -29,6 +29,9 @@ pub(super) enum KeptIn {
 }
 
 impl Ingress {
+    /// The longest time from the arrival of a request to its place in the intake, while the store answers promptly.
+    pub const QUEUED_WITHIN: Duration = DIRECT_MAX.saturating_add(Duration::from_secs(2));
+
     /// Opens the intakes of the sources, on a node in `region`; their messages will go to `entities`. Has an effect once, before the
     /// first request. The caller runs the result.
     ///
@@ -41,19 +44,13 @@ impl Ingress {
         region: Option<&str>,
     ) -> Result<Arc<Intake>, IntakeStoreError> {
         let _ = self.backlog_entities.set(entities);
-        let queues = deps.store.list_queues(&list_homes(&deps.regions)).await?;
-        let describe = |SourceReceiver { source, .. }: &SourceReceiver| {
-            let bytes_max = source.intake.unwrap_or_default() as u64;
-            let has_backlog =
-                queues.iter().any(|(queue, depth)| queue.source == source.name && depth.first.is_some());
-            (bytes_max > 0 || has_backlog).then(|| IntakeSource {
-                name: source.name.clone(),
-                region: source.region.clone(),
-                bytes_max,
-            })
+        let describe = |SourceReceiver { source, .. }: &SourceReceiver| IntakeSource {
+            name: source.name.clone(),
+            region: source.region.clone(),
+            bytes_max: source.intake.unwrap_or_default() as u64,
         };
         let (sources, has_regions) =
-            (self.receivers.values().filter_map(describe).collect(), !deps.regions.is_empty());
+            (self.receivers.values().map(describe).collect(), !deps.regions.is_empty());
         let intake = Intake::open(deps, sources).await?;
         for SourceReceiver { source, intake: place, former_intake, .. } in self.receivers.values() {
             let Some(queue) = intake.find_source(&source.name) else { continue };
@@ -103,7 +100,7 @@ impl VerifiedRequest<'_> {
         let (source, intake) = (&self.receiver.source, self.receiver.intake.get());
         if let Some(intake) = intake
             && intake.queue.must_queue().await
-            && self.may_queue(intake, body)
+            && self.may_queue(intake, body).await
         {
             return self.queue(intake, body, None).await;
         }
@@ -117,9 +114,9 @@ impl VerifiedRequest<'_> {
             ));
         }
         // A burst can wait in the intake, where it delays no other source.
-        let may_burst = intake.is_none_or(|intake| intake.checks_regions);
+        let can_queue = intake.is_some_and(|intake| !intake.checks_regions && intake.queue.has_room());
         let problem =
-            match self.ingress.admission.admit_with(&source.name, source.class.criticality, may_burst) {
+            match self.ingress.admission.admit_with(&source.name, source.class.criticality, can_queue) {
                 Ok(_admitted) => {
                     // Boxed, so that the thousands of requests that wait for the intake take little memory.
                     let storing = Box::pin(self.store_whole(body));
@@ -134,7 +131,9 @@ impl VerifiedRequest<'_> {
                 }
                 Err(problem) => problem,
             };
-        if let Some(intake) = intake.filter(|intake| self.may_queue(intake, body)) {
+        if let Some(intake) = intake
+            && self.may_queue(intake, body).await
+        {
             return self.queue(intake, body, Some(problem)).await;
         }
         telemetry::count_ingress_event(&source.name, "unknown", "throttled");
@@ -148,14 +147,16 @@ impl VerifiedRequest<'_> {
         body: &Bytes,
         mut storing: impl Future<Output = Result<(), HttpProblem>> + Unpin,
     ) -> Result<(), HttpProblem> {
-        match tokio::time::timeout(DIRECT_MAX, &mut storing).await {
-            Ok(stored) => stored,
-            Err(_elapsed) if self.may_queue(intake, body) => Err(HttpProblem::busy(
-                StatusCode::SERVICE_UNAVAILABLE,
-                1,
-                "the message was not stored in time",
-            )),
-            Err(_elapsed) => storing.await,
+        if let Ok(stored) = tokio::time::timeout(DIRECT_MAX, &mut storing).await {
+            return stored;
+        }
+        // `storing` must go on meanwhile, because it may have the source's turn to map.
+        tokio::select! {
+            biased;
+            stored = storing => stored,
+            true = self.may_queue(intake, body) => {
+                Err(HttpProblem::busy(StatusCode::SERVICE_UNAVAILABLE, 1, "the message was not stored in time"))
+            }
         }
     }
 
@@ -166,20 +167,28 @@ impl VerifiedRequest<'_> {
 
     /// Returns true if the steps for a body can be planned without storing anything.
     pub(super) fn is_plain(&self, body: &[u8]) -> bool {
-        !(self.format.has_statements()
-            || self.format.has_blobs()
-            || body.len() > self.ingress.limits.body_max
-            || self.is_packed(body))
+        !self.needs_store(body) && !self.is_packed(body)
     }
 
     /// Returns false if the request may have data of another region than that of its source, where the intake lies.
-    fn may_queue(&self, intake: &ReceiverIntake, body: &Bytes) -> bool {
-        if !intake.checks_regions {
-            return true;
-        }
+    async fn may_queue(&self, intake: &ReceiverIntake, body: &Bytes) -> bool {
+        !intake.checks_regions || Box::pin(self.is_within_region(body)).await
+    }
+
+    async fn is_within_region(&self, body: &Bytes) -> bool {
         let region = self.receiver.source.region.as_deref();
-        let is_foreign = |(_, step): &(_, IngressStep)| matches!(step, IngressStep::Deliver(message) if message.subject.region().is_some_and(|bound| Some(bound) != region));
-        if self.is_plain(body) { !self.plan(body).iter().any(is_foreign) } else { region.is_some() }
+        if !self.is_plain(body) {
+            return region.is_some();
+        }
+        let (sender, verified) = (self.sender.clone(), self.verified.clone());
+        let probe = VerifiedRequest { sender, verified, stage: IntakeStage::Probing, ..*self };
+        let steps = self.receiver.turns.run(|| probe.plan(body)).await;
+        steps.iter().all(|(_, step)| match step {
+            IngressStep::Deliver(message) => {
+                message.subject.region().is_none_or(|bound| Some(bound) == region)
+            }
+            IngressStep::Keep(_) | IngressStep::Ignore => true,
+        })
     }
 
     /// Stores the request in the intake. If that fails, the answer is the `problem` that led here, if one did.

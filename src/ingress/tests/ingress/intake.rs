@@ -6,12 +6,17 @@ use std::time::Duration;
 use async_trait::async_trait;
 use axum::body::Body;
 use axum::http::Request;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::json;
 use syncline_base::deliver::{DeliverError, InFlightLimit};
 use syncline_base::intake::IntakeStore;
+use syncline_base::telemetry::{GaugeSnapshot, Metrics};
 use syncline_intake::{Intake, IntakeDeps, IntakeSite, list_homes};
 use syncline_journal::OperationsStore as _;
 use syncline_journal_memory::MemoryJournal;
 use syncline_model::id::ShardId;
+use syncline_model::value::Value;
 
 use super::PAID;
 use super::world::{NOW, NextAnswer, SHOP, World};
@@ -204,4 +209,42 @@ async fn a_request_is_stored_without_its_token_and_keeps_the_ids_of_its_arrival(
     let mark = syncline_base::intake::PushMark { node: "b".into(), run: 1, after: 0, number: 1 };
     site.store.push_batch(&queue, &mark, Some(&batch), u64::MAX).await.unwrap();
     assert_eq!((site.drain().await, site.list_ids().len()), (0, 2));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_check_of_regions_counts_neither_drift_nor_dropped_items() {
+    let items = "      - {each: body.lines, as: line, where: 'false', send: [{event: seen, to: {process: order, key: line}, map: {}}]}";
+    let source = SHOP.replace("  split:", &format!("{items}\n  split:"));
+    let (site, direct) =
+        (Site::in_region(&source, &["eu"], Some("eu")).await, World::of(&[&source], 10_000, 1 << 20));
+    let body = br#"{"type":"paid","order":"A-1","amount":1,"at":"2026-11-23T09:59:00Z","lines":["a"]}"#;
+    direct.hook("m2", body).await;
+    assert_eq!(site.world.hook("m1", br#"{"type":"split","one":"B","two":"C"}"#).await.status, 202);
+    assert_eq!(site.world.hook("m2", body).await.status, 202);
+    assert_eq!(site.drain().await, 0);
+    let [queued, direct] = [&site.world, &direct].map(|world| {
+        let drift: u64 = world.ingress.drift().iter().map(|(_, seen)| seen.count).sum();
+        (drift, world.ingress.count_ignored("shop").into_values().sum::<u64>())
+    });
+    assert!(direct.0 > 0 && direct.1 > 0, "{direct:?}");
+    assert_eq!(queued, direct);
+}
+
+#[test]
+fn a_file_counts_as_throttled_where_a_webhook_of_its_source_queues() {
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+    let metrics = Metrics::local();
+    let is_throttled = || metrics.render(&GaugeSnapshot::default()).contains(r#""paid",outcome="throttled""#);
+    let source = format!("{SHOP}watch: {{connector: server, every: 1s}}\nbatch: {{message: paid}}");
+    let site = runtime.block_on(Site::new(&source));
+    assert_eq!(metrics.record_during(|| runtime.block_on(site.pay("m1", "A-1"))), 202);
+    assert!(!is_throttled());
+    let rows = "order,amount,at\nA-2,1,2026-11-23T09:59:00Z\n";
+    let file = json!({"name": "a.csv", "size": rows.len(), "modified": 0, "id": "a"});
+    let part =
+        Value::from(&json!({"file": file, "offset": 0, "data": STANDARD.encode(rows), "is_last": true}));
+    let storing = site.world.ingress.store_page("shop", &Value::Null, &part);
+    assert!(metrics.record_during(|| runtime.block_on(storing)).is_err());
+    assert!(is_throttled());
 }
