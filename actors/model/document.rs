@@ -33,6 +33,7 @@ pub mod rows;
 mod suggest;
 pub mod table;
 mod typed;
+mod write;
 
 use std::fmt;
 use std::fmt::Write as _;
@@ -40,7 +41,7 @@ use std::sync::Arc;
 
 pub use duration::parse_duration;
 pub use fields::Fields;
-pub use item::{Item, Numeric, Reader};
+pub use item::{Item, Numeric, ParsedDocuments, Reader};
 pub use key::{InnerKeys, Key, KeyPresence, KeyTable, MapCount};
 pub use parse::{DEPTH_MAX, SIZE_MAX, parse, parse_up_to};
 pub use problem::{Problem, Problems, Severity};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use syncline_model::document::{Item, Place, Problem, Reader, Spanned, YamlKind, YamlNode};
+use syncline_model::document::{Fields, Item, Place, Problem, Reader, Spanned, YamlKind, YamlNode};
 
 use crate::{Files, Integration};
 
@@ -93,12 +93,18 @@ impl Overlay {
         let tables =
             tables.iter().filter_map(|(table, other)| find_file(table).zip(find_file(&other.text()?)));
         let overlay = Self {
-            connectors: top.optional_entries("connectors").into_iter().filter_map(parse_part).collect(),
-            sources: top.optional_entries("sources").into_iter().filter_map(parse_part).collect(),
             tables: tables.collect(),
+            ..Self::parse_parts(&mut top)
         };
         top.finish();
         Some((name?, overlay))
+    }
+
+    /// Reads the keys `connectors` and `sources`, which `company.yaml` has too.
+    pub(crate) fn parse_parts(top: &mut Fields<'_>) -> Self {
+        let [connectors, sources] = ["connectors", "sources"]
+            .map(|key| top.optional_entries(key).into_iter().filter_map(parse_part).collect());
+        Self { connectors, sources, tables: BTreeMap::new() }
     }
 
     /// Lays the differences over the document of a connector or a source. Values keep their places, so errors name the right file.

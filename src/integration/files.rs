@@ -8,6 +8,7 @@ use syncline_encodings::SchemaLanguage;
 use syncline_formats::content::decode_text;
 
 use crate::environment::{ENVIRONMENTS, has_key, is_overlay};
+use crate::packages::undo;
 
 /// The reasons why a directory cannot be read at all.
 #[derive(Debug, thiserror::Error)]
@@ -34,7 +35,7 @@ pub enum Error {
 }
 
 /// The subdirectories of an integration.
-pub const PARTS: [&str; 17] = [
+pub const PARTS: [&str; 18] = [
     "processes",
     "sources",
     "connectors",
@@ -49,13 +50,26 @@ pub const PARTS: [&str; 17] = [
     "edi",
     "types",
     "expressions",
+    "functions",
     "roles",
     DATABASES,
     TABLES,
 ];
 
-/// The file that says which connector fills each role.
-pub(crate) const COMPANY: &str = "company.yaml";
+/// The file that says which packages are used, and which connector fills each role.
+pub const COMPANY: &str = "company.yaml";
+
+/// The file that pins the packages.
+pub const LOCK: &str = "syncline.lock";
+
+/// The folder with a copy of each pinned package.
+pub const UNPACKED: &str = ".packages";
+
+/// The folder with the process versions that an update has replaced.
+pub const EARLIER: &str = ".packages/earlier";
+
+/// The folder of the user's own packages.
+pub const OWN: &str = "packages";
 
 /// The folder of the files that describe databases.
 pub(crate) const DATABASES: &str = "databases";
@@ -83,19 +97,55 @@ pub fn read_files(directory: &Path) -> Result<Files, Error> {
     }
     // An integration from before there were views may keep other files in a folder of that name.
     files.retain(|name, text| !name.starts_with(VIEWS) || has_key(text, "view"));
-    if files.is_empty() {
-        return Err(Error::Empty(directory.to_owned()));
-    }
     if directory.join(ENVIRONMENTS).is_dir() {
         collect(&directory.join(ENVIRONMENTS), ENVIRONMENTS, &mut files)?;
         files.retain(|name, text| !name.starts_with(ENVIRONMENTS) || is_overlay(text));
     }
-    let path = directory.join(COMPANY);
-    if path.is_file() {
-        let text = std::fs::read(&path).map_err(|error| Error::Unreadable { path, error })?;
-        files.insert(COMPANY.to_owned(), decode_text(&text));
+    for name in [COMPANY, LOCK] {
+        let path = directory.join(name);
+        if path.is_file() {
+            let text = std::fs::read(&path).map_err(|error| Error::Unreadable { path, error })?;
+            files.insert(name.to_owned(), decode_text(&text));
+        }
     }
-    Ok(files)
+    if files.contains_key(LOCK) || names_packages(&files) {
+        for folder in [UNPACKED, OWN].into_iter().filter(|folder| directory.join(folder).is_dir()) {
+            collect(&directory.join(folder), folder, &mut files)?;
+        }
+    }
+    undo::read_through(directory, &mut files)
+        .map_err(|error| Error::Unreadable { path: directory.join(undo::UNDO_FILE), error })?;
+    if is_packaged(&files) || files.keys().any(|name| name != COMPANY && !name.starts_with(ENVIRONMENTS)) {
+        return Ok(files);
+    }
+    Err(Error::Empty(directory.to_owned()))
+}
+
+fn names_packages(files: &Files) -> bool {
+    files.get(COMPANY).is_some_and(|text| has_key(text, "uses") || has_key(text, "systems"))
+}
+
+/// Returns true if an integration uses packages. An older one may have a `company.yaml` of another program, with any keys.
+pub fn is_packaged(files: &Files) -> bool {
+    let has_own_processes = files.keys().any(|name| name.starts_with("processes/"));
+    let has_manifest = files.keys().any(|name| is_in_package(name) && name.ends_with("/package.yaml"));
+    files.contains_key(LOCK) || (names_packages(files) && (has_manifest || !has_own_processes))
+}
+
+pub(crate) fn is_in_package(name: &str) -> bool {
+    matches!(name.split_once('/'), Some((UNPACKED | OWN, _)))
+}
+
+/// Returns true if the file at this path in a package belongs to it. Hidden files and notes do not.
+pub(crate) fn is_package_file(path: &str) -> bool {
+    let ending = path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
+    matches!(ending.as_deref(), Some("yaml" | "yml" | "json" | "csv" | "sql" | "avsc" | "proto"))
+        && !path.split('/').any(|name| name.starts_with('.'))
+}
+
+/// Returns the name by which problems refer to a file of the directory `prefix`.
+pub(crate) fn name_in(prefix: &str, name: &str) -> String {
+    if prefix.is_empty() { name.to_owned() } else { format!("{}/{name}", prefix.trim_end_matches('/')) }
 }
 
 fn collect(directory: &Path, name: &str, files: &mut Files) -> Result<(), Error> {
@@ -134,6 +184,9 @@ pub(crate) fn list_endings(name: &str) -> &'static [&'static str] {
 
 /// Returns true if a file belongs to the integration. Those that macOS puts beside each file do not.
 pub(crate) fn is_read(name: &str) -> bool {
+    if is_in_package(name) {
+        return name.split_once('/').is_some_and(|(_, path)| is_package_file(path));
+    }
     let name = name.to_ascii_lowercase();
     let has_ending = list_endings(&name).iter().any(|ending| name.ends_with(ending));
     (has_ending || is_binary_schema(&name)) && !name.contains("/._")

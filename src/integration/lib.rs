@@ -14,6 +14,8 @@
 //! DIR/views/*.yaml        what other teams can read            DIR/views/*.test.yaml    their tests
 //! DIR/roles/*.yaml        contracts that connectors fill   DIR/company.yaml   which connector fills each
 //! DIR/types/*.yaml        named types            DIR/expressions/*.yaml      named expressions
+//! DIR/functions/*.yaml    typed functions
+//! DIR/packages/*/         the user's packages    DIR/.packages/*/, DIR/syncline.lock   the pinned ones
 //! DIR/tables/**.csv       lookup tables for expressions
 //! DIR/schemas/**.avsc, **.proto   schemas of messages in Avro and Protobuf
 //! DIR/databases/**.sql    the tables and columns of databases, for checking SQL
@@ -36,7 +38,7 @@ use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
-use syncline_model::document::Problems;
+use syncline_model::document::{ParsedDocuments, Problems};
 use syncline_model::document::table::Tables;
 
 mod difference;
@@ -45,6 +47,7 @@ mod files;
 pub mod import;
 mod loader;
 pub mod package;
+pub mod packages;
 pub mod review;
 mod saved;
 pub mod suite;
@@ -87,6 +90,12 @@ pub struct Integration {
     pub hash: String,
     /// The files from which it was read.
     pub files: Arc<Files>,
+    /// The same with its packages as plain files.
+    pub expanded: Arc<Files>,
+    /// Its packages.
+    pub packages: Vec<packages::PackageInUse>,
+    /// The systems whose names and companies a store remembers.
+    pub senders: Vec<packages::SendingSystem>,
     /// The protocols with which it was read.
     pub protocols: ProtocolList,
     /// The environment for which it was read, if any.
@@ -144,12 +153,36 @@ pub fn read_in(
 
 /// The files become the result's `texts`, so that a large table is not copied once more.
 fn read_owned(files: Files, prefix: &str, protocols: ProtocolList, environment: Option<&str>) -> LoadOutcome {
-    let named = |name: &str| {
-        if prefix.is_empty() { name.to_owned() } else { format!("{}/{name}", prefix.trim_end_matches('/')) }
+    let named = |name: &str| files::name_in(prefix, name);
+    let (integration, mut problems) = if packages::is_packaged(&files) {
+        let (loaded, problems) = load_expansion(&mut packages::expand(&files, prefix), prefix, protocols, environment);
+        let as_written = |loaded| Integration { hash: hash_files(&files), files: Arc::new(files.clone()), ..loaded };
+        (loaded.map(as_written), problems)
+    } else {
+        let (loaded, problems) =
+            saved::load_in_any_case(&files, &ParsedDocuments::default(), &named, protocols, environment);
+        ((!problems.is_fatal()).then_some(loaded), problems)
     };
-    let (integration, mut problems) = saved::load_in_any_case(&files, &named, protocols, environment);
     problems.extend(saved::find_lost_characters(&files, &named));
-    let integration = (!problems.is_fatal()).then_some(integration);
     let texts = files.into_iter().map(|(name, text)| (named(&name), text)).collect();
     LoadOutcome { integration, problems, texts }
+}
+
+/// Loads the plain files of an expansion, and takes its documents and packages.
+fn load_expansion(
+    expansion: &mut packages::Expansion,
+    prefix: &str,
+    protocols: ProtocolList,
+    environment: Option<&str>,
+) -> (Option<Integration>, Problems) {
+    if expansion.problems.is_fatal() {
+        return (None, expansion.problems.clone());
+    }
+    let named = |name: &str| files::name_in(prefix, name);
+    let documents = std::mem::take(&mut expansion.documents).into_iter().map(|(name, node)| (named(&name), node));
+    let (loaded, mut problems) =
+        saved::load_in_any_case(&expansion.files, &Arc::new(documents.collect()), &named, protocols, environment);
+    problems.extend(expansion.problems.clone());
+    let loaded = Integration { packages: std::mem::take(&mut expansion.packages), senders: expansion.senders.clone(), ..loaded };
+    ((!problems.is_fatal()).then_some(loaded), expansion.reword(problems))
 }

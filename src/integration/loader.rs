@@ -5,12 +5,11 @@ use std::sync::Arc;
 
 use syncline_connector::protocol::ProtocolList;
 use syncline_formats::edi::{Guide, Guides};
-use syncline_model::document::table::{Table, Tables};
-use syncline_model::document::{Item, Place, Problem, Problems, Reader, YamlNode, suggest};
+use syncline_model::document::{Item, ParsedDocuments, Place, Problem, Problems, Reader, YamlNode, suggest};
 
 use crate::Integration;
 use crate::environment::{ENVIRONMENTS, Overlay};
-use crate::files::{Files, hash_files, is_table};
+use crate::files::{Files, hash_files};
 
 mod aliases;
 mod connectors;
@@ -30,6 +29,7 @@ mod slos;
 mod sources;
 mod statements;
 pub(crate) mod streams;
+mod tables;
 mod two_way;
 pub(crate) mod views;
 mod watches;
@@ -41,33 +41,19 @@ pub(crate) use schema_versions::version_pointers;
 /// Parses and checks all files. Returns the integration, which is only usable if no problem is an error, and the problems.
 pub(crate) fn load_files(
     files: &Files,
+    documents: &ParsedDocuments,
     named: &dyn Fn(&str) -> String,
     protocols: ProtocolList,
     environment: Option<&str>,
 ) -> (Integration, Problems) {
-    let reader = Reader::default();
+    let reader = Reader::default().with_documents(documents.clone());
     let overlays = Overlay::read_all(files, named, &reader);
     let environments = overlays.keys().cloned().collect();
     let overlay = Overlay::choose(overlays, environment, &named(ENVIRONMENTS), &reader);
-    let reader = read_guides(files, named, read_tables(files, named, &overlay, reader));
+    let reader = read_guides(files, named, tables::read_tables(files, named, &overlay, reader)).with_documents(documents.clone());
     let integration = Loader { reader: &reader, files, named, protocols, overlay, unread: BTreeSet::new() }
         .load_all(environment, environments);
     (integration, reader.into_problems())
-}
-
-/// Reads the lookup tables and the shared definitions. Returns a reader for the files whose expressions use them, with the problems so far.
-fn read_tables(files: &Files, named: &dyn Fn(&str) -> String, overlay: &Overlay, reader: Reader) -> Reader {
-    let tables = files.keys().filter(|name| is_table(name)).map(|file| {
-        let name = file.trim_start_matches("tables/").trim_end_matches(".csv");
-        let file = overlay.tables.get(file).unwrap_or(file);
-        Table::parse(name, &named(file), &files[file], &reader).unwrap_or_else(|| Table::unreadable(name))
-    });
-    let tables: Tables = tables.collect();
-    let tables = tables.with_definitions(definitions::read_definitions(files, named, &reader));
-    let problems = reader.into_problems();
-    let reader = Reader::with_tables(tables);
-    problems.iter().cloned().for_each(|problem| reader.note(problem));
-    reader
 }
 
 /// Reads the guides, for the files whose formats use them.
@@ -93,7 +79,7 @@ struct Loader<'l> {
 
 impl<'l> Loader<'l> {
     fn load_all(&mut self, environment: Option<&str>, environments: Vec<String>) -> Integration {
-        self.check_named_expressions();
+        syncline_expr::function::check_definitions(self.reader);
         let schemas = self.load_schemas();
         let mut connectors = self.load_connectors();
         let kits = self.load_kits(&connectors);
@@ -130,6 +116,7 @@ impl<'l> Loader<'l> {
         let streams = self.load_streams(&catalog, &connectors);
         let views = self.load_views(&catalog, &connectors);
         let (tables, hash) = (self.reader.tables().clone(), hash_files(self.files));
+        let files = Arc::new(self.files.clone());
         let integration = Integration {
             catalog,
             sources,
@@ -144,7 +131,10 @@ impl<'l> Loader<'l> {
             views,
             tables,
             hash,
-            files: Arc::new(self.files.clone()),
+            expanded: files.clone(),
+            files,
+            packages: Vec::new(),
+            senders: Vec::new(),
             protocols: self.protocols,
             environment: environment.map(str::to_owned),
             environments,

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use syncline_connector::protocol::ProtocolList;
-use syncline_model::document::{Place, Problem, Problems, suggest};
+use syncline_model::document::{ParsedDocuments, Place, Problem, Problems, suggest};
 
 use crate::Integration;
 use crate::environment::ENVIRONMENTS;
@@ -17,6 +17,7 @@ use crate::loader::load_files;
 /// Loads the files as if their endings were in lower case. If the integration only loads without those that are not, they are left out.
 pub(crate) fn load_in_any_case(
     files: &Files,
+    documents: &ParsedDocuments,
     named: &dyn Fn(&str) -> String,
     protocols: ProtocolList,
     environment: Option<&str>,
@@ -24,7 +25,7 @@ pub(crate) fn load_in_any_case(
     let odd: BTreeMap<&str, String> =
         files.keys().filter_map(|name| Some((name.as_str(), lower_ending(name)?))).collect();
     if odd.is_empty() {
-        return load_files(files, named, protocols, environment);
+        return load_files(files, documents, named, protocols, environment);
     }
     let plain: Files = files
         .iter()
@@ -45,8 +46,8 @@ pub(crate) fn load_in_any_case(
         }
     }
     let (mut integration, mut problems) =
-        load_files(&all, &|name| named(names.get(name).copied().unwrap_or(name)), protocols, environment);
-    if let Some(without) = problems.is_fatal().then(|| load_files(&plain, named, protocols, environment))
+        load_files(&all, documents, &|name| named(names.get(name).copied().unwrap_or(name)), protocols, environment);
+    if let Some(without) = problems.is_fatal().then(|| load_files(&plain, documents, named, protocols, environment))
         && !without.1.is_fatal()
     {
         (integration, problems) = without;
@@ -55,7 +56,8 @@ pub(crate) fn load_in_any_case(
         warnings.extend(names.values().map(|name| warn(&named(name), message.to_owned(), fix)));
     }
     problems.extend(warnings);
-    (Integration { hash: hash_files(files), files: Arc::new(files.clone()), ..integration }, problems)
+    let files = Arc::new(files.clone());
+    (Integration { hash: hash_files(&files), expanded: files.clone(), files, ..integration }, problems)
 }
 
 /// Returns `r.yaml` for `r.YAML`; `None` if the ending is in lower case. Schemas keep their names, by which sources refer to them.

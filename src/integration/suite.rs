@@ -2,14 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncline_actors::cases::{self, CaseResult, Coverage};
+use syncline_actors::cases::{self, CaseFailure, CaseResult, Coverage};
 use syncline_actors::document::{Item, Place, Problem, Problems, Reader, Severity, YamlNode, suggest};
 use syncline_actors::process::{Catalog, Process};
 use syncline_actors::rights;
 
 use crate::Integration;
+use crate::files::{COMPANY, is_in_package};
+use crate::packages::expand_defaults;
 
+mod connectors;
 mod files;
+mod functions;
 pub mod keys;
 mod messages;
 mod streams;
@@ -40,7 +44,57 @@ pub fn run_files(texts: &BTreeMap<String, String>, integration: &Integration) ->
     let has_overlay = integration.environment.is_some() && !integration.environments.is_empty();
     let plain = has_overlay.then(|| crate::read_with(&integration.files, "", integration.protocols));
     let integration = plain.as_ref().and_then(|plain| plain.integration.as_ref()).unwrap_or(integration);
-    list_test_files(texts).filter_map(|(file, text)| run_file(file, text, integration)).collect()
+    let mut tested = run_own_files(texts, integration);
+    if let Some(prefix) = find_prefix(texts).filter(|_| !integration.packages.is_empty()) {
+        for file in run_packages(prefix, integration) {
+            if tested.iter().all(|known| known.file != file.file) {
+                tested.push(file);
+            }
+        }
+    }
+    tested
+}
+
+fn run_own_files(texts: &BTreeMap<String, String>, integration: &Integration) -> Vec<TestFileResult> {
+    let tested = list_test_files(texts).filter_map(|(file, text)| run_file(file, text, integration));
+    tested.chain(functions::run_examples(integration)).collect()
+}
+
+/// Runs the cases of the packages with their defaults. A mistake that prevents it counts as a failed case.
+fn run_packages(prefix: &str, integration: &Integration) -> Vec<TestFileResult> {
+    let run = |has_own_files| {
+        let mut tested = Vec::new();
+        for mut expansion in expand_defaults(&integration.files, prefix, &integration.packages, has_own_files) {
+            let (plain, mut problems) = crate::load_expansion(&mut expansion, prefix, integration.protocols, None);
+            problems.extend(check_files(&expansion.cases, plain.as_ref()));
+            let plain = plain.filter(|_| !problems.is_fatal()).ok_or(problems)?;
+            tested.extend(run_own_files(&expansion.cases, &plain));
+        }
+        Ok::<_, Problems>(tested)
+    };
+    run(false).or_else(|problems| run(true).or(Err(problems))).unwrap_or_else(|problems| {
+        let errors = problems.into_iter().filter(|problem| problem.severity == Severity::Error);
+        let errors: Vec<_> = errors.collect();
+        let by_file = errors.chunk_by(|one, next| one.place.file == next.place.file);
+        let report = |errors: &[Problem]| TestFileResult {
+            file: errors[0].place.file.to_string(),
+            results: errors.iter().cloned().map(to_failed_case).collect(),
+            unseen: Coverage::default(),
+        };
+        by_file.map(report).collect()
+    })
+}
+
+fn to_failed_case(Problem { place, message, fix, .. }: Problem) -> CaseResult {
+    let differences = fix.into_iter().map(|fix| format!("fix: {fix}")).collect();
+    let failure = Some(CaseFailure { place: place.clone(), step: message, differences, exceptions: Vec::new() });
+    let name = "the package and its cases load with its defaults".to_owned();
+    CaseResult { name, place, steps: 0, failure, seen: Coverage::default() }
+}
+
+/// Returns the text that precedes each path of an integration with a `company.yaml`.
+fn find_prefix(texts: &BTreeMap<String, String>) -> Option<&str> {
+    texts.keys().filter_map(|name| name.strip_suffix(COMPANY)).min_by_key(|prefix| prefix.len())
 }
 
 /// Checks and runs all tests. The newest version of each process in `required` must have a case, so that deleting tests passes none.
@@ -55,9 +109,10 @@ pub fn summarize(integration: &Integration, required: &BTreeSet<String>) -> Suit
     let mut untested: Vec<_> = required.iter().filter_map(|name| catalog.newest(name)).collect();
     let (mut summary, reader) = (SuiteSummary::default(), Reader::default());
     for TestFileResult { file, results, .. } in run_files(files, integration) {
-        let node = reader.read(&file, &files[&file]).filter(|_| !results.is_empty());
+        let node = files.get(&file).and_then(|text| reader.read(&file, text)).filter(|_| !results.is_empty());
         if let Some(tested) = node.and_then(|node| find_process(&file, &node, catalog, &reader)) {
-            untested.retain(|process| (&process.name, process.version) != (&tested.name, tested.version));
+            // The companies' copies of a process are written in one place.
+            untested.retain(|process| process.place != tested.place);
         }
         for result in results {
             match result.failure {
@@ -72,9 +127,11 @@ pub fn summarize(integration: &Integration, required: &BTreeSet<String>) -> Suit
     summary
 }
 
-/// Returns the given/when/then files: name and text.
+/// Returns the given/when/then files, without those in the packages of a whole integration: name and text.
 fn list_test_files(texts: &BTreeMap<String, String>) -> impl Iterator<Item = (&String, &String)> {
-    texts.iter().filter(|(name, _)| name.to_ascii_lowercase().ends_with(".test.yaml"))
+    let prefix = find_prefix(texts);
+    let is_of_package = move |name: &str| prefix.and_then(|prefix| name.strip_prefix(prefix)).is_some_and(is_in_package);
+    texts.iter().filter(move |(name, _)| name.to_ascii_lowercase().ends_with(".test.yaml") && !is_of_package(name))
 }
 
 /// Checks the test files, for `lint` too. Their content is checked only if `integration` is given.
@@ -82,6 +139,10 @@ pub fn check_files(texts: &BTreeMap<String, String>, integration: Option<&Integr
     let reader = Reader::default();
     for (file, text) in list_test_files(texts) {
         let Some((node, integration)) = reader.read(file, text).zip(integration) else { continue };
+        if connectors::is_about_connector(file, &node) {
+            connectors::check_cases(&node, &reader, integration);
+            continue;
+        }
         if is_in(file, "rights") {
             rights::check_cases(&node, &reader);
             continue;
@@ -121,6 +182,10 @@ fn is_about_view(file: &str, node: &YamlNode) -> bool {
 fn run_file(file: &str, text: &str, integration: &Integration) -> Option<TestFileResult> {
     let reader = Reader::default();
     let node = reader.read(file, text)?;
+    if connectors::is_about_connector(file, &node) {
+        let results = connectors::run_cases(&node, integration);
+        return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });
+    }
     if is_in(file, "rights") {
         let results = rights::run_cases(&node, &integration.rights, &integration.catalog);
         return Some(TestFileResult { file: file.to_owned(), results, unseen: Coverage::default() });

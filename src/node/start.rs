@@ -38,7 +38,7 @@ use syncline_tasks::memory::MemoryWatch;
 use syncline_tasks::notices::NoticePlan;
 use syncline_tasks::overrides::OverrideStore;
 use syncline_tasks::witness::{self, WitnessedBeat};
-use syncline_tasks::{TaskSet, rollbacks};
+use syncline_tasks::{TaskSet, rollbacks, senders};
 use tokio::sync::Semaphore;
 
 use crate::decoders::SourceDecoders;
@@ -103,6 +103,7 @@ pub(crate) async fn assemble(
     let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
     let remembered = startup.check_store().await?;
+    let sender_notes = senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
     Box::pin(startup.relink_archive(&integration)).await?;
 
     let Integration {
@@ -145,6 +146,9 @@ pub(crate) async fn assemble(
         protocols,
     };
     let edges = startup.open_edges(systems, &entities, &background, &entrance.guard)?;
+    for (key, note) in &sender_notes {
+        startup.journal.set_note(key, Some(note)).await?;
+    }
     let operator = startup.build_operations(&entrance, &entities, edges, &background, (hash, deployments));
     Box::pin(startup.start_intake(&operator)).await?;
     Ok(startup.launch(entrance, entities, operator, background, notice_plan, remembered.number))

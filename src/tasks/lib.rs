@@ -25,6 +25,7 @@ pub mod reconcile;
 pub mod refusal;
 pub mod results;
 pub mod rollbacks;
+pub mod senders;
 mod set;
 pub mod sync;
 pub mod upkeep;

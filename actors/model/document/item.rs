@@ -2,10 +2,12 @@
 
 use std::any::Any;
 use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::num::{NonZeroU8, NonZeroU16, NonZeroU32, NonZeroU64, NonZeroUsize};
 use std::ops::RangeInclusive;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rust_decimal::Decimal;
@@ -23,12 +25,22 @@ pub struct Reader {
     tables: Tables,
     /// The `Guides` of the crate `syncline-formats`, which depends on this one.
     guides: OnceCell<Box<dyn Any + Send>>,
+    documents: ParsedDocuments,
 }
+
+/// Generated files by name, whose nodes have the places at which people wrote them.
+pub type ParsedDocuments = Arc<BTreeMap<String, YamlNode>>;
 
 impl Reader {
     /// Creates a reader of documents whose expressions may use `tables`.
     pub fn with_tables(tables: Tables) -> Self {
         Self { tables, ..Self::default() }
+    }
+
+    /// Makes [`Reader::read`] return these documents for their files, in place of parsing the text.
+    #[must_use]
+    pub fn with_documents(self, documents: ParsedDocuments) -> Self {
+        Self { documents, ..self }
     }
 
     /// Adds the guides that formats may use.
@@ -52,6 +64,9 @@ impl Reader {
     /// Parses a YAML document and collects every mistake. Returns a node whenever the content can be checked further, even after mistakes
     /// such as a duplicate key. Use [`Problems::is_fatal`] to decide whether the document may be used.
     pub fn read(&self, file: &str, text: &str) -> Option<YamlNode> {
+        if let Some(node) = self.documents.get(file) {
+            return Some(node.clone());
+        }
         let (node, problems) = parse::read(file, text);
         self.problems.borrow_mut().extend(problems);
         node

@@ -1,0 +1,39 @@
+//! Packages: folders of integration files that `company.yaml` configures, in place of copies that users edit.
+//!
+//! [`expand`] turns them into the plain files that the loader reads, so nothing after loading knows of packages. It reads only the
+//! integration's own folder, never the packages in the program: a new program alone changes no booking.
+//!
+//! ```text
+//! company, lock, manifest   read what is chosen, what is pinned, and what each package offers
+//! plan                      one instance of a package for each system or company
+//! names, rename             give the files of an instance names of their own
+//! given                     writes its settings, hooks and company as functions
+//! expansion                 collects the files
+//! ```
+
+mod company;
+mod defaults;
+mod expansion;
+mod given;
+pub mod keys;
+mod lock;
+mod manifest;
+mod names;
+mod plan;
+mod rename;
+mod senders;
+mod tree;
+pub mod undo;
+
+pub(crate) use defaults::expand_defaults;
+pub use expansion::{Expansion, PackageInUse, PackageVariable, expand};
+pub use lock::{LockedPackage, PackageLock};
+pub use manifest::{
+    FaultKind, MANIFEST, Package, PackageChange, PackageHook, PackageKind, PackageManifest, PackageSetting,
+};
+pub use senders::{SendingSystem, compare_senders};
+
+pub use crate::files::{COMPANY, EARLIER, LOCK, OWN, UNPACKED, is_packaged};
+
+#[cfg(test)]
+mod tests;

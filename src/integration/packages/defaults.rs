@@ -1,0 +1,46 @@
+//! Expands the packages of an integration as they are written, for their own test cases, which know no user's names, hooks or accounts.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use super::expansion::{Expansion, PackageInUse, expand_for};
+use super::manifest::{PackageKind, PackageManifest};
+use crate::files::{COMPANY, EARLIER, Files, LOCK, is_in_package};
+
+/// Returns expansions that together have each of `packages`. Two packages for one system need two of them.
+///
+/// `has_own_files` adds the user's files outside of packages, for a package that calls one of those.
+pub(crate) fn expand_defaults(
+    files: &Files,
+    prefix: &str,
+    packages: &[PackageInUse],
+    has_own_files: bool,
+) -> Vec<Expansion> {
+    let mut files = files.clone();
+    files.retain(|path, _| (has_own_files || is_in_package(path) || path == LOCK) && !path.starts_with(EARLIER));
+    let mut by_system: BTreeMap<&str, Vec<&PackageManifest>> = BTreeMap::new();
+    for manifest in packages.iter().filter(|used| !used.systems.is_empty()).map(|used| &used.package.manifest) {
+        by_system.entry(&manifest.system).or_default().push(manifest);
+    }
+    let others = packages.iter().filter(|used| used.package.manifest.kind != PackageKind::System);
+    let others: Vec<_> = others.collect();
+    // A library comes with what needs it; named by itself, it would bring its part of each system too.
+    let is_needed = |name: &str| packages.iter().flat_map(|used| &used.package.manifest.needs).any(|need| need.value == name);
+    let named = others.iter().filter(|used| used.package.manifest.kind != PackageKind::Library || !is_needed(&used.name));
+    let uses: BTreeMap<_, _> = named.map(|used| (&used.name, json!({}))).collect();
+    let has_role = |role: &&String| others.iter().any(|used| used.package.files.contains_key(&format!("roles/{role}.yaml")));
+    let rounds = by_system.values().map(Vec::len).max().unwrap_or(1);
+    let expand_round = |round: usize| {
+        let (mut systems, mut roles) = (BTreeMap::new(), BTreeMap::new());
+        for (system, manifests) in &by_system {
+            let manifest = manifests[round % manifests.len()];
+            systems.insert(system, json!({"is": manifest.name}));
+            roles.extend(manifest.fills.iter().filter(has_role).map(|role| (role, system)));
+        }
+        let company = json!({"since": "1999-12-31", "roles": roles, "systems": systems, "uses": uses});
+        files.insert(COMPANY.to_owned(), company.to_string());
+        expand_for(&files, prefix, true)
+    };
+    (0..rounds).map(expand_round).collect()
+}
