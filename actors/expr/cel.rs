@@ -11,12 +11,14 @@ use std::sync::{Arc, OnceLock};
 use syncline_model::budget::{self, Budget, BudgetGuard, BudgetOverrun};
 use syncline_model::definitions::DataType;
 use syncline_model::document::table::Tables;
+use syncline_model::document::{Place, Problem};
 use syncline_model::value::Value;
 
 mod compile;
 mod eval;
 mod fault;
 mod functions;
+mod known;
 mod money;
 mod nesting;
 mod node;
@@ -27,10 +29,13 @@ mod time;
 mod types;
 mod val;
 
+pub(crate) use compile::lint_function;
 use eval::Evaluator;
 use fault::EvalFault;
+use known::KnownType;
 use node::ExprNode;
 use syntax::parse_source;
+pub use time::parse_zone;
 pub use types::ValueType;
 
 /// Maximum length of an expression, in bytes.
@@ -55,6 +60,9 @@ struct ExprInner {
     source: String,
     node: ExprNode,
     gives: ValueType,
+    known: KnownType,
+    /// What it was compiled with, if it calls the integration's functions or named expressions.
+    context: Option<Box<(Names, Tables)>>,
     references: Vec<Vec<String>>,
     cost: Cost,
     slips: Vec<ExprLint>,
@@ -80,6 +88,15 @@ pub struct ExprLint {
     pub error: ExprError,
     /// True if the expression can never work; false if it works and probably does not do what is meant.
     pub is_fatal: bool,
+}
+
+impl ExprLint {
+    /// Converts it to a problem at this place.
+    pub fn to_problem(&self, place: &Place, path: &str) -> Problem {
+        let report = if self.is_fatal { Problem::error } else { Problem::warning };
+        let fix = self.error.hint().unwrap_or_else(|| "correct the expression".to_owned());
+        report(place.clone(), path, self.error.to_string()).fix(fix)
+    }
 }
 
 /// The reason why an expression cannot be compiled or evaluated. It names places and types, never a value: errors go to logs, to senders
@@ -121,6 +138,10 @@ pub struct Names {
     names: Vec<String>,
     /// The types that are known, by path: `order.amount`.
     types: Arc<BTreeMap<String, ValueType>>,
+    /// The same types with all their parts, as one shape whose members are the variables.
+    known: KnownType,
+    /// Second names, each with the variable that it stands for.
+    aliases: Vec<(String, String)>,
 }
 
 impl Names {
@@ -128,7 +149,7 @@ impl Names {
     pub fn new<'n>(names: impl IntoIterator<Item = &'n str>) -> Self {
         let names: Vec<String> = names.into_iter().map(str::to_owned).collect();
         let now = names.iter().any(|name| name == "now").then(|| ("now".to_owned(), ValueType::Time));
-        Self { names, types: Arc::new(now.into_iter().collect()) }
+        Self { names, ..Self::default() }.with_types(now)
     }
 
     /// Adds a name, e.g. for the item of a loop.
@@ -141,27 +162,68 @@ impl Names {
         if types.keys().any(is_hidden) {
             Arc::make_mut(&mut types).retain(|path, _| !is_hidden(path));
         }
-        Self { names, types }
+        let aliases = self.aliases.iter().filter(|(alias, _)| alias != name).cloned().collect();
+        Self { names, types, known: self.known.clone(), aliases }.with_known(name, KnownType::ANY)
+    }
+
+    /// Adds a second name for the variable `name`, unless it is taken. References and scopes have only the first.
+    #[must_use]
+    pub fn with_alias(mut self, alias: Option<&str>, name: &str) -> Self {
+        if let Some(alias) = alias.filter(|alias| !self.has(alias)) {
+            self.names.push(alias.to_owned());
+            self.aliases.push((alias.to_owned(), name.to_owned()));
+        }
+        self
+    }
+
+    /// Returns the variable that a name stands for.
+    pub fn resolve_alias<'n>(&'n self, name: &'n str) -> &'n str {
+        self.aliases.iter().find(|(alias, _)| alias == name).map_or(name, |(_, real)| real)
     }
 
     /// Declares the types of paths, e.g. of `order.amount`.
     #[must_use]
     pub fn with_types(mut self, types: impl IntoIterator<Item = (String, ValueType)>) -> Self {
-        Arc::make_mut(&mut self.types).extend(types);
+        for (path, kind) in types {
+            self = self.with_known(&path, KnownType::Plain(kind));
+            Arc::make_mut(&mut self.types).insert(path, kind);
+        }
         self
+    }
+
+    fn with_known(mut self, path: &str, kind: KnownType) -> Self {
+        self.known.declare(&path.split('.').collect::<Vec<_>>(), kind);
+        self
+    }
+
+    /// Declares that a variable has no other members than those whose types were declared.
+    #[must_use]
+    pub fn with_all_members(self, name: &str) -> Self {
+        let Some(KnownType::Shape(mut shape)) = self.known.find_member(name) else { return self };
+        Arc::make_mut(&mut shape).is_open = false;
+        self.with_known(name, KnownType::Shape(shape))
+    }
+
+    /// Adds a name for each item of a list.
+    pub(crate) fn add_item(&self, name: &str, list: Option<&Expr>) -> Self {
+        self.and(name).with_known(name, list.map(|list| list.0.known.to_item()).unwrap_or_default())
     }
 
     /// Declares the type of a path, and so those of its members.
     #[must_use]
-    pub fn with_declared(self, path: &str, kind: &DataType) -> Self {
-        let names = self.with_types([(path.to_owned(), ValueType::from(kind))]);
-        match kind {
-            DataType::Shape(shape) if path.matches('.').count() < DECLARED_DEPTH => {
-                shape.iter().fold(names, |names, (name, member)| {
-                    names.with_declared(&format!("{path}.{name}"), &member.kind)
-                })
+    pub fn with_declared(mut self, path: &str, kind: &DataType) -> Self {
+        self.add_plain_types(path, kind);
+        self.with_known(path, KnownType::from_declared(kind, false))
+    }
+
+    fn add_plain_types(&mut self, path: &str, kind: &DataType) {
+        Arc::make_mut(&mut self.types).insert(path.to_owned(), ValueType::from(kind));
+        if let DataType::Shape(shape) = kind
+            && path.matches('.').count() < DECLARED_DEPTH
+        {
+            for (name, member) in shape.iter() {
+                self.add_plain_types(&format!("{path}.{name}"), &member.kind);
             }
-            _ => names,
         }
     }
 
@@ -284,14 +346,15 @@ impl Expr {
     /// # Errors
     /// Those of [`Expr::compile`].
     pub fn compile_with(source: &str, names: &Names, tables: &Tables) -> Result<Self, ExprError> {
-        let (parsed, info) = parse_source(source)?;
-        let compile::CompiledExpr { node, gives, references, cost, slips } =
-            compile::compile(parsed, &info, names, tables)?;
+        let compile::CompiledExpr { node, gives, known, has_calls, references, cost, slips } =
+            compile::compile(source, names, tables)?;
         let is_path = matches!(&references[..], [path] if path.join(".") == source.trim());
         Ok(Self(Arc::new(ExprInner {
             source: source.to_owned(),
             node,
             gives,
+            known,
+            context: has_calls.then(|| Box::new((names.clone(), tables.clone()))),
             references,
             cost,
             slips,
@@ -376,6 +439,17 @@ impl Expr {
     /// Returns the mistakes found at compile time.
     pub fn slips(&self) -> &[ExprLint] {
         &self.0.slips
+    }
+
+    /// Returns the further mistakes in its calls of functions and named expressions that show if `variable` has this type.
+    pub fn check_calls(&self, variable: &str, kind: &DataType) -> Vec<ExprLint> {
+        let is_read = self.0.references.iter().any(|path| path[0] == variable);
+        let Some((names, tables)) = self.0.context.as_deref().filter(|_| is_read) else { return Vec::new() };
+        let names = names.clone().with_known(variable, KnownType::from_declared(kind, false));
+        let mut found =
+            compile::compile(self.source(), &names, tables).map(|typed| typed.slips).unwrap_or_default();
+        found.retain(|lint| !self.0.slips.contains(lint));
+        found
     }
 
     /// Returns the type of its value, as far as that is known.

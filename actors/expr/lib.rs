@@ -1,6 +1,7 @@
 //! Expressions in CEL ([`Expr`]), and what is built from them: mappings, subscriptions and text templates. No I/O, no clock, no async code.
 
 mod cel;
+pub mod function;
 pub mod keys;
 pub mod mapping;
 pub mod reading;

@@ -5,7 +5,7 @@ use syncline_model::people::Owner;
 use syncline_model::value::{Entries, Value};
 
 use crate::mapping::Mapping;
-use crate::{Expr, ExprLint, Names};
+use crate::{Expr, Names};
 
 /// Parses `{team: …, escalate: …}`, the team responsible for a definition.
 pub fn parse_owner(mut fields: Fields<'_>) -> Owner {
@@ -41,9 +41,8 @@ pub fn compile_expr(item: &Item<'_>, names: &Names) -> Option<Expr> {
 
 /// Reports the mistakes found while compiling an expression.
 pub fn report_lints(item: &Item<'_>, expr: &Expr) {
-    for ExprLint { error, is_fatal } in expr.slips() {
-        let fix = error.hint().unwrap_or_else(|| "correct the expression".to_owned());
-        if *is_fatal { item.refuse(error.to_string(), fix) } else { item.warn(error.to_string(), fix) }
+    for lint in expr.slips() {
+        item.reader().note(lint.to_problem(item.place(), item.path()));
     }
 }
 
@@ -101,7 +100,7 @@ fn compile_each(item: &Item<'_>, names: &Names) -> Option<Mapping> {
     let mut fields = item.fields()?;
     let list = fields.require("each").and_then(|item| compile_expr(&item, names));
     let name = fields.text("as");
-    let inner = name.as_ref().map(|name| names.and(&name.value));
+    let inner = name.as_ref().map(|name| names.add_item(&name.value, list.as_ref()));
     let filter =
         fields.optional("where").zip(inner.as_ref()).map(|(item, inner)| compile_guard(&item, inner));
     let map =

@@ -1,29 +1,43 @@
-//! Definitions that all files of an integration share: types, named expressions and roles.
+//! Definitions that all files of an integration share: types, functions, named expressions and roles.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::document::{Item, Place, Spanned, suggest};
+use crate::document::table::TypedColumn;
+use crate::document::{Fields, Item, Place, Spanned, YamlNode, suggest};
 
 mod data_type;
+mod function;
 pub mod keys;
 mod outline;
 mod role;
+mod table_type;
 mod type_parser;
 
 pub use data_type::{DataType, Misfit, ShapeMember, ShapeMembers};
+pub use function::{FunctionBody, SignatureKind, SignatureType, TypedFunction};
 pub use outline::ValueOutline;
 pub use role::{BusinessRole, RoleOperation};
 
-/// The types, named expressions and roles of an integration.
+/// The types, functions, named expressions and roles of an integration.
 #[derive(Debug, Clone, Default)]
 pub struct SharedDefinitions {
     /// The named types.
     pub types: BTreeMap<String, DataType>,
+    /// The definition of each named type, as written.
+    pub written_types: BTreeMap<String, Arc<YamlNode>>,
+    /// The types that are no part of a process's version.
+    pub unversioned_types: BTreeSet<String>,
+    /// The functions.
+    pub functions: BTreeMap<String, Arc<TypedFunction>>,
     /// The named expressions.
     pub expressions: BTreeMap<String, NamedExpression>,
+    /// The declared columns of lookup tables, by table.
+    pub tables: BTreeMap<String, Spanned<Vec<TypedColumn>>>,
     /// The roles.
     pub roles: BTreeMap<Arc<str>, BusinessRole>,
+    /// The integration's definitions, if a process's own lie over them. Functions without versions call these.
+    pub underlying: Option<Arc<SharedDefinitions>>,
 }
 
 /// An expression that others call like a function. It is compiled into each of them.
@@ -40,22 +54,42 @@ impl SharedDefinitions {
     pub fn read_expressions(&mut self, root: &Item<'_>) {
         let Some(mut top) = root.fields() else { return };
         for (head, item) in top.entries("expressions").unwrap_or_default() {
-            let Some((name, parameters)) = parse_head(&head.value) else {
-                let message = format!("`{}` is not a name with parameters", head.value);
-                head.refuse(
-                    root.reader(),
-                    message,
-                    "write `name(first, second)`, or `name()`; each parameter has its own name",
-                );
-                continue;
-            };
-            let Some(source) = item.text() else { continue };
-            if let Some(first) = self.expressions.insert(name.clone(), NamedExpression { parameters, source })
-            {
+            let Some((name, named)) = parse_named(&head, &item) else { continue };
+            if let Some(first) = self.expressions.insert(name.clone(), named) {
                 refuse_twice(&item, &format!("expression `{name}`"), &first.source.place);
             }
         }
         top.finish();
+    }
+
+    /// Returns these definitions with the `types`, `expressions` and `functions` of a process's file laid over them; `None` if it has none.
+    pub fn overlay_own(&self, top: &mut Fields<'_>) -> Option<Self> {
+        let types = top.optional_entries("types");
+        let expressions = top.optional_entries("expressions");
+        let functions = top.optional_entries("functions");
+        if types.is_empty() && expressions.is_empty() && functions.is_empty() {
+            return None;
+        }
+        let mut all = Self { underlying: Some(Arc::new(self.clone())), ..self.clone() };
+        let names: Vec<String> = types.iter().map(|(name, _)| name.value.clone()).collect();
+        all.add_types(types);
+        for name in &names {
+            all.unversioned_types.remove(name);
+            // Sources and connectors have no versions, so they send what the shared type has gained.
+            if let Some((own, shared)) = all.types.get_mut(name).zip(self.types.get(name)) {
+                own.allow_members_of(shared);
+            }
+        }
+        for (name, named) in expressions.iter().filter_map(|(head, item)| parse_named(head, item)) {
+            all.functions.remove(&name);
+            all.expressions.insert(name, named);
+        }
+        for (name, item) in functions {
+            let Some(function) = all.parse_function(&name, &item) else { continue };
+            all.expressions.remove(&name.value);
+            all.functions.insert(name.value, function);
+        }
+        Some(all)
     }
 
     /// Returns true if a connector fills `role`, or offers `role.operation`.
@@ -72,6 +106,20 @@ impl SharedDefinitions {
         let Some(operation) = operation else { return Ok(role.filler.is_some()) };
         Ok(role.find_operation(operation)?.is_offered)
     }
+}
+
+/// Returns a function's name as its package writes it: `tax_name` for `odoo__tax_name`.
+pub fn strip_package(name: &str) -> &str {
+    name.rsplit_once("__").map_or(name, |(_, own)| own)
+}
+
+fn parse_named(head: &Spanned<String>, item: &Item<'_>) -> Option<(String, NamedExpression)> {
+    let Some((name, parameters)) = parse_head(&head.value) else {
+        let fix = "write `name(first, second)`, or `name()`; each parameter has its own name";
+        head.refuse(item.reader(), format!("`{}` is not a name with parameters", head.value), fix);
+        return None;
+    };
+    Some((name, NamedExpression { parameters, source: item.text()? }))
 }
 
 /// Parses `name(first, second)`.

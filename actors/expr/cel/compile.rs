@@ -3,23 +3,29 @@
 //! Where types are known, operations that can never succeed are noted as an [`ExprLint`]. `lint` reports them, but the expression still compiles,
 //! because a store may hold definitions that are older than a check.
 
+use std::sync::Arc;
+
 use cel::common::ast::{
-    CallExpr, EntryExpr, Expr as Ast, IdedExpr, LiteralValue, SelectExpr, SourceInfo, operators,
+    CallExpr, EntryExpr, Expr as Ast, IdedExpr, LiteralValue, MapExpr, SelectExpr, SourceInfo, operators,
 };
+use syncline_model::definitions::SharedDefinitions;
 use syncline_model::document::suggest;
 use syncline_model::document::table::Tables;
 use syncline_model::value::{SmolStr, Value};
 
-use super::money::NO_CURRENCY;
+use super::known::{KnownMember, KnownShape, KnownType};
 use super::node::ExprNode;
-use super::operators::{Arithmetic, ComparisonOperator, read_time};
-use super::time::{Time, parse_duration};
 use super::types::ValueType;
 use super::val::Val;
-use super::{Cost, ExprError, ExprLint, Names};
+use super::{Cost, ExprError, ExprLint, Names, parse_source};
 
 mod calls;
+mod follow;
 mod named;
+mod operations;
+mod typed;
+
+pub(crate) use typed::lint_function;
 
 /// The types that an expression can name, as in `type(x) == int`.
 const TYPES: [&str; 11] =
@@ -29,49 +35,40 @@ const TYPES: [&str; 11] =
 pub(super) struct CompiledExpr {
     pub(super) node: ExprNode,
     pub(super) gives: ValueType,
+    pub(super) known: KnownType,
+    /// True if it calls the integration's functions or named expressions.
+    pub(super) has_calls: bool,
     /// The references, without variables of loops.
     pub(super) references: Vec<Vec<String>>,
     pub(super) cost: Cost,
     pub(super) slips: Vec<ExprLint>,
 }
 
-/// Compiles `parsed`, which may use `names` and `tables`. `info` has its text.
-pub(super) fn compile(
-    parsed: IdedExpr,
-    info: &SourceInfo,
-    names: &Names,
-    tables: &Tables,
-) -> Result<CompiledExpr, ExprError> {
-    let mut compiler = Compiler {
-        info,
-        names,
-        tables,
-        locals: Vec::new(),
-        innermost: None,
-        over_data: Vec::new(),
-        references: Vec::new(),
-        cost: Cost::default(),
-        slips: Vec::new(),
-        callers: Vec::new(),
-        named_calls: 0,
-    };
-    let TypedNode { node, gives } = compiler.compile_node(parsed)?;
-    if let ExprNode::Constant(Val::Type(name)) = node {
-        return Err(compiler.unknown_name_error(name)); // Somebody has forgotten the quotes.
-    }
-    let Compiler { references, cost, slips, .. } = compiler;
-    Ok(CompiledExpr { node, gives, references, cost, slips })
+/// Compiles `source`, which may use `names` and `tables`.
+pub(super) fn compile(source: &str, names: &Names, tables: &Tables) -> Result<CompiledExpr, ExprError> {
+    let mut compiler = Compiler::new(names, tables);
+    let compiled = compiler.compile_source(source)?;
+    let TypedNode { node, gives, known } = compiler.refuse_type_name(compiled)?;
+    let slips = compiler.take_lints();
+    let Compiler { references, cost, named_calls, .. } = compiler;
+    Ok(CompiledExpr { node, gives, known, has_calls: named_calls > 0, references, cost, slips })
 }
 
 /// A compiled part and its type, as far as it is known.
 struct TypedNode {
     node: ExprNode,
+    /// The type by which operators are checked. Only in a function does it follow from `known`, so that older files stay valid.
     gives: ValueType,
+    known: KnownType,
 }
 
 impl TypedNode {
     fn new(node: ExprNode, gives: ValueType) -> Self {
-        Self { node, gives }
+        Self { node, gives, known: KnownType::Plain(gives) }
+    }
+
+    fn with_known(self, known: impl Into<Option<KnownType>>) -> Self {
+        Self { known: known.into().unwrap_or(self.known), ..self }
     }
 
     fn any(node: ExprNode) -> Self {
@@ -79,7 +76,8 @@ impl TypedNode {
     }
 
     fn is_zero(&self) -> bool {
-        matches!(&self.node, ExprNode::Data(value) if *value == Value::Int(0))
+        self.known == KnownType::Zero
+            || matches!(&self.node, ExprNode::Data(value) if *value == Value::Int(0))
     }
 
     fn data(value: Value) -> Self {
@@ -91,16 +89,27 @@ impl TypedNode {
             Value::List(_) => ValueType::List,
             Value::Map(_) => ValueType::Map,
         };
-        Self::new(ExprNode::Data(value), gives)
+        let known = if value.is_null() {
+            Some(KnownType::Nothing)
+        } else {
+            (value == Value::Int(0)).then_some(KnownType::Zero)
+        };
+        Self::new(ExprNode::Data(value), gives).with_known(known)
     }
 }
 
 struct Compiler<'n> {
-    info: &'n SourceInfo,
+    /// The text that is being compiled.
+    info: Arc<SourceInfo>,
     names: &'n Names,
     tables: &'n Tables,
+    definitions: &'n SharedDefinitions,
     /// The variables of the surrounding loops and of `cel.bind`, by slot.
     locals: Vec<String>,
+    /// Their types, by slot.
+    local_types: Vec<KnownType>,
+    /// Within the value of a `key?`, the paths that are read without `default` or `has`, each with the slot of its variable.
+    needed: Option<Vec<(usize, Vec<String>)>>,
     /// The slot of the first variable of the innermost loop.
     innermost: Option<usize>,
     /// For each surrounding loop, true if its length depends on data.
@@ -108,15 +117,82 @@ struct Compiler<'n> {
     references: Vec<Vec<String>>,
     cost: Cost,
     slips: Vec<ExprLint>,
-    /// The named expressions within which this one is compiled.
+    /// Members that are probably misspelt. A named expression passes them on to its caller, whose arguments show them.
+    doubts: Vec<ExprError>,
+    /// The functions and named expressions within which this one is compiled.
     callers: Vec<String>,
-    /// The number of calls of named expressions so far.
+    /// The number of their calls so far.
     named_calls: usize,
+    /// True if calls were too deep, too many, or in a circle.
+    is_over_limit: bool,
+    /// True in the body of a typed function.
+    is_in_function: bool,
+    /// True once a typed function was called. A constant may then be the value of a setting or hook.
+    has_typed_calls: bool,
 }
 
-impl Compiler<'_> {
+impl<'n> Compiler<'n> {
+    fn new(names: &'n Names, tables: &'n Tables) -> Self {
+        Self {
+            info: Arc::default(),
+            names,
+            tables,
+            definitions: tables.definitions(),
+            locals: Vec::new(),
+            local_types: Vec::new(),
+            needed: None,
+            innermost: None,
+            over_data: Vec::new(),
+            references: Vec::new(),
+            cost: Cost::default(),
+            slips: Vec::new(),
+            doubts: Vec::new(),
+            callers: Vec::new(),
+            named_calls: 0,
+            is_over_limit: false,
+            is_in_function: false,
+            has_typed_calls: false,
+        }
+    }
+
+    fn compile_source(&mut self, source: &str) -> Result<TypedNode, ExprError> {
+        let (parsed, info) = parse_source(source)?;
+        self.info = info;
+        self.compile_node(parsed)
+    }
+
+    /// Refuses a result such as `list`: somebody has forgotten the quotes.
+    fn refuse_type_name(&self, compiled: TypedNode) -> Result<TypedNode, ExprError> {
+        match compiled.node {
+            ExprNode::Constant(Val::Type(name)) => Err(self.unknown_name_error(name)),
+            _ => Ok(compiled),
+        }
+    }
+
+    /// Removes and returns the mistakes so far, each once.
+    fn take_lints(&mut self) -> Vec<ExprLint> {
+        let doubts = self.doubts.drain(..).map(|error| ExprLint { error, is_fatal: false });
+        let mut all = Vec::new();
+        for lint in self.slips.drain(..).chain(doubts) {
+            if !all.contains(&lint) {
+                all.push(lint);
+            }
+        }
+        all
+    }
+
     fn compile_node(&mut self, node: IdedExpr) -> Result<TypedNode, ExprError> {
         self.cost.steps += 1;
+        let mut compiled = self.compile_by_kind(node);
+        if let Ok(TypedNode { gives: gives @ ValueType::Any, known, .. }) = &mut compiled
+            && self.is_in_function
+        {
+            *gives = known.to_plain();
+        }
+        compiled
+    }
+
+    fn compile_by_kind(&mut self, node: IdedExpr) -> Result<TypedNode, ExprError> {
         let IdedExpr { id, expr } = normalize_index(node);
         match expr {
             Ast::Ident(name) => self.compile_path(vec![name]),
@@ -129,25 +205,39 @@ impl Compiler<'_> {
             Ast::List(list) => {
                 let mut items = Vec::with_capacity(list.elements.len());
                 for (index, item) in list.elements.into_iter().enumerate() {
-                    let item = self.compile_node(item)?.node;
-                    items.push((self.mark_repeated(item), list.optional_indices.contains(&index)));
+                    items.push((self.compile_node(item)?, list.optional_indices.contains(&index)));
                 }
-                Ok(TypedNode::new(ExprNode::List(items), ValueType::List))
+                Ok(self.build_list(items))
             }
-            Ast::Map(map) => {
-                let mut entries = Vec::with_capacity(map.entries.len());
-                for entry in map.entries {
-                    if let EntryExpr::MapEntry(entry) = entry.expr {
-                        let (key, value) =
-                            (self.compile_node(entry.key)?.node, self.compile_node(entry.value)?.node);
-                        entries.push((key, self.mark_repeated(value), entry.optional));
-                    }
-                }
-                Ok(TypedNode::new(ExprNode::Map(entries), ValueType::Map))
-            }
+            Ast::Map(map) => self.compile_map(map),
             Ast::Struct(_) => Err(ExprError::new("a message literal `Name{…}` has no meaning here")),
             Ast::Comprehension(_) | Ast::Unspecified => Err(ExprError::new("the expression is not complete")),
         }
+    }
+
+    /// Builds a list of items, with true for those that are left out if they are absent.
+    fn build_list(&self, items: Vec<(TypedNode, bool)>) -> TypedNode {
+        let known = KnownType::unite_alike(items.iter().map(|(item, _)| item.known.clone())).into_list();
+        let items = items.into_iter().map(|(item, is_optional)| (self.mark_repeated(item.node), is_optional));
+        TypedNode::new(ExprNode::List(items.collect()), ValueType::List).with_known(known)
+    }
+
+    fn compile_map(&mut self, map: MapExpr) -> Result<TypedNode, ExprError> {
+        let (mut entries, mut shape) = (Vec::with_capacity(map.entries.len()), KnownShape::default());
+        for entry in map.entries {
+            let EntryExpr::MapEntry(entry) = entry.expr else { continue };
+            let (key, value) = (self.compile_node(entry.key)?, self.compile_node(entry.value)?);
+            if let Some(name) = key.as_text() {
+                shape.members.insert(
+                    name.into(),
+                    KnownMember { kind: value.known, is_optional: entry.optional, is_written: true },
+                );
+            } else {
+                shape.is_open = true;
+            }
+            entries.push((key.node, self.mark_repeated(value.node), entry.optional));
+        }
+        Ok(TypedNode::new(ExprNode::Map(entries), ValueType::Map).with_known(KnownType::from(shape)))
     }
 
     /// Reports an operation that fails whatever the data is.
@@ -161,6 +251,7 @@ impl Compiler<'_> {
         if path[0].starts_with('.') {
             path[0].remove(0);
         }
+        self.resolve_alias(&mut path[0]);
         let (root, gives) = (path[0].as_str(), self.type_of(&path));
         if !self.locals.contains(&path[0]) {
             if !self.names.has(root) {
@@ -171,7 +262,14 @@ impl Compiler<'_> {
             }
             self.references.push(path.clone());
         }
-        Ok(TypedNode::new(self.build_member_chain(&path), gives))
+        Ok(TypedNode::new(self.build_member_chain(&path), gives).with_known(self.follow_path(&path)))
+    }
+
+    fn resolve_alias(&self, root: &mut String) {
+        if !self.names.aliases.is_empty() && !self.locals.contains(root) {
+            let real = self.names.resolve_alias(root).to_owned();
+            *root = real;
+        }
     }
 
     /// Returns the node of `a.b.c`, whose first name is known.
@@ -209,174 +307,17 @@ impl Compiler<'_> {
             return self.compile_path(path);
         }
         let Ast::Select(select) = node.expr else { unreachable!("it was given as a select") };
-        let of = self.compile_node(*select.operand)?.node;
+        let TypedNode { node: of, mut known, .. } = self.compile_node(*select.operand)?;
         if let ExprNode::Row(row) = &of
             && row.column.is_none()
             && let Err(problem) = row.table.check_column(&select.field)
         {
             self.report_lint(problem, "name a column of the table");
+            known = KnownType::ANY;
         }
-        Ok(TypedNode::any(ExprNode::Member(Box::new(of), select.field.into())))
-    }
-
-    fn compile_operator(&mut self, name: &str, args: Vec<IdedExpr>) -> Result<TypedNode, ExprError> {
-        let mut parts = args.into_iter().map(|arg| self.compile_node(arg)).collect::<Result<Vec<_>, _>>()?;
-        let arithmetic = match name {
-            operators::ADD => Some(Arithmetic::Add),
-            operators::SUBSTRACT => Some(Arithmetic::Subtract),
-            operators::MULTIPLY => Some(Arithmetic::Multiply),
-            operators::DIVIDE => Some(Arithmetic::Divide),
-            operators::MODULO => Some(Arithmetic::Remainder),
-            _ => None,
-        };
-        let comparison = match name {
-            operators::LESS => Some(ComparisonOperator::Less),
-            operators::LESS_EQUALS => Some(ComparisonOperator::LessOrEqual),
-            operators::GREATER => Some(ComparisonOperator::Greater),
-            operators::GREATER_EQUALS => Some(ComparisonOperator::GreaterOrEqual),
-            _ => None,
-        };
-        let last = parts.pop().expect("an operator has an operand");
-        let Some(left) = parts.pop() else { return self.compile_unary(name, last) };
-        if let Some(condition) = parts.pop() {
-            self.require_bool("?:", &condition);
-            let gives = if left.gives == last.gives { left.gives } else { ValueType::Any };
-            return Ok(TypedNode::new(ExprNode::If(Box::new([condition.node, left.node, last.node])), gives));
-        }
-        if let Some(operator) = arithmetic {
-            return Ok(self.compile_arithmetic(operator, left, last));
-        }
-        let (left, right) =
-            if comparison.is_some() || matches!(name, operators::EQUALS | operators::NOT_EQUALS) {
-                self.check_comparison(left, last, comparison.is_some())
-            } else {
-                (left, last)
-            };
-        let is_logic = matches!(name, operators::LOGICAL_AND | operators::LOGICAL_OR);
-        if is_logic {
-            let symbol = if name == operators::LOGICAL_AND { "&&" } else { "||" };
-            for side in [&left, &right] {
-                self.require_bool(symbol, side);
-            }
-        }
-        let (left, right) = (left.node, right.node);
-        if matches!(name, operators::INDEX) {
-            return Ok(TypedNode::any(ExprNode::Item(Box::new(left), Box::new(right))));
-        }
-        if matches!(name, operators::OPT_INDEX | operators::OPT_SELECT) {
-            return Ok(TypedNode::any(ExprNode::Optional(Box::new(left), Box::new(right))));
-        }
-        let node = match (comparison, name) {
-            _ if is_logic => ExprNode::Logic(Box::new(left), Box::new(right), name == operators::LOGICAL_OR),
-            (Some(comparison), _) => ExprNode::Compare(comparison, Box::new([left, right])),
-            (None, operators::IN) => ExprNode::In(Box::new([left, right])),
-            (None, _) => ExprNode::Equal(Box::new([left, right]), name == operators::EQUALS),
-        };
-        Ok(TypedNode::new(node, ValueType::Bool))
-    }
-
-    fn compile_unary(&mut self, name: &str, operand: TypedNode) -> Result<TypedNode, ExprError> {
-        if name == operators::LOGICAL_NOT {
-            self.require_bool("!", &operand);
-            return Ok(TypedNode::new(ExprNode::Not(Box::new(operand.node)), ValueType::Bool));
-        }
-        if name != operators::NEGATE {
-            return Err(ExprError::new("the expression is not complete"));
-        }
-        Ok(TypedNode::new(ExprNode::Negate(Box::new(operand.node)), operand.gives))
-    }
-
-    fn require_bool(&mut self, symbol: &str, part: &TypedNode) {
-        if !matches!(part.gives, ValueType::Any | ValueType::Bool) {
-            let given = part.gives.describe();
-            self.report_lint(
-                format!("`{symbol}` wants true or false, and is given {given}"),
-                "compare it with something",
-            );
-        }
-    }
-
-    fn compile_arithmetic(&mut self, operator: Arithmetic, left: TypedNode, right: TypedNode) -> TypedNode {
-        let symbol = operator.symbol();
-        let is_sum = matches!(operator, Arithmetic::Add | Arithmetic::Subtract);
-        if is_sum && self.check_currency(&left, &right) {
-            return TypedNode::new(
-                ExprNode::Arithmetic(operator, Box::new([left.node, right.node])),
-                ValueType::Money,
-            );
-        }
-        let mut gives = type_of_arithmetic(operator, left.gives, right.gives);
-        if is_sum && [&left, &right].iter().all(|side| side.gives == ValueType::Any || side.is_zero()) {
-            gives = Some(ValueType::Any); // The unknown side may be money.
-        }
-        let is_duration = |node: &ExprNode| matches!(node, ExprNode::Data(Value::Text(text)) if parse_duration(text).is_some());
-        if gives.is_none() {
-            let (left, right) = (left.gives.describe(), right.gives.describe());
-            let fix = "convert one of them: `string(x)`, `dec(x)`, `timestamp(x)` or `duration(x)`";
-            self.report_lint(format!("`{symbol}` does not work on {left} and {right}"), fix);
-        } else if left.gives == ValueType::Time && is_duration(&right.node) {
-            self.report_lint(
-                format!("`{symbol}` is given a time and a text"),
-                "write `duration('…')` around the text",
-            );
-        }
-        TypedNode::new(
-            ExprNode::Arithmetic(operator, Box::new([left.node, right.node])),
-            gives.unwrap_or_default(),
-        )
-    }
-
-    /// Returns true if one side is money and the other a number, which is reported unless it is 0.
-    fn check_currency(&mut self, left: &TypedNode, right: &TypedNode) -> bool {
-        let number = match (left.gives, right.gives) {
-            (ValueType::Money, ValueType::Number) => right,
-            (ValueType::Number, ValueType::Money) => left,
-            _ => return false,
-        };
-        if !number.is_zero() {
-            self.report_lint("money meets a number, which has no currency", NO_CURRENCY);
-        }
-        true
-    }
-
-    /// Checks the two sides of a comparison. A text that the expression writes beside a time must be one; an empty one, as in
-    /// `default(data.date, '') > now`, stands for "no time", which is earlier than any.
-    fn check_comparison(
-        &mut self,
-        mut left: TypedNode,
-        mut right: TypedNode,
-        has_order: bool,
-    ) -> (TypedNode, TypedNode) {
-        let [one, other] = [left.gives.describe(), right.gives.describe()];
-        if !self.check_currency(&left, &right) && !left.gives.compares_with(right.gives) {
-            if has_order {
-                let fix = if [left.gives, right.gives].contains(&ValueType::Time) {
-                    "write `timestamp(x)` for seconds since 1970, `parse_time(x, 'epoch_ms')` for milliseconds"
-                } else {
-                    "convert one of them: `dec(x)` makes a number of text, `string(x)` a text of anything"
-                };
-                self.report_lint(format!("{one} and {other} have no order"), fix);
-            } else {
-                let error = ExprError::new(format!("{one} and {other} are never equal"));
-                let error =
-                    error.with_hint("convert one of them, as in `string(order.number) == data.number`");
-                self.slips.push(ExprLint { error, is_fatal: false });
-            }
-        }
-        let (left_is, right_is) = (left.gives, right.gives);
-        for (side, beside) in [(&mut left, right_is), (&mut right, left_is)] {
-            if beside != ValueType::Time {
-                continue;
-            }
-            replace_empty_time(&mut side.node);
-            if let ExprNode::Data(Value::Text(text)) = &side.node
-                && read_time(text).is_err()
-            {
-                let message = format!("`{text}` stands beside a time and is none");
-                self.report_lint(message, "write it as '2026-12-31' or '2026-12-31T10:00:00Z'");
-            }
-        }
-        (left, right)
+        let member = self.follow_member(&known, &[], &select.field);
+        let gives = if known.is_of_function() { member.to_plain() } else { ValueType::Any };
+        Ok(TypedNode::new(ExprNode::Member(Box::new(of), select.field.into()), gives).with_known(member))
     }
 
     /// Returns a number with a fraction as it was written, digit by digit. CEL has parsed it as a double.
@@ -417,6 +358,7 @@ impl Compiler<'_> {
             | ExprNode::Item(..)
             | ExprNode::Optional(..)
             | ExprNode::Default(_)
+            | ExprNode::Omissible(..)
             | ExprNode::If(_)
             | ExprNode::Row(_) => true,
             ExprNode::Call(function, _) => function.gives == ValueType::Any,
@@ -424,41 +366,6 @@ impl Compiler<'_> {
         };
         if is_repeated { ExprNode::Repeated(Box::new(node)) } else { node }
     }
-}
-
-/// Replaces an empty text, including one used as a default, with the earliest time.
-fn replace_empty_time(node: &mut ExprNode) {
-    match node {
-        ExprNode::Data(Value::Text(text)) if text.is_empty() => {
-            *node = ExprNode::Constant(Val::Time(Time::MIN));
-        }
-        ExprNode::Default(parts) => parts.last_mut().into_iter().for_each(replace_empty_time),
-        ExprNode::If(parts) => parts[1..].iter_mut().for_each(replace_empty_time),
-        _ => {}
-    }
-}
-
-/// Returns the type of a result; `None` if there is never one.
-fn type_of_arithmetic(operator: Arithmetic, left: ValueType, right: ValueType) -> Option<ValueType> {
-    use ValueType::{Any, Bytes, Duration, List, Money, Number, Text, Time};
-    Some(match (operator, left, right) {
-        // The unknown side may be money.
-        (Arithmetic::Multiply | Arithmetic::Divide, Any, Number) | (Arithmetic::Multiply, Number, Any) => Any,
-        (_, Number, Number | Any) | (_, Any, Number) | (Arithmetic::Divide, Money, Money) => Number,
-        (Arithmetic::Add | Arithmetic::Subtract, Money, Money)
-        | (Arithmetic::Multiply | Arithmetic::Divide, Money, Number)
-        | (Arithmetic::Multiply, Number, Money) => Money,
-        (_, Any, _) | (_, _, Any) => Any,
-        (Arithmetic::Add, Text, Text | Time | Money) | (Arithmetic::Add, Time | Money, Text) => Text,
-        (Arithmetic::Add, List, List) => List,
-        (Arithmetic::Add, Bytes, Bytes) => Bytes,
-        (Arithmetic::Add | Arithmetic::Subtract, Time | Text, Duration)
-        | (Arithmetic::Add, Duration, Time) => Time,
-        (Arithmetic::Subtract, Time, Time | Text)
-        | (Arithmetic::Subtract, Text, Time)
-        | (Arithmetic::Add | Arithmetic::Subtract, Duration, Duration) => Duration,
-        _ => return None,
-    })
 }
 
 /// Returns the type that a path like `google.protobuf.Timestamp` names.

@@ -94,6 +94,7 @@ impl<'a> Evaluator<'a> {
                 Ok(bool_value(pattern.is_match(text)))
             }
             ExprNode::Default(parts) => self.eval_default(parts),
+            ExprNode::Omissible(value, sources) => self.eval_omissible(value, sources),
             ExprNode::Loop(it) => self.run_loop(it),
             ExprNode::Bind(slot, parts) => {
                 let value = self.eval(&parts[0])?;
@@ -225,6 +226,21 @@ impl<'a> Evaluator<'a> {
             }
         }
         self.eval(last)
+    }
+
+    /// Evaluates the value of `key?`. A row that a table lacks stays an error, as in a mapping.
+    #[inline(never)]
+    fn eval_omissible(&mut self, value: &'a ExprNode, sources: &'a [ExprNode]) -> EvalResult<'a> {
+        match self.eval(value) {
+            Ok(value) => Ok(if value.is_null() { Val::Optional(None) } else { value }),
+            Err(EvalFault::Spent) => Err(EvalFault::Spent),
+            Err(fault) => {
+                let item = Some(value).filter(|value| is_part_of_variable(value));
+                let is_absent =
+                    |source| self.find(source).is_ok_and(|found| found.is_none_or(|found| found.is_null()));
+                if sources.iter().chain(item).any(is_absent) { Ok(Val::Optional(None)) } else { Err(fault) }
+            }
+        }
     }
 
     /// Evaluates a part that may be absent: a member, an item or a row. Anything that is missing to say which one is an error.
@@ -372,6 +388,13 @@ struct LoopIterations<'t, 'a> {
     it: &'a Loop,
     over: &'t Val<'a>,
     elements: &'t Elements<'a>,
+}
+
+fn is_part_of_variable(node: &ExprNode) -> bool {
+    match node {
+        ExprNode::Member(of, _) | ExprNode::Item(of, _) => is_part_of_variable(of),
+        other => matches!(other, ExprNode::Local(_)),
+    }
 }
 
 /// Returns a boolean, borrowed.

@@ -205,7 +205,7 @@ pub(super) fn check_literal(takes: ParameterType, text: &str) -> Result<(), Stri
     let (is_sound, wanted) = match takes {
         ParameterType::Zone => (time::parse_zone(text).is_some(), WANTED_ZONE),
         ParameterType::Format => (TimeFormat::parse(text).is_some_and(TimeFormat::is_valid), FORMATS),
-        ParameterType::Pattern => return super::pattern::compile(text).map(drop),
+        ParameterType::Pattern => return super::pattern::use_compiled(text, |_| ()),
         _ => return Ok(()),
     };
     if is_sound { Ok(()) } else { Err(format!("`{text}` is not {}: write {wanted}", takes.describe())) }

@@ -50,6 +50,8 @@ pub(super) enum ExprNode {
     Matches(Box<ExprNode>, Regex),
     /// `default(a, b, …)`: the first that is there and not null.
     Default(Vec<ExprNode>),
+    /// The value of `key?` in a function, and the members that it needs. It is an optional value: none if it or one of them is absent or null.
+    Omissible(Box<ExprNode>, Vec<ExprNode>),
     Loop(Box<Loop>),
     /// `cel.bind(name, value, result)`
     Bind(usize, Box<[ExprNode; 2]>),
@@ -61,6 +63,17 @@ pub(super) enum ExprNode {
     Repeated(Box<ExprNode>),
     /// A part that has no value, with the reason. `lint` reports it; a definition that a store keeps must load all the same.
     Broken(String),
+}
+
+impl ExprNode {
+    /// Returns its value, if that is the same whatever the data is.
+    pub(super) fn to_constant(&self) -> Option<Val<'static>> {
+        match self {
+            Self::Data(value) => Some(Val::Made(value.clone())),
+            Self::Constant(value) => Some(value.clone()),
+            _ => None,
+        }
+    }
 }
 
 /// A loop over the items of a list or the keys of a map.

@@ -10,7 +10,7 @@ use syncline_model::value::Value;
 use super::{DEPTH_MAX, ExprError, NESTED_MAX, SOURCE_BYTES_MAX, nesting};
 
 /// The number of texts at which all are forgotten.
-const REMEMBERED_MAX: usize = 4096;
+const REMEMBERED_MAX: usize = 8192;
 
 /// An environment without macros: they are compiled like functions.
 static ENV: LazyLock<Env> = LazyLock::new(Env::default);

@@ -10,6 +10,7 @@ mod slips;
 mod tables;
 mod texts;
 mod times;
+mod typed;
 
 fn order() -> Value {
     let json = br#"{"id":"SO-1","amount":0.10,"qty":2,"big":12345678901234567890123,"none":null,"open":true,"rest":2.842170943040401e-14,

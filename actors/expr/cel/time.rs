@@ -121,7 +121,7 @@ impl fmt::Display for Time {
 }
 
 /// Returns a time zone by its name (`Europe/Berlin`) or its offset (`+05:30`).
-pub(super) fn parse_zone(name: &str) -> Option<TimeZone> {
+pub fn parse_zone(name: &str) -> Option<TimeZone> {
     if name.len() > TEXT_MAX {
         return None;
     }

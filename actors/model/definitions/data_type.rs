@@ -120,6 +120,22 @@ impl DataType {
         }
     }
 
+    /// Adds the members that only `other` has, at any depth, as optional ones.
+    pub(super) fn allow_members_of(&mut self, other: &Self) {
+        match (self, other) {
+            (Self::List(own), Self::List(other)) => Arc::make_mut(own).allow_members_of(other),
+            (Self::Shape(own), Self::Shape(other)) if **own != **other => {
+                for (name, member) in other.iter() {
+                    Arc::make_mut(own)
+                        .entry(name.clone())
+                        .and_modify(|own| own.kind.allow_members_of(&member.kind))
+                        .or_insert_with(|| ShapeMember { kind: member.kind.clone(), is_optional: true });
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Returns the plain type of a value; `None` for null.
     pub fn of(value: &Value) -> Option<Self> {
         Some(match value {

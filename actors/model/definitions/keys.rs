@@ -1,4 +1,4 @@
-//! The keys of the files that define types, named expressions and roles, with their help.
+//! The keys of the files that define types, functions, named expressions and roles, with their help.
 
 use crate::document::{Key, KeyTable};
 
@@ -7,7 +7,27 @@ use crate::document::{Key, KeyTable};
 pub static TYPES: KeyTable = KeyTable {
     title: "Types",
     intro: "`types/<name>.yaml`. See [types](roles.md#types).",
-    keys: &[Key::mandatory("types", "by name: a type, `[type]` for a list, or `{member: type, optional?: type}`")],
+    keys: &[
+        Key::optional("types", "by name: a type, `[type]` for a list, or `{member: type, optional?: type}`"),
+        Key::optional("tables", "by table: its [typed columns](expressions.md#typed-columns), each `country`, `rate`, `code`, `text` or a list of choices; `name?` may be empty"),
+        Key::optional("unversioned", "names of types that are no part of a process's version: a change applies to running entities"),
+    ],
+};
+
+/// The keys of a file in `functions/`.
+#[rustfmt::skip]
+pub static FUNCTIONS: KeyTable = KeyTable {
+    title: "Functions",
+    intro: "`functions/<name>.yaml`. See [your own functions](expressions.md#your-own-functions).",
+    keys: &[Key::mandatory("functions", "by name").by_name().members(&[
+        Key::optional("takes", "the type of each parameter, in order; `name?` may be null"),
+        Key::optional("returns", "the type of the result"),
+        Key::optional("returns?", "instead of `returns`, if the result may be null"),
+        Key::optional("let", "named steps, in order"),
+        Key::mandatory("is", "the result: an expression, or a map of them, in which `key?` leaves out what is absent or null"),
+        Key::optional("examples", "a list, each with the arguments by name and the result as `is`"),
+        Key::optional("versioned", "`false`: it is no part of a process's version, and a change applies to running entities"),
+    ])],
 };
 
 /// The keys of a file in `expressions/`.

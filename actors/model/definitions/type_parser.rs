@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{DataType, ShapeMember, SharedDefinitions, is_identifier, refuse_twice, suggest_among};
-use crate::document::{Item, YamlKind};
+use crate::document::{Item, Spanned, YamlKind};
 
 /// Maximum number of named types within each other.
 const NESTED_MAX: usize = 16;
@@ -28,17 +28,38 @@ fn find_built_in(word: &str) -> Option<DataType> {
 impl SharedDefinitions {
     /// Adds the types of all files in `types/`, which may refer to each other in any order.
     pub fn read_types(&mut self, files: &[Item<'_>]) {
-        let mut written: BTreeMap<String, Item<'_>> = BTreeMap::new();
+        let (mut entries, mut unversioned) = (Vec::new(), Vec::new());
         for mut top in files.iter().filter_map(Item::fields) {
-            for (name, item) in top.entries("types").unwrap_or_default() {
-                if !is_identifier(&name.value) || find_built_in(&name.value).is_some() {
-                    let fix = "use lower-case letters, digits and `_`, and no name of a built-in type";
-                    name.refuse(item.reader(), format!("`{}` is not a name for a type", name.value), fix);
-                } else if let Some(first) = written.insert(name.value.clone(), item.clone()) {
-                    refuse_twice(&item, &format!("type `{}`", name.value), first.place());
-                }
-            }
+            entries.extend(top.optional_entries("types"));
+            unversioned.extend(top.optional_list("unversioned"));
+            self.read_table_types(&mut top);
             top.finish();
+        }
+        self.add_types(entries);
+        for item in unversioned {
+            let Some(Spanned { value: name, .. }) = item.text() else { continue };
+            if !self.types.contains_key(&name) {
+                let fix = suggest_among(&name, self.types.keys().map(String::as_str));
+                item.refuse(format!("there is no type `{name}`"), fix);
+            }
+            self.unversioned_types.insert(name);
+        }
+    }
+
+    /// Adds named types, in place of earlier ones with these names.
+    pub(super) fn add_types(&mut self, entries: Vec<(Spanned<String>, Item<'_>)>) {
+        let mut written: BTreeMap<String, Item<'_>> = BTreeMap::new();
+        for (name, item) in entries {
+            if !is_identifier(&name.value) || find_built_in(&name.value).is_some() {
+                let fix = "use lower-case letters, digits and `_`, and no name of a built-in type";
+                name.refuse(item.reader(), format!("`{}` is not a name for a type", name.value), fix);
+            } else if let Some(first) = written.insert(name.value.clone(), item.clone()) {
+                refuse_twice(&item, &format!("type `{}`", name.value), first.place());
+            }
+        }
+        for (name, item) in &written {
+            self.types.remove(name);
+            self.written_types.insert(name.clone(), Arc::new(item.node().clone()));
         }
         let mut parser =
             TypeParser { known: &self.types, written: &written, parsed: BTreeMap::new(), open: Vec::new() };

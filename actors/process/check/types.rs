@@ -45,6 +45,17 @@ impl ProcessChecker<'_> {
             self.check_given(&def.place, &format!("{path}.with"), &def.input, &role.contract.input);
             let kept = def.keep.iter().flat_map(|(_, mapping)| mapping.references());
             self.check_reads(&def.place, &format!("{path}.keep"), kept, "result", &role.contract.returns);
+            for (_, mapping) in &def.keep {
+                mapping.visit_exprs(&mut |expr, _| {
+                    self.check_calls(
+                        &def.place,
+                        &format!("{path}.keep"),
+                        expr,
+                        "result",
+                        &role.contract.returns,
+                    )
+                });
+            }
             self.check_transition_reads(
                 &Trigger::Effect(name.clone(), OutcomeClass::Ok),
                 "result",
@@ -62,12 +73,25 @@ impl ProcessChecker<'_> {
 
     fn check_transition_reads(&mut self, trigger: &Trigger, root: &str, kind: &DataType) {
         for transition in list_triggered(self.process, trigger) {
-            let said = [&transition.when, &transition.second_person, &transition.undo]
-                .into_iter()
-                .flatten()
-                .flat_map(Expr::references);
+            let said = [&transition.when, &transition.second_person, &transition.undo].into_iter().flatten();
+            let mut check =
+                |expr: &Expr, _| self.check_calls(&transition.place, &trigger.word(), expr, root, kind);
+            for expr in said.clone() {
+                check(expr, false);
+            }
+            for (_, mapping) in &transition.set {
+                mapping.visit_exprs(&mut check);
+            }
+            let said = said.flat_map(Expr::references);
             let assigned = transition.set.iter().flat_map(|(_, mapping)| mapping.references());
             self.check_reads(&transition.place, &trigger.word(), said.chain(assigned), root, kind);
+        }
+    }
+
+    /// Reports the parts of `root` that do not fit the functions to which they are passed.
+    fn check_calls(&mut self, place: &Place, path: &str, expr: &Expr, root: &str, kind: &DataType) {
+        for lint in expr.check_calls(root, kind) {
+            self.problems.push(lint.to_problem(place, path));
         }
     }
 

@@ -1,55 +1,88 @@
-//! Loads what all other files may use: types, named expressions, and roles with the connectors that fill them.
+//! Loads what all other files may use: types, functions, named expressions, and roles with the connectors that fill them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use syncline_connector::contract::{self, ConnectorDef, RoleKit};
-use syncline_expr::{Expr, Names};
 use syncline_model::definitions::SharedDefinitions;
 use syncline_model::document::{Item, Place, Problem, Reader, YamlNode};
 
 use super::Loader;
 use crate::files::{COMPANY, Files};
 
-/// Reads the definitions. Their expressions are checked later, by [`Loader::check_named_expressions`].
+/// Reads the definitions. Their expressions are checked later, by [`syncline_expr::function::check_definitions`].
 pub(super) fn read_definitions(
     files: &Files,
     named: &dyn Fn(&str) -> String,
     reader: &Reader,
 ) -> SharedDefinitions {
-    let read = |part: &str, key: &str| -> Vec<YamlNode> {
+    let read = |part: &str, keys: &[&str]| -> Vec<YamlNode> {
         let of_part = files.iter().filter(|(file, _)| file.starts_with(part));
-        of_part.filter_map(|(file, text)| read_if_meant(reader, &named(file), text, key)).collect()
+        of_part.filter_map(|(file, text)| read_if_meant(reader, &named(file), text, keys)).collect()
     };
     let mut all = SharedDefinitions::default();
-    let types = read("types/", "types");
+    let types = read("types/", &["types", "tables", "unversioned"]);
     all.read_types(&types.iter().map(|node| Item::root(node, reader)).collect::<Vec<_>>());
-    for node in read("expressions/", "expressions") {
+    for node in read("expressions/", &["expressions"]) {
         all.read_expressions(&Item::root(&node, reader));
     }
-    for node in read("roles/", "role") {
+    for (file, text) in files.iter().filter(|(file, _)| file.starts_with("functions/")) {
+        if let Some(node) = read_functions_if_meant(reader, &named(file), text) {
+            all.read_functions(&Item::root(&node, reader));
+        }
+    }
+    for node in read("roles/", &["role"]) {
         all.read_role(&Item::root(&node, reader));
     }
-    for node in read(COMPANY, "roles") {
+    for node in read(COMPANY, &["roles"]) {
         all.read_company(&Item::root(&node, reader), &list_operations(files));
     }
     all
 }
 
-/// Parses a file that names `key`. Any other may belong to another program, since integrations can be older than these folders.
-fn read_if_meant(reader: &Reader, file: &str, text: &str, key: &str) -> Option<YamlNode> {
-    let is_key = |line: &str| {
-        line.trim_start_matches(['\u{feff}', '{', ' ', '"'])
-            .strip_prefix(key)
-            .is_some_and(|rest| rest.starts_with([':', '"']))
+/// Parses a file that names one of `keys`. Any other may belong to another program, since integrations can be older than these folders.
+fn read_if_meant(reader: &Reader, file: &str, text: &str, keys: &[&str]) -> Option<YamlNode> {
+    let key = keys[0];
+    // Other programs' files have `tables` too, but not by itself.
+    let has_only_keys = |node: YamlNode| {
+        node.as_map().is_some_and(|entries| entries.iter().all(|(own, _)| keys.contains(&own.text.as_str())))
     };
-    if text.lines().any(is_key) {
+    let has_other = keys[1..].iter().any(|key| has_key(text, key));
+    if has_key(text, key) || (has_other && Reader::default().read(file, text).is_none_or(has_only_keys)) {
         return reader.read(file, text);
     }
     let problem =
         Problem::warning(Place::start_of(file), "", format!("the file has no `{key}`, so it is not read"));
     reader.note(problem.fix(format!("begin it with `{key}:`, or move it elsewhere")));
     None
+}
+
+/// Parses a file in `functions/`, unless it describes another program's functions, as a `serverless.yaml` does.
+fn read_functions_if_meant(reader: &Reader, file: &str, text: &str) -> Option<YamlNode> {
+    if !has_key(text, "functions") {
+        return read_if_meant(reader, file, text, &["functions"]);
+    }
+    let parts = text.replace(['{', ','], "\n");
+    if ["is", "takes", "returns", "returns?"].iter().any(|key| has_key(&parts, key))
+        || text.trim_end().ends_with("functions: {}")
+    {
+        return reader.read(file, text);
+    }
+    let problem = Problem::warning(
+        Place::start_of(file),
+        "",
+        "no function has `returns` or `is`, so the file is not read",
+    );
+    reader.note(problem.fix("give each function both keys, or move the file elsewhere"));
+    None
+}
+
+/// Returns true if a line begins with `key`. The text need not be valid YAML.
+fn has_key(text: &str, key: &str) -> bool {
+    text.lines().any(|line| {
+        let rest = line.trim_start_matches(['\u{feff}', '{', ' ', '"']).strip_prefix(key);
+        rest.is_some_and(|rest| rest.starts_with([':', '"']))
+    })
 }
 
 /// Returns the names of each connector's operations. Mistakes in these files are reported when the connectors are loaded.
@@ -72,23 +105,6 @@ fn list_operations(files: &Files) -> BTreeMap<String, BTreeSet<String>> {
 }
 
 impl Loader<'_> {
-    /// Compiles each named expression by itself, so that its mistakes are reported at its own place.
-    pub(super) fn check_named_expressions(&self) {
-        for named in self.reader.tables().definitions().expressions.values() {
-            let (source, names) = (&named.source, Names::new(named.parameters.iter().map(String::as_str)));
-            let mistakes = match Expr::compile_with(&source.value, &names, self.reader.tables()) {
-                Ok(expr) => expr.slips().iter().map(|slip| (slip.error.clone(), slip.is_fatal)).collect(),
-                Err(error) => vec![(error, true)],
-            };
-            for (error, is_fatal) in mistakes {
-                let report = if is_fatal { Problem::error } else { Problem::warning };
-                let problem = report(source.place.clone(), source.path.clone(), error.to_string());
-                self.reader
-                    .note(problem.fix(error.hint().unwrap_or_else(|| "correct the expression".to_owned())));
-            }
-        }
-    }
-
     /// Loads the test kits of the roles that are filled, by role. Reports a role whose name would hide a connector.
     pub(super) fn load_kits(
         &self,

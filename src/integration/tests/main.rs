@@ -2,9 +2,12 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 mod broken_config;
+mod connector_cases;
+mod functions;
 mod fuzz;
 mod roles;
 mod vendor_calls;
+mod versions;
 
 /// This crate with all protocols, as the program uses it.
 mod integration {

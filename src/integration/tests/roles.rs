@@ -65,7 +65,7 @@ states:
     ),
 ];
 
-fn change(file: &str, from: &str, to: &str) -> Files {
+pub(crate) fn change(file: &str, from: &str, to: &str) -> Files {
     let mut files: Files =
         FILES.iter().map(|(name, text)| ((*name).to_owned(), (*text).to_owned())).collect();
     let text = files.entry(file.to_owned()).or_default();

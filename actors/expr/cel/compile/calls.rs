@@ -2,12 +2,15 @@
 
 use cel::common::ast::{CallExpr, Expr as Ast, IdedExpr, LiteralValue};
 use syncline_model::budget::Budget;
+use syncline_model::definitions::{SharedDefinitions, strip_package};
 use syncline_model::document::suggest;
 use syncline_model::value::Value;
 
+use super::follow::follow_row;
 use super::{Compiler, TypedNode, member_path, normalize_index};
 use crate::cel::fault::EvalFault;
 use crate::cel::functions::{self, Function};
+use crate::cel::known::KnownType;
 use crate::cel::node::{ExprNode, Loop, LoopKind, TableLookup};
 use crate::cel::types::{ParameterType, ValueType};
 use crate::cel::val::Val;
@@ -103,12 +106,15 @@ impl Compiler<'_> {
 
     fn compile_function(&mut self, name: &str, args: Vec<IdedExpr>) -> Result<TypedNode, ExprError> {
         // The integration's own come first, so that a function which a later release adds changes nothing.
-        let named = &self.tables.definitions().expressions;
-        if let Some(found) = named.get(name) {
+        let definitions = self.definitions;
+        if let Some(found) = definitions.functions.get(name) {
+            return self.compile_typed(name, found, args);
+        }
+        if let Some(found) = definitions.expressions.get(name) {
             return self.compile_named(name, found, args);
         }
         let Some(function) = functions::all().find(|function| function.name == name) else {
-            return Err(unknown_function(name, named.keys().map(String::as_str)));
+            return Err(unknown_function(name, definitions));
         };
         let (needs, most) = (function.needs, function.takes.len());
         if !(needs..=most).contains(&args.len()) {
@@ -119,7 +125,7 @@ impl Compiler<'_> {
             && let Some(written) = as_text(&args[1])
         {
             // A literal pattern is compiled now, to report mistakes. One that is only known at run time costs more.
-            let pattern = pattern::compile(written).map_err(ExprError::new)?;
+            let pattern = pattern::use_compiled(written, Clone::clone).map_err(ExprError::new)?;
             let all = self.compile_node(args.into_iter().next().expect("there are two"))?.node;
             return Ok(TypedNode::new(ExprNode::Matches(Box::new(all), pattern), ValueType::Bool));
         }
@@ -130,9 +136,7 @@ impl Compiler<'_> {
         {
             let error =
                 ExprError::new(format!("the pattern of {name}() is written out, so that it can be checked"));
-            return Err(
-                error.with_hint("write it in quotes, here or as a named expression without parameters")
-            );
+            return Err(error.with_hint("write it in quotes, here or as a function without parameters"));
         }
         if function.name == "round"
             && args.len() == 1
@@ -144,9 +148,18 @@ impl Compiler<'_> {
             (Some(ParameterType::Amount), Some(given @ (ValueType::Money | ValueType::Any))) => given,
             _ => function.gives,
         };
-        let args: Vec<ExprNode> = args.into_iter().map(|arg| arg.node).collect();
+        let (known, first) = (self.follow_call(function.name, &args), args.first().map(|arg| arg.gives));
+        let mut args: Vec<ExprNode> = args.into_iter().map(|arg| arg.node).collect();
+        // A hook that nobody has set adds nothing, so the map need not be copied.
+        if function.name == "merge"
+            && self.has_typed_calls
+            && first == Some(ValueType::Map)
+            && matches!(&args[1], ExprNode::Data(Value::Map(added)) if added.is_empty())
+        {
+            return Ok(TypedNode::new(args.swap_remove(0), gives).with_known(known));
+        }
         let node = self.compute_constant(function, &args).unwrap_or(ExprNode::Call(function, args));
-        Ok(TypedNode::new(node, gives))
+        Ok(TypedNode::new(node, gives).with_known(known))
     }
 
     /// Reports arguments of the wrong type and invalid text literals.
@@ -171,16 +184,14 @@ impl Compiler<'_> {
 
     /// Computes a function of constants now. A mistake is noted; the call then stays, and fails whenever it is evaluated.
     fn compute_constant(&mut self, function: &'static Function, args: &[ExprNode]) -> Option<ExprNode> {
-        let constant = |node: &ExprNode| match node {
-            ExprNode::Data(value) => Some(Val::Made(value.clone())),
-            ExprNode::Constant(value) => Some(value.clone()),
-            _ => None,
-        };
-        let args: Vec<Val<'static>> = args.iter().map(constant).collect::<Option<_>>()?;
+        let args: Vec<Val<'static>> = args.iter().map(ExprNode::to_constant).collect::<Option<_>>()?;
+        // A condition around the call may ask whether a setting has a value.
+        let is_empty = |arg: &Val<'_>| arg.is_null() || arg.len() == Some(0) || arg.as_text() == Some("");
+        let may_be_unset = self.has_typed_calls && args.iter().any(is_empty);
         match Budget::EVALUATION.enforce(|| function.call(&args)) {
             Ok(Val::Made(value)) if value.weight() <= CONSTANT_MAX => Some(ExprNode::Data(value)),
             Ok(value @ (Val::Time(_) | Val::Duration(_))) => Some(ExprNode::Constant(value)),
-            Err(EvalFault::Wrong(problem)) => {
+            Err(EvalFault::Wrong(problem)) if !may_be_unset => {
                 self.report_lint(problem, "correct what it is given");
                 None
             }
@@ -195,11 +206,18 @@ impl Compiler<'_> {
             return Err(ExprError::new("has() asks for a member, as in `has(order.note)`"));
         };
         let of = match path {
-            Some(path) => {
+            Some(mut path) => {
+                self.resolve_alias(&mut path[0]);
+                let needed = self.needed.take();
                 self.compile_path(path.clone())?; // for the reference and the error
+                self.needed = needed;
                 self.build_member_chain(&path[..path.len() - 1])
             }
-            None => self.compile_node(*select.operand)?.node,
+            None => {
+                let of = self.compile_node(*select.operand)?;
+                self.follow_member(&of.known, &[], &select.field);
+                of.node
+            }
         };
         Ok(TypedNode::new(ExprNode::Has(Box::new(of), select.field.into()), ValueType::Bool))
     }
@@ -209,22 +227,29 @@ impl Compiler<'_> {
         if args.len() < 2 {
             return Err(ExprError::new("default() takes what may be absent, and what counts then"));
         }
-        let parts = args.into_iter().map(|arg| self.compile_node(arg)).collect::<Result<Vec<_>, _>>()?;
+        let (count, mut parts) = (args.len(), Vec::new());
+        for arg in args {
+            let may_be_absent = parts.len() + 1 < count && member_path(&arg).is_some();
+            let needed = self.needed.take_if(|_| may_be_absent);
+            parts.push(self.compile_node(arg)?);
+            self.needed = needed.or(self.needed.take());
+        }
+        let known = KnownType::unite(parts.iter().map(|part| part.known.clone()));
         let gives = parts[0].gives;
         let is_same = parts.iter().all(|part| part.gives == gives);
         let node = ExprNode::Default(parts.into_iter().map(|part| part.node).collect());
-        Ok(TypedNode::new(node, if is_same { gives } else { ValueType::Any }))
+        Ok(TypedNode::new(node, if is_same { gives } else { ValueType::Any }).with_known(known))
     }
 
     fn compile_bind(&mut self, args: Vec<IdedExpr>) -> Result<TypedNode, ExprError> {
         let [name, value, result] = <[IdedExpr; 3]>::try_from(args).expect("there are three");
         let name = read_variable_name(&name, "cel.bind")?;
-        let value = self.compile_node(value)?.node;
+        let value = self.compile_node(value)?;
         let slot = self.locals.len();
-        self.locals.push(name);
+        self.push_local(name, value.known);
         let result = self.compile_node(result)?;
         self.locals.truncate(slot);
-        Ok(TypedNode::new(ExprNode::Bind(slot, Box::new([value, result.node])), result.gives))
+        Ok(TypedNode { node: ExprNode::Bind(slot, Box::new([value.node, result.node])), ..result })
     }
 
     /// Compiles `a.?b.optMap(x, f(x))`: a loop over nothing or one value.
@@ -234,13 +259,18 @@ impl Compiler<'_> {
         target: IdedExpr,
         args: Vec<IdedExpr>,
     ) -> Result<TypedNode, ExprError> {
-        let target = self.compile_node(target)?.node;
+        let target = self.compile_node(target)?;
         let [variable_name, result] = <[IdedExpr; 2]>::try_from(args).expect("there are two");
         let slot = self.locals.len();
-        self.locals.push(read_variable_name(&variable_name, name)?);
-        let result = self.compile_node(result)?.node;
+        self.push_local(read_variable_name(&variable_name, name)?, target.known);
+        let result = self.compile_node(result)?;
         self.locals.truncate(slot);
-        Ok(TypedNode::any(ExprNode::MapOptional(slot, Box::new([target, result]), name == "optFlatMap")))
+        Ok(TypedNode::any(ExprNode::MapOptional(
+            slot,
+            Box::new([target.node, result.node]),
+            name == "optFlatMap",
+        ))
+        .with_known(result.known))
     }
 
     fn compile_loop(
@@ -254,7 +284,7 @@ impl Compiler<'_> {
         let is_written_out = matches!(over.expr, Ast::List(_) | Ast::Map(_));
         // The references of a preceding loop have been recorded there.
         let is_chained = matches!(&over.expr, Ast::Call(call) if call.target.is_some() && Macro::of(&call.func_name, call.args.len()).is_some());
-        let over = self.compile_node(over)?.node;
+        let TypedNode { node: over, known: over_type, .. } = self.compile_node(over)?;
         if !is_chained && self.references.len() > known {
             self.cost.is_quadratic |= self.over_data.contains(&true);
             self.cost.loops_over.extend_from_slice(&self.references[known..]);
@@ -265,17 +295,18 @@ impl Compiler<'_> {
         }
         let slot = self.locals.len();
         let mut args = args.into_iter();
-        for _ in 0..=usize::from(found.has_two) {
+        let second = found.has_two.then(|| over_type.to_item());
+        for kind in [over_type.to_loop_variable(found.has_two)].into_iter().chain(second) {
             let arg = args.next().expect("their number is known");
-            self.locals.push(read_variable_name(&arg, name)?);
+            self.push_local(read_variable_name(&arg, name)?, kind);
         }
         let (around, outer) = (std::mem::take(&mut self.cost.steps), self.innermost.replace(slot));
         self.over_data.push(!is_written_out);
         let filter = if found.filters || name == "filter" { args.next() } else { None };
         let filter = filter.map(|filter| self.compile_node(filter)).transpose()?.map(|filter| filter.node);
-        let body = match args.next() {
-            Some(body) => self.compile_node(body)?.node,
-            None => ExprNode::Local(slot),
+        let TypedNode { node: body, known: item, .. } = match args.next() {
+            Some(body) => self.compile_node(body)?,
+            None => TypedNode::any(ExprNode::Local(slot)).with_known(self.local_types[slot].clone()),
         };
         let body = if matches!(found.kind, LoopKind::List | LoopKind::Map) {
             self.mark_repeated(body)
@@ -286,13 +317,13 @@ impl Compiler<'_> {
         let steps = std::mem::replace(&mut self.cost.steps, around).max(1);
         self.innermost = outer;
         self.locals.truncate(slot);
-        let gives = match found.kind {
-            LoopKind::List => ValueType::List,
-            LoopKind::Map => ValueType::Map,
-            LoopKind::All | LoopKind::Exists | LoopKind::ExistsOne => ValueType::Bool,
+        let result = match found.kind {
+            LoopKind::List => item.into_list(),
+            LoopKind::Map => KnownType::Keyed(item.into()),
+            LoopKind::All | LoopKind::Exists | LoopKind::ExistsOne => KnownType::Plain(ValueType::Bool),
         };
         let node = Loop { kind: found.kind, over, slot, has_two: found.has_two, filter, body, steps };
-        Ok(TypedNode::new(ExprNode::Loop(Box::new(node)), gives))
+        Ok(TypedNode::new(ExprNode::Loop(Box::new(node)), result.to_plain()).with_known(result))
     }
 
     /// Compiles `table(name)`, all rows, and `table(name, key)`, one of them.
@@ -333,7 +364,9 @@ impl Compiler<'_> {
             self.report_lint(&message, fix);
             return Ok(TypedNode::any(ExprNode::Broken(message)));
         };
-        let Some(key) = key else { return Ok(TypedNode::data(table.rows().clone())) };
+        let Some(key) = key else {
+            return Ok(TypedNode::data(table.rows().clone()).with_known(follow_row(&table).into_list()));
+        };
         if let Some(twice) = table
             .find_duplicate_key()
             .filter(|_| !matches!(key.node, ExprNode::Map(_) | ExprNode::Data(Value::Map(_))))
@@ -353,8 +386,9 @@ impl Compiler<'_> {
             self.report_lint(problem, "name a column of the table");
         }
         let gives = if column.is_some() { ValueType::Text } else { ValueType::Map };
+        let known = column.is_none().then(|| follow_row(&table));
         let row = TableLookup { table, key: key.node, column: column.map(|column| column.node) };
-        Ok(TypedNode::new(ExprNode::Row(Box::new(row)), gives))
+        Ok(TypedNode::new(ExprNode::Row(Box::new(row)), gives).with_known(known))
     }
 }
 
@@ -366,10 +400,18 @@ fn read_variable_name(node: &IdedExpr, of: &str) -> Result<String, ExprError> {
     })
 }
 
-fn unknown_function<'n>(name: &str, named: impl Iterator<Item = &'n str> + Clone) -> ExprError {
+fn unknown_function<'n>(name: &str, definitions: &'n SharedDefinitions) -> ExprError {
+    let own = definitions.functions.keys().chain(definitions.expressions.keys()).map(String::as_str);
+    let named = own.clone().filter(|own| !own.contains("__"));
     let known = functions::all().map(|function| -> &'n str { function.name }).chain(SPECIAL).chain(named);
     let error = ExprError::new(format!("there is no function {name}()"));
-    match suggest(name, known.clone()) {
+    let private = own.map(strip_package);
+    if private.clone().any(|private| private == name) {
+        return error.with_hint(
+            "a package has one of this name, which only its own files can call: write your own in functions/",
+        );
+    }
+    match suggest(name, known.clone().chain(private)) {
         Some(near) => error.with_hint(format!("did you mean {near}()?")),
         None => error.with_hint(format!("there are: {}", known.collect::<Vec<_>>().join(", "))),
     }

@@ -42,8 +42,14 @@ pub(super) fn apply(fields: &mut Fields<'_>, connector: &str, operation: &mut Op
 
 fn check_reads(item: &Item<'_>, operation: &OperationDef) {
     let Some(input) = &operation.input else { return };
-    let mut misfits = BTreeSet::new();
+    let (mut misfits, mut lints) = (BTreeSet::new(), Vec::new());
     operation.visit_formulas(&mut |formula, _| {
+        for lint in formula.expr().check_calls("input", input) {
+            if !lints.contains(&lint) {
+                item.reader().note(lint.to_problem(item.place(), item.path()));
+                lints.push(lint);
+            }
+        }
         let paths = formula.expr().references();
         let wrong = paths
             .iter()
