@@ -9,7 +9,6 @@ use http::header::{AUTHORIZATION, CONTENT_LENGTH};
 use http::{HeaderMap, HeaderValue};
 use syncline_base::blobs::{BlobError, BlobStore, collect};
 use syncline_base::clock::SharedClock;
-use syncline_expr::Scope;
 use syncline_model::builtin::blob::BlobRef;
 use syncline_model::value::Value;
 
@@ -170,14 +169,11 @@ impl ConnectorClient {
             None
         };
         let mut built = {
-            let input = operation
-                .fit_input(loaded.as_ref().unwrap_or(values.input))
-                .map_err(RequestError::Template)?;
-            let scope = Scope::new()
-                .with("input", &*input)
-                .with("key", &values.key)
-                .with("correlation_id", &values.correlation_id);
-            template.build(&scope, &self.authority.extras().body).map_err(RequestError::Template)?
+            let (input, ids) =
+                (loaded.as_ref().unwrap_or(values.input), [&values.key, &values.correlation_id]);
+            operation
+                .build_request(template, input, ids, &self.authority.extras().body)
+                .map_err(RequestError::Template)?
         };
         if let BodyTemplate::Encoded(body) = &template.body {
             Box::pin(body.encode(&mut built.body, &mut built.headers, deps.registries, deps.wire)).await?;

@@ -28,6 +28,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::HeaderName;
+use secrecy::SecretString;
+use syncline_expr::Scope;
 use syncline_expr::reads::MemberReads;
 use syncline_expr::subscription::Subscription;
 use syncline_model::class::ServiceClass;
@@ -136,6 +138,13 @@ pub struct ConnectorDef {
     /// The operation that all its effects share, whatever they name. Set only for the built-in connectors, which call entities instead of a
     /// system.
     pub built_in: Option<Arc<OperationDef>>,
+}
+
+impl ConnectorDef {
+    /// Returns a placeholder for each secret of `auth.body`, for a request that is only shown.
+    pub(crate) fn mask_body_secrets(&self) -> Vec<(String, SecretString)> {
+        self.body_secrets.iter().map(|(name, _)| (name.clone(), "(secret)".into())).collect()
+    }
 }
 
 /// A connector's rate limit: `calls` in `per`, and at most `burst` at once after a pause.
@@ -427,6 +436,20 @@ impl OperationDef {
     pub(crate) fn fit_input<'v>(&self, input: &'v Value) -> Result<Cow<'v, Value>, String> {
         let Some(kind) = &self.input else { return Ok(Cow::Borrowed(input)) };
         kind.fit(input).map(Cow::Owned).map_err(|misfit| misfit.below("input").to_string())
+    }
+
+    /// Builds its request or that of its probe. The error says which part has no value, and why.
+    pub(crate) fn build_request(
+        &self,
+        template: &RequestTemplate,
+        input: &Value,
+        [key, correlation_id]: [&Value; 2],
+        secrets: &body_secrets::BodySecrets,
+    ) -> Result<RelativeRequest, String> {
+        let input = self.fit_input(input)?;
+        let scope =
+            Scope::new().with("input", &*input).with("key", key).with("correlation_id", correlation_id);
+        template.build(&scope, secrets)
     }
 
     /// Returns true if an attempt must be recorded before it starts, because repeating it blindly could apply it twice.

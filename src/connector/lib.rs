@@ -13,6 +13,7 @@ pub mod http;
 pub mod protocol;
 pub mod queue;
 pub mod registry;
+pub mod rehearse;
 pub mod step_run;
 pub mod trial;
 

@@ -13,7 +13,6 @@ use reqwest::Url;
 use secrecy::ExposeSecret as _;
 use syncline_base::clock::{self, SharedClock};
 use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
-use syncline_expr::Scope;
 use syncline_model::envelope::Envelope;
 use syncline_model::value::Value;
 
@@ -164,9 +163,7 @@ pub async fn try_operation_among(
     }
     let base = resolve_address(contract, &deps.lookup).map_err(to_settings_error)?;
     let key = format!("trial-{:016x}", clock::seed());
-    let masks: Vec<_> =
-        contract.body_secrets.iter().map(|(name, _)| (name.clone(), "(secret)".into())).collect();
-    let shown = build_request(operation, (input, &key), &masks)?;
+    let shown = build_request(operation, (input, &key), &contract.mask_body_secrets())?;
     let client = create_client(contract, ResolvedSettings::without_credentials(base), &deps.clock);
     let shown = client.write_request(shown, operation, &operation.name).map_err(TrialError::Request)?;
     if deps.is_dry {
@@ -313,9 +310,8 @@ fn build_from(
     secrets: &BodySecrets,
 ) -> Result<RelativeRequest, TrialError> {
     let key = Value::from(key);
-    let input = operation.fit_input(input).map_err(TrialError::Request)?;
-    let scope = Scope::new().with("input", &*input).with("key", &key).with("correlation_id", &key);
-    let built = template.build(&scope, secrets).map_err(TrialError::Request)?;
+    let built =
+        operation.build_request(template, input, [&key, &key], secrets).map_err(TrialError::Request)?;
     if !built.blobs.is_empty() {
         let why = "only a running node has files by reference; try the call with a text, or with a file in `base64`";
         return Err(TrialError::Request(why.to_owned()));

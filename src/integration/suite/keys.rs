@@ -1,4 +1,4 @@
-//! The keys of the test files of sources, streams and views, with their help.
+//! The keys of the test files of sources, connectors, streams and views, with their help.
 
 use syncline_model::document::{Key, KeyTable};
 
@@ -24,6 +24,48 @@ pub static SOURCE_TESTS: KeyTable = KeyTable {
                 Key::optional("quarantined", "for a row of a file"),
             ]),
             Key::optional("quarantined", "instead of `then`, a part of the reason"),
+        ]),
+    ],
+};
+
+/// The keys of `connectors/<name>.test.yaml`.
+#[rustfmt::skip]
+pub static CONNECTOR_TESTS: KeyTable = KeyTable {
+    title: "Tests of connectors",
+    intro: "`connectors/<name>.test.yaml`, also in a folder below. See [testing](connectors.md#testing).",
+    keys: &[
+        Key::mandatory("connector", "the connector under test"),
+        Key::mandatory("cases", "").in_list().members(&[
+            Key::mandatory("name", ""),
+            Key::mandatory("operation", ""),
+            Key::optional("input", ""),
+            Key::optional("probe", "`true` begins each call with its probe, if it has one"),
+            Key::optional("calls", "every request, in order").in_list().members(&[
+                Key::optional("step", "the step that makes it, e.g. `lines.2.found`"),
+                Key::optional("request", "may leave out members").members(&[
+                    Key::optional("method", ""),
+                    Key::optional("path", ""),
+                    Key::optional("query", ""),
+                    Key::optional("follow", "instead of path and query, the address that is followed"),
+                    Key::optional("destination", "of a message for a broker"),
+                    Key::optional("key", "of a message for a broker"),
+                    Key::optional("headers", ""),
+                    Key::optional("body", "as data, in any format"),
+                    Key::optional("text", "the whole body as it is sent"),
+                ]),
+                Key::mandatory("answer", "").members(&[
+                    Key::optional("status", "200 by default"),
+                    Key::optional("headers", ""),
+                    Key::optional("body", "a text is taken as it is, e.g. for XML"),
+                ]),
+            ]),
+            Key::optional("result", "may leave out members"),
+            Key::optional("failed", "instead of `result`, a part of the reason"),
+            Key::optional("dead", "instead of `result`, a part of the reason"),
+            Key::optional("uncertain", "instead of `result`, a part of the reason"),
+            Key::optional("busy", "instead of `result`, a part of the reason"),
+            Key::optional("throttled", "instead of `result`, a part of the reason"),
+            Key::optional("refused", "instead of `result`, a part of the reason"),
         ]),
     ],
 };
