@@ -1,0 +1,46 @@
+connector: xero
+
+cases:
+  - name: a draft that Xero has taxed differently is not approved
+    operation: issue_invoice
+    input:
+      reference: shop-1001
+      customer_id: c-7
+      date: "2025-11-24"
+      order:
+        number: "1001"
+        date: "2025-11-24"
+        customer: {name: Acme, address: {country: GB}}
+        lines: [{sku: MUG, description: Mug, quantity: 3, unit_price: 33.333333 GBP, net: 100.00 GBP, tax: 20.00 GBP, tax_rate: 20}]
+        tax: 20.00 GBP
+        total: 120.00 GBP
+    calls:
+      - {step: found, answer: {body: {Invoices: []}}}
+      - step: draft
+        request:
+          body:
+            Invoices:
+              - Status: DRAFT
+                CurrencyCode: GBP
+                LineAmountTypes: Exclusive
+                LineItems: [{Quantity: 3, UnitAmount: 33.3333, AccountCode: "200", TaxType: OUTPUT2}]
+        answer:
+          body: {Invoices: [{InvoiceID: i-1, InvoiceNumber: INV-1, Status: DRAFT, CurrencyCode: GBP, Total: 105.00, TotalTax: 5.00}]}
+    dead: the order has 120.00 GBP with 20.00 GBP tax, but INV-1 (draft) has 105.00 GBP
+
+  - name: a payout empties the clearing account into the bank and the fees
+    operation: book_payout
+    input: {reference: po_1, date: "2025-11-24", amount: 97.10 GBP, fees: 2.90 GBP}
+    calls:
+      - {step: clearing.accounts, answer: {body: {Accounts: [{Code: "092", CurrencyCode: GBP}]}}}
+      - {step: bank.accounts, answer: {body: {Accounts: [{Code: "090", CurrencyCode: GBP}]}}}
+      - {step: transfers, answer: {body: {BankTransfers: []}}}
+      - step: transfer
+        request: {body: {BankTransfers: [{FromBankAccount: {Code: "092"}, ToBankAccount: {Code: "090"}, Amount: 97.10}]}}
+        answer: {body: {BankTransfers: [{BankTransferID: t-1, Amount: 97.10}]}}
+      - {step: charges, answer: {body: {BankTransactions: []}}}
+      - step: fees
+        request:
+          body: {BankTransactions: [{Type: SPEND, BankAccount: {Code: "092"}, LineItems: [{Quantity: 1, UnitAmount: 2.90, AccountCode: "404"}]}]}
+        answer: {body: {BankTransactions: [{BankTransactionID: b-1, Total: 2.90}]}}
+    result: {id: t-1}
