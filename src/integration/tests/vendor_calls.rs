@@ -162,7 +162,7 @@ fn read_vendor_files() -> BTreeMap<String, String> {
 
 /// Returns the process `customer` and its source, which many vendors' connectors subscribe to.
 fn read_customer_files() -> integration::Files {
-    let mut files = integration::read_files(&root().join("config/templates/customer-sync")).unwrap();
+    let mut files = integration::read_files(&root().join("config/packages/customer-sync")).unwrap();
     files.retain(|path, _| path.starts_with("processes/") || path == "sources/customers.yaml");
     files
 }
@@ -630,7 +630,7 @@ fn the_connectors_fit_the_shipped_processes_and_keep_the_operations_of_the_templ
 
 #[test]
 fn the_catalog_lists_every_vendor() {
-    let catalog = std::fs::read_to_string(root().join("config/systems/catalog.csv")).unwrap();
+    let catalog = std::fs::read_to_string(root().join("config/packages/catalog.csv")).unwrap();
     for name in read_vendor_files().keys() {
         assert!(catalog.contains(&format!("\n{name},")), "{name} is not in the catalog");
     }

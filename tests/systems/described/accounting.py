@@ -78,6 +78,7 @@ class Company:
 
 class AccountingTests:
     system: str
+    hooks: dict  # each writes a text that ends with the order's number
     options = ()
 
     @pytest.fixture(scope="class")
@@ -89,10 +90,9 @@ class AccountingTests:
 
     @pytest.fixture
     def company(self, template, fake, tmp_path):
-        """Has a copy of the integration with only what the connector needs, which loads faster."""
+        """Has a copy of the integration, whose tables a test may edit."""
         server, integration = template[0], copy.copy(template[1])
-        others = shutil.ignore_patterns("processes", "views", "rights", "sources", "schemas", "hubspot*", "*.test.yaml")
-        integration.folder = shutil.copytree(integration.folder, tmp_path / "integration", ignore=others)
+        integration.folder = shutil.copytree(integration.folder, tmp_path / "integration")
         server.handle, server.requests, server.errors = lambda request: fake.handle(request), [], []
         yield Company(self.system, fake, server, integration, self.options)
         assert not server.errors, server.errors[0]
@@ -126,6 +126,22 @@ class AccountingTests:
         assert company.fake.read_books() == {}
         settled = company.call("read_invoice", id=invoice["id"])
         assert (settled["open"], settled["credited"]) == (pounds(0), pounds("1023.67"))
+
+    def test_hooks_add_values_and_cannot_replace_an_amount(self, company):
+        with (
+            company.integration.adapt(self.system, hooks={"line_values": {"DiscountRate": "10"}}),
+            pytest.raises(Refused, match="line_values may not set DiscountRate"),
+        ):
+            company.issue(PLAIN)
+        assert company.fake.read_books() == {}
+        with company.integration.adapt(self.system, hooks=self.hooks):
+            assert company.issue(PLAIN)["total"] == pounds(120)
+        assert any(b"head-1001" in one.body and b"line-1001" in one.body for one in company.server.requests)
+
+    def test_the_customer_of_a_sync_comes_before_all_rules(self, company):
+        assert company.ensure_customer() != company.customer_id
+        known = company.call("ensure_customer", reference="c-1", customer=ANNA, currency="GBP", known_id=company.customer_id)
+        assert known["id"] == company.customer_id
 
     def test_an_order_without_tax_gets_that_of_the_books(self, company):
         invoice = company.issue(build_order(build_line(3, "100.00")))

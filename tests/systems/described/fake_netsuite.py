@@ -39,7 +39,8 @@ COLUMNS = {
     "customer": "id companyname email defaulttaxreg isinactive",
     "trans": "id type tranid status entity currency foreigntotal foreignamountunpaid posting voided lastmodifieddate",
     "transactionLine": "trans id mainline taxline kitcomponent createdfrom itemtype fulfillable isclosed quantity "
-    "quantityshiprecv quantitybilled",
+    "quantityshiprecv quantitybilled subsidiary",
+    "customerSubsidiaryRelationship": "entity subsidiary",
     "nextTransactionLineLink": "previousdoc nextdoc",
 }
 
@@ -59,6 +60,10 @@ def refuse(status, code, detail):
 
 def to_flag(value):
     return "T" if value else "F"
+
+
+def get_subsidiary(record):
+    return record.get("subsidiary", {"id": "1"})["id"]
 
 
 def to_cents(amount):
@@ -244,12 +249,13 @@ class NetSuite:
         for one in self.list("customer"):
             tax_id = one["taxRegistration"]["items"][0]["taxRegistrationNumber"] if "taxRegistration" in one else None
             yield "customer", one["id"], one.get("companyName"), one.get("email"), tax_id, to_flag(one.get("isInactive"))
+            yield "customerSubsidiaryRelationship", one["id"], get_subsidiary(one)
         for one in (one for one in self.records.values() if one["type"] in TYPES):
             id_, status, source = one["id"], one["status"]["id"], one.get("createdFrom", {}).get("id")
             total = -one["total"] if one["type"] == "creditMemo" else one.get("total")
             head = TYPES[one["type"]][0], one["tranId"], status, one.get("entity", {}).get("refName"), one["currency"]["id"]
             yield "trans", id_, *head, total, one.get("amountRemaining"), "T", to_flag(status == "V"), f"{one['changed']:%F %T}"
-            yield "transactionLine", id_, 0, "T", "F", "F", source, None, "F", "F", None, None, None
+            yield "transactionLine", id_, 0, "T", "F", "F", source, None, "F", "F", None, None, None, get_subsidiary(one)
             for line in (line for line in one.get("item", {"items": []})["items"] if "line" in line):
                 goods = line["item"]["id"] in self.stock
                 flags = "InvtPart" if goods else "OthCharge", to_flag(goods), to_flag(line["isClosed"])
@@ -263,6 +269,7 @@ class NetSuite:
                     -line["quantity"],
                     line["moved"],
                     line["billed"],
+                    get_subsidiary(one),
                 )
             for line in one.get("apply", {"items": []})["items"]:
                 yield "nextTransactionLineLink", line["doc"]["id"], id_

@@ -19,8 +19,11 @@ from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import yaml
+
 from tests.kit import node as base
 from tests.kit.node import PROGRAM
+from tests.systems.company import overlay, set_key
 
 # The address of every system that a test does not name. Nothing listens there.
 NOWHERE = "http://127.0.0.1:1"
@@ -134,7 +137,7 @@ class Refused(Exception):
 class Integration:
     """The result of `init --template order-to-cash --use …`, with every address on loopback and without rate limits.
 
-    `urls` has the address of each connector that the test serves. It replaces the vendor's hosts in the connector's file, and
+    `urls` has the address of each connector that the test serves. It replaces the vendor's hosts through company.yaml, and
     is the value of its variables that end in `_URL`. Others without a default get a made-up value, unless they are in `env`.
     """
 
@@ -142,27 +145,57 @@ class Integration:
         self.folder = Path(folder)
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder.parent), "NO_COLOR": "1"}
         self.run_program("init", "--template", template, "--use", use, self.folder)
-        for file in sorted([*self.folder.glob("sources/*.yaml"), *self.folder.glob("connectors/*.yaml")]):
+        self.packages = self.folder / ".packages"
+        for file in sorted([*self.packages.glob("**/sources/*.yaml"), *self.packages.glob("*/connectors/*.yaml")]):
+            if file.name.endswith(".test.yaml"):
+                continue
             text = re.sub(r"(?m)^\s*#.*\n", "", file.read_text())
             name = re.search(r"(?m)^connector: *(\S+)", text)
             url = (urls or {}).get(name and name[1], NOWHERE)
             for variable, default in re.findall(r'"env:(\w+)"(, *default)?', text):
-                if not default:
-                    self.env[variable] = url if variable.endswith("_URL") else "ab" * 32
+                if variable.endswith("_URL"):
+                    self.env[variable] = url
+                elif not default:
+                    self.env[variable] = "ab" * 32
             if name:
-                text = re.sub(r"(?m)^( *(?:base|token|authorize)_url:.*?)https://[^/\s\"'}]+", rf"\g<1>{url}", text)
-                text = re.sub(r"(?m)^limits:.*", "limits: {concurrency: 4}", text)
-                text = re.sub(r"(?m)^retry:.*", "retry: {base: 50ms, cap: 500ms, within: 1h}", text)
-                file.write_text(text)
+                self.redirect(name[1], text, url)
         if "SMTP_URL" in self.env:
             self.env["SMTP_URL"] = self.env["SMTP_URL"].replace("http:", "smtp:")
         self.env.update(env or {})
+
+    def redirect(self, connector, text, url):
+        """Replaces the addresses that a connector's file names without a variable, its limits and its waits."""
+        assert re.search(r'(?m)^base_url: \{ref: "env:\w+_URL"', text), f"{connector} would call its vendor"
+        auth = {key: url + path for key, path in re.findall(r"(?m)^ +((?:token|authorize)_url): https://[^/]+(\S*)", text)}
+        lifted = re.findall(r"\b(rate|burst|daily):", re.search(r"(?m)^limits:.*", text)[0])
+        limits = {"concurrency": 4} | dict.fromkeys(lifted)
+        retry = {"base": "50ms", "cap": "500ms", "within": "1h"}
+        overlay(self.folder, "connectors", connector, auth=auth, limits=limits, retry=retry)
 
     def edit(self, path, old, new):
         """Replaces a text in a file, as a user would."""
         file = self.folder / path
         assert old in file.read_text(), f"{path} has no {old!r}"
         file.write_text(file.read_text().replace(old, new))
+
+    @contextlib.contextmanager
+    def adapt(self, system, beside_another_company=False, **keys):
+        """Gives a system these keys of company.yaml, such as `hooks`, during a `with`."""
+        file = self.folder / "company.yaml"
+        before = file.read_text()
+        company = yaml.safe_load(before)
+        company["systems"][system] = keys
+        set_key(self.folder, "systems", company["systems"])
+        if beside_another_company:
+            own = {key: company.pop(key) for key in ("zone", "currency", "roles") if key in company}
+            company["companies"] = {"de": own | {"main": True}, "us": {"roles": {"receivables": "other"}}}
+            company["systems"]["other"] = {"is": keys.get("is", system)}
+            file.write_text(yaml.safe_dump(company))
+            self.run_program("add", "--config-dir", self.folder)
+        try:
+            yield
+        finally:
+            file.write_text(before)
 
     def run_program(self, *arguments, stdin=""):
         """Returns the output, or raises `Refused`."""
@@ -175,8 +208,8 @@ class Integration:
     def lint(self):
         return self.run_program("lint", "--deny-warnings", self.folder)
 
-    def test(self):
-        return self.run_program("test", self.folder)
+    def test(self, *options):
+        return self.run_program("test", self.folder, *options)
 
     def check(self, connector, *options):
         return self.run_program("connectors", "check", connector, "--config-dir", self.folder, *options)

@@ -11,10 +11,11 @@ from pathlib import Path
 from kit import Integration, to_json
 
 from tests.kit.node import ROOT
+from tests.systems.company import set_key
 
 # The tests replace the start that `init` writes, so that they do not depend on the time of day.
 NOW = datetime.now(UTC).replace(microsecond=0)
-START = NOW - timedelta(days=1)
+START = (NOW - timedelta(days=1)).replace(hour=0, minute=0, second=0)
 BEFORE_START = START - timedelta(days=30)
 
 
@@ -45,9 +46,7 @@ def read_types(declarations):
 def make_integration(folder, system, url):
     """Returns orders from `system` for an ERP that does not answer."""
     integration = Integration(folder / "integration", f"{system},xero", urls={system: url})
-    for file in [*integration.folder.glob(f"sources/{system}*.yaml"), *integration.folder.glob(f"expressions/{system}*.yaml")]:
-        if not file.name.endswith(".test.yaml"):
-            file.write_text(re.sub(r"20\d\d-\d\d-\d\dT00:00:00Z", to_text(START), file.read_text()))
+    set_key(integration.folder, "since", START.date().isoformat())
     return integration
 
 
@@ -64,12 +63,25 @@ def read_pages(integration, connector, operation, cursor, between=lambda: None):
 
 
 def run_cases(integration, source, cases):
-    """Runs `syncline test` on cases of a source, and on no others."""
-    for file in integration.folder.glob("**/*.test.yaml"):
-        file.unlink()
-    (integration.folder / f"sources/{source}.test.yaml").write_text(to_json({"source": source, "cases": cases}))
-    output = integration.test()
+    """Runs `syncline test` with a user's own cases of a source, which replace the earlier ones."""
+    own = [case | {"name": f"own case: {case['name']}"} for case in cases]
+    (integration.folder / "sources").mkdir(exist_ok=True)
+    (integration.folder / "sources/own.test.yaml").write_text(to_json({"source": source, "cases": own}))
+    output = integration.test("--filter", "own case: ")
     assert re.search(rf"\b{len(cases)} ", output), output
+
+
+def adapt_source(integration, system, of_order, of_line, **settings):
+    """Fills the extra field `centre` of orders and lines with these expressions during a `with`."""
+    set_key(integration.folder, "uses", {"order-to-cash": {"extra": {"order": {"centre": "text"}, "line": {"centre": "text"}}}})
+    hooks = {"order_extra": {"centre?": of_order}, "line_extra": {"centre?": of_line}}
+    return integration.adapt(system, hooks=hooks, settings=settings)
+
+
+def wait_for_centres(node, key):
+    """Returns the extra field of an order, and then that of each line."""
+    sale = wait_for_order(node, key)["fields"]["sale"]
+    return [one.get("extra", {}).get("centre") for one in (sale, *sale["lines"])]
 
 
 def wait_for_exception(node, text):

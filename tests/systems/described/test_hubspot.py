@@ -10,7 +10,18 @@ import pytest
 from hubspot.crm import deals, pipelines
 from hubspot.crm.associations import v4 as associations
 from kit import Answer, Node, Refused, Server, money
-from order_sources import BEFORE_START, NOW, START, make_integration, read_pages, to_text, wait_for_exception, wait_for_order
+from order_sources import (
+    BEFORE_START,
+    NOW,
+    START,
+    adapt_source,
+    make_integration,
+    read_pages,
+    to_text,
+    wait_for_centres,
+    wait_for_exception,
+    wait_for_order,
+)
 
 CURSOR = {"since": to_text(START)}
 WON = NOW - timedelta(hours=1)
@@ -182,3 +193,11 @@ def test_a_node_takes_the_deals_that_were_won_and_keeps_a_reopened_one_for_a_per
         "email": "ap@acme.example",
         "address": {"country": "DE"},
     }
+
+
+def test_hooks_read_the_properties_that_settings_name(crm):
+    crm.add_deal(1, "won", centre="K-7")
+    crm.records["line_items"]["1000"]["site"] = "Bonn"
+    fields = {"order_fields": ["centre"], "line_fields": ["site"]}
+    with adapt_source(crm.integration, "hubspot", "raw.centre", "raw.site", **fields), Node(crm.integration) as node:
+        assert wait_for_centres(node, "hubspot-1") == ["K-7", "Bonn"]

@@ -202,3 +202,33 @@ def test_a_new_link_replaces_the_old_one_and_keeps_the_message(call, fake, custo
     invoice["message"] = "Thank you.\nPay online: https://pay.example/old"
     call("add_pay_link", invoice_id=invoice["id"], url="https://pay.example/new")
     assert fake.records[invoice["id"]]["message"] == "Thank you.\nPay online: https://pay.example/new"
+
+
+@pytest.mark.parametrize(
+    ("operation", "kind", "more"), [("book_order", "salesOrder", {}), ("issue_invoice", "invoice", {"date": DAY})]
+)
+def test_a_document_has_the_values_of_hooks_and_only_its_own_customer(integration, call, fake, customer, operation, kind, more):
+    head = {"custbody_centre": "order.number"}
+    hooks = {"sales_order_values": head, "invoice_values": head, "line_values": {"custcol_sku?": "line.sku"}}
+    with integration.adapt("netsuite", hooks=hooks):
+        call(operation, reference="A-1", customer_id=customer, order=ORDER, **more)
+    (record,) = fake.list(kind)
+    assert (record["custbody_centre"], record["item"]["items"][0]["custcol_sku"]) == ("A-1", "WIDGET")
+    with pytest.raises(Refused, match="belongs to another customer"):
+        call(operation, reference="A-1", customer_id=add_customer(fake), order=ORDER, **more)
+
+
+def test_one_of_several_companies_sees_only_its_subsidiary(integration, call, fake, customer):
+    stranger = add_customer(fake, email="anna@acme.example", subsidiary={"id": "2"})
+    own = add_invoice(fake, customer, "10.00")
+    add_invoice(fake, stranger, "10.00").update(tranId=own["tranId"], subsidiary={"id": "2"})
+    wanted = {"reference": "c", "customer": {"name": "ACME", "email": "anna@acme.example"}, "currency": "EUR"}
+    with integration.adapt("netsuite", beside_another_company=True):
+        assert call("ensure_customer", **wanted)["id"] == customer
+        assert call("ensure_customer", **wanted, known_id=stranger)["id"] == stranger
+        for found in (
+            call("find_invoices", numbers=[own["tranId"]])["invoices"],
+            call("suggest_invoices", amount=money("10.00"))["invoices"],
+            call("list_changed_invoices", cursor={"since": "2020-01-01T00:00:00Z"})["changes"],
+        ):
+            assert [one["id"] for one in found] == [own["id"]]

@@ -22,6 +22,10 @@ def credit(company, invoice):
 
 class TestQuickBooks(AccountingTests):
     system = "quickbooks"
+    hooks = {
+        "invoice_values": {"DepartmentRef": {"value": "'head-' + order.number"}},
+        "line_values": {"ClassRef": {"value": "'line-' + order.number"}},
+    }
     options = ("--access-token", "env:TOKEN")
 
     def sign_in(self, node):

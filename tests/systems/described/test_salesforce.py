@@ -10,11 +10,13 @@ from order_sources import (
     BEFORE_START,
     NOW,
     START,
+    adapt_source,
     make_integration,
     read_npm_file,
     read_pages,
     read_types,
     to_text,
+    wait_for_centres,
     wait_for_exception,
     wait_for_order,
 )
@@ -170,3 +172,11 @@ def test_a_node_takes_the_opportunities_that_were_won_and_keeps_a_bad_one_for_a_
         assert [node.read_entity(f"order/{key}") for key in keys[:4]] == [None] * 4
     assert ([line["net"] for line in booked["lines"]], booked["total"]) == ([money("800")], money("800"))
     assert (booked["customer"]["email"], booked["customer"]["address"]["country"]) == ("ap@acme.example", "DE")
+
+
+def test_hooks_read_the_fields_that_settings_name(crm):
+    crm.opportunities = [won := opportunity(1, WON_STAGE, NextStep="K-7")]
+    won["OpportunityLineItems"][0]["Description"] = "Bonn"
+    fields = {"order_fields": ["NextStep"], "line_fields": ["Description"]}
+    with adapt_source(crm.integration, "salesforce", "raw.NextStep", "raw.Description", **fields), Node(crm.integration) as node:
+        assert wait_for_centres(node, f"salesforce-{won['Id']}") == ["K-7", "Bonn"]

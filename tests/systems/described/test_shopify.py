@@ -16,11 +16,13 @@ from order_sources import (
     BEFORE_START,
     NOW,
     START,
+    adapt_source,
     make_integration,
     read_npm_file,
     read_pages,
     run_cases,
     to_text,
+    wait_for_centres,
     wait_for_exception,
     wait_for_order,
 )
@@ -67,6 +69,7 @@ def line(number=1, quantity=1, **more):
         "discountAllocations": [],
         "taxLines": [{"rate": 0.19, "priceSet": bag(19 * quantity)}],
         "duties": [],
+        "customAttributes": [],
     } | more
 
 
@@ -108,6 +111,8 @@ def order(number, chairs=1, **more):
         "lineItems": connection([line(quantity=chairs)]),
         "shippingLines": connection([]),
         "additionalFees": [],
+        "tags": [],
+        "customAttributes": [],
         "paymentGatewayNames": ["shopify_payments"],
         "transactions": [transaction(119 * chairs)],
         "refunds": [],
@@ -291,7 +296,7 @@ def test_an_order_that_changes_between_two_pages_hides_no_other(shop):
     assert {one["order"]["name"] for one in found} == {one["name"] for one in shop.orders}
 
 
-def send_webhook(node, number):
+def send_webhook(node, number, properties=(), **more):
     """Sends what `order(number)` is as a webhook."""
     body = {"id": number, "name": f"#{number}", "processed_at": to_text(PLACED), "updated_at": to_text(PLACED), "currency": "EUR"}
     body |= {
@@ -305,7 +310,8 @@ def send_webhook(node, number):
     body["billing_address"] = {"name": "Anna Berger", "address1": "Hafenstr. 1", "country_code": "DE"}
     taxes = [{"rate": Decimal("0.19"), "price": "19.00"}]
     body["line_items"] = [{"id": 1, "sku": "CHAIR-1", "title": "Chair", "quantity": 1, "price": "100.00", "tax_lines": taxes}]
-    raw = to_json(body).encode()
+    body["line_items"][0]["properties"] = properties
+    raw = to_json(body | more).encode()
     signature = hmac.digest(node.integration.env["SHOPIFY_WEBHOOK_SECRET"].encode(), raw, "sha256")
     headers = {
         "x-shopify-topic": "orders/paid",
@@ -332,3 +338,15 @@ def test_a_node_takes_the_good_orders_and_keeps_a_bad_one_for_a_person(shop):
         assert polled["total"] == money("119")
         send_webhook(node, 5)
         assert wait_for_order(node, "shopify-5")["fields"]["sale"] == polled | {"number": "#5"}
+
+
+def test_hooks_read_the_same_by_poll_and_by_webhook(shop):
+    polled, sent = [{"key": "site", "value": "Bonn"}], [{"name": "site", "value": "Bonn"}]
+    lines = connection([line(customAttributes=polled)])
+    shop.orders = [order(1, note=" K-7 ", tags=["b2b", "rush"], customAttributes=polled, lineItems=lines), order(2)]
+    of_order = "([raw.note, raw.attributes.site] + raw.tags).join('/')"
+    with adapt_source(shop.integration, "shopify", of_order, "raw.properties.site"), Node(shop.integration) as node:
+        send_webhook(node, 3, sent, note=" K-7 ", tags="b2b, rush", note_attributes=sent)
+        send_webhook(node, 4, note="", tags="")
+        found = [wait_for_centres(node, f"shopify-{number}") for number in (1, 2, 3, 4)]
+    assert found == [["K-7/Bonn/b2b/rush", "Bonn"], [None, None]] * 2

@@ -12,7 +12,7 @@ from kit import Answer, Integration, Refused, Server, money
 
 from tests.kit.node import ROOT
 
-FILES = ROOT / "config/systems/stripe"
+FILES = ROOT / "config/packages/stripe/with/order-to-cash"
 
 
 @pytest.fixture(scope="module")
@@ -142,10 +142,7 @@ def test_the_pages_of_a_payout_add_up_to_it(integration, fake):
 
 
 def test_the_sources_cases_pass_and_have_only_the_librarys_names(integration):
-    for file in integration.folder.glob("*/*.test.yaml"):
-        if file.name != "stripe.test.yaml":
-            file.unlink()
-    assert "stripe" in integration.test()
+    assert "sources/stripe.test.yaml" in integration.test()
     events = list_values(stripe.Event.__annotations__["type"])
     for case in yaml.safe_load((FILES / "sources/stripe.test.yaml").read_text())["cases"]:
         subject = case["body"]["data"]["object"]

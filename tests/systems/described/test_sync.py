@@ -34,7 +34,7 @@ SINCE = {"cursor": {"since": "2020-01-01T00:00:00Z"}}
 
 @contextlib.contextmanager
 def serve(folder, kind, *systems):
-    """Yields the integration and the fakes. A template needs two systems, so Tryton is added to a single one, and removed."""
+    """Yields the integration and the fakes. A template needs two systems, so a single one gets a Tryton that is not there."""
     judged.load_schema()
     with contextlib.ExitStack() as stack:
         fakes = {system: FAKES[system]() for system in systems}
@@ -43,9 +43,6 @@ def serve(folder, kind, *systems):
             fake.url = urls[system]
         use = ",".join(systems if len(systems) > 1 else [*systems, "tryton"])
         integration = Integration(folder / "integration", use, urls, ENV, template=f"{kind}-sync")
-        for file in list(integration.folder.rglob("*.yaml")):
-            if "tryton" in str(file.relative_to(integration.folder)):
-                file.unlink()
         yield integration, fakes
 
 
@@ -55,7 +52,8 @@ class System:
     def __init__(self, integration, name, kind, fake):
         self.integration, self.name, self.kind, self.fake = integration, name, kind, fake
         self.options = ("--access-token", "env:TOKEN") if name == "quickbooks" else ()
-        file = integration.folder / f"connectors/{name}/{kind}s.yaml"
+        self.part = integration.packages / f"{name}/with/{kind}-sync"
+        file = self.part / f"connectors/{name}/{kind}s.yaml"
         self.subscription = yaml.safe_load(file.read_text().split("\nsubscribes:")[1])[kind]
 
     def call(self, purpose, data):
@@ -82,7 +80,7 @@ class System:
     def assert_is_listed(self, number):
         page = self.call("list", {"cursor": None})
         assert (page["records"], page["next"]) == ([self.read(number)], None)
-        poll = yaml.safe_load((self.integration.folder / f"sources/{self.name}_{self.kind}s.yaml").read_text())["poll"]
+        poll = yaml.safe_load((self.part / f"sources/{self.name}_{self.kind}s.yaml").read_text())["poll"]
         assert f"'id': '{number}'" in str(self.call(poll["call"].split(".")[1], SINCE))
 
 
@@ -238,3 +236,13 @@ def test_a_cleared_phone_number_is_cleared_in_stripe_and_hubspot(tmp_path, by_te
             assert fakes["hubspot"].last_write.json == {
                 "properties": {"name" if by_template else "company": "Acme GmbH", "phone": ""}
             }
+
+
+@pytest.mark.parametrize("name", ["business_central", "hubspot", "quickbooks", "shopify", "woocommerce", "xero"])
+def test_without_sync_prices_a_price_is_neither_read_nor_cleared(open_system, name):
+    system = open_system(name, "item")
+    number = system.create(BOLT)
+    with system.integration.adapt(name, settings={"sync_prices": False}):
+        assert "price" not in system.read(number)
+        system.change(number, BOLT | {"name": "Bolt", "price": None}, "name", "price")
+    system.assert_has(number, BOLT | {"name": "Bolt"})

@@ -9,11 +9,13 @@ from order_sources import (
     BEFORE_START,
     NOW,
     START,
+    adapt_source,
     make_integration,
     read_npm_file,
     read_pages,
     read_types,
     to_text,
+    wait_for_centres,
     wait_for_exception,
     wait_for_order,
 )
@@ -69,6 +71,7 @@ def order(number, **more):
         "payment_method": "ppcp-gateway",
         "transaction_id": "",
         "meta_data": [],
+        "customer_note": "",
         **dict.fromkeys(["date_created", "date_created_gmt", "date_modified_gmt", "date_paid"], PLACED),
         "date_completed": None,
         "line_items": [chair],
@@ -100,6 +103,8 @@ class WooCommerce:
         found.sort(key=lambda one: (one["date_modified_gmt"], one["id"]), reverse=query["order"] == "desc")
         size = int(query["per_page"])
         page = [{name: one[name] for name in query["_fields"].split(",")} for one in found[:size]]
+        for one in page:
+            one["meta_data"] = [pair for pair in one["meta_data"] if pair["key"] in query["include_meta"].split(",")]
         validate(page, "Order[]")
         return Answer(200, page, {"X-WP-TotalPages": -(-len(found) // size)})
 
@@ -153,3 +158,12 @@ def test_a_node_takes_the_good_orders_and_keeps_a_bad_one_for_a_person(shop):
         assert [node.read_entity(f"order/woocommerce-{number}") for number in (1, 2, 3, 5)] == [None] * 4
     assert [line["net"] for line in booked["lines"]] == [money("100"), money("2"), money("5")]
     assert (booked["tax"], booked["total"]) == (money("19.95"), money("126.95"))
+
+
+def test_hooks_read_the_note_and_the_metadata_that_a_setting_names(shop):
+    shop.orders = [order(1, customer_note="K-", meta_data=[{"key": "_centre", "value": "7"}])]
+    adapted = adapt_source(
+        shop.integration, "woocommerce", "raw.customer_note + raw.meta._centre", "raw.sku", order_fields=["_centre"]
+    )
+    with adapted, Node(shop.integration) as node:
+        assert wait_for_centres(node, "woocommerce-1") == ["K-7", "CHAIR-1", None, None]

@@ -13,6 +13,10 @@ def fake():
 
 class TestXero(AccountingTests):
     system = "xero"
+    hooks = {
+        "invoice_values": {"Url": "'https://shop.example/head-' + order.number"},
+        "line_values": {"Tracking": [{"Name": "'Site'", "Option": "'line-' + order.number"}]},
+    }
 
     def test_a_wrong_tax_code_leaves_a_draft_that_a_retry_corrects(self, company):
         company.integration.edit("tables/xero_taxes.csv", "20,OUTPUT2", "20,NONE")

@@ -6,7 +6,6 @@ database without journal entries, with Sales, Inventory and the German chart of 
 
 import json
 import os
-import re
 import threading
 import urllib.error
 import urllib.request
@@ -16,6 +15,8 @@ from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+
+from tests.systems.company import overlay
 
 from .odoo_server import DATABASE, Server
 
@@ -96,8 +97,7 @@ class Erp:
         rows = ["country,rate,code,account", "*,19,19%,", "*,7,7%,8300", "*,0,0%,8200"]
         (integration / "tables/odoo_taxes.csv").write_text("\n".join(rows) + "\n")
         if not self.url.endswith(".odoo.com"):
-            connection = integration / "connectors/odoo.yaml"
-            connection.write_text(re.sub(r"rate: \d+/\w", "rate: 1000/s", connection.read_text()))
+            overlay(integration, "connectors", "odoo", limits={"rate": "1000/s"})
 
     def add_products(self, products: list[dict[str, Any]]) -> None:
         [warehouse] = self.search("stock.warehouse", [], "lot_stock_id")

@@ -361,3 +361,61 @@ def test_a_reversed_payment_leaves_the_books_as_they_were(books: Books, amount: 
     assert books.read_open(invoice) == 119
     books.post("book_payment", invoice_id=invoice["id"], account="bank", amount=invoice["total"])
     assert books.read_open(invoice) == 0
+
+
+def test_the_documents_of_another_customer_are_not_taken_over(books):
+    order = make_order(("MUG", 1, "10.00", "1.90", 19))
+    stranger = books.ensure_customer(name="Second shop", email="second@example.com")
+    for operation, data in {
+        "book_order": {"order": order},
+        "issue_invoice": {"order": order, "date": TODAY},
+        "book_payment": {"account": "bank", "amount": money("5.00"), "date": TODAY},
+    }.items():
+        books.call(operation, reference=order["number"], customer_id=books.customer, **data)
+        with pytest.raises(Refused, match="belongs to another customer"):
+            books.call(operation, reference=order["number"], customer_id=stranger, **data)
+    anna = {"name": "Anna Berger", "email": "anna@example.com"}
+    assert books.call("ensure_customer", reference="c", customer=anna, currency="EUR", known_id=stranger)["id"] == stranger
+
+
+def test_hooks_add_values_and_cannot_replace_a_price(books):
+    order, package = make_order(("MUG", 1, "10.00", "1.90", 19)), {"is": books.erp.system}
+    with (
+        books.integration.adapt("odoo", **package, hooks={"line_values": {"price_unit": "1"}}),
+        pytest.raises(Refused, match="may not set price_unit"),
+    ):
+        books.book(order)
+    head = {"incoterm_location": "'Bonn'"}
+    with books.integration.adapt(
+        "odoo", **package, hooks={"sales_order_values": head, "invoice_values": head, "line_values": {"sequence": "77"}}
+    ):
+        sale = books.book(order)
+        invoice = books.invoice(order, sales_order_id=sale)["id"]
+    for model, lines, id in (("sale.order", "order_line", sale), ("account.move", "invoice_line_ids", invoice)):
+        assert books.erp.search(
+            model, [["id", "=", int(id)], ["incoterm_location", "=", "Bonn"], [f"{lines}.sequence", "=", 77]], "id"
+        )
+
+
+def test_two_companies_of_one_database_see_only_their_own_invoices(books):
+    erp, user = books.erp, books.erp.keys["connector"][0]
+    invoice = books.invoice(make_order(("MUG", 1, "10.00", "1.90", 19)))
+    [first] = erp.search("res.company", [], "id")
+    second = erp.call("res.company", "create", {"name": "Second"})
+    erp.call("account.journal", "create", {"name": "Sales", "code": "S2", "type": "sale", "company_id": second})
+    erp.call("res.users", "write", [user], {"company_ids": [[4, second]]})
+
+    def find(company_id):
+        with books.integration.adapt("odoo", True, **{"is": erp.system}, settings={"company_id": company_id}):
+            changes = books.call("list_changed_invoices", cursor={"since": "2020-01-01T00:00:00Z"})["changes"]
+            return bool(changes), len(books.call("find_invoices", numbers=[invoice["number"]])["invoices"])
+
+    try:
+        assert (find(first["id"]), find(second)) == ((True, 1), (False, 0))
+        with pytest.raises(Refused, match="setting company_id"):
+            find(0)
+        with books.integration.adapt("odoo", **{"is": erp.system}, settings={"company_id": first["id"]}):
+            books.integration.check("odoo")
+            books.invoice(make_order(("MUG", 1, "10.00", "1.90", 19)))
+    finally:
+        erp.call("res.users", "write", [user], {"company_ids": [[3, second]]})

@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.kit.node import Failure
+from tests.systems.company import overlay
 
 from . import books
 from .common import find_ports, from_cents, say
@@ -152,9 +153,9 @@ class Run:
         node.run("test", folder)
         self.erp.configure(folder)
         # After a kill, a write that was under way is repeated only when its timeout has passed.
-        node.edit(f"connectors/{self.connector}.yaml", r"^timeout: \w+", "timeout: 20s")
+        overlay(folder, "connectors", self.connector, timeout="20s")
         for source in ("vendure", "erp"):
-            node.edit(f"sources/{source}.yaml", r"^  every: \w+", "  every: 30s")
+            overlay(folder, "sources", source, poll={"every": "30s"})
         # With a long overlap, every order would be read again, and a poll that is blind to refunds would pass.
         node.edit("tables/vendure.csv", r"^overlap,\w+", "overlap,3s")
         say("syncline connectors check; connectors verify")
@@ -164,7 +165,8 @@ class Run:
 
     def plant_fault(self) -> None:
         say("planting a fault: the source maps no shipping")
-        self.node.edit("sources/vendure.yaml", r" \+ vendure_shipping\(body\)", "")
+        self.node.run("eject", "vendure", "--config-dir", self.node.integration)
+        self.node.edit("packages/vendure/with/order-to-cash/sources/vendure.yaml", r" \+ vendure_shipping\(body\)", "")
 
     def play(self) -> bool:
         """Returns true if all is equal."""

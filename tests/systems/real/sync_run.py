@@ -15,6 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from tests.kit.node import Failure
+from tests.systems.company import overlay
 
 from . import odoo, tryton
 from .common import find_ports, say
@@ -61,18 +62,16 @@ def start_systems(system: str, home: Path, work: Path, stack: ExitStack) -> Scen
 
 
 def write_integration(node: Node, system: str) -> None:
-    """Writes both templates into one integration. Polls run only when a scene asks for them, so that it decides their order."""
-    say(f"syncline init --template customer-sync --use vendure,{system}; item-sync; lint; connectors check")
-    for template, folder in (("customer-sync", node.integration), ("item-sync", node.work / "items")):
-        node.run("init", "--template", template, "--use", f"vendure,{system}", folder)
-    shutil.copytree(node.work / "items", node.integration, dirs_exist_ok=True)
+    """Puts both packages into one integration. Polls run only when a scene asks for them, so that it decides their order."""
+    say(f"syncline init --template customer-sync --use vendure,{system}; add item-sync; lint; connectors check")
+    node.run("init", "--template", "customer-sync", "--use", f"vendure,{system}", node.integration)
+    node.run("add", "item-sync", "--config-dir", node.integration)
     node.run("lint", "--deny-warnings", node.integration)
     for name in ("vendure", system):
-        node.edit(f"connectors/{name}.yaml", r"rate: \d+/\w", "rate: 1000/s")
         # After a kill, a write that was under way is repeated only when its timeout has passed.
-        node.edit(f"connectors/{name}.yaml", r"^timeout: \w+", "timeout: 15s")
+        overlay(node.integration, "connectors", name, timeout="15s", limits={"rate": "1000/s"})
         for kind in ("customers", "items"):
-            node.edit(f"sources/{name}_{kind}.yaml", r"^  every: \w+", "  every: 20m")
+            overlay(node.integration, "sources", f"{name}_{kind}", poll={"every": "20m"})
         node.run("connectors", "check", name, "--config-dir", node.integration)
 
 

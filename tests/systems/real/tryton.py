@@ -5,7 +5,6 @@ import datetime
 import hashlib
 import json
 import os
-import re
 import secrets
 import shutil
 import subprocess
@@ -14,11 +13,13 @@ from pathlib import Path
 from typing import Any
 
 from tests.kit.node import Server
+from tests.systems.company import overlay
 
 HERE = Path(__file__).parent
 REQUIREMENTS = HERE / "tryton_requirements.txt"
 CLERK = HERE / "tryton_clerk.py"
 COMPANY = HERE / "tryton_company.py"
+BRANCH = HERE / "tryton_branch.py"
 DATABASE = "erp"
 NOWHERE = "127.0.0.1:1"
 
@@ -99,11 +100,19 @@ class Erp:
         with (integration / "tables/tryton_taxes.csv").open("w", newline="") as table:
             rows = [("*", rate, f"USt {rate} %") for rate in ("19", "7", "0")]
             csv.writer(table, lineterminator="\n").writerows([("country", "rate", "code"), *rows])
-        connection = integration / "connectors/tryton.yaml"
-        connection.write_text(re.sub(r"rate: \d+/\w", "rate: 1000/s", connection.read_text()))
+        overlay(integration, "connectors", "tryton", limits={"rate": "1000/s"})
 
     def add_products(self, products: list[dict[str, Any]]) -> None:
         self._ask_clerk("add_products", products)
+
+    def add_branch(self) -> dict[str, str]:
+        """Adds a second company to the database, and returns the variables of its user."""
+        key, password = secrets.token_hex(32), secrets.token_hex(12)
+        self._ask_clerk("add_branch", key, password, script=BRANCH)
+        return {"TRYTON_USER": "syncline_us", "TRYTON_PASSWORD": password, "TRYTON_KEY": key}
+
+    def read_company(self, company: int) -> Any:
+        return self._ask_clerk("read_company", company, script=BRANCH)
 
     def add_customer(self, name: str, email: str) -> None:
         self._ask_clerk("add_customer", name, email)
@@ -125,7 +134,7 @@ class Erp:
         """Calls a method of a model as the administrator."""
         return self._ask_clerk("call", model, method, *arguments)
 
-    def _ask_clerk(self, task: str, *arguments: object) -> Any:
+    def _ask_clerk(self, task: str, *arguments: object, script: Path = CLERK) -> Any:
         password = (self.home / "password").read_text()
         request = {
             "url": f"http://127.0.0.1:{self.port}/{DATABASE}/rpc/",
@@ -134,7 +143,7 @@ class Erp:
             "arguments": arguments,
         }
         done = subprocess.run(
-            [self.python, "-P", CLERK],
+            [self.python, "-P", script],
             input=json.dumps(request, default=str),
             env=self._variables(self.work),
             capture_output=True,

@@ -393,3 +393,34 @@ def test_the_pages_divide_and_unapply_a_payment_and_cancel_an_order(books: Books
         page = read_page("order/shop-1")
         assert "Tryton reversed the payment of 100.00 EUR" in page and "Tryton booked credit note" in page
         assert "Agrees" in page and "Differs" not in page and "Recorded:" not in page
+
+
+def test_the_documents_of_another_customer_are_not_taken_over(books):
+    order = make_order(("MUG", 1, "10.00", "1.90", 19))
+    stranger = books.ensure_customer(name="Second shop", email="second@example.com")
+    for operation, data in {
+        "book_order": {"order": order},
+        "issue_invoice": {"order": order, "date": str(TODAY)},
+        "book_payment": {"account": "bank", "amount": money("5.00"), "date": str(TODAY)},
+    }.items():
+        books.call(operation, reference=order["number"] + operation, customer_id=books.customer, **data)
+        with pytest.raises(Refused, match="belongs to another customer"):
+            books.call(operation, reference=order["number"] + operation, customer_id=stranger, **data)
+    anna = {"name": "Anna Berger", "email": "anna@example.com"}
+    assert books.call("ensure_customer", reference="c", customer=anna, currency="EUR", known_id=stranger)["id"] == stranger
+
+
+def test_hooks_add_values_and_cannot_replace_the_customer(books):
+    order, head = make_simple_order(), {"comment": "'K-7'"}
+    with (
+        books.integration.adapt("tryton", hooks={"sales_order_values": {"party": "1"}}),
+        pytest.raises(Refused, match="may not set party"),
+    ):
+        books.book(order)
+    with books.integration.adapt(
+        "tryton", hooks={"sales_order_values": head, "invoice_values": head, "line_values": {"note": "line.sku"}}
+    ):
+        documents = {"sale.sale": books.book(order), "account.invoice": books.invoice(make_simple_order())["id"]}
+    for model, id in documents.items():
+        row = books.read(model, id, "comment", "lines.note")
+        assert (row["comment"], row["lines."][0]["note"]) == ("K-7", "MUG")
