@@ -10,6 +10,11 @@ settings:
     with: customer-sync
     type: [text]
     default: []
+  item_category:
+    about: The name of the accounting category of products that the sync creates. Without one, a product cannot be invoiced.
+    with: item-sync
+    type: text
+    default: ""
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

@@ -19,7 +19,7 @@ operations:
           model: "'res.partner'"
           domain: >-
             [['active', 'in', [true, false]]] + odoo_any([['ref', '=', input.reference]]
-            + (odoo_vat(input.customer) != null ? [['vat', 'in', [input.customer.tax_id, odoo_vat(input.customer)]]] : [])
+            + (odoo_vat(default(input.customer.tax_id, null)) != null ? [['vat', 'in', [input.customer.tax_id, odoo_vat(input.customer.tax_id)]]] : [])
             + (default(input.customer.company, false) ? [['name', '=ilike', odoo_literal(input.customer.name.trim())]]
               : or_null(default(input.customer.email, null)) != null
               ? [['email_normalized', 'in', [input.customer.email.trim(), input.customer.email.trim().lower()]]] : []))

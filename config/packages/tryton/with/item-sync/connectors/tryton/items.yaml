@@ -1,7 +1,8 @@
 # Variants that can be sold, as items. The price is the list price for the user's company.
 #
-# The user needs the group Product Administration. A new item is a product with one variant, of the type Goods; give it an account
-# category before you sell it. Variants of one product share their name and the start of their code, so those are changed only in Tryton.
+# The user needs the group Product Administration. A new item is a product with one variant, of the type Goods. To be sold, it
+# needs an account category: name one in this system's setting `item_category` in company.yaml.
+# Variants of one product share their name and the start of their code, so those are changed only in Tryton.
 # An item that is deleted elsewhere becomes inactive here.
 #
 # Run against Tryton 8.2 (scripts/real-sync). Facts about Tryton come from that version's source.
@@ -20,6 +21,11 @@ checks:
     call: get_company
     expect: [{that: "result.currency == item_currency()", else: "'the company keeps its prices in ' + result.currency"}]
     fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
+
+  category of new products:
+    when: "item_category() != ''"
+    call: find_item_category
+    fix: Create it under Products, Categories, or correct this system's setting `item_category` in company.yaml.
 
 operations:
   read_item:
@@ -49,6 +55,7 @@ operations:
         with: {model: "'product.uom'", domain: "[['symbol', '=', lookup('tryton_items', 'unit', 'value')]]", fields: "'id'"}
         expect: [{that: "size(result.rows) > 0", else: "'Tryton has no unit with the symbol in tables/tryton_items.csv'"}]
         result: "result.rows[0].id"
+      category: {when: "item_category() != ''", call: find_item_category}
       created:
         call: create_record
         with:
@@ -58,6 +65,7 @@ operations:
             name: tryton_line(input.name)
             type: "'goods'"
             salable: true
+            account_category?: steps.category.id
             default_uom: steps.unit
             sale_uom: steps.unit
             list_price: tryton_price(input)
@@ -83,6 +91,15 @@ operations:
           arguments: "[[steps.found.rows[0].template.id], tryton_variant_values(steps.found.rows[0], input)]"
           context: {company: steps.found.company, _timestamp?: tryton_timestamps(input.revision)}
     result: {id: input.id}
+
+  # Only a category with `accounting` may be a product's account category (trytond/modules/account_product/product.py).
+  find_item_category:
+    steps:
+      found:
+        call: search_records
+        with: {model: "'product.category'", domain: "[['name', '=', item_category()], ['accounting', '=', true]]", fields: "'id'"}
+        expect: [{that: "size(result.rows) == 1", else: "'Tryton does not have exactly one accounting category named ' + item_category()"}]
+    result: {id: "steps.found.rows[0].id"}
 
   search_variants:
     steps:

@@ -1,0 +1,17 @@
+# A deal as `list_won_deals` returns it.
+
+types:
+  # The optional members are read only for deals that were ever won.
+  hubspot_deal:
+    id: text
+    changed_at: text
+    properties: map
+    outcome: text              # won, lost or open
+    wins: [text]               # the times at which it was won
+    account?: {currency: text, timezone: text}
+    lines?: [hubspot_link]
+    companies?: [hubspot_link]
+    contacts?: [hubspot_link]
+
+  # An associated record. It has no properties if it could not be read.
+  hubspot_link: {id: text, types: [{category: text, typeId: number, label?: text}], properties?: map}

@@ -1,0 +1,228 @@
+# NetSuite's ids, queries and records.
+
+functions:
+  netsuite_setting:
+    takes: {name: text}
+    returns: text
+    is: "default(lookup('netsuite', name, 'value'), '')"
+
+  # A reference to the record whose internal id is in tables/netsuite.csv; null if there is none.
+  netsuite_link:
+    takes: {name: text}
+    returns?: map
+    is: "netsuite_setting(name) == '' ? null : {'id': netsuite_setting(name)}"
+
+  netsuite_account:
+    takes: {name: text, currency: text}
+    returns: text
+    is: "netsuite_setting(netsuite_setting(name + '_' + currency) == '' ? name : name + '_' + currency)"
+
+  netsuite_item_name:
+    takes: {line: line}
+    returns: text
+    is: "has(line.sku) ? line.sku : netsuite_setting(default(line.shipping, false) ? 'shipping_item' : 'other_item')"
+
+  # The name of a tax code; null if tables/netsuite_taxes.csv has none. Country and rate may be `*` there, and the exact row wins. All tax
+  # of a line is booked on this one code: in the US, the tax engine has the split by jurisdiction.
+  netsuite_tax_name:
+    takes: {country: text, rate: number}
+    returns?: text
+    let:
+      rows: "table('netsuite_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
+    is: >-
+      default((rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*')
+      + rows.filter(row, row.rate != '*') + rows)[0].code, null)
+
+  # The same text for 19 and 19.00.
+  netsuite_rate:
+    takes: {rate: number}
+    returns: text
+    is: "'%.6f'.format([rate])"
+
+  # An external id. NetSuite allows few characters in it, ignores their case, and has one set of them for all types of transactions.
+  netsuite_key:
+    takes: {kind: text, reference: text}
+    returns: text
+    is: >-
+      'syncline-' + kind + '-' + regex.replace(reference, '[^A-Za-z0-9_-]+', '-').substring(0, 40) + '-' + sha256(netsuite_own(reference)).substring(0, 16)
+
+  netsuite_tax_id:
+    takes: {customer: party}
+    returns: text
+    is: "regex.replace(default(customer.tax_id, '').upper(), '[^A-Z0-9]', '')"
+
+  # A text in SuiteQL.
+  netsuite_text:
+    takes: {text: text}
+    returns: text
+    is: >-
+      "'" + text.replace("'", "''") + "'"
+
+  # Lists for `IN`, of at most 500 texts each. NetSuite allows 1000, and as many rows in an answer.
+  netsuite_lists:
+    takes: {texts: [text]}
+    returns: [text]
+    is: >-
+      index_by(texts.transformList(position, text, {'list': int(position / 500), 'text': netsuite_text(text)}), 'list')
+      .transformList(number, members, '(' + members.map(member, member.text).join(', ') + ')')
+
+  # A query may give a half as `.5`.
+  netsuite_number:
+    takes: {value: any}
+    returns: number
+    is: "dec(regex.replace(string(value).replace('-.', '-0.'), '^[.]', '0.'))"
+    examples:
+      - {value: "-.5", is: -0.5}
+
+  netsuite_money:
+    takes: {value: any, currency: text}
+    returns: money
+    is: "round(price(netsuite_number(value), currency))"
+
+  netsuite_address:
+    takes: {address: address, name: text}
+    returns: map
+    is: >-
+      {'addressee': default(address.name, name).substring(0, 150), 'addr1': default(address.street, null), 'addr2': default(address.street2, null),
+      'city': default(address.city, null), 'state': default(address.region, null), 'zip': default(address.postal_code, null),
+      'country': has(address.country) ? {'id': address.country} : null}.transformMap(field, value, value != null, value)
+
+  # The price level -1 means a price of our own. The amount counts; the rate is only as exact as eight decimals are.
+  netsuite_line:
+    takes: {item_id: text, text: text, quantity: number, net: money}
+    returns: map
+    is:
+      item: "{'id': item_id}"
+      description: "text.substring(0, 999)"
+      price: "{'id': '-1'}"
+      quantity: quantity
+      rate: "unit_price(net, quantity).amount"
+      amount: net.amount
+
+  # The name by which a tax detail refers to a line that is not saved yet.
+  netsuite_line_name:
+    takes: {position: number}
+    returns: text
+    is: "'NEW' + string(position + 1)"
+
+  netsuite_tax_detail:
+    takes: {position: number, code: map, net: money, tax: money}
+    returns: map
+    is:
+      taxDetailsReference: "{'id': netsuite_line_name(position)}"
+      taxType: code.type
+      taxCode: "{'id': code.code}"
+      taxRate: code.rate
+      taxBasis: net.amount
+      taxAmount: tax.amount
+
+  # Splits the tax of a part over its tax codes, as the invoice's was.
+  netsuite_tax_details:
+    takes: {position: number, part: part}
+    returns: list
+    is: >-
+      size(part.booking) == 0 ? [] : cel.bind(shares, allocate(part.tax, part.booking.map(code, part.booking.all(one, one.tax == 0) ? 1 : abs(code.tax))),
+      part.booking.transformList(number, code, netsuite_tax_detail(position, code, part.net, shares[number])))
+
+  # A line of an item fulfilment or an item receipt.
+  netsuite_move:
+    takes: {line: number, quantity: number}
+    returns: map
+    is: >-
+      merge({'orderLine': line, 'itemReceive': true, 'quantity': quantity}, netsuite_link('location') == null ? {} : {'location': netsuite_link('location')})
+
+  netsuite_apply:
+    takes: {id: text, amount: money}
+    returns: map
+    is:
+      items: "[amount == 0 ? {'doc': {'id': id}, 'apply': false} : {'doc': {'id': id}, 'apply': true, 'amount': amount.amount}]"
+
+  # How much of a payment or credit memo is applied to this transaction.
+  netsuite_applied:
+    takes: {record: map, id: text}
+    returns: number
+    is: "sum(default(record.apply.items, []).map(line, default(line.apply, false) && line.doc.id == id, line.amount))"
+
+  # How a sales order differs from its order; empty if it does not.
+  netsuite_difference:
+    takes: {record: map, order: order}
+    returns: text
+    let:
+      tax: "default(record.taxTotal, 0)"
+    is: >-
+      (has(order.tax) ? record.total == order.total.amount && tax == order.tax.amount : record.total - tax == order.total.amount) ? ''
+      : record.tranId + ' has ' + string(record.total) + ', of which ' + string(tax) + ' are tax, but the order has ' + order.total
+      + (has(order.tax) ? ', of which ' + order.tax + ' are tax' : ' before tax') + ': correct it in NetSuite'
+
+  # The lines of an invoice, each with its tax details and a `group` that is the same for lines with the same codes and rates.
+  netsuite_taxed_lines:
+    takes: {invoice: map}
+    returns: list
+    let:
+      details: >-
+        index_by(default(invoice.taxDetails.items, []).map(detail, {'line': detail.taxDetailsReference.id, 'code': detail.taxCode.id,
+        'type': type(detail.taxType) == map ? detail.taxType.id : detail.taxType, 'rate': detail.taxRate, 'tax': detail.taxAmount}), 'line')
+    is: >-
+      invoice.item.items.map(line, !(default(line.itemType.id, '') in ['Subtotal', 'Description', 'Group', 'EndGroup']),
+      cel.bind(taxes, default(details[default(line.taxDetailsReference, '')], []), {'net': default(line.amount, 0), 'taxes': taxes,
+      'group': 'tax' + taxes.map(one, ' ' + one.code + '@' + netsuite_rate(one.rate)).join('')}))
+
+  netsuite_part:
+    takes: {lines: list, currency: text}
+    returns: part
+    let:
+      codes: >-
+        lines[0].taxes.transformList(number, one,
+        {'code': one.code, 'type': one.type, 'rate': one.rate, 'tax': sum(lines.map(line, line.taxes[number].tax))})
+    is:
+      tax_rate: "sum(codes.map(code, code.rate))"
+      net: "netsuite_money(sum(lines.map(line, line.net)), currency)"
+      tax: "netsuite_money(sum(codes.map(code, code.tax)), currency)"
+      booking: codes
+
+  # One part for each set of tax codes, and one for shipping, handling and a discount that somebody has entered below the lines.
+  netsuite_parts:
+    takes: {invoice: map, currency: text}
+    returns: [part]
+    let:
+      parts: "index_by(netsuite_taxed_lines(invoice), 'group').transformList(group, lines, netsuite_part(lines, currency))"
+      tax: "netsuite_money(default(invoice.taxTotal, 0), currency)"
+    is: >-
+      parts + [{'net': netsuite_money(invoice.total, currency) - tax - sum(parts.map(part, part.net)), 'tax': tax - sum(parts.map(part, part.tax))}]
+      .filter(rest, rest.net != 0 || rest.tax != 0)
+
+  # A further condition of a query: the transaction `t` belongs to the subsidiary, which its lines name (fivetran/dbt_netsuite,
+  # get_transaction_lines_columns.sql).
+  netsuite_own_transactions:
+    returns: text
+    is: >-
+      !netsuite_is_shared(netsuite_setting('subsidiary')) ? ''
+      : " AND EXISTS (SELECT s.id FROM transactionLine s WHERE s.transaction = t.id AND s.mainline = 'T' AND s.subsidiary = "
+        + string(int(netsuite_setting('subsidiary'))) + ')'
+
+  netsuite_customer_query:
+    returns: text
+    is: >-
+      "SELECT id FROM customer WHERE isinactive = 'F'" + netsuite_customers_of(netsuite_setting('subsidiary'), 'id')
+
+  netsuite_describe_stranger:
+    takes: {number: text, reference: text}
+    returns: text
+    is: >-
+      number + ' has the external id of ' + reference + ', but belongs to another customer in NetSuite: correct its customer or its external id '
+      + 'there. Two shops need different names in company.yaml'
+
+  netsuite_invoice_query:
+    returns: text
+    is: >-
+      "SELECT t.id, t.tranid, t.foreignamountunpaid, c.symbol, BUILTIN.DF(t.entity) AS customer FROM transaction t"
+      + " JOIN currency c ON c.id = t.currency WHERE t.type = 'CustInvc' AND t.posting = 'T' AND t.voided = 'F'" + netsuite_own_transactions()
+
+  netsuite_invoice_match:
+    takes: {row: map}
+    returns: invoice_match
+    is:
+      id: row.id
+      number: row.tranid
+      customer: "default(row.customer, null)"
+      open: "netsuite_money(default(row.foreignamountunpaid, 0), row.symbol)"

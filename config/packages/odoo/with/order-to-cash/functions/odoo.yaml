@@ -1,0 +1,238 @@
+# Conversions between Syncline's shapes and Odoo's records.
+
+functions:
+  odoo_setting:
+    takes: {name: text}
+    returns: text
+    is: "lookup('odoo', name, 'value')"
+
+  # Fields and methods whose names depend on the version.
+  odoo_names:
+    returns: odoo_names
+    is:
+      sale_taxes: "odoo_version() < 19 ? 'tax_id' : 'tax_ids'"
+      memo: "odoo_version() < 18 ? 'ref' : 'memo'"
+      create_returns: "odoo_version() < 18 ? 'create_returns' : 'action_create_returns'"
+      moved: "odoo_version() < 17 ? 'quantity_done' : 'quantity'"
+
+  # Odoo sends floats.
+  odoo_money:
+    takes: {amount: number, currency: text}
+    returns: money
+    is: "round(price(amount, currency))"
+
+  # The id in a link to another record, which is `[id, name]` or `false`.
+  odoo_id:
+    takes: {link: any}
+    returns?: number
+    is: "type(link) == list ? link[0] : null"
+
+  odoo_time:
+    takes: {time: time}
+    returns: text
+    is: "format_time(time, '%Y-%m-%d %H:%M:%S')"
+
+  odoo_html:
+    takes: {text: text}
+    returns: text
+    is: >-
+      text.replace('&', '&amp;').replace('<', '&lt;').replace('>', '&gt;').replace('"', '%22')
+
+  # What the customer sees as the reference of a sales order or an invoice.
+  odoo_order_text:
+    takes: {order: order}
+    returns: text
+    is: "order.number + (has(order.purchase_order) ? ' / ' + order.purchase_order : '')"
+    examples:
+      - {order: {number: "1001", purchase_order: PO-7}, is: 1001 / PO-7}
+
+  odoo_vat:
+    takes: {tax_id?: any}
+    returns?: text
+    is: "or_null(regex.replace(default(or_null(tax_id), '').upper(), '[ .-]', ''))"
+    examples:
+      - {tax_id: de 123.456-789, is: DE123456789}
+      - {tax_id: false, is: null}
+
+  # The terms of a domain of which one must hold.
+  odoo_any:
+    takes: {terms: list}
+    returns: list
+    is: "terms.transformList(i, term, i > 0, '|') + terms"
+    examples:
+      - {terms: [a, b, c], is: ["|", "|", a, b, c]}
+
+  # A text as a pattern of `=ilike` that matches only itself.
+  odoo_literal:
+    takes: {text: text}
+    returns: text
+    is: >-
+      text.replace('\\', '\\\\').replace('%', '\\%').replace('_', '\\_')
+
+  # How well a contact fits; below 4 it does not. Reference, tax id and email (a company's name instead) count in this order.
+  # Then an active one wins, then one that belongs to no other.
+  odoo_score:
+    takes: {row: map, reference: text, customer: party}
+    returns: number
+    let:
+      vat: "odoo_vat(default(customer.tax_id, null))"
+    is: >-
+      (row.ref == reference ? 16 : 0)
+      + (vat != null && odoo_vat(row.vat) == vat ? 8 : 0)
+      + ((default(customer.company, false) ? row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()
+        : or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()) ? 4 : 0)
+      + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
+
+  # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`, and then one that names the country.
+  odoo_tax_row:
+    takes: {country: text, rate: number}
+    returns?: odoo_tax_row
+    let:
+      rows: "table('odoo_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
+      best: >-
+        rows.filter(row, row.rate != '*' && row.country != '*') + rows.filter(row, row.rate != '*')
+        + rows.filter(row, row.country != '*') + rows
+    is: "size(best) > 0 ? best[0] : null"
+
+  # Odoo may round a unit price to cents, so 3 for 100.00 become 2 at 33.33 and 1 at 33.34.
+  odoo_split:
+    takes: {line: line}
+    returns: [odoo_piece]
+    let:
+      is_counted: "line.quantity > 0 && line.quantity == int(line.quantity)"
+      low: "is_counted ? math.floor(to_minor(line.net) / line.quantity) : 0"
+      dearer: "to_minor(line.net) - low * line.quantity"
+    is: >-
+      !is_counted ? [{'quantity': line.quantity, 'price': line.unit_price.amount}]
+      : [[line.quantity - dearer, low], [dearer, low + 1]].filter(piece, piece[0] > 0)
+        .map(piece, {'quantity': piece[0], 'price': from_minor(piece[1], line.net.currency).amount})
+    examples:
+      - {line: {quantity: 3, net: 100 EUR}, is: [{quantity: 2, price: 33.33}, {quantity: 1, price: 33.34}]}
+      - {line: {quantity: 1.5, unit_price: 4 EUR, net: 6 EUR}, is: [{quantity: 1.5, price: 4}]}
+
+  # The lines of a sales order or an invoice. `rate` is empty if Odoo computes the tax.
+  odoo_lines:
+    takes: {order: order}
+    returns: [odoo_line]
+    is: >-
+      flatten(order.lines.map(line, odoo_split(line).transformList(i, piece, merge(piece, {
+      'name': coalesce(or_null(line.description), line.sku, '-'),
+      'code': has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product'),
+      'values': line_values(line, order),
+      'rate': has(line.tax) ? string(line.tax_rate) : '',
+      'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
+
+  # The tax that lines must have, for each set of Odoo's taxes. `slack` is how far rounding can take it from Odoo's own, in cents.
+  odoo_wanted:
+    takes: {lines: [odoo_taxed_line]}
+    returns: [odoo_wanted_tax]
+    let:
+      groups: "index_by(lines.map(line, merge(line, {'key': string(line.tax_ids)})), 'key')"
+    is: >-
+      keys(groups).map(key, {
+      'taxes': groups[key][0].tax_ids,
+      'tax': sum(groups[key].map(line, line.tax)),
+      'slack': groups[key].exists(line, line.any_rate) ? null : sum(groups[key].map(line, math.ceil(abs(line.quantity)) + 1))})
+
+  odoo_ledger_fields:
+    returns: [text]
+    is: "['move_id', 'account_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'amount_currency']"
+
+  # The journal items of an invoice or a credit note, with the signs that the document shows.
+  odoo_items:
+    takes: {rows: list, type: text, currency: text}
+    returns: [odoo_item]
+    is: >-
+      rows.map(row, {'id': row.id, 'account': row.account_id[0], 'taxes': row.tax_ids, 'key': string(row.tax_ids),
+      'tax': odoo_id(row.tax_line_id) == null ? null : coalesce(odoo_id(row.group_tax_id), row.tax_line_id[0]),
+      'amount': odoo_money(type == 'out_invoice' ? -row.amount_currency : row.amount_currency, currency)})
+
+  odoo_accounts:
+    takes: {items: [odoo_item]}
+    returns: [odoo_account]
+    let:
+      groups: "index_by(items, 'account')"
+    is: "keys(groups).map(key, {'id': int(key), 'net': sum(groups[key].map(item, item.amount)).amount})"
+
+  # One part for each set of taxes. A tax that is in several sets is shared by their amounts.
+  odoo_parts:
+    takes: {items: [odoo_item], currency: text}
+    returns: [odoo_part]
+    let:
+      groups: "index_by(items.filter(item, item.tax == null), 'key')"
+      parts: >-
+        keys(groups).map(key, {'net': sum(groups[key].map(item, item.amount)),
+        'booking': {'taxes': groups[key][0].taxes, 'accounts': odoo_accounts(groups[key])}})
+      shares: >-
+        items.filter(item, item.tax != null).map(item,
+        allocate(item.amount, parts.map(part, item.tax in part.booking.taxes ? math.greatest(abs(part.net.amount), 0.01) : 0)))
+    is: "parts.transformList(i, part, merge(part, {'tax': money(0, currency) + sum(shares.map(share, share[i]))}))"
+
+  # The rate of a set of taxes; null unless all of them are percentages.
+  odoo_rate:
+    takes: {ids: [number], taxes: list}
+    returns?: number
+    let:
+      own: "taxes.filter(tax, tax.id in ids)"
+    is: "size(own) == size(ids) && own.all(tax, tax.amount_type == 'percent') ? sum(own.map(tax, tax.amount)) : null"
+
+  # The sets of taxes in which a draft differs from `wanted`, each with the journal item that takes the difference.
+  odoo_differences:
+    takes: {items: [odoo_item], wanted: [odoo_wanted_tax], currency: text}
+    returns: list
+    let:
+      parts: "odoo_parts(items, currency)"
+    is: >-
+      wanted.map(one, merge(one, {
+      'booked': money(0, currency) + sum(parts.filter(part, part.booking.taxes == one.taxes).map(part, part.tax)),
+      'items': items.filter(item, item.tax != null && item.tax in one.taxes)})).filter(one, one.booked != one.tax)
+
+  # Stores a tax on its lines, so that Odoo does not compute it anew when a clerk reverses or cancels the document. Odoo 19 reads it in
+  # `_import_base_line_extra_tax_data` (account_tax.py); earlier versions have no such field.
+  odoo_pin_tax:
+    takes: {wanted: odoo_wanted_tax, rows: list}
+    returns: list
+    let:
+      lines: "rows.filter(row, size(wanted.taxes) == 1 && row.tax_ids == wanted.taxes && odoo_id(row.tax_line_id) == null)"
+      nets: "lines.map(row, row.amount_currency)"
+    is: >-
+      sum(nets) == 0 ? []
+      : cel.bind(shares, allocate(wanted.tax, nets.map(net, sum(nets) < 0 ? -net : net)), lines.transformList(i, row, [1, row.id, {'extra_tax_data': {
+        'currency_id': row.currency_id[0], 'price_unit': row.price_unit, 'quantity': row.quantity, 'discount': row.discount,
+        'manual_tax_amounts': {string(wanted.taxes[0]): {'tax_amount_currency': shares[i].amount}}}}]))
+
+  # The lines that credit a part, on the accounts that the invoice has it on.
+  odoo_credit_lines:
+    takes: {part: part, booking: odoo_booking}
+    returns: list
+    let:
+      nets: "booking.accounts.map(account, money(account.net, part.net.currency))"
+      shares: >-
+        size(nets) == 1 ? [part.net] : sum(nets) == part.net ? nets
+        : allocate(part.net, nets.map(net, sum(nets) < 0 ? math.greatest(-net.amount, 0) : math.greatest(net.amount, 0)))
+    is: >-
+      booking.accounts.transformList(i, account, {'account_id': account.id, 'price': shares[i].amount, 'quantity': 1,
+      'tax_ids': booking.taxes, 'tax': i == 0 ? part.tax : money(0, part.net.currency), 'any_rate': true})
+
+  odoo_match:
+    takes: {row: map}
+    returns: invoice_match
+    is:
+      id: string(row.id)
+      number: row.name
+      customer: row.invoice_partner_display_name
+      open: "odoo_money(row.amount_residual, row.currency_id[1])"
+
+  # What is left to return of each move to the customer.
+  odoo_returnable:
+    takes: {moves: list}
+    returns: list
+    let:
+      moved: odoo_names().moved
+      returns: >-
+        index_by(moves.filter(move, odoo_id(move.origin_returned_move_id) != null)
+        .map(move, {'of': move.origin_returned_move_id[0], 'quantity': move.state == 'done' ? move[moved] : move.product_uom_qty}), 'of')
+    is: >-
+      moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing').map(move, {
+      'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
+      'quantity': round(move[moved] - sum(default(returns[string(move.id)], []).map(one, one.quantity)), 6)}).filter(one, one.quantity > 0)

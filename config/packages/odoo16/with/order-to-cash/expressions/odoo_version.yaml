@@ -1,2 +1,0 @@
-expressions:
-  odoo_version(): "int(lookup('odoo_version', 'version', 'value'))"

@@ -1,0 +1,4 @@
+functions:
+  odoo_version:
+    returns: number
+    is: "int(lookup('odoo_version', 'version', 'value'))"

@@ -1,0 +1,169 @@
+# Lines and tax of invoices and credit memos in QuickBooks Online. `setup` is the result of `read_setup`.
+#
+# In the US a line is TAX or NON, and the document has one tax code; with that code, `TotalTax` overrides the automated sales tax
+# (intuit/QuickBooks-V3-PHP-SDK, issue 199). Elsewhere each line has a code, and each of the codes' rates a tax line, whose amount may be
+# given (Intuit, "Manage sales tax for non-US locales").
+
+functions:
+  # The id of the tax code that tables/quickbooks_taxes.csv names, or null. A US company needs no row if it has a default tax code.
+  quickbooks_tax_code:
+    takes: {setup: quickbooks_setup, country: text, rate: number}
+    returns?: text
+    let:
+      rows: >-
+        table('quickbooks_taxes').filter(row, (row.country == country || row.country == '*' && !setup.is_us)
+        && (row.rate == '*' || dec(row.rate) == rate))
+    is: >-
+      size(rows) == 0 ? (setup.is_us ? setup.default_code : null)
+      : cel.bind(name, (rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*') + rows)[0].code,
+        (setup.codes.map(code, code.name == name, code.id) + [null])[0])
+
+  # Gives each line of an order, or part of a credit, its item and its tax code. The code is null if there is none to be had.
+  quickbooks_code_lines:
+    takes: {setup: quickbooks_setup, country: text, lines: [quickbooks_line]}
+    returns: [quickbooks_line]
+    let:
+      codes: "distinct(lines.map(line, default(line.tax_rate, 0))).map(rate, [rate, quickbooks_tax_code(setup, country, rate)])"
+    is: >-
+      lines.map(line, cel.bind(sold, coalesce(line.shipping, line.booking.shipping, false) ? setup.shipping_item : setup.item,
+      merge(line, {'item': sold.Id, 'code': !setup.uses_tax ? null
+        : setup.is_us ? ((has(line.tax) ? line.tax != 0 : default(sold.Taxable, false)) ? 'TAX' : 'NON')
+        : has(line.tax) ? coalesce(line.booking.code, codes.filter(one, one[0] == default(line.tax_rate, 0))[0][1], null)
+        : default(sold.SalesTaxCodeRef.value, null)})))
+
+  # QuickBooks refuses an amount that is not quantity times price. Such a line becomes one piece, with its quantity in the text.
+  quickbooks_line:
+    takes: {line: quickbooks_line}
+    returns: map
+    let:
+      unit: "round(line.net.amount / line.quantity, 5)"
+      is_exact: "round(line.quantity, 5) == line.quantity && round(line.quantity * unit, 2) == line.net.amount"
+    is:
+      DetailType: "'SalesItemLineDetail'"
+      Amount: line.net.amount
+      Description: >-
+        ((is_exact ? '' : string(line.quantity) + ' × ') + line.description + (has(line.sku) ? ' (' + line.sku + ')' : '')).substring(0, 4000)
+      SalesItemLineDetail: >-
+        merge({'ItemRef': {'value': line.item}, 'Qty': is_exact ? line.quantity : 1, 'UnitPrice': is_exact ? unit : line.net.amount},
+        merge(line.code == null ? {} : {'TaxCodeRef': {'value': line.code}}, default(line.values, {})))
+
+  # Like `allocate`, and in equal shares if the weights add up to zero.
+  quickbooks_share:
+    takes: {total: money, weights: list}
+    returns: [money]
+    is: "allocate(total, sum(weights) == 0 ? weights.map(weight, 1) : weights)"
+    examples:
+      - {total: 1 EUR, weights: [0, 0], is: [0.50 EUR, 0.50 EUR]}
+
+  # The tax of the lines that have one code, by its rates: in Canada it may have two.
+  quickbooks_rate_shares:
+    takes: {lines: [quickbooks_line], rates: [quickbooks_rate]}
+    returns: list
+    let:
+      shares: "quickbooks_share(sum(lines.map(line, line.tax)), rates.map(rate, rate.percent))"
+    is: "rates.transformList(i, rate, merge(rate, {'tax': shares[i].amount, 'net': sum(lines.map(line, line.net.amount))}))"
+
+  quickbooks_tax_lines:
+    takes: {setup: quickbooks_setup, lines: [quickbooks_line]}
+    returns: list
+    let:
+      by_code: "index_by(lines, 'code')"
+      by_rate: >-
+        index_by(flatten(setup.codes.map(code, code.id in by_code && size(code.rates) > 0,
+        quickbooks_rate_shares(by_code[code.id], code.rates))), 'id')
+    is: >-
+      by_rate.map(id, {'DetailType': 'TaxLineDetail', 'Amount': sum(by_rate[id].map(share, share.tax)), 'TaxLineDetail': {
+      'TaxRateRef': {'value': id}, 'PercentBased': true, 'TaxPercent': by_rate[id][0].percent,
+      'NetAmountTaxable': sum(by_rate[id].map(share, share.net))}})
+
+  # The members of a document that say how it is taxed. A `tax` of null is for QuickBooks to compute; `code` counts only in the US.
+  quickbooks_taxing:
+    takes: {setup: quickbooks_setup, lines: [quickbooks_line], tax?: money, code?: text}
+    returns: map
+    is: >-
+      !setup.uses_tax ? {}
+      : !setup.is_us ? merge({'GlobalTaxCalculation': 'TaxExcluded'},
+        tax == null ? {} : {'TxnTaxDetail': {'TotalTax': tax.amount, 'TaxLine': quickbooks_tax_lines(setup, lines)}})
+      : code == null || lines.all(line, line.code == 'NON') ? {}
+      : {'TxnTaxDetail': merge({'TxnTaxCodeRef': {'value': code}}, tax == null ? {} : {'TotalTax': tax.amount})}
+
+  quickbooks_tax:
+    takes: {document: map}
+    returns: number
+    is: "default(document.TxnTaxDetail.TotalTax, 0)"
+
+  quickbooks_rate_tax:
+    takes: {document: map, id: text}
+    returns: number
+    is: "sum(default(document.TxnTaxDetail.TaxLine, []).map(line, default(line.TaxLineDetail.TaxRateRef.value, '') == id, default(line.Amount, 0)))"
+
+  # True if a document has this total and tax. A `tax` of null comes on top.
+  quickbooks_has_amounts:
+    takes: {document: map, total: money, tax?: money}
+    returns: bool
+    is: >-
+      document.CurrencyRef.value == total.currency && (tax == null ? document.TotalAmt - quickbooks_tax(document) == total.amount
+      : document.TotalAmt == total.amount && quickbooks_tax(document) == tax.amount)
+
+  # The lines of an invoice, added up by tax code and shipping, with the ids of the code's rates.
+  quickbooks_groups:
+    takes: {setup: quickbooks_setup, invoice: map}
+    returns: [quickbooks_group]
+    let:
+      lines: >-
+        flatten(invoice.Line.map(line, default(line.GroupLineDetail.Line, [line]))).map(line, has(line.SalesItemLineDetail),
+        cel.bind(code, default(line.SalesItemLineDetail.TaxCodeRef.value, 'NON'),
+        cel.bind(shipping, default(line.SalesItemLineDetail.ItemRef.value, '') == setup.shipping_item.Id && setup.shipping_item.Id != setup.item.Id,
+        {'group': code + ' ' + string(shipping), 'code': code, 'shipping': shipping, 'net': default(line.Amount, 0)})))
+      groups: "index_by(lines, 'group')"
+    is: >-
+      groups.map(name, merge(groups[name][0], {'net': sum(groups[name].map(line, line.net)),
+      'rates': flatten(setup.codes.map(code, code.id == groups[name][0].code, code.rates))}))
+
+  # For each group, its share of each tax line. In the US, or if that leaves a rest, the taxed groups share the whole tax.
+  quickbooks_group_taxes:
+    takes: {groups: [quickbooks_group], invoice: map}
+    returns: [money]
+    let:
+      tax: "money(quickbooks_tax(invoice), invoice.CurrencyRef.value)"
+      shares: >-
+        default(invoice.TxnTaxDetail.TaxLine, []).map(line, has(line.TaxLineDetail.TaxRateRef),
+        quickbooks_rate_share(groups, line.TaxLineDetail.TaxRateRef.value, money(default(line.Amount, 0), tax.currency)))
+      exact: "groups.transformList(i, group, tax * 0 + sum(shares.map(share, share[i])))"
+    is: "sum(exact) == tax ? exact : quickbooks_share(tax, groups.map(group, group.code == 'NON' ? 0 : group.net))"
+
+  quickbooks_rate_share:
+    takes: {groups: [quickbooks_group], id: text, tax: money}
+    returns: list
+    let:
+      weights: "groups.map(group, group.rates.exists(rate, rate.id == id) ? group.net : 0)"
+    is: "weights.all(weight, weight == 0) ? weights : quickbooks_share(tax, weights)"
+
+  # A discount on the whole invoice is shared by all parts.
+  quickbooks_parts:
+    takes: {setup: quickbooks_setup, invoice: map}
+    returns: [part]
+    let:
+      groups: "quickbooks_groups(setup, invoice)"
+      net: "money(invoice.TotalAmt - quickbooks_tax(invoice), invoice.CurrencyRef.value)"
+      nets: >-
+        size(groups) == 0 || sum(groups.map(group, group.net)) == net.amount ? groups.map(group, money(group.net, net.currency))
+        : quickbooks_share(net, groups.map(group, group.net))
+      taxes: "size(groups) == 0 ? [] : quickbooks_group_taxes(groups, invoice)"
+    is: >-
+      groups.transformList(i, group, {'net': nets[i], 'tax': taxes[i],
+        'tax_rate': group.code == 'TAX' ? null : quickbooks_percent(group.rates),
+        'booking': {'shipping': group.shipping, 'code': group.code}})
+
+  # The rows of tables/quickbooks_taxes.csv that apply to the company, but name no code of their rate.
+  quickbooks_unknown_codes:
+    takes: {setup: quickbooks_setup}
+    returns: list
+    is: >-
+      table('quickbooks_taxes').filter(row, (row.country != '*' || !setup.is_us) && !setup.codes.exists(code,
+      code.name == row.code && (setup.is_us || row.rate == '*' || quickbooks_percent(code.rates) == dec(row.rate))))
+
+  quickbooks_percent:
+    takes: {rates: [quickbooks_rate]}
+    returns: number
+    is: "sum(rates.map(rate, rate.percent))"

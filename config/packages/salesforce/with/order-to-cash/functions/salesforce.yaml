@@ -1,0 +1,112 @@
+# Turns an opportunity of Salesforce into the report of an order.
+
+functions:
+  salesforce_quote:
+    takes: {text: text}
+    returns: text
+    is: >-
+      "'" + text.replace('\\', '\\\\').replace("'", "\\'") + "'"
+
+  # Syncline's own fields and the user's, each only once.
+  salesforce_select:
+    takes: {own: [text], more: [text]}
+    returns: text
+    is: "(own + distinct(more).filter(name, !own.exists(known, known.lower() == name.lower()))).join(', ')"
+    examples:
+      - {own: [Id, Name], more: [name, Centre__c], is: "Id, Name, Centre__c"}
+
+  salesforce_query:
+    takes: {cursor: {since: text, after?: text}, won_stages: [text], multiple_currencies: bool}
+    returns: text
+    is: >-
+      'SELECT ' + salesforce_select(['Id', 'Name', 'Amount', 'CloseDate', 'IsWon', 'IsClosed', 'SystemModstamp']
+        + (multiple_currencies ? ['CurrencyIsoCode'] : []) + ['AccountId', 'Account.Name']
+        + flatten(['Billing', 'Shipping'].map(kind, ['Street', 'City', 'State', 'PostalCode', 'Country'].map(part, 'Account.' + kind + part))), order_fields())
+      + ', (SELECT ' + salesforce_select(['Product2.Name', 'ProductCode', 'Quantity', 'UnitPrice', 'TotalPrice'], line_fields())
+      + ' FROM OpportunityLineItems ORDER BY SortOrder, Id)'
+      + ', (SELECT Contact.Email FROM OpportunityContactRoles ORDER BY IsPrimary DESC, Id LIMIT 1)'
+      + ', (SELECT CreatedDate FROM OpportunityHistories WHERE StageName IN (' + won_stages.map(name, salesforce_quote(name)).join(', ')
+      + ') ORDER BY CreatedDate LIMIT 1)'
+      + ' FROM Opportunity WHERE SystemModstamp >= ' + format_time(timestamp(cursor.since), '%Y-%m-%dT%H:%M:%SZ')
+      + (default(cursor.after, '') == '' ? '' : ' AND Id > ' + salesforce_quote(cursor.after)) + ' ORDER BY Id LIMIT 25'
+
+  salesforce_time:
+    takes: {text: text}
+    returns: time
+    is: "timestamp(text.replace('+0000', 'Z'))"
+
+  salesforce_first_win:
+    takes: {opportunity: map}
+    returns?: text
+    is: "default(opportunity.OpportunityHistories.records[0].CreatedDate, null)"
+
+  # A won opportunity without a history is passed on, so that a person sees it.
+  salesforce_is_booked:
+    takes: {opportunity: map}
+    returns: bool
+    let:
+      won_at: salesforce_first_win(opportunity)
+    is: "won_at == null ? opportunity.IsWon : salesforce_time(won_at) >= timestamp('1999-12-31T00:00:00Z')"
+
+  salesforce_is_imported:
+    takes: {opportunity: map}
+    returns: bool
+    is: "opportunity.IsWon && timestamp(opportunity.CloseDate) < timestamp('1999-12-31T00:00:00Z') - duration('1d')"
+
+  # A country is free text, or the name from a picklist. Returns its code; null if there is none, and the text if it is not known.
+  salesforce_country:
+    takes: {name?: text}
+    returns?: text
+    is: "or_null(name) == null ? null : default(lookup('salesforce_countries', name.trim().lower(), 'code'), name.trim().upper())"
+
+  salesforce_address:
+    takes: {account: map, kind: text}
+    returns?: address
+    is: >-
+      ['Street', 'City', 'PostalCode', 'Country'].all(part, or_null(account[kind + part]) == null) ? null
+      : cel.bind(street, regex.extractAll(default(account[kind + 'Street'], ''), '[^\\r\\n]+'),
+        {'name': account.Name, 'street': or_null(default(street[0], null)), 'street2': or_null(street.transformList(i, line, i > 0, line).join(', ')),
+         'city': or_null(account[kind + 'City']), 'region': or_null(account[kind + 'State']), 'postal_code': or_null(account[kind + 'PostalCode']),
+         'country': salesforce_country(account[kind + 'Country'])})
+
+  # `UnitPrice` is before the line's discount, and `TotalPrice` after it (help article 000384983).
+  salesforce_line:
+    takes: {line: map, currency: text}
+    returns: line
+    let:
+      net: "round(price(line.TotalPrice, currency))"
+      discount: "round(price(line.UnitPrice * line.Quantity, currency)) - net"
+    is:
+      sku: or_null(line.ProductCode)
+      description: line.Product2.Name
+      quantity: line.Quantity
+      unit_price: "unit_price(net, line.Quantity)"
+      discount: "discount > 0 ? discount : null"
+      net: net
+      extra: line_extra(line)
+
+  salesforce_report:
+    takes: {opportunity: map}
+    returns: order_report
+    let:
+      currency: "opportunity.organization.multiple_currencies ? opportunity.CurrencyIsoCode : opportunity.organization.currency"
+      total: "round(price(opportunity.Amount, currency))"
+      lines: opportunity.OpportunityLineItems.records
+    is:
+      order:
+        number: opportunity.Id
+        date: "date(salesforce_time(salesforce_first_win(opportunity)), opportunity.organization.timezone)"
+        total: total
+        extra: order_extra(opportunity)
+        customer:
+          id: opportunity.AccountId
+          name: opportunity.Account.Name
+          company: true
+          address: "salesforce_address(opportunity.Account, 'Billing')"
+          email: "or_null(default(opportunity.OpportunityContactRoles.records[0].Contact.Email, null))"
+        ship_to: "salesforce_address(opportunity.Account, 'Shipping')"
+        lines: >-
+          size(lines) == 0 ? [{'description': opportunity.Name, 'quantity': 1, 'unit_price': unit_price(total, 1), 'net': total}]
+          : lines.map(line, salesforce_line(line, currency))
+      changed_at: string(salesforce_time(opportunity.SystemModstamp))
+      cancelled: "opportunity.IsClosed && !opportunity.IsWon"

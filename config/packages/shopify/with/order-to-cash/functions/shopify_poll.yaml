@@ -1,0 +1,135 @@
+# What the poll asks Shopify, and its answer as a sale (see shopify.yaml). The fields are those of the GraphQL Admin API 2026-10.
+
+functions:
+  shopify_line_fragments:
+    returns: text
+    is: >-
+      '''fragment Money on MoneyBag { presentmentMoney { amount } }
+      fragment Tax on TaxLine { rate channelLiable priceSet { ...Money } }
+      fragment Lines on LineItemConnection { pageInfo { hasNextPage endCursor } nodes {
+        id sku name quantity originalUnitPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax }
+        vendor customAttributes { key value } duties { id price { ...Money } taxLines { ...Tax } } } }'''
+
+  shopify_lines_query:
+    returns: text
+    is: "'query($id: ID!, $after: String!) { order(id: $id) { lineItems(first: 250, after: $after) { ...Lines } } } ' + shopify_line_fragments()"
+
+  shopify_order_query:
+    returns: text
+    is: >-
+      '''query($id: ID!) { order(id: $id) {
+        legacyResourceId name test edited processedAt updatedAt cancelledAt poNumber email presentmentCurrencyCode taxesIncluded dutiesIncluded
+        displayFinancialStatus displayFulfillmentStatus totalPriceSet { ...Money } totalTaxSet { ...Money } currentTotalPriceSet { ...Money }
+        customer { legacyResourceId firstName lastName } billingAddress { ...Address } shippingAddress { ...Address }
+        note tags customAttributes { key value } lineItems(first: 250) { ...Lines }
+        shippingLines(first: 20, includeRemovals: true) { pageInfo { hasNextPage } nodes {
+          id title originalPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax } } }
+        additionalFees { id name price { ...Money } taxLines { ...Tax } }
+        transactions { kind status gateway processedAt paymentId receiptJson amountSet { ...Money } }
+        refunds { legacyResourceId processedAt note
+          refundLineItems(first: 250) { pageInfo { hasNextPage } nodes { lineItem { id } quantity subtotalSet { ...Money } totalTaxSet { ...Money } } }
+          refundShippingLines(first: 20) { nodes { shippingLine { id } subtotalAmountSet { ...Money } taxAmountSet { ...Money } } }
+          transactions(first: 20) { pageInfo { hasNextPage } nodes { kind status gateway amountSet { ...Money } } } } } }
+      fragment Address on MailingAddress { name company address1 address2 city provinceCode zip countryCodeV2 } ''' + shopify_line_fragments()
+
+  shopify_is_whole:
+    takes: {polled: map}
+    returns: bool
+    is: >-
+      !default(polled.more_lines.pageInfo.hasNextPage, false) && !polled.order.shippingLines.pageInfo.hasNextPage
+      && polled.order.refunds.all(refund, !refund.refundLineItems.pageInfo.hasNextPage && !refund.transactions.pageInfo.hasNextPage)
+
+  shopify_polled_amount:
+    takes: {bag?: map}
+    returns: number
+    is: "bag == null ? 0 : dec(bag.presentmentMoney.amount)"
+
+  shopify_polled_address:
+    takes: {address?: map}
+    returns?: address
+    is: >-
+      address == null ? null : {'name': coalesce(or_null(address.company), or_null(address.name), null), 'street': or_null(address.address1),
+      'street2': or_null(address.address2), 'city': or_null(address.city), 'region': or_null(address.provinceCode),
+      'postal_code': or_null(address.zip), 'country': address.countryCodeV2}
+
+  shopify_polled_item:
+    takes: {line: map, description: text, quantity: number, price: map}
+    returns: shopify_item
+    is:
+      id: line.id
+      sku: "or_null(default(line.sku, null))"
+      description: description
+      shipping: false
+      quantity: quantity
+      amount: "shopify_polled_amount(price) * quantity"
+      discount: "sum(default(line.discountAllocations, []).map(one, shopify_polled_amount(one.allocatedAmountSet)))"
+      taxes: >-
+        line.taxLines.map(tax, {'rate': default(tax.rate, 0), 'amount': shopify_polled_amount(tax.priceSet),
+        'by_channel': tax.channelLiable == true})
+
+  shopify_polled_items:
+    takes: {order: map, lines: list}
+    returns: [shopify_item]
+    is: >-
+      lines.map(line, merge(shopify_polled_item(line, line.name, line.quantity, line.originalUnitPriceSet),
+        {'extra': line_extra(shopify_raw_line(line, default(line.customAttributes, [])))}))
+      + (order.dutiesIncluded ? [] : flatten(lines.map(line, line.duties.map(duty, shopify_polled_item(duty, 'Duty: ' + line.name, 1, duty.price)))))
+      + order.additionalFees.map(fee, shopify_polled_item(fee, fee.name, 1, fee.price))
+      + order.shippingLines.nodes.map(line, merge(shopify_polled_item(line, default(or_null(line.title), 'Shipping'), 1, line.originalPriceSet),
+        {'shipping': true}))
+
+  shopify_polled_refund:
+    takes: {refund: map, tax_included: bool, timezone: text}
+    returns: shopify_refund
+    is:
+      id: refund.legacyResourceId
+      at: refund.processedAt
+      date: "date(refund.processedAt, timezone)"
+      note: refund.note
+      items: >-
+        refund.refundLineItems.nodes.map(one, {'id': one.lineItem.id, 'quantity': one.quantity, 'tax': shopify_polled_amount(one.totalTaxSet),
+          'net': shopify_polled_amount(one.subtotalSet) - (tax_included ? shopify_polled_amount(one.totalTaxSet) : 0)})
+        + refund.refundShippingLines.nodes.map(one, {'id': one.shippingLine.id, 'quantity': 0, 'tax': shopify_polled_amount(one.taxAmountSet),
+          'net': shopify_polled_amount(one.subtotalAmountSet)})
+      transactions: >-
+        refund.transactions.nodes.map(one, one.kind == 'REFUND',
+        {'gateway': default(one.gateway, ''), 'status': one.status.lower(), 'amount': shopify_polled_amount(one.amountSet)})
+
+  # Cash that is handed back at the point of sale is a transaction of its own. A receipt has no fixed form, so it is searched for Stripe's id.
+  shopify_polled_charges:
+    takes: {transactions: list, timezone: text}
+    returns: [shopify_charge]
+    is: >-
+      transactions.map(one, one.status == 'SUCCESS' && one.kind in ['SALE', 'CAPTURE', 'CHANGE'],
+      {'gateway': default(one.gateway, ''), 'date': date(one.processedAt, timezone),
+       'amount': one.kind == 'CHANGE' ? -abs(shopify_polled_amount(one.amountSet)) : shopify_polled_amount(one.amountSet),
+       'intents': regex.extractAll(string([one.paymentId, one.receiptJson]), '\\bpi_[A-Za-z0-9]+')})
+
+  shopify_polled_sale:
+    takes: {polled: map}
+    returns: shopify_sale
+    let:
+      order: polled.order
+    is:
+      id: order.legacyResourceId
+      name: order.name
+      date: "date(order.processedAt, polled.timezone)"
+      changed_at: order.updatedAt
+      cancelled_at: order.cancelledAt
+      purchase_order: order.poNumber
+      financial_status: order.displayFinancialStatus.lower()
+      fulfillment_status: order.displayFulfillmentStatus.lower()
+      currency: order.presentmentCurrencyCode
+      tax_included: order.taxesIncluded
+      total: shopify_polled_amount(order.totalPriceSet)
+      tax: shopify_polled_amount(order.totalTaxSet)
+      edited_total: "order.edited ? shopify_polled_amount(order.currentTotalPriceSet) : null"
+      customer: >-
+        shopify_customer(default(order.customer.legacyResourceId, null),
+        [default(order.customer.firstName, ''), default(order.customer.lastName, '')],
+        order.email, shopify_polled_address(order.billingAddress), shopify_polled_address(order.shippingAddress))
+      extra: "order_extra(shopify_raw_order(order, default(order.tags, []), default(order.customAttributes, [])))"
+      ship_to: shopify_polled_address(order.shippingAddress)
+      items: "shopify_polled_items(order, order.lineItems.nodes + default(polled.more_lines.nodes, []))"
+      charges: "shopify_polled_charges(order.transactions, polled.timezone)"
+      refunds: "order.refunds.map(refund, shopify_polled_refund(refund, order.taxesIncluded, polled.timezone))"

@@ -1,0 +1,160 @@
+# Tryton's values, searches and fields.
+
+functions:
+  tryton_company:
+    returns: number
+    is: "int(lookup('tryton', 'company', 'value'))"
+
+  tryton_context:
+    takes: {more: map}
+    returns: text
+    is: "base64_encode(string(merge({'company': tryton_company()}, more)))"
+
+  # Values as trytond/protocols/jsonrpc.py writes them. On SQLite a Boolean is 0 or 1, and a missing rate is a plain 0.
+  tryton_decimal:
+    takes: {number: number}
+    returns: map
+    is: "{'__class__': 'Decimal', 'decimal': string(number)}"
+
+  tryton_number:
+    takes: {value: any}
+    returns: number
+    is: "type(value) == map ? dec(value.decimal) : value"
+
+  tryton_money:
+    takes: {value: any, currency: text}
+    returns: money
+    is: "money(round(tryton_number(value), decimals(currency)), currency)"
+
+  tryton_is_set:
+    takes: {value: any}
+    returns: bool
+    is: "string(value) in ['true', '1']"
+
+  tryton_date:
+    takes: {day: date}
+    returns: map
+    is:
+      __class__: "'date'"
+      year: "int(day.substring(0, 4))"
+      month: "int(day.substring(5, 7))"
+      day: "int(day.substring(8, 10))"
+
+  tryton_to_date:
+    takes: {value: map}
+    returns: date
+    is: "[pad(string(value.year), 4, '0'), pad(string(value.month), 2, '0'), pad(string(value.day), 2, '0')].join('-')"
+
+  tryton_to_time:
+    takes: {value: map}
+    returns: text
+    is: >-
+      tryton_to_date(value) + 'T' + [value.hour, value.minute, value.second].map(part, pad(string(part), 2, '0')).join(':')
+      + '.' + pad(string(value.microsecond), 6, '0') + 'Z'
+
+  # Tryton refuses tabs and line breaks in a field of one line.
+  tryton_text:
+    takes: {text?: text}
+    returns?: text
+    is: "text == null ? null : or_null(regex.replace(text, '[[:space:][:cntrl:]]+', ' '))"
+
+  # A pattern for `ilike` that fits at least this text in lower case. It may fit others, so the rows must be compared again.
+  tryton_pattern:
+    takes: {text: text}
+    returns: text
+    is: "regex.replace(text, '[^a-z0-9@.+ -]', '_')"
+
+  # Rounds half to even, as Tryton does.
+  tryton_round:
+    takes: {number: number, places: number}
+    returns: number
+    is: "round(number * 2, places) == number * 2 && round(number, places) != number ? round(number / 2, places) * 2 : round(number, places)"
+    examples:
+      - {number: 0.125, places: 2, is: 0.12}
+      - {number: 0.135, places: 2, is: 0.14}
+
+  tryton_account:
+    takes: {kind: text, currency: text}
+    returns: text
+    is: "default(lookup('tryton', kind + '_account_' + currency, 'value'), lookup('tryton', kind + '_account', 'value'))"
+
+  # Searches. A draft that was cancelled counts as absent.
+  tryton_is_live:
+    returns: list
+    is: "['OR', ['state', '!=', 'cancelled'], ['number', '!=', null]]"
+
+  tryton_invoice_domain:
+    takes: {reference: text}
+    returns: list
+    is: "[['type', '=', 'out'], ['company', '=', tryton_company()], ['reference', '=', reference], tryton_is_live()]"
+
+  tryton_posted_domain:
+    returns: list
+    is: >-
+      [['type', '=', 'out'], ['company', '=', tryton_company()], ['state', 'in', ['posted', 'paid']], ['total_amount_cache', '>=', tryton_decimal(0)]]
+
+  tryton_account_domain:
+    takes: {codes: [text]}
+    returns: list
+    is: "[['code', 'in', codes], ['company', '=', tryton_company()], ['type', '!=', null], ['closed', '!=', true]]"
+
+  tryton_tax_domain:
+    takes: {names: [text]}
+    returns: list
+    is: >-
+      [['name', 'in', names], ['company', '=', tryton_company()], ['parent', '=', null], ['OR', ['group', '=', null], ['group.kind', 'in', ['sale', 'both']]]]
+
+  tryton_period_domain:
+    takes: {day: date}
+    returns: list
+    is: >-
+      [['company', '=', tryton_company()], ['type', '=', 'standard'], ['state', '=', 'open'],
+      ['start_date', '<=', tryton_date(day)], ['end_date', '>=', tryton_date(day)]]
+
+  tryton_warehouse_domain:
+    returns: list
+    let:
+      code: "default(lookup('tryton', 'warehouse', 'value'), '')"
+    is: "[['type', '=', 'warehouse']] + (code == '' ? [] : [['code', '=', code]])"
+
+  # The fields that the steps read.
+  tryton_fields:
+    takes: {prefix: text, names: text}
+    returns: text
+    is: "names.split(' ').map(name, prefix + name).join(' ')"
+
+  tryton_address_fields:
+    takes: {prefix: text}
+    returns: text
+    is: "tryton_fields(prefix, 'party_name street postal_code city country.code invoice')"
+
+  tryton_product_fields:
+    returns: text
+    is: >-
+      'code default_uom sale_uom ' + ['', 'parent.', 'parent.parent.', 'parent.parent.parent.']
+      .map(level, tryton_fields('account_category.' + level, 'account_parent account_revenue')).join(' ')
+
+  tryton_sale_fields:
+    returns: text
+    is: "'number state party.name currency.code untaxed_amount line_lines.product.account_category line_lines.taxes.id'"
+
+  tryton_credit_note_fields:
+    returns: text
+    is: "'number state currency.code untaxed_amount tax_amount total_amount party.name'"
+
+  tryton_invoice_fields:
+    returns: text
+    is: >-
+      tryton_credit_note_fields() + ' amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
+      + tryton_fields('line_lines.', 'amount account product.account_category taxes.name') + ' '
+      + tryton_fields('taxes.', 'base amount account description tax.rate tax.parent.parent')
+
+  tryton_move_fields:
+    returns: text
+    is: >-
+      'state ' + tryton_fields('lines.', 'account description debit credit currency.code amount_second_currency second_currency.code '
+      + 'invoice_payment reconciliation party')
+
+  tryton_balance_fields:
+    returns: text
+    is: "'state party currency amount_to_pay lines_to_pay.reconciliation'"

@@ -1,0 +1,269 @@
+# Customers, orders and invoices as Tryton has them.
+
+functions:
+  # The forms in which Tryton may have a tax id. It keeps a national VAT number without the country's letters.
+  tryton_tax_ids:
+    takes: {given: text, compact: text}
+    returns: [text]
+    is: "distinct([given.trim(), compact] + (tryton_is_eu_vat(compact) ? [compact.substring(2)] : []))"
+
+  tryton_is_eu_vat:
+    takes: {id: text}
+    returns: bool
+    is: "id.matches('^(AT|BE|BG|CY|CZ|DE|DK|EE|EL|ES|FI|FR|HR|HU|IE|IT|LT|LU|LV|MT|NL|PL|PT|RO|SE|SI|SK|XI)[0-9A-Z]{2,12}$')"
+
+  # Takes pairs of a party and its identifiers or addresses that fit. Returns the ids of the active parties that fit by an active one,
+  # else of all that fit.
+  tryton_best:
+    takes: {pairs: list}
+    returns: [number]
+    let:
+      active: "pairs.filter(pair, tryton_is_set(pair[0].active) && pair[1].exists(one, tryton_is_set(one.active)))"
+    is: "distinct((size(active) > 0 ? active : pairs.filter(pair, size(pair[1]) > 0)).map(pair, default(pair[0].replaced_by, pair[0].id)))"
+
+  # The region follows the city, since Tryton's own field takes only its list of subdivisions.
+  tryton_address:
+    takes: {address: address}
+    returns: address
+    is:
+      street: >-
+        or_null([default(address.street, null), default(address.street2, null)].map(line, tryton_text(line)).filter(line, line != null).join('\n'))
+      postal_code: "tryton_text(default(address.postal_code, null))"
+      city: >-
+        or_null(distinct([default(address.city, null), default(address.region, null)].map(part, tryton_text(part)))
+        .filter(part, part != null).join(', '))
+    examples:
+      - {address: {street: 1 Main St, city: Austin, region: TX}, is: {street: 1 Main St, city: "Austin, TX"}}
+
+  tryton_addressee:
+    takes: {address: address, party_name?: text}
+    returns?: text
+    let:
+      name: "tryton_text(default(address.name, null))"
+    is: "name == party_name ? null : name"
+
+  tryton_is_address:
+    takes: {row: map, address: address, party_name?: text}
+    returns: bool
+    let:
+      wanted: tryton_address(address)
+    is: >-
+      ['street', 'postal_code', 'city'].all(name, default(row[name], '').lower() == default(wanted[name], '').lower())
+      && default(row.country.code, '') == default(address.country, '').upper() && or_null(row.party_name) == tryton_addressee(address, party_name)
+
+  tryton_comment:
+    takes: {order: order}
+    returns?: text
+    is: "has(order.purchase_order) ? 'Your order: ' + order.purchase_order : null"
+
+  # The name of the tax for a country and a rate; null if the table has none.
+  tryton_tax_name:
+    takes: {country: text, rate: number}
+    returns?: text
+    let:
+      rows: "table('tryton_taxes').filter(row, row.rate != '*' && dec(row.rate) == rate)"
+    is: "((rows.filter(row, row.country == country) + rows.filter(row, row.country == '*')).map(row, row.code) + [null])[0]"
+
+  # A tax may consist of others, which apply together or at different times.
+  tryton_has_rate:
+    takes: {tax: map, percent: number}
+    returns: bool
+    let:
+      rates: "([tax] + tax.childs).filter(one, one.rate != null).map(one, tryton_number(one.rate) * 100)"
+    is: "percent in rates + [sum(rates)]"
+
+  # The revenue account of a product's category; null for Tryton's default.
+  tryton_revenue_account:
+    takes: {product: map}
+    returns?: number
+    let:
+      owners: >-
+        [default(product['account_category.'], null), default(product['account_category.']['parent.'], null),
+        default(product['account_category.']['parent.']['parent.'], null), default(product['account_category.']['parent.']['parent.']['parent.'], null)]
+    is: "owners[0] == null ? null : owners.filter(category, category != null && !tryton_is_set(category.account_parent))[0].account_revenue"
+
+  # Pairs of a quantity and a price that Tryton multiplies to exactly the line's net. A price has four decimals. Where these are too few,
+  # the last piece gets a line of its own.
+  tryton_pieces:
+    takes: {quantity: number, net: money}
+    returns: list
+    let:
+      exact: "quantity == 0 ? 0 : net.amount / quantity"
+      places: decimals(net.currency)
+    is: >-
+      abs(quantity) <= 1 || tryton_round(round(exact, 4) * quantity, places) == net.amount ? [[quantity, round(exact, 4)]]
+      : cel.bind(lower, math.trunc(exact * 10000) / 10000, [[quantity - 1, lower], [1, net.amount - tryton_round(lower * (quantity - 1), places)]])
+    examples:
+      - {quantity: 3, net: 100 EUR, is: [[3, 33.3333]]}
+      - {quantity: 3000, net: 100 EUR, is: [[2999, 0.0333], [1, 0.13]]}
+
+  tryton_lines:
+    takes: {line: line, order: order, product?: map, taxes: [number]}
+    returns: list
+    is: >-
+      tryton_pieces(line.quantity, line.net).map(piece, {'account': product == null ? null : tryton_revenue_account(product), 'values': merge(merge(
+      {'description': line.description, 'quantity': piece[0], 'unit_price': tryton_decimal(piece[1]), 'taxes': [['add', taxes]]},
+      product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)}), line_values(line, order))})
+
+  # The order's tax for each of Tryton's taxes.
+  tryton_order_taxes:
+    takes: {order: order}
+    returns: [tryton_tax]
+    let:
+      rates: "index_by(order.lines.filter(line, has(line.tax)), 'tax_rate')"
+    is: "keys(rates).map(rate, {'key': tryton_tax_name(tax_country(order), dec(rate)), 'tax': sum(rates[rate].map(line, line.tax.amount))})"
+
+  # Says how a sale or invoice differs from `net` and `tax`; null if it does not. `tax` is null if any is right.
+  tryton_mismatch:
+    takes: {row: map, net: money, tax?: money}
+    returns?: text
+    let:
+      booked: "tryton_money(row.untaxed_amount, row.currency.code)"
+    is: >-
+      booked.currency != net.currency || booked != net ? 'Tryton has a net amount of ' + booked + ', not ' + net
+      : tax != null && tryton_money(row.tax_amount, row.currency.code) != tax
+      ? 'Tryton has ' + tryton_money(row.tax_amount, row.currency.code) + ' tax, not ' + tax
+      : null
+
+  # An invoice's lines in groups that have the same taxes, each with its tax lines as `rows`. A tax line that fits several groups, or none,
+  # belongs to the first.
+  tryton_groups:
+    takes: {invoice: map}
+    returns: [tryton_group]
+    let:
+      lines: "invoice.line_lines.map(line, merge(line, {'key': line.taxes.map(tax, tax.name).join(' + ')}))"
+      by_key: "index_by(lines, 'key')"
+      groups: "distinct(lines.map(line, line.key)).map(key, {'key': key, 'lines': by_key[key], 'taxes': by_key[key][0].taxes.map(tax, tax.id)})"
+    is: "groups.map(group, merge(group, {'rows': invoice.taxes.filter(row, tryton_group_of(row, groups) == group.key)}))"
+
+  tryton_group_of:
+    takes: {row: map, groups: list}
+    returns: text
+    is: "(groups.filter(group, coalesce(row.tax.parent.parent, row.tax.parent.id, row.tax.id, 0) in group.taxes) + groups)[0].key"
+
+  tryton_rate:
+    takes: {group: tryton_group}
+    returns: number
+    is: "sum(distinct(group.rows.filter(row, default(row.tax.rate, null) != null).map(row, row.tax)).map(tax, tryton_number(tax.rate))) / 0.01"
+
+  # The new tax lines that give each group its tax in `expected`. The difference is a manual line of the tax with the largest base,
+  # since Tryton's own credit note copies manual tax lines, and computes all others again (Invoice._credit).
+  tryton_tax_corrections:
+    takes: {invoice: map, expected: [tryton_tax]}
+    returns: list
+    is: >-
+      size(expected) == 0 ? [] : flatten(tryton_groups(invoice).filter(group, size(group.rows) > 0).map(group,
+      tryton_tax_correction(group.rows, sum(expected.filter(one, one.key == group.key).map(one, one.tax)))))
+
+  tryton_tax_correction:
+    takes: {rows: list, tax: number}
+    returns: list
+    let:
+      difference: "tax - sum(rows.map(row, tryton_number(row.amount)))"
+      largest: "math.greatest(rows.map(row, abs(tryton_number(row.base))))"
+      target: "rows.filter(row, abs(tryton_number(row.base)) == largest)[0]"
+    is: >-
+      difference == 0 ? [] : [['create', [{'manual': true, 'tax': target.tax.id, 'account': target.account,
+      'description': target.description + ', rounding', 'base': tryton_decimal(0), 'amount': tryton_decimal(difference)}]]]
+
+  # Tryton also calls an invoice cancelled that a credit note has settled in full. Here that one is credited.
+  tryton_invoice:
+    takes: {row: map, credit_notes: list}
+    returns: invoice
+    let:
+      currency: row.currency.code
+      due: "row.lines_to_pay.filter(line, line.maturity_date != null)"
+    is:
+      id: string(row.id)
+      number: row.number
+      customer_id: string(row.party.id)
+      customer: row.party.name
+      due: "size(due) == 0 ? null : tryton_to_date(last(due).maturity_date)"
+      total: "tryton_money(row.total_amount, currency)"
+      tax: "tryton_money(row.tax_amount, currency)"
+      open: "tryton_money(row.amount_to_pay, currency)"
+      credited: "tryton_money(-sum(credit_notes.map(note, math.least(0, tryton_number(note.total_amount)))), currency)"
+      cancelled: "row.state == 'cancelled' && !default(row.cancel_move.origin, '').startsWith('account.invoice,')"
+      parts: >-
+        tryton_groups(row).map(group, {'tax_rate': tryton_rate(group), 'booking': {'taxes': group.key},
+        'net': tryton_money(sum(group.lines.map(line, tryton_number(line.amount))), currency),
+        'tax': tryton_money(sum(group.rows.map(one, tryton_number(one.amount))), currency)})
+
+  tryton_match:
+    takes: {row: map}
+    returns: invoice_match
+    is:
+      id: string(row.id)
+      number: row.number
+      customer: row.party.name
+      open: "tryton_money(row.amount_to_pay, row.currency.code)"
+
+  tryton_change:
+    takes: {invoice: map, changed: map}
+    returns: map
+    is:
+      id: string(invoice.id)
+      number: invoice.number
+      revision: "string(changed.id) + '@' + tryton_to_time(changed.write_date)"
+      changed_at: tryton_to_time(changed.write_date)
+
+  # The groups of an invoice that a part of a credit note may belong to.
+  tryton_groups_for:
+    takes: {part: part, groups: [tryton_group]}
+    returns: [tryton_group]
+    is: >-
+      has(part.booking) ? groups.filter(group, group.key == part.booking.taxes)
+      : has(part.tax_rate) ? groups.filter(group, tryton_rate(group) == part.tax_rate)
+      : size(groups) == 1 ? groups : []
+
+  # The lines that credit `net` of a group, shared among its revenue accounts, with the tax rates of the invoice's day.
+  tryton_credit_lines:
+    takes: {net: money, group: tryton_group, invoice: map, reason: text}
+    returns: list
+    let:
+      by_account: "index_by(group.lines, 'account')"
+      accounts: "keys(by_account).map(account, by_account[account])"
+      sums: "accounts.map(lines, sum(lines.map(line, tryton_number(line.amount))))"
+      shares: >-
+        sum(sums) == net.amount ? sums
+        : allocate(net, sums.exists(one, one > 0) ? sums.map(one, math.greatest(one, 0)) : sums.map(one, 1)).map(share, share.amount)
+    is: >-
+      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0),
+      {'description': reason, 'quantity': -1, 'unit_price': tryton_decimal(shares[i]), 'account': lines[0].account, 'currency': invoice.currency.id,
+       'taxes': [['add', group.taxes]], 'taxes_date': default(invoice.accounting_date, invoice.invoice_date),
+       'origin': 'account.invoice.line,' + string(lines[0].id)})
+
+  # The ids of cancelled invoices or stock moves about which their sale still waits for a decision.
+  tryton_exceptions:
+    takes: {rows: list}
+    returns: [number]
+    is: "rows.filter(row, row.state == 'cancelled' && default(row.sale_exception_state, '') == '').map(row, row.id)"
+
+  # The lines of a move in the company's currency `own`. With a `foreign` one they are converted, and the last takes what rounding leaves.
+  tryton_move_lines:
+    takes: {lines: [tryton_posting], accounts?: map, own: map, foreign?: map}
+    returns: list
+    let:
+      rounded: >-
+        lines.map(line, foreign == null ? line.amount
+        : tryton_round(line.amount * tryton_number(own.rate) / tryton_number(foreign.rate), own.digits))
+    is: >-
+      lines.transformList(i, line, cel.bind(amount, rounded[i] - (i == size(lines) - 1 ? sum(rounded) : 0),
+      {'account': type(line.account) == string ? accounts[line.account][0].id : line.account, 'party': default(line.party, null),
+       'description': tryton_text(default(line.text, null)),
+       'debit': tryton_decimal(math.greatest(amount, 0)), 'credit': tryton_decimal(math.greatest(-amount, 0)),
+       'second_currency': default(foreign.id, null), 'amount_second_currency': foreign == null ? null : tryton_decimal(line.amount)}))
+
+  tryton_line_amount:
+    takes: {line: map}
+    returns: money
+    is: >-
+      line.second_currency == null ? tryton_money(tryton_number(line.debit) - tryton_number(line.credit), line.currency.code)
+      : tryton_money(line.amount_second_currency, line.second_currency.code)
+
+  # The lines of a move that are meant for an invoice or credit note: they have its account and its number, and this sign.
+  tryton_lines_for:
+    takes: {move: map, invoice: map, sign: number}
+    returns: list
+    is: >-
+      move.lines.filter(line, line.account == invoice.account && line.description == invoice.number && tryton_line_amount(line).amount * sign > 0)

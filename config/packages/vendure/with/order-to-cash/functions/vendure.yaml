@@ -1,0 +1,318 @@
+# Reads an order of Vendure's Admin API. `net` and `gross` are whole numbers in the shop's precision until `vendure_line` makes money of them.
+#
+# A cancellation lowers the quantities and totals of an order, and a line with nothing left shows no discount any more (`OrderLine` and
+# `OrderModifier` in @vendure/core). The order as it was placed is rebuilt from `orderPlacedQuantity` and the unit prices, and its total is
+# what the payments were made out for. What is then missing is the discount of the cancelled lines that had one. It is split in proportion
+# to their prices, which is exact for one such line, and otherwise may differ from the shop's own split.
+
+functions:
+  vendure_money:
+    takes: {amount: number, order: vendure_order}
+    returns: money
+    is: "from_minor(amount, order.currencyCode, int(lookup('vendure', 'decimals', 'value')))"
+
+  vendure_date:
+    takes: {time: text}
+    returns: date
+    is: "date(time, lookup('vendure', 'time_zone', 'value'))"
+
+  vendure_net:
+    takes: {gross: number, rate: number}
+    returns: number
+    is: "round(gross * 100 / (100 + rate), 0)"
+
+  vendure_route:
+    takes: {method: text}
+    returns: text
+    is: "default(lookup('vendure_payment_methods', method, 'arrives'), 'unknown')"
+
+  vendure_changed_at:
+    takes: {order: vendure_order}
+    returns: time
+    is: >-
+      parse_time(math.greatest(([order] + order.payments + order.fulfillments + flatten(order.payments.map(payment, payment.refunds)))
+      .map(record, format_time(timestamp(record.updatedAt), 'epoch_ms'))), 'epoch_ms')
+
+  # Where a pass over the orders goes on after a page.
+  vendure_next_place:
+    takes: {place: map, orders: [vendure_order], began: any}
+    returns: map
+    let:
+      time: last(orders).orderPlacedAt
+      at: "format_time(timestamp(time), 'epoch_ms')"
+    is:
+      began: began
+      at: at
+      seen: "(default(place.at, 0) == at ? place.seen : []) + orders.filter(order, order.orderPlacedAt == time).map(order, order.id)"
+
+  vendure_address:
+    takes: {address?: vendure_address}
+    returns?: address
+    is: >-
+      or_null(default(address.streetLine1, null)) == null ? null : {'name': coalesce(or_null(address.company), or_null(address.fullName), null),
+      'street': address.streetLine1, 'street2': or_null(address.streetLine2), 'city': or_null(address.city), 'region': or_null(address.province),
+      'postal_code': or_null(address.postalCode), 'country': or_null(address.countryCode)}
+
+  # Vendure keeps a customer for a guest too, without a user. Its id counts only for the customer sync. A deleted customer is null.
+  vendure_customer:
+    takes: {order: vendure_order}
+    returns: party
+    let:
+      address: "coalesce(vendure_address(order.billingAddress), vendure_address(order.shippingAddress), null)"
+    is:
+      id: "default(order.customer.user, null) != null || system_name() in systems_of('customer-sync') ? default(order.customer.id, null) : null"
+      email: "default(order.customer.emailAddress, null)"
+      address: address
+      name: >-
+        coalesce(or_null(default(order.billingAddress.company, null)),
+        or_null(default(order.customer.firstName, '') + ' ' + default(order.customer.lastName, '')), address.name, order.customer.emailAddress)
+
+  # An order is in the default channel and, if it was placed in another, in that one.
+  vendure_channel:
+    takes: {order: vendure_order}
+    returns: vendure_channel
+    is: "(order.channels.filter(channel, channel.code != '__default_channel__') + order.channels)[0]"
+
+  # A part of a query. Without custom fields, `customFields` is plain JSON and takes no selection (graphql-custom-fields.ts in @vendure/core).
+  vendure_select_custom:
+    takes: {names: [text]}
+    returns: text
+    is: "size(names) == 0 ? '' : ' customFields { ' + names.join(' ') + ' }'"
+
+  vendure_raw_order:
+    takes: {order: vendure_order}
+    returns: vendure_raw_order
+    is:
+      code: order.code
+      channel: vendure_channel(order).code
+      customFields: "default(order.customFields, {})"
+
+  # A line that was added or raised after the order was placed has more than `orderPlacedQuantity`.
+  vendure_ordered:
+    takes: {line: vendure_order_line}
+    returns: number
+    is: "math.greatest(line.quantity, line.orderPlacedQuantity)"
+
+  vendure_has_cancelled_goods:
+    takes: {order: vendure_order}
+    returns: bool
+    is: "order.lines.exists(line, line.quantity < line.orderPlacedQuantity)"
+
+  vendure_is_reduced:
+    takes: {order: vendure_order}
+    returns: bool
+    is: "vendure_has_cancelled_goods(order) || order.modifications.exists(change, change.priceChange < 0)"
+
+  # What is taken off an order of which the shop has no money is an edit: no refund will follow that credits it.
+  vendure_edited:
+    takes: {order: vendure_order}
+    returns: vendure_order
+    is: >-
+      order.state == 'Cancelled' || !vendure_is_reduced(order) || order.payments.exists(payment,
+        payment.state == 'Settled' && !vendure_is_by_bank(payment) || payment.refunds.exists(refund, refund.state == 'Settled')) ? order
+      : merge(order, {'lines': order.lines.map(line, merge(line, {'orderPlacedQuantity': line.quantity})), 'modifications': []})
+
+  # A product's line as it was ordered. `open` marks one whose discount is not known exactly.
+  vendure_item:
+    takes: {line: vendure_order_line, with_tax: bool}
+    returns: vendure_item
+    let:
+      quantity: vendure_ordered(line)
+      open: "line.quantity < quantity && size(line.discounts) > 0"
+      listed: "with_tax ? line.unitPriceWithTax * quantity : round(line.unitPrice * quantity * (100 + line.taxRate) / 100, 0)"
+      gross: >-
+        line.quantity == quantity ? line.proratedLinePriceWithTax
+        : open && line.quantity > 0 ? round(line.proratedLinePriceWithTax * quantity / line.quantity, 0) : listed
+    is:
+      id: line.id
+      sku: or_null(line.productVariant.sku)
+      description: line.productVariant.name
+      quantity: quantity
+      rate: line.taxRate
+      gross: gross
+      net: "line.quantity == quantity ? line.proratedLinePrice : vendure_net(gross, line.taxRate)"
+      open: open
+      gone: "line.quantity == 0"
+      listed: "size(line.discounts) == 0 ? null : with_tax ? listed : line.unitPrice * quantity"
+      with_tax: with_tax
+      extra: "line_extra({'sku': or_null(line.productVariant.sku), 'customFields': default(line.customFields, {})})"
+
+  vendure_goods:
+    takes: {order: vendure_order}
+    returns: [vendure_item]
+    let:
+      with_tax: vendure_channel(order).pricesIncludeTax
+      items: "order.lines.filter(line, vendure_ordered(line) > 0).map(line, vendure_item(line, with_tax))"
+    is: >-
+      !items.exists(item, item.open) ? items : vendure_restore_discounts(items,
+      vendure_total(order) - sum((items + vendure_surcharges(order) + vendure_shipping(order)).map(item, item.gross)))
+
+  # Lines with something left are off by rounding at most. Any other difference stays, so that the process holds the order.
+  vendure_restore_discounts:
+    takes: {items: [vendure_item], missing: number}
+    returns: [vendure_item]
+    let:
+      any_gone: "items.exists(item, item.open && item.gone)"
+      weights: "items.map(item, item.open && item.gone == any_gone ? item.gross : 0)"
+      rounding: "sum(items.map(item, item.open ? item.quantity : 0))"
+    is: >-
+      missing == 0 || sum(weights) == 0 || missing > rounding || -missing > (any_gone ? sum(weights) : rounding) ? items
+      : cel.bind(shares, vendure_split(missing, weights), items.transformList(i, item, shares[i] == 0 ? item
+        : merge(item, {'gross': item.gross + shares[i], 'net': vendure_net(item.gross + shares[i], item.rate)})))
+
+  # Splits a whole number; any currency without decimals would do.
+  vendure_split:
+    takes: {amount: number, weights: [number]}
+    returns: [number]
+    is: "allocate(money(amount, 'JPY'), weights).map(share, share.amount)"
+
+  # A modification that lowers the price has a refund, so its surcharges would count twice.
+  vendure_surcharges:
+    takes: {order: vendure_order}
+    returns: [vendure_item]
+    let:
+      refunded: "flatten(order.modifications.filter(change, change.priceChange < 0).map(change, default(change.surcharges, []))).map(fee, fee.id)"
+    is: >-
+      order.surcharges.filter(fee, !(fee.id in refunded))
+      .map(fee, {'description': fee.description, 'quantity': 1, 'rate': fee.taxRate, 'net': fee.price, 'gross': fee.priceWithTax})
+
+  # Cancelled shipping shows as a discount. Free shipping is left out.
+  vendure_shipping:
+    takes: {order: vendure_order}
+    returns: [vendure_item]
+    is: >-
+      order.shippingLines.map(line, cel.bind(undone, line.discounts.filter(discount, discount.adjustmentSource == 'CANCEL_ORDER'),
+      {'description': line.shippingMethod.name, 'shipping': true, 'quantity': 1,
+       'net': line.discountedPrice - sum(undone.map(discount, discount.amount)),
+       'gross': line.discountedPriceWithTax - sum(undone.map(discount, discount.amountWithTax))}))
+      .filter(item, item.gross != 0).map(item, merge(item, {'rate': vendure_shipping_rate(item, order.taxSummary.map(row, row.taxRate))}))
+
+  # The API has no tax rate for shipping. It is the order's rate that fits best, or the sum of its rates where several taxes add up.
+  vendure_shipping_rate:
+    takes: {item: {net: number, gross: number}, rates: [number]}
+    returns: number
+    let:
+      known: "rates + [sum(rates)]"
+      errors: "known.map(rate, abs(item.net * (100 + rate) / 100 - item.gross))"
+    is: >-
+      item.net == item.gross ? 0 : math.least(errors) > 1 ? round((item.gross - item.net) * 100 / item.net, 2)
+      : known[errors.transformList(i, error, error == math.least(errors) ? i : -1).filter(i, i >= 0)[0]]
+    examples:
+      - {item: {net: 420, gross: 500}, rates: [7, 19], is: 19}
+
+  vendure_total:
+    takes: {order: vendure_order}
+    returns: number
+    is: >-
+      !vendure_is_reduced(order) ? order.totalWithTax
+      : cel.bind(valid, order.payments.filter(payment, payment.state in ['Authorized', 'Settled']),
+      size(valid) > 0 ? sum(valid.map(payment, payment.amount)) : last(order.payments.filter(payment, payment.state == 'Cancelled')).amount)
+
+  vendure_line:
+    takes: {item: vendure_item, order: vendure_order}
+    returns: line
+    let:
+      net: "vendure_money(item.net, order)"
+    is:
+      sku: "default(item.sku, null)"
+      description: item.description
+      shipping: "default(item.shipping, null)"
+      quantity: item.quantity
+      unit_price: "unit_price(net, item.quantity)"
+      net: net
+      tax: "vendure_money(item.gross - item.net, order)"
+      tax_rate: item.rate
+      extra: "default(item.extra, null)"
+      discount: "default(item.listed, null) == null ? null : vendure_money(item.listed - (item.with_tax ? item.gross : item.net), order)"
+
+  vendure_tax:
+    takes: {order: vendure_order}
+    returns: number
+    is: >-
+      !vendure_is_reduced(order) ? order.totalWithTax - order.total
+      : sum((vendure_goods(order) + vendure_surcharges(order) + vendure_shipping(order)).map(item, item.gross - item.net))
+
+  # The lines of all fulfilments that have left, by the order's line.
+  vendure_sent:
+    takes: {order: vendure_order}
+    returns: map
+    is: "index_by(flatten(order.fulfillments.filter(one, one.state in ['Shipped', 'Delivered']).map(one, one.lines)), 'orderLineId')"
+
+  # A cancelled order counts as shipped if all of it had left before.
+  vendure_is_shipped:
+    takes: {order: vendure_order}
+    returns: bool
+    let:
+      sent: vendure_sent(order)
+    is: >-
+      size(sent) > 0 && order.lines.all(line,
+      sum(default(sent[line.id], []).map(part, part.quantity)) >= (order.state == 'Cancelled' ? vendure_ordered(line) : line.quantity))
+
+  vendure_is_incomplete:
+    takes: {order: vendure_order}
+    returns: bool
+    is: "order.state == 'Cancelled' ? size(vendure_sent(order)) > 0 && !vendure_is_shipped(order) : vendure_has_cancelled_goods(order)"
+
+  # A method that is not in the table is an error: its money might be booked twice, or never.
+  vendure_is_by_bank:
+    takes: {payment: vendure_payment}
+    returns: bool
+    is: "{'bank': true, 'shop': false}[lookup('vendure_payment_methods', payment.method, 'arrives')]"
+
+  # Stripe's id where the record has it, so that Stripe's own report is the same payment or refund.
+  vendure_id:
+    takes: {record: {id: text, transactionId?: text}, prefix: text}
+    returns: text
+    is: "default(record.transactionId, '').startsWith(prefix) ? record.transactionId : system_name() + '-' + record.id"
+
+  vendure_refund:
+    takes: {refund: vendure_refund, payment: vendure_payment, order: vendure_order}
+    returns: refund
+    is:
+      id: "vendure_id(refund, 're_')"
+      date: vendure_date(refund.updatedAt)
+      amount: "vendure_money(refund.total, order)"
+      reason: or_null(refund.reason)
+      by_bank: vendure_is_by_bank(payment)
+      payment: "vendure_is_by_bank(payment) ? null : vendure_id(payment, 'pi_')"
+      parts: >-
+        last([null] + vendure_refund_lines(refund, order).map(lines,
+        vendure_refund_parts(refund, order, vendure_refunded(merge(refund, {'lines': lines}), order))).filter(parts, parts != null))
+
+  # The lines that a refund may be for. One that names nothing is for cancelled goods if their price is its amount: one line, or all.
+  vendure_refund_lines:
+    takes: {refund: vendure_refund, order: vendure_order}
+    returns: [[vendure_quantity]]
+    is: >-
+      size(refund.lines) > 0 || refund.shipping != 0 ? [refund.lines]
+      : cel.bind(gone, order.lines.map(line, line.quantity < line.orderPlacedQuantity,
+        {'orderLineId': line.id, 'quantity': line.orderPlacedQuantity - line.quantity}),
+      order.state == 'Cancelled' || size(gone) == 0 ? [] : gone.transformList(i, line, i < 10, [line]) + [gone])
+
+  # The goods and the shipping that a refund names, at what was paid for them.
+  vendure_refunded:
+    takes: {refund: vendure_refund, order: vendure_order}
+    returns: [vendure_share]
+    let:
+      goods: "index_by(vendure_goods(order), 'id')"
+      shipping: vendure_shipping(order)
+    is: >-
+      refund.lines.filter(line, line.orderLineId in goods).map(line,
+        cel.bind(item, goods[line.orderLineId][0], {'rate': item.rate, 'quantity': line.quantity,
+        'net': item.net * line.quantity / item.quantity, 'gross': item.gross * line.quantity / item.quantity}))
+      + (refund.shipping == 0 || size(shipping) == 0 ? []
+        : [{'rate': shipping[0].rate, 'quantity': 1, 'net': shipping[0].net * refund.shipping / shipping[0].gross, 'gross': refund.shipping}])
+
+  # Null unless those make up the amount, apart from rounding.
+  vendure_refund_parts:
+    takes: {refund: vendure_refund, order: vendure_order, items: [vendure_share]}
+    returns?: [part]
+    let:
+      is_explained: "abs(sum(items.map(item, item.gross)) - refund.total) <= sum(items.map(item, item.quantity))"
+      groups: >-
+        distinct(items.map(item, item.rate)).map(rate, cel.bind(same, items.filter(item, item.rate == rate),
+        {'rate': rate, 'net': sum(same.map(item, item.net)), 'gross': sum(same.map(item, item.gross))})).filter(group, group.gross > 0)
+      shares: "is_explained && size(groups) > 0 ? vendure_split(refund.total, groups.map(group, group.gross)) : []"
+    is: >-
+      size(shares) == 0 ? null : groups.transformList(i, group, cel.bind(net, round(shares[i] * group.net / group.gross, 0),
+        {'tax_rate': group.rate, 'net': vendure_money(net, order), 'tax': vendure_money(shares[i] - net, order)}))

@@ -1,0 +1,201 @@
+# Turns an order of WooCommerce's REST API into its report. The totals of lines are after discounts and without tax, however the shop shows
+# prices (woocommerce.github.io/woocommerce-rest-api-docs, "Order properties").
+
+functions:
+  woocommerce_stage:
+    takes: {order: map}
+    returns: text
+    is: "default(lookup('woocommerce_statuses', order.status, 'stage'), 'unknown')"
+
+  woocommerce_paid_to:
+    takes: {order: map}
+    returns: text
+    let:
+      method: "default(or_null(order.payment_method), 'other')"
+    is: >-
+      coalesce(lookup('woocommerce_methods', method, 'paid_to'),
+      lookup('woocommerce_methods', regex.extractAll(method, '^(stripe|woocommerce_payments)_').join(''), 'paid_to'), 'unknown')
+
+  woocommerce_meta:
+    takes: {order: map, name: text}
+    returns?: text
+    is: "or_null(default(order.meta_data.filter(one, one.key == name)[0].value, null))"
+
+  woocommerce_all_meta:
+    takes: {holder: map}
+    returns: map
+    is: "index_by(default(holder.meta_data, []), 'key').transformMap(key, same, same[0].value)"
+
+  woocommerce_raw_order:
+    takes: {order: map}
+    returns: woocommerce_raw_order
+    is:
+      number: order.number
+      customer_note: "or_null(default(order.customer_note, null))"
+      payment_method: or_null(order.payment_method)
+      meta: woocommerce_all_meta(order)
+
+  # Only WooPayments marks the orders of its test mode.
+  woocommerce_is_booked:
+    takes: {order: map}
+    returns: bool
+    is: >-
+      woocommerce_stage(order) != 'none' && woocommerce_meta(order, '_wcpay_mode') != 'test'
+      && timestamp(order.date_created_gmt + 'Z') >= timestamp('1999-12-31T00:00:00Z')
+
+  woocommerce_number:
+    takes: {text: any}
+    returns: number
+    is: "text == '' ? 0 : dec(text)"
+
+  woocommerce_address:
+    takes: {address: map}
+    returns?: address
+    is: >-
+      or_null(address.address_1) == null && or_null(address.country) == null ? null
+      : {'name': coalesce(or_null(address.company), or_null(address.first_name + ' ' + address.last_name), null), 'street': or_null(address.address_1),
+         'street2': or_null(address.address_2), 'city': or_null(address.city), 'region': or_null(address.state), 'postal_code': or_null(address.postcode),
+         'country': or_null(address.country)}
+
+  # A compound tax is on the price with the other taxes.
+  woocommerce_rate:
+    takes: {taxes: [woocommerce_tax]}
+    returns: number
+    is: "(100 + sum(taxes.map(tax, !tax.compound, tax.rate))) * (100 + sum(taxes.map(tax, tax.compound, tax.rate))) / 100 - 100"
+    examples:
+      - {taxes: [{rate: 5, compound: false}, {rate: 10, compound: true}], is: 15.5}
+
+  # The taxes of a line. One that is listed with nothing to pay does not apply, unless the line is free.
+  woocommerce_taxes:
+    takes: {line: map, rates: map}
+    returns: [woocommerce_tax]
+    is: >-
+      line.taxes.map(tax, tax.total != '' && (dec(tax.total) != 0 || woocommerce_number(line.total) == 0),
+      cel.bind(rate, rates[string(tax.id)][0], {'rate': dec(rate.rate_percent), 'compound': rate.compound, 'amount': dec(tax.total)}))
+
+  # Several taxes on a line are each on all of it. But a negative fee is divided among the rates of the goods, and so is shipping by some plugins.
+  woocommerce_is_divided:
+    takes: {net: number, taxes: [woocommerce_tax], cent: number}
+    returns: bool
+    is: >-
+      size(taxes) > 1 && taxes.all(tax, tax.rate > 0 && !tax.compound) && abs(sum(taxes.map(tax, net * tax.rate / 100 - tax.amount))) > size(taxes) * cent
+      && abs(sum(taxes.map(tax, tax.amount * 100 / tax.rate)) - net) <= sum(taxes.map(tax, cent * 100 / tax.rate))
+
+  woocommerce_shares:
+    takes: {line: map, rates: map, cent: number}
+    returns: [{net: number, tax: number, rate: number}]
+    let:
+      net: woocommerce_number(line.total)
+      taxes: "woocommerce_taxes(line, rates)"
+    is: >-
+      !has(line.quantity) && woocommerce_is_divided(net, taxes, cent)
+      ? cel.bind(whole, sum(taxes.map(tax, tax.amount / tax.rate)), taxes.map(tax,
+        {'net': round(net * (tax.amount / tax.rate / whole), 6), 'tax': tax.amount, 'rate': tax.rate}))
+      : [{'net': net, 'tax': woocommerce_number(line.total_tax), 'rate': woocommerce_rate(taxes)}]
+
+  # The lines of an order or a refund before rounding, each with one tax rate.
+  woocommerce_items:
+    takes: {document: map, rates: map, cent: number}
+    returns: [woocommerce_item]
+    is: >-
+      flatten((document.line_items + document.fee_lines + document.shipping_lines).map(line, woocommerce_shares(line, rates, cent).map(share,
+      merge(share, {'sku': or_null(default(line.sku, null)), 'shipping': has(line.method_title), 'quantity': default(line.quantity, 1), 'line': line,
+        'description': coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)),
+          has(line.method_title) ? 'Shipping' : 'Fee'),
+        'discount': has(line.subtotal) ? woocommerce_number(line.subtotal) - share.net : 0,
+        'discount_tax': has(line.subtotal) ? woocommerce_number(line.subtotal_tax) - share.tax : 0}))))
+
+  # The shop may round each line or only their sum. So amounts that had to be rounded may each move by a cent towards the stated sum.
+  # A larger difference stays, and the process holds the order.
+  woocommerce_round:
+    takes: {amounts: [number], stated: number, cent: number, currency: text}
+    returns: [number]
+    let:
+      rounded: "amounts.map(one, round(one / cent, 0) * cent)"
+      gap: "round((stated - sum(rounded)) / cent, 0)"
+      weights: "amounts.transformList(i, one, one == rounded[i] ? 0 : 1 + math.sign(gap) * (one - rounded[i]) / cent)"
+    is: >-
+      gap == 0 || abs(gap) > size(weights.filter(one, one > 0)) ? rounded
+      : allocate(from_minor(abs(gap), currency), weights).transformList(i, share, rounded[i] + math.sign(gap) * to_minor(share) * cent)
+    examples:
+      - {amounts: [1.004, 1.003], stated: 2.01, cent: 0.01, currency: EUR, is: [1.01, 1.00]}
+
+  woocommerce_lines:
+    takes: {order: map, items: [woocommerce_item], tax: number, cent: number}
+    returns: [line]
+    let:
+      nets: "woocommerce_round(items.map(one, one.net), dec(order.total) - tax, cent, order.currency)"
+      taxes: "woocommerce_round(items.map(one, one.tax), tax, cent, order.currency)"
+    is: >-
+      items.transformList(i, item, item.net != 0 || item.quantity != 0 && !item.shipping, cel.bind(net, money(nets[i], order.currency),
+      cel.bind(discount, round(price(item.discount + (order.prices_include_tax ? item.discount_tax : 0), order.currency)),
+      {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
+       'unit_price': unit_price(net, item.quantity),
+       'extra': has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null,
+       'discount': discount > 0 ? discount : null, 'net': net, 'tax': money(taxes[i], order.currency), 'tax_rate': item.rate})))
+
+  # The refund by tax rate; null unless its lines, which are negative, explain all of the amount.
+  woocommerce_refund_parts:
+    takes: {items: [woocommerce_item], amount: money, currency: text}
+    returns?: [part]
+    let:
+      parts: >-
+        index_by(items.map(one, one.net != 0 || one.tax != 0, merge(one, {'key': '%.4f'.format([one.rate])})), 'key').transformList(rate,
+        some,
+        cel.bind(tax, round(price(-sum(some.map(one, one.tax)), currency)),
+        {'tax_rate': dec(rate), 'tax': tax, 'net': round(price(-sum(some.map(one, one.net + one.tax)), currency)) - tax}))
+    is: "sum(parts.map(part, part.net + part.tax)) == amount ? parts : null"
+
+  woocommerce_refunds:
+    takes: {refunds: list, by_bank: bool, rates: map, cent: number, currency: text}
+    returns: [refund]
+    is: >-
+      refunds.map(refund, dec(refund.amount) != 0, cel.bind(amount, money(refund.amount, currency),
+      {'id': system_name() + '-' + string(refund.id), 'date': refund.date_created.substring(0, 10), 'amount': amount, 'reason': or_null(refund.reason),
+       'by_bank': by_bank, 'parts': woocommerce_refund_parts(woocommerce_items(refund, rates, cent), amount, currency)}))
+
+  # Stripe's plugin keeps the payment intent in `_stripe_intent_id`, and the charge in `transaction_id`
+  # (github.com/woocommerce/woocommerce-gateway-stripe, class-wc-stripe-helper.php).
+  woocommerce_payments:
+    takes: {order: map}
+    returns: [payment]
+    is: >-
+      order.date_paid == null || dec(order.total) == 0 || woocommerce_paid_to(order) == 'bank' ? []
+      : [{'date': order.date_paid.substring(0, 10), 'amount': money(order.total, order.currency),
+          'id': coalesce(woocommerce_paid_to(order) != 'stripe' ? null : coalesce(woocommerce_meta(order, '_stripe_intent_id'),
+            or_null(order.transaction_id), null),
+            system_name() + '-' + string(order.id))}]
+
+  # `cent` is the smallest amount of the shop, which may have fewer decimals than its currency.
+  # An order that is refunded in full before it has left counts as cancelled.
+  woocommerce_report:
+    takes: {order: map, refunds: list, shop_decimals: number}
+    returns: order_report
+    let:
+      cent: "[1, 0.1, 0.01, 0.001, 0.0001][math.least(shop_decimals, decimals(order.currency))]"
+      rates: "index_by(order.tax_lines, 'rate_id')"
+      tax: "round(dec(order.total_tax) / cent, 0) * cent"
+      shipped: "woocommerce_stage(order) == 'shipped' || order.date_completed != null"
+      cancelled: "woocommerce_stage(order) == 'cancelled' || order.status == 'refunded' && !shipped"
+    is:
+      order:
+        number: order.number
+        date: "order.date_created.substring(0, 10)"
+        ship_to: woocommerce_address(order.shipping)
+        customer:
+          id: "order.customer_id == 0 ? null : string(order.customer_id)"
+          email: or_null(order.billing.email)
+          address: woocommerce_address(order.billing)
+          name: >-
+            coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name),
+            or_null(order.billing.email), 'Guest')
+        lines: "woocommerce_lines(order, woocommerce_items(order, rates, cent), tax, cent)"
+        tax: "money(tax, order.currency)"
+        total: "money(order.total, order.currency)"
+        extra: order_extra(woocommerce_raw_order(order))
+      changed_at: "string(timestamp(order.date_modified_gmt + 'Z'))"
+      cancelled: cancelled
+      shipped: shipped
+      incomplete: "!cancelled && refunds.exists(refund, refund.line_items.exists(line, line.quantity != 0))"
+      payments: woocommerce_payments(order)
+      refunds: "woocommerce_refunds(refunds, woocommerce_paid_to(order) == 'bank', rates, cent, order.currency)"

@@ -1,0 +1,144 @@
+# How orders and invoices are written in Xero, and read from it.
+
+functions:
+  xero_setting:
+    takes: {name: text}
+    returns: text
+    is: "lookup('xero', name, 'value')"
+
+  xero_account:
+    takes: {name: text, currency: text}
+    returns: text
+    is: "default(lookup('xero', name + '_' + currency, 'value'), xero_setting(name))"
+
+  # A reference that fits into a filter and into `length` characters. Filters cannot escape quotes (XeroAPI/Xero-Java, issue 347).
+  xero_reference:
+    takes: {text: text, length: number}
+    returns: text
+    is: >-
+      size(text) <= length && text.matches('^[A-Za-z0-9_./:#@+-]+$') ? text
+      : regex.replace(text, '[^A-Za-z0-9_.@-]+', '-').substring(0, length - 17) + '-' + sha256(text).substring(0, 16)
+
+  # A condition of a filter, as a list that is empty if a filter cannot hold the text.
+  xero_equals:
+    takes: {field: text, text?: text}
+    returns: [text]
+    is: >-
+      text == null || text.contains('"') || text.contains('\\') ? [] : [field + '=="' + text + '"']
+
+  # A contact's name by which it can be found again, with room for a reference.
+  xero_name:
+    takes: {name: text}
+    returns: text
+    is: >-
+      regex.replace(regex.replace(name.replace('"', "'"), r'[<>\\]', ' '), r'\s+', ' ').substring(0, 200).trim()
+
+  # The row of tables/xero_taxes.csv that fits best, or null. The rate `*` is for sales taxes with too many rates to list.
+  xero_tax:
+    takes: {country: text, rate: number}
+    returns?: {country: text, rate: text, code: text}
+    let:
+      rows: "table('xero_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
+    is: >-
+      size(rows) == 0 ? null : (rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*')
+      + rows.filter(row, row.rate != '*') + rows)[0]
+
+  # Xero multiplies quantity and price, both with up to four decimals. It computes each line's tax unless `TaxAmount` is given, which its
+  # documentation limits to the unit price. A line that would not come out right becomes one piece, with its quantity in the text.
+  xero_line:
+    takes: {line: line, tax?: {rate: text, code: text}}
+    returns: map
+    let:
+      unit: "round(line.unit_price.amount, 4)"
+      is_overridden: "tax != null && (tax.rate == '*' || round(line.net.amount * line.tax_rate / 100, 2) != line.tax.amount)"
+      is_exact: >-
+        line.quantity > 0 && round(line.quantity, 4) == line.quantity && round(line.quantity * unit, 2) == line.net.amount
+        && (!is_overridden || abs(line.tax.amount) <= abs(unit))
+    is: >-
+      merge({'Description': ((is_exact ? '' : string(line.quantity) + ' × ') + coalesce(or_null(line.description), 'Item')
+          + (has(line.sku) ? ' (' + line.sku + ')' : '')).substring(0, 4000),
+        'Quantity': is_exact ? line.quantity : 1, 'UnitAmount': is_exact ? unit : line.net.amount,
+        'AccountCode': xero_setting(default(line.shipping, false) ? 'shipping' : 'sales')},
+      tax == null ? {} : is_overridden ? {'TaxType': tax.code, 'TaxAmount': line.tax.amount} : {'TaxType': tax.code})
+
+  xero_lines:
+    takes: {order: order}
+    returns: list
+    let:
+      taxes: "distinct(order.lines.map(line, has(line.tax), line.tax_rate)).map(rate, [rate, xero_tax(tax_country(order), rate)])"
+    is: >-
+      order.lines.map(line, merge(xero_line(line, has(line.tax) ? taxes.filter(one, one[0] == line.tax_rate)[0][1] : null), line_values(line, order)))
+      + (has(order.purchase_order) ? [{'Description': 'Your order: ' + order.purchase_order}] : [])
+
+  # The share of the lines that have one account and tax type.
+  xero_part:
+    takes: {lines: list, invoice: map}
+    returns: part
+    let:
+      tax: "sum(lines.map(line, default(line.TaxAmount, 0)))"
+      rows: "table('xero_taxes').filter(row, row.code == default(lines[0].TaxType, '') && row.rate != '*')"
+    is:
+      net: "money(sum(lines.map(line, line.LineAmount)) - (invoice.LineAmountTypes == 'Inclusive' ? tax : 0), invoice.CurrencyCode)"
+      tax: "money(tax, invoice.CurrencyCode)"
+      tax_rate: "size(rows) > 0 ? dec(rows[0].rate) : null"
+      booking: "{'account': lines[0].AccountCode, 'tax_type': default(lines[0].TaxType, 'NONE')}"
+
+  xero_invoice:
+    takes: {invoice: map}
+    returns: invoice
+    let:
+      currency: invoice.CurrencyCode
+      is_cancelled: "invoice.Status in ['VOIDED', 'DELETED']"
+      groups: >-
+        index_by(invoice.LineItems.map(line, has(line.AccountCode) && has(line.LineAmount),
+        merge(line, {'group': line.AccountCode + ' ' + default(line.TaxType, '')})), 'group')
+    is:
+      id: invoice.InvoiceID
+      number: invoice.InvoiceNumber
+      customer_id: invoice.Contact.ContactID
+      customer: "default(invoice.Contact.Name, null)"
+      due: "has(invoice.DueDate) ? date(parse_time(invoice.DueDate, 'odata')) : null"
+      total: "money(invoice.Total, currency)"
+      tax: "money(invoice.TotalTax, currency)"
+      open: "money(is_cancelled ? 0 : invoice.AmountDue, currency)"
+      cancelled: is_cancelled
+      credited: "money(sum(default(invoice.CreditNotes, []).map(note, note.AppliedAmount)), currency)"
+      parts: "groups.map(group, xero_part(groups[group], invoice))"
+
+  xero_match:
+    takes: {invoice: map}
+    returns: invoice_match
+    is:
+      id: invoice.InvoiceID
+      number: invoice.InvoiceNumber
+      customer: "default(invoice.Contact.Name, null)"
+      open: "money(invoice.AmountDue, invoice.CurrencyCode)"
+
+  # Xero's filters ignore case, which references do not.
+  xero_with_reference:
+    takes: {rows: list, reference: text}
+    returns: list
+    is: "rows.filter(row, default(row.Reference, '') == reference && default(row.Status, '') != 'DELETED')"
+
+  xero_is_draft:
+    takes: {document: map}
+    returns: bool
+    is: "document.Status in ['DRAFT', 'SUBMITTED']"
+
+  # True if a document has this total and tax. If the tax is null, it is Xero's to compute, and comes on top.
+  xero_has_amounts:
+    takes: {document: map, total: money, tax?: money}
+    returns: bool
+    is: >-
+      document.CurrencyCode == total.currency
+      && (tax == null ? document.Total - document.TotalTax == total.amount : document.Total == total.amount && document.TotalTax == tax.amount)
+
+  xero_is_same:
+    takes: {booked: map, line: line}
+    returns: bool
+    is: "default(booked.LineAmount, 0) == line.net.amount && (!has(line.tax) || default(booked.TaxAmount, 0) == line.tax.amount)"
+
+  xero_amounts:
+    takes: {document: map}
+    returns: text
+    is: "string(document.Total) + ' ' + document.CurrencyCode + ' with ' + string(document.TotalTax) + ' tax'"
