@@ -15,7 +15,7 @@ use syncline_model::people::People;
 
 use super::Loader;
 
-/// The events that a process may send to the cross-reference.
+/// The events by which a process links and unlinks a cross-reference.
 const LINKING: [&str; 2] = [letter::LINKED, letter::UNLINKED];
 
 impl Loader<'_> {
@@ -130,9 +130,13 @@ impl Loader<'_> {
                 continue;
             };
             if **target == *XREF {
-                if *is_command || !LINKING.contains(&&**name) {
+                // With further keys, a process could pass a message on in the name of a system or a person.
+                let passes_event = **name == *letter::PASSED
+                    && def.input.keys().is_some_and(|keys| keys.into_keys().eq(["data", "event"]));
+                if *is_command || !(passes_event || LINKING.contains(&&**name)) {
                     let message = format!("a cross-reference does not accept `{name}`");
-                    let fix = "write `event: xref.linked` with `{entity: …}`, or `event: xref.unlinked`";
+                    let fix = "write `event: xref.linked` with `{entity: …}`, `event: xref.unlinked`, \
+                               or `event: xref.passed` with `{event: …, data: …}`";
                     self.reader.note(Problem::error(send.place.clone(), about("event"), message).fix(fix));
                 }
                 continue;

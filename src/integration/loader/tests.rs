@@ -56,6 +56,7 @@ fn an_id_of_a_sources_own_must_lead_somewhere() {
     };
     assert_eq!(linking("xref.linked"), "");
     assert!(linking("xref.linkd").contains("a cross-reference does not accept `xref.linkd`"));
+    assert!(linking("xref.passed").contains("`event: xref.passed` with `{event: …, data: …}`"));
 }
 
 #[test]

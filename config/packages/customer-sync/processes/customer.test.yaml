@@ -31,3 +31,9 @@ cases:
       - {when: customer.changed, then: {calls: [], fields: {phone: "+49 40 1"}}}
       - {when: customer.changed, data: {phone: null}, then: {calls: [sync_brake]}}
       - {when: sync_brake.ok, then: {calls: {sync_erp: {phone: null}}}}
+
+  - name: an order that asks for the ERP's id gets it once the ERP has the customer
+    steps:
+      - when: customer.changed
+      - {when: customer.lookup, data: {asker: order/shop-1, record: "3", system: erp}, then: {verdict: deferred}}
+      - {when: sync_erp.ok, then: {calls: {answer_lookup: {to: order/shop-1, data: {record: "3", id: "7"}}}}}

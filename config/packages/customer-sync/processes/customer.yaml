@@ -4,7 +4,7 @@
 # `phone: {type: text, conflict: latest}` or `name: {type: text, prefer: [odoo]}`.
 
 process: customer
-version: 2
+version: 3
 title: Customer
 record: {when: "has(customer.name)"}
 owner: {team: integration, escalate: "#integration"}
@@ -20,6 +20,7 @@ fields:
   archived: bool
   merged_into: text                     # the key of the customer that it has become a part of
   ids: {type: map, search: true}        # its id in each system
+  lookup: map                           # the last `customer.lookup` that was answered
 
 # When records of two systems are the same customer. The first rule that fits counts.
 match:
@@ -39,8 +40,15 @@ personal:
 messages:
   customer.changed: {is: event, starts: true}           # from sources/customers.yaml
   customer.close: {is: command, data: {reason?: text}}
+  # An order asks for the customer's id in `system`, and gets the message back with `id`. It waits here until that system has the customer.
+  customer.lookup: {is: event, data: {asker: text, record: text, system: text}}
 
-effects: {}                             # the systems that subscribe are called without one
+# The systems that subscribe are called without an effect.
+effects:
+  answer_lookup:
+    send: {to: {entity: customer.lookup.asker}, event: customer.lookup}
+    with: {record: customer.lookup.record, id: "customer.ids[customer.lookup.system]"}
+    failure: exception
 
 states:
   new:
@@ -59,4 +67,5 @@ states:
 anywhere:
   customer.changed:
     set: {name: data.name, email??: data.email, phone??: data.phone, tax_id??: data.tax_id, "billing.*": "default(data.billing, {})"}
+  customer.lookup: {when: "default(customer.ids[data.system], '') != ''", set: {lookup: data}, call: [answer_lookup]}
   customer.close: {to: closed}

@@ -39,3 +39,9 @@ cases:
       - when: ensure_customer.failed
         detail: wrong tax id
         then: {calls: {refuse: {to: order/shop-1, data: {why: wrong tax id}}, ensure_customer: {customer: {name: Ada Ltd}}}, exceptions: []}
+
+  - name: two synced customers with one email address stay apart
+    steps:
+      - {when: debtor.wanted, data: {known_id: C1}, then: {calls: {ensure_customer: {known_id: C1}}}}
+      - {when: debtor.wanted, from: order/shop-2, data: {known_id: C2}}
+      - {when: ensure_customer.ok, then: {calls: {answer: {to: order/shop-1}, ensure_customer: {known_id: C2}}}}

@@ -1,16 +1,16 @@
 # A customer in the ERP. Orders ask here, one call at a time, so that two orders of a new customer do not create two.
 #
-# The ERP is asked anew for later orders, because its customers get merged and archived. The key is `debtor_key` of expressions/orders.yaml.
+# The ERP is asked anew for later orders, because its customers get merged and archived. The key is `debtor_key` of functions/orders.yaml.
 
 process: debtor
-version: 2
+version: 3
 title: Customer
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: known
 fields:
   name: {type: text, search: true}
-  waiting: {type: [{order: text, customer: party, currency: text}], large: true}
+  waiting: {type: [{order: text, customer: party, currency: text, known_id?: text}], large: true}
   answered: [text]             # the orders that get the ERP's answer
   id: text
   refusal: text
@@ -22,12 +22,16 @@ personal:
   reusable: true               # the person may order again
 
 messages:
-  debtor.wanted: {is: event, starts: true, data: {customer: party, currency: text}}
+  debtor.wanted: {is: event, starts: true, data: {customer: party, currency: text, known_id?: text}}
 
 effects:
   ensure_customer:
     call: receivables.ensure_customer
-    with: {reference: entity.key, customer: "debtor.waiting[0].customer", currency: "debtor.waiting[0].currency"}
+    with:
+      reference: entity.key      # without the company's prefix: companies in one database share their customers
+      customer: "debtor.waiting[0].customer"
+      currency: "debtor.waiting[0].currency"
+      known_id?: "default(debtor.waiting[0].known_id, null)"
   answer: {send: {to: {entity: item}, event: debtor.found}, each: debtor.answered, with: {id: debtor.id}, failure: exception}
   refuse: {send: {to: {entity: item}, event: debtor.refused}, each: debtor.answered, with: {why: debtor.refusal}, failure: exception}
 
@@ -43,7 +47,11 @@ states:
     on:
       debtor.wanted: {set: {waiting: "debtor.waiting + [merge(data, {'order': message.sender})]"}}
       ensure_customer.ok:
-        set: {id: result.id, answered: "debtor.waiting.transformList(i, one, i < 100 && one.currency == debtor.waiting[0].currency, one.order)"}
+        set:
+          id: result.id
+          answered: >-
+            debtor.waiting.transformList(i, one, i < 100 && one.currency == debtor.waiting[0].currency
+            && default(one.known_id, '') == default(debtor.waiting[0].known_id, ''), one.order)
         call: [answer]
         to: answered
       ensure_customer.failed: {set: {refusal: error.detail, answered: ["debtor.waiting[0].order"]}, call: [refuse], to: answered}

@@ -2,7 +2,7 @@
 # whenever somebody has changed it there. Payments and credit notes pass through here one at a time, so that no cent is paid twice.
 
 process: invoice
-version: 1
+version: 2
 title: Invoice
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
@@ -26,10 +26,10 @@ fields:
   reminders: number
   offer: {type: {payment: text, reference: text, channel: text, date: date, amount: money, text: text}}
   taken: money                 # of that offer
-  payments: [{payment: text, channel: text, amount: money, reference: text, date: date}]
+  payments: [booked_payment]
   offered_by: [text]           # all payments that have named it, also those that it did not take or has lost
   release: {type: {payment: text, amount: money, done: money}}      # a payment that a person unapplies
-  wanted: {type: {amount?: money, keeps?: money, parts?: [part], date: date, reason: text, refunded: bool, payment?: text, by_person?: bool, confirmed?: bool}}
+  wanted: credit_request
   credit: money                # the credit note that is being written
   credit_parts: [part]
   applied: money               # of it, against the invoice
@@ -37,9 +37,9 @@ fields:
   credited: [part]             # by all our credit notes
   bookings: number             # credit notes and refunds, for their references
   back: money                  # what the customer is still owed of the credit note
-  refund: {type: {amount: money, account: text, payment?: text}}
+  refund: refund_booking
   on_account: money            # of credit notes, left on the customer's account
-  losses: [{payment: text, amount: money}]       # what each payment loses by it
+  losses: [payment_loss]       # what each payment loses by it
   foreseen: money              # refunds that were booked on the provider's word, and that the shop may still report
   refusal: text                # of the provider, to pay back
   trouble: text
@@ -87,7 +87,7 @@ page:
   summary: >-
     (invoice.open < open_by_us(invoice) ? (open_by_us(invoice) - invoice.open) + ' was settled directly in the ERP. ' : '')
     + (invoice.status != 'open' ? '' : invoice.open + ' is open'
-    + (has(invoice.erp.due) ? ', and ' + (date(now) > invoice.erp.due ? 'was' : 'is') + ' due on ' + invoice.erp.due : '') + '.'
+    + (has(invoice.erp.due) ? ', and ' + (date(now, company_zone()) > invoice.erp.due ? 'was' : 'is') + ' due on ' + invoice.erp.due : '') + '.'
     + (invoice.open == invoice.erp.total ? ' No payment is applied to it.' : ''))
   details:
     Billing email: invoice.email
@@ -158,7 +158,7 @@ effects:
   write_credit:
     call: receivables.credit_invoice
     with:
-      reference: "entity.key + '-C' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-C' + string(invoice.bookings)"
       invoice_id: invoice.id
       customer_id: invoice.erp.customer_id
       date: invoice.wanted.date
@@ -171,7 +171,7 @@ effects:
     when: "has_role('tax') && default(invoice.tax_document, '') != ''"
     call: tax.refund_tax
     with:
-      reference: "entity.key + '-C' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-C' + string(invoice.bookings)"
       document: invoice.tax_document
       date: invoice.wanted.date
       amount: invoice.credit
@@ -179,15 +179,15 @@ effects:
     failure: exception
   pay_back:
     call: payments.pay_back
-    with: {reference: "entity.key + '-R' + string(invoice.bookings)", payment: "invoice.refund.payment.split('/')[1]", amount: invoice.refund.amount}
+    with: {reference: "company_prefix() + entity.key + '-R' + string(invoice.bookings)", payment: "invoice.refund.payment.split('/')[1]", amount: invoice.refund.amount}
   book_refund:
     call: receivables.book_refund
     with:
-      reference: "entity.key + '-R' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-R' + string(invoice.bookings)"
       credit_note_id: invoice.credit_note_id
       customer_id: invoice.erp.customer_id
       account: invoice.refund.account
-      date: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now)"
+      date: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now, company_zone())"
       amount: invoice.refund.amount
     failure: exception
   explain_refund:
@@ -202,7 +202,7 @@ effects:
     failure: exception
   create_link:
     call: payments.create_pay_link
-    with: {reference: "entity.key + '-L' + string(invoice.links)", invoice: invoice.number, amount: invoice.open}
+    with: {reference: "company_prefix() + entity.key + '-L' + string(invoice.links)", invoice: invoice.number, amount: invoice.open}
   close_link: {when: "has_role('payments.close_pay_link')", call: payments.close_pay_link, with: {id: invoice.link.id}, failure: exception}
   show_link:
     when: "has_role('receivables.add_pay_link')"
@@ -214,10 +214,12 @@ effects:
     call: mail.write_customer
     with:
       to: invoice.email
-      subject: "(invoice.reminders > 0 ? 'Reminder: invoice ' : 'Invoice ') + invoice.number"
+      subject: >-
+        invoice.reminders == 0 ? link_subject(invoice.erp, invoice.link.url)
+        : reminder_subject(invoice.erp, reminder_number(invoice.reminders), default(invoice.link.url, null))
       text: >-
-        invoice.open + ' of invoice ' + invoice.number + ' are open' + (has(invoice.erp.due) ? ', due on ' + invoice.erp.due : '') + '. '
-        + (invoice.link == null ? 'Please name the invoice in your transfer.' : 'You can pay at ' + invoice.link.url)
+        invoice.reminders == 0 ? link_text(invoice.erp, invoice.link.url)
+        : reminder_text(invoice.erp, reminder_number(invoice.reminders), default(invoice.link.url, null))
     failure: exception
 
 states:
@@ -272,7 +274,7 @@ states:
       - {when: "invoice.back > 0", to: refund_due}
       - {when: "invoice.status != 'open'", to: settled}
       - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", set: {links: "invoice.links + 1"}, to: linking}
-      - {when: "invoice.reminders > 3", to: unpaid}
+      - {when: "invoice.reminders > size(remind_after())", to: unpaid}
       - {when: "invoice.reminders > 0", to: overdue}
       - to: open
 
@@ -520,29 +522,33 @@ states:
     always:
       - {set: {link: null}, to: deciding}
 
-  # Three reminders go out, a week apart and each after a new reading; then somebody decides. The ERP's own invoices get none.
+  # Reminders go out as `remind_after` says, each after a new reading; then somebody decides. The ERP's own invoices get none.
   open:
     waits_for: [invoice.pay, invoice.changed]
     at:
-      - {time: "invoice.order == null ? null : add_days(default(invoice.erp.due, entity.began_at), 7)", to: reminding}
+      - time: >-
+          invoice.order == null || size(remind_after()) == 0 ? null
+          : (has(invoice.erp.due) ? timestamp(invoice.erp.due + 'T00:00:00', company_zone()) : timestamp(entity.began_at)) + reminder_wait(0)
+        to: reminding
 
   overdue:
-    after:
-      7d: {to: reminding}
+    waits_for: [invoice.pay, invoice.changed]
+    at:
+      - {time: "size(remind_after()) == 0 ? null : now + reminder_wait(invoice.reminders)", to: reminding}
 
   reminding:
     call: [read]
     on:
       read.ok:
-        - {when: "result.open != invoice.open || invoice.stale", to: reading}
-        - {when: "invoice.reminders < 3", set: {reminders: "invoice.reminders + 1"}, call: [ask_for_payment], to: overdue}
-        - {set: {reminders: 4}, to: unpaid}
+        - {when: "result.open != invoice.open || invoice.stale || size(remind_after()) == 0", to: reading}
+        - {when: "invoice.reminders < size(remind_after())", set: {reminders: "invoice.reminders + 1"}, call: [ask_for_payment], to: overdue}
+        - {set: {reminders: "size(remind_after()) + 1"}, to: unpaid}
       read.failed: {set: {trouble: error.detail}, to: unreadable}
 
   unpaid:
     hold:
-      cause: "'Four weeks overdue'"
-      reason: "invoice.open + ' of invoice ' + invoice.number + ' are at least four weeks overdue'"
+      cause: "'Long overdue'"
+      reason: "invoice.open + ' of invoice ' + invoice.number + ' are overdue' + (has(invoice.erp.due) ? ' since ' + invoice.erp.due : '')"
       missing: "['a payment, or a write-off in the ERP']"
       choices:
         Wait again: {retry: true}
@@ -607,7 +613,7 @@ anywhere:
     set:
       wanted:
         amount: "money(default(data.amount, creditable(invoice.erp, invoice.credited)), invoice.open.currency)"
-        date: "date(now)"
+        date: "date(now, company_zone())"
         reason: "default(data.reason, 'Credit note')"
         refunded: false
         by_person: true
@@ -619,6 +625,8 @@ milestones:
 goal: settled
 
 close:
+  company: company_name()
+  zone: company_zone()
   interface: "'erp'"
   currency: invoice.erp.total.currency
   total: invoice.erp.total

@@ -3,7 +3,7 @@
 # Its system reports all that it knows whenever something changes. `deciding` compares that with what is done, and takes the next step.
 
 process: order
-version: 1
+version: 2
 title: Order
 owner: {team: order-management, escalate: "#order-desk"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
@@ -19,6 +19,10 @@ fields:
   reference: text              # in the other systems; an order that is booked again gets a new one
   bookings: number
   customer_id: text            # in the ERP
+  known_id: text               # the same, as the customer sync says
+  item_waits: number           # the minutes that it has waited for the item sync
+  hook_reason: text            # why it is held or left out
+  released: text               # the digest of the order that a person has released
   taxed: bool                  # by the tax engine
   sales_order_id: text
   sales_order: {type: text, search: true}
@@ -44,13 +48,16 @@ fields:
 personal:
   of: "'debtor/' + debtor_key(entity.key.split('-')[0], order.sale.customer)"
   fields: [customer, sale.customer.name, sale.customer.email, sale.customer.tax_id, sale.customer.address, sale.ship_to]
-  also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble]
-  erase_in: [paid, reversed, withdrawn]
+  also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble, hook_reason,
+         sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra]
+  erase_in: [paid, reversed, withdrawn, skipped]
 
 messages:
   order.reported: {is: event, starts: true, data: order_report, revision: data.changed_at, out_of_turn: hold}
   order.cancel: {is: command, data: {reason: text}}
+  order.recheck: {is: command, data: {reason?: text}}
   order.shipped: {is: event, out_of_turn: ignore}
+  customer.lookup: {is: event, data: {record: text, id: text}, out_of_turn: ignore}
   debtor.found: {is: event, data: {id: text}}
   debtor.refused: {is: event, data: {why: text}}
   payment.booked: {is: event, out_of_turn: ignore}
@@ -69,6 +76,9 @@ page:
   total: order.total
   summary: >-
     has(order.cancel_reason) && !default(order.report.cancelled, false) ? 'It is cancelled here, and not yet in the system that it came from.'
+    : entity.status in ['skipped', 'left_out'] ? 'It is left out: ' + order.hook_reason
+    : entity.status == 'awaiting_customer' ? 'Waiting for the customer sync to bring its customer to the ERP.'
+    : entity.status == 'awaiting_items' ? 'Waiting for the item sync to bring its items to the ERP.'
     : entity.status == 'awaiting_shipment' ? 'Waiting for its shipment to be reported.'
     : entity.status == 'awaiting_payment' ? 'Waiting for the payment of its invoice.'
     : entity.status == 'awaiting_refund' ? 'Waiting for the credit note, and for the refund of anything that was paid.'
@@ -76,8 +86,11 @@ page:
   details:
     Ordered: order.sale.date
     Email: order.sale.customer.email
-    Items: "order.sale.lines.map(line, string(line.quantity) + ' × ' + line.description + ': ' + line.net)"
+    Items: "order.sale.lines.map(line, describe_line(line))"
     Tax: order.sale.tax
+    Extra fields: "size(default(order.sale.extra, {})) == 0 ? null : describe_extra(order.sale.extra)"
+    Foreign currency: >-
+      company_currency() in [null, order.total.currency] ? null : order.total.currency + '; the books are kept in ' + default(company_currency(), '')
   systems:
     book_order:
       label: Sales order
@@ -107,11 +120,18 @@ actions:
         'Order ' + order.number + ' of ' + order.customer + ' over ' + amount + ' will be cancelled in the ERP'
         + (order.invoice == null ? '' : ', and what is open of invoice ' + order.invoice + ' will be credited')
         + '. That cannot be undone. Nothing is paid back, and the shop or CRM is not told: cancel it there too.'
+  Check again: {command: order.recheck}
 
 effects:
+  ask_customer_sync:
+    send: {to: {process: xref, key: "entity.key.split('-')[0] + ':customer:' + record_id(order.sale.customer)"}, event: xref.passed}
+    with:
+      event: "'customer.lookup'"
+      data: {asker: "entity.kind + '/' + entity.key", record: record_id(order.sale.customer), system: "system_for('receivables')"}
+    failure: exception
   ask_debtor:
     send: {to: {process: debtor, key: "debtor_key(entity.key.split('-')[0], order.sale.customer)"}, event: debtor.wanted}
-    with: {customer: order.sale.customer, currency: order.total.currency}
+    with: {customer: order.sale.customer, currency: order.total.currency, known_id?: order.known_id}
     failure: exception
   calculate_tax:
     call: tax.calculate_tax
@@ -123,11 +143,13 @@ effects:
     call: sales_orders.book_order
     with: {reference: order.reference, customer_id: order.customer_id, order: order.sale}
     keep: {sales_order_id: result.id, sales_order: result.number}
-  deliver_order: {call: sales_orders.deliver_order, with: {id: order.sales_order_id, reference: order.reference, date: "date(now)"}}
+  deliver_order:
+    call: sales_orders.deliver_order
+    with: {id: order.sales_order_id, reference: order.reference, date: "date(now, company_zone())"}
   cancel_order: {call: sales_orders.cancel_order, with: {id: order.sales_order_id}, keep: {sales_order_id: null}, failure: exception}
   return_order:
     call: sales_orders.return_order
-    with: {id: order.sales_order_id, reference: "order.reference + '-return'", date: "date(now)"}
+    with: {id: order.sales_order_id, reference: "order.reference + '-return'", date: "date(now, company_zone())"}
     failure: exception
   ship_order: {call: warehouse.ship_order, with: {reference: entity.key, order: order.sale}, keep: {shipment_id: result.id}}
   stop_shipment:
@@ -137,7 +159,7 @@ effects:
     failure: exception
   issue_invoice:
     call: receivables.issue_invoice
-    with: {reference: order.reference, customer_id: order.customer_id, date: "date(now)", order: order.sale, sales_order_id?: order.sales_order_id}
+    with: {reference: order.reference, customer_id: order.customer_id, date: "date(now, company_zone())", order: order.sale, sales_order_id?: order.sales_order_id}
     keep: {invoice: result.number, invoice_id: result.id, total: result.total, invoice_status: "'open'"}
   open_invoice:
     send: {to: {process: invoice, key: "to_key(order.invoice)"}, event: invoice.issued}
@@ -176,7 +198,7 @@ effects:
     failure: exception
   credit_rest:
     send: {to: {process: invoice, key: "to_key(order.invoice)"}, event: invoice.credit_due}
-    with: {date: "date(now)", reason: "'Order ' + order.number + ' was cancelled'", refunded: false}
+    with: {date: "date(now, company_zone())", reason: "'Order ' + order.number + ' was cancelled'", refunded: false}
     failure: exception
 
 states:
@@ -190,8 +212,12 @@ states:
           left_warehouse: false, delivered: false, stock_trouble: null, stock_checked: null, cancelled: false}
     always:
       - {when: "is_withdrawn(order)", to: withdrawn}
+      - {when: "order.bookings == 0 && or_null(skip_order(order.sale)) != null", set: {hook_reason: skip_order(order.sale)}, to: skipped}
       - {when: "find_imbalance(order.sale) != ''", to: unbalanced}
-      - set: {bookings: "order.bookings + 1", reference: "entity.key + (order.bookings > 1 ? '-' + string(order.bookings) : '')"}
+      - when: "!(has(order.released) && order.released == release_digest(order.sale)) && or_null(hold_order(order.sale)) != null"
+        set: {hook_reason: hold_order(order.sale)}
+        to: held
+      - set: {bookings: "order.bookings + 1", reference: "company_prefix() + entity.key + (order.bookings > 1 ? '-' + string(order.bookings) : '')"}
         to: deciding
 
   unbalanced:
@@ -204,16 +230,47 @@ states:
     on:
       order.reported: {set: {report: data}, to: checking}
 
+  # The hooks are asked only here, while nothing is booked, so that editing one never takes a booking back.
+  held:
+    hold:
+      cause: "'Order on hold'"
+      reason: >-
+        'order ' + order.number + ' is on hold: ' + order.hook_reason
+        + (is_called_off(order) ? '. It is cancelled, but was paid or shipped: release it, and it is invoiced and credited' : '')
+      choices:
+        Release it: {to: releasing, ask: reason}
+        Check again: {retry: true}
+        Cancel the order: {command: order.cancel, ask: reason}
+        It is booked by hand: {to: booked_by_hand, ask: reason}
+    on:
+      retry: {to: checking}
+      order.cancel: {set: {cancel_reason: data.reason}, to: checking}
+      order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: checking}
+
+  releasing:
+    always:
+      - {set: {released: release_digest(order.sale)}, to: checking}
+
+  skipped:
+    on:
+      order.reported: {set: {report: data}, to: checking}
+      order.recheck: {to: checking}
+    after:
+      400d: {to: left_out}
+
   # Questions about stock come after the money, so that no payment or refund waits for them.
   deciding:
     set: {called_off: "is_called_off(order)", shipped: "is_shipped(order)",
-          shipped_on: "order.shipped ? default(order.shipped_on, date(now)) : null"}
+          shipped_on: "order.shipped ? default(order.shipped_on, date(now, company_zone())) : null"}
     always:
       - {when: "order.called_off && order.shipment_id != null && !order.left_warehouse", to: stopping}
       - {when: "order.invoice == null && is_withdrawn(order)", to: unbooking}
-      - {when: "find_change(order) != '' && can_book_again(order)", to: unbooking}
-      - {when: "find_change(order) != ''", to: changed_late}
+      - {when: "can_book_again(order) && find_change(order) != ''", to: unbooking}
+      - {when: "!can_book_again(order) && find_change(order) != ''", to: changed_late}
       - {when: "can_book_again(order) && addresses(order.report.order) != addresses(order.sale)", to: unbooking}
+      - when: "order.customer_id == null && joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''"
+        to: awaiting_customer
+      - {when: "order.customer_id == null && default(order.known_id, '') != ''", to: without_sync}
       - {when: "order.customer_id == null", to: identifying}
       - {when: "has_role('tax') && order.invoice == null && !has(order.sale.tax)", to: taxing}
       - {when: "has_role('sales_orders') && order.invoice == null && order.sales_order == null", to: booking}
@@ -236,6 +293,29 @@ states:
       - {when: order.shipped, to: paid}
       - to: awaiting_shipment
 
+  # Only the sync creates a customer that it keeps, or the ERP could get one from each.
+  awaiting_customer:
+    call: [ask_customer_sync]
+    after:
+      1h: {to: customer_missing}
+
+  customer_missing:
+    hold:
+      cause: "'Customer not synced'"
+      reason: "'order ' + order.number + ' is not booked, because the customer sync has not brought ' + order.customer + ' to the ERP'"
+      missing: "['the first sync of customers, or a decision about this one']"
+      choices:
+        Keep waiting: {to: deciding}
+        Book it without the sync: {to: without_sync, ask: reason}
+
+  without_sync:
+    always:
+      - {set: {known_id: null}, to: identifying}
+
+  awaiting_items:
+    after:
+      1m: {set: {item_waits: "default(order.item_waits, 0) + 1"}, to: deciding}
+
   identifying:
     call: [ask_debtor]
     waits_for: [debtor.found, debtor.refused]
@@ -253,7 +333,9 @@ states:
     call: [book_order]
     on:
       book_order.ok: {to: deciding}
-      book_order.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: refused}
+      book_order.failed:
+        - {when: "awaits_items(entity.key, order, error.detail)", to: awaiting_items}
+        - {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: refused}
 
   dispatching:
     call: [ship_order]
@@ -273,9 +355,9 @@ states:
       retry: {to: retrying}
       order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: retrying}
 
-  # The ERP may have refused it because its customer was merged into another meanwhile.
+  # The ERP may have refused it because its customer was merged into another meanwhile, or because of an extra field.
   retrying:
-    set: {customer_id: "order.invoice == null ? null : order.customer_id"}
+    set: {customer_id: "order.invoice == null ? null : order.customer_id", sale: "with_extra(order.sale, order.report.order)"}
     always:
       - {when: "can_book_again(order) && parties(order.report.order) != parties(order.sale)", to: unbooking}
       - to: deciding
@@ -327,7 +409,9 @@ states:
         - when: "has(order.sale.tax) ? result.total == order.sale.total && result.tax == order.sale.tax : result.total - result.tax == order.sale.total"
           to: invoiced
         - to: misbooked
-      issue_invoice.failed: {set: {trouble: "'the ERP has refused the invoice: ' + error.detail"}, to: refused}
+      issue_invoice.failed:
+        - {when: "awaits_items(entity.key, order, error.detail)", to: awaiting_items}
+        - {set: {trouble: "'the ERP has refused the invoice: ' + error.detail"}, to: refused}
 
   misbooked:
     hold:
@@ -439,6 +523,7 @@ states:
   completed: {end: completed, reopen: {order.reported: paid, invoice.status_changed: paid}}
   booked_by_hand: {end: completed}
   cancelled: {end: cancelled}
+  left_out: {end: cancelled, reopen: {order.reported: skipped}}
 
 # An order that waits decides again. One that is busy notes the news for its next decision, and a question stays open unless its report changes.
 anywhere:
@@ -446,6 +531,10 @@ anywhere:
   order.reported:
     - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data}, to: deciding}
     - {set: {report: data}}
+  customer.lookup:
+    when: "entity.status in ['awaiting_customer', 'customer_missing'] && data.record == record_id(order.sale.customer)"
+    set: {known_id: data.id}
+    to: identifying
   order.shipped:
     - {when: "order_rests(entity.status)", set: {left_warehouse: true}, to: deciding}
     - {set: {left_warehouse: true}}
@@ -454,15 +543,17 @@ anywhere:
     - {set: {invoice_status: data.status}}
 
 milestones:
-  booked: {reached_in: [awaiting_shipment, invoiced, withdrawn, booked_by_hand], within: 4h}
+  booked: {reached_in: [awaiting_shipment, invoiced, withdrawn, skipped, booked_by_hand], within: 4h}
   invoiced: {reached_in: [invoiced], counts: Orders invoiced}
   paid: {reached_in: [paid], counts: Orders paid}
 goal: paid
 
-# An order counts from the day on which its shipment is reported, even if it cannot be booked.
+# An order counts from the day on which its shipment is reported, even if it cannot be booked. One that is on hold counts at once.
 close:
+  company: company_name()
+  zone: company_zone()
   when: >-
-    (default(order.shipped, false) || order.left_warehouse || default(order.report.shipped, false))
+    (default(order.shipped, false) || order.left_warehouse || default(order.report.shipped, false) || entity.status == 'held')
     && (order.invoice != null || !(entity.status in ['withdrawn', 'cancelled']))
   day: default(order.shipped_on, null)
   interface: "'shop'"
@@ -471,9 +562,13 @@ close:
   parts:
     invoiced: "order.total * (order.invoice != null ? 1 : 0)"
     booked_by_hand: "order.total * (order.invoice == null && entity.status == 'booked_by_hand' ? 1 : 0)"
-    unbilled: "order.total * (order.invoice == null && entity.status != 'booked_by_hand' ? 1 : 0)"
-  open_items: {unbilled: Unbilled shipments}
+    unbilled: "order.total * (order.invoice == null && !(entity.status in ['booked_by_hand', 'held', 'skipped', 'left_out']) ? 1 : 0)"
+    on_hold: "order.total * (entity.status == 'held' ? 1 : 0)"
+    left_out: "order.total * (entity.status in ['skipped', 'left_out'] ? 1 : 0)"
+  open_items: {unbilled: Unbilled shipments, on_hold: Orders on hold}
   unsettled:
+    held: {with: erp, why: it waits for its release}
+    customer_missing: {with: erp, why: it is shipped and its customer is not synced}
     unbalanced: {with: erp, why: it is shipped and does not add up}
     refused: {with: erp, why: it is shipped and not invoiced}
     misbooked: {with: erp, why: its invoice has another total or tax}

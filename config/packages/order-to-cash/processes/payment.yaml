@@ -2,7 +2,7 @@
 # order, and each books its share. What fits no invoice waits for a person, and so does money that goes back without a credit note.
 
 process: payment
-version: 2
+version: 3
 title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
@@ -17,8 +17,8 @@ fields:
   invoices: [text]             # the numbers that it may name
   found: [invoice_match]       # the invoices that are still to be asked
   offers: number
-  shares: [{number: text, amount: number}]       # if a person or the payer has divided it
-  stated: [{number: text, amount: number}]       # the payer's shares, until a person decides otherwise
+  shares: [payment_share]      # if a person or the payer has divided it
+  stated: [payment_share]      # the payer's shares, until a person decides otherwise
   asked: [text]                # the invoices that have answered an offer
   releasing: [text]            # those that a person is taking it off
   applied: map                 # by invoice, less the refunds that are booked there
@@ -57,11 +57,11 @@ messages:
     is: event
     starts: true
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [{number: text, amount: number}]}
+           shares?: [payment_share]}
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
-  payment.apply: {is: command, data: {shares: [{number: text, amount: number}]}}
+  payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
   payment.reopen: {is: command, data: {reason?: text}}                      # takes back "It is booked by hand"
   payment.refunded: {is: event, data: {id: text, amount: money, date: date}, out_of_turn: hold}
@@ -142,7 +142,7 @@ effects:
     send: {to: {process: invoice, key: "to_key(payment.found[0].number)"}, event: invoice.pay}
     with:
       id: "payment.found[0].id"
-      reference: "entity.key + '-' + string(payment.offers)"
+      reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       channel: payment.channel
       date: payment.date
       amount: next_offer(payment)
@@ -155,7 +155,7 @@ effects:
   book_on_account:
     call: receivables.book_payment
     with:
-      reference: "entity.key + '-' + string(payment.offers)"
+      reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       customer_id: payment.customer_id
       account: "payment.channel == 'transfer' ? 'bank' : 'clearing'"
       date: payment.date
@@ -510,7 +510,7 @@ anywhere:
       to: deciding
     - {when: "data.id in payment.returns.map(one, one.id) + (data.status == 'open' ? payment.disputes : []) && data.status != 'won'"}
     - when: "payment_rests(entity.status) && data.status == 'lost'"
-      set: {returns: "payment.returns + [{'id': data.id, 'amount': data.amount, 'date': date(now)}]", dispute: null}
+      set: {returns: "payment.returns + [{'id': data.id, 'amount': data.amount, 'date': date(now, company_zone())}]", dispute: null}
       to: deciding
     - {when: "payment_rests(entity.status)", set: {dispute: data.reason, disputes: "payment.disputes + [data.id]"}, to: deciding}
   payment.refund_booked:
@@ -525,6 +525,8 @@ milestones:
 goal: applied
 
 close:
+  company: company_name()
+  zone: company_zone()
   day: payment.date
   interface: "payment.channel == 'transfer' ? 'bank' : 'payments'"
   currency: payment.amount.currency

@@ -1,7 +1,7 @@
 # A payout of the payment provider. Once the bank has it and its lines add up, it is moved from the clearing account, less the fees.
 
 process: payout
-version: 1
+version: 2
 title: Payout
 owner: {team: treasury, escalate: "#treasury"}
 class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
@@ -29,7 +29,7 @@ effects:
     failure: exception
   book_payout:
     call: receivables.book_payout
-    with: {reference: entity.key, date: payout.date, amount: payout.amount, fees: payout.fees}
+    with: {reference: "company_prefix() + entity.key", date: payout.date, amount: payout.amount, fees: payout.fees}
     failure: exception
 
 states:
@@ -98,6 +98,8 @@ milestones:
   matched: {reached_in: [matched], counts: Payouts matched, saves: Manual reconciliations saved}
 
 close:
+  company: company_name()
+  zone: company_zone()
   when: has(payout.amount)
   day: payout.date
   interface: "'payments'"

@@ -9,8 +9,9 @@ role: receivables
 operations:
   # Takes the customer that has this reference, else this tax id, else this email address (for a `company`: this name, in any letter case), and
   # creates one if there is none. Fails if several fit equally well. Changes no existing customer's data.
+  # `known_id` is the customer that the customer sync keeps in this system. It comes before all of these rules.
   ensure_customer:
-    input: {reference: text, customer: party, currency: text}
+    input: {reference: text, customer: party, currency: text, known_id?: text}
     returns: {id: text}
 
   # Posts an invoice. If the order has no `tax`, the system computes its own.

@@ -1,0 +1,129 @@
+# How a credit note is divided among the tax rates of its invoice. A part is the share of a document that has one rate.
+
+functions:
+  gross:
+    takes: {parts: [part]}
+    returns: money
+    is: "sum(parts.map(part, part.net + part.tax))"
+    examples:
+      - {parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}], is: 226 EUR}
+
+  part_key:
+    takes: {part: part}
+    returns: text
+    is: "string([default(part.tax_rate, null), default(part.booking, null)])"
+
+  part_left:
+    takes: {parts: [part], credited: [part], key: text}
+    returns: part
+    let:
+      own: "parts.filter(part, part_key(part) == key)"
+      gone: "credited.filter(part, part_key(part) == key)"
+    is: >-
+      merge(own[0], {'net': sum(own.map(part, part.net)) - sum(gone.map(part, part.net)),
+      'tax': sum(own.map(part, part.tax)) - sum(gone.map(part, part.tax))})
+
+  # The parts of an invoice, less those that were credited.
+  parts_left:
+    takes: {parts: [part], credited: [part]}
+    returns: [part]
+    is: "distinct(parts.map(part, part_key(part))).map(key, part_left(parts, credited, key)).filter(part, part.net != 0 || part.tax != 0)"
+    examples:
+      - parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
+        credited: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
+        is: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}]
+
+  # The parts of a credit note: all that is left, or the shop's own figures for each rate if they fit, or else a share of each part.
+  credit_parts:
+    takes: {left: [part], amount: money, wanted: [part]}
+    returns: [part]
+    let:
+      is_all: "amount == gross(left)"
+      by_rate: >-
+        is_all ? [] : flatten(distinct(wanted.map(part, default(part.tax_rate, -1))).map(rate,
+        take_parts(left.filter(part, default(part.tax_rate, -1) == rate), wanted.filter(part, default(part.tax_rate, -1) == rate))))
+    is: "is_all ? left : (gross(by_rate) == amount ? by_rate : share_parts(left, amount)).filter(part, part.net != 0 || part.tax != 0)"
+    examples:
+      - left: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
+        amount: 59.50 EUR
+        wanted: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}]
+        is: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}]
+      - left: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
+        amount: 113 EUR
+        wanted: []
+        is: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}, {tax_rate: 7, net: 50 EUR, tax: 3.50 EUR}]
+
+  take_parts:
+    takes: {left: [part], wanted: [part]}
+    returns: [part]
+    is: "gross(wanted) <= 0 || gross(wanted) > gross(left) ? [] : spread_parts(left, wanted)"
+
+  spread_parts:
+    takes: {left: [part], wanted: [part]}
+    returns: [part]
+    let:
+      weights: "left.map(part, part.net + part.tax)"
+      nets: "allocate(sum(wanted.map(part, part.net)), weights)"
+      taxes: "allocate(sum(wanted.map(part, part.tax)), weights)"
+    is: "left.transformList(i, part, merge(part, {'net': nets[i], 'tax': taxes[i]}))"
+
+  share_parts:
+    takes: {left: [part], amount: money}
+    returns: [part]
+    let:
+      shares: "allocate(amount, left.map(part, part.net + part.tax))"
+    is: "left.transformList(i, part, share_part(part, shares[i]))"
+
+  share_part:
+    takes: {part: part, amount: money}
+    returns: part
+    let:
+      tax: "amount == 0 ? amount : round(part.tax * amount.amount / (part.net + part.tax).amount)"
+    is: "merge(part, {'net': amount - tax, 'tax': tax})"
+    examples:
+      - {part: {tax_rate: 19, net: 100 EUR, tax: 19 EUR}, amount: 59.50 EUR, is: {tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}}
+
+  # What is left to credit of an invoice, after our credit notes and those that somebody has written in the ERP.
+  creditable:
+    takes: {invoice: invoice, credited: [part]}
+    returns: money
+    is: >-
+      invoice.cancelled ? invoice.total * 0 : invoice.total - math.greatest(gross(credited), default(invoice.credited, 0))
+    examples:
+      - {invoice: {cancelled: false, total: 226 EUR, credited: 200 EUR}, credited: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}], is: 26 EUR}
+
+  # The question before a credit note. What exceeds the open amount was paid, and is paid back.
+  describe_credit:
+    takes: {system: text, amount: money, invoice: invoice_progress}
+    returns: text
+    is: >-
+      system + ' will write a credit note of ' + amount + ' to ' + default(invoice.customer, 'the customer of ' + invoice.number)
+      + (amount <= invoice.open ? '.' : ', and ' + (amount - invoice.open) + ' will be paid back. That cannot be undone.')
+
+  # What is still to be credited. A payment says how much of it the invoice `keeps`, so that a refund that is booked meanwhile counts.
+  credit_amount:
+    takes: {invoice: invoice_progress}
+    returns: money
+    is: >-
+      !has(invoice.wanted.keeps) ? default(invoice.wanted.amount, invoice.open)
+      : math.greatest(paid_by(invoice.payments, invoice.wanted.payment) - invoice.wanted.keeps, invoice.open * 0)
+
+  # Says why `invoice.credit` cannot be booked; empty if it can. A refund of what the customer is owed needs no further credit note.
+  find_credit_trouble:
+    takes: {invoice: invoice_progress}
+    returns: text
+    let:
+      paid: "has(invoice.wanted.payment) ? paid_by(invoice.payments, invoice.wanted.payment) : paid_by_card(invoice.payments)"
+    is: >-
+      invoice.credit.currency != invoice.open.currency ? 'the invoice is in ' + invoice.open.currency : invoice.credit < 0 ? 'the amount is negative'
+      : invoice.wanted.refunded && invoice.credit > paid ? 'only ' + money(paid, invoice.open.currency) + ' of the refunded payment are booked on it'
+      : invoice.credit - invoice.back > creditable(invoice.erp, invoice.credited)
+        ? 'only ' + creditable(invoice.erp, invoice.credited) + ' are left to credit'
+      : invoice.back == 0 && !default(invoice.wanted.by_person, false) && (has(invoice.wanted.amount) || has(invoice.wanted.keeps))
+        && !default(invoice.wanted.confirmed, false) && default(invoice.erp.credited, 0) > gross(invoice.credited)
+        ? 'somebody has written a credit note in the ERP, which may be for this refund' : ''
+
+  less_wanted:
+    takes: {wanted?: credit_request, amount: money}
+    returns?: credit_request
+    is: "wanted != null && has(wanted.amount) ? merge(wanted, {'amount': wanted.amount - amount}) : wanted"

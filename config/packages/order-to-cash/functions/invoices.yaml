@@ -1,0 +1,91 @@
+# The payments, refunds and reminders of an invoice.
+
+functions:
+  # What an invoice has of payments on the clearing account, and of one payment.
+  paid_by_card:
+    takes: {payments: [booked_payment]}
+    returns: money
+    is: "sum(payments.map(one, one.channel != 'transfer', one.amount))"
+
+  paid_by:
+    takes: {payments: [booked_payment], payment: text}
+    returns: money
+    is: "sum(payments.map(one, one.payment == payment, one.amount))"
+
+  # A refund from the clearing account, at most of one payment: the one that is named, else one of this amount, else the newest.
+  refund_of:
+    takes: {amount: money, payments: [booked_payment], named?: text}
+    returns: refund_booking
+    let:
+      cards: "payments.filter(one, one.channel != 'transfer')"
+      from: "last(cards + cards.filter(one, one.amount == amount) + cards.filter(one, one.payment == named))"
+    is: "{'amount': math.least(amount, from.amount), 'account': 'clearing', 'payment': from.payment}"
+    examples:
+      - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
+        amount: 5 EUR
+        is: {amount: 5 EUR, account: clearing, payment: a}
+
+  # What each payment of an invoice loses by a refund, the newest first. A refund that names a payment takes only from that.
+  refund_shares:
+    takes: {payments: [booked_payment], refund: refund_booking}
+    returns: [payment_loss]
+    let:
+      most: "payments.map(one, one.payment == default(refund.payment, one.payment) ? one.amount : one.amount * 0)"
+    is: >-
+      payments.transformList(i, one, {'payment': one.payment,
+      'amount': math.greatest(one.amount * 0, math.least(most[i], refund.amount - sum(most.transformList(j, newer, j > i, newer))))})
+    examples:
+      - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
+        refund: {amount: 8 EUR}
+        is: [{payment: a, amount: 1 EUR}, {payment: b, amount: 7 EUR}]
+
+  less_shares:
+    takes: {payments: [booked_payment], shares: [payment_loss]}
+    returns: [booked_payment]
+    is: "payments.transformList(i, one, merge(one, {'amount': one.amount - shares[i].amount})).filter(one, one.amount > 0)"
+
+  owed_to_customer:
+    takes: {invoice: invoice_progress}
+    returns: money
+    is: "invoice.back + default(invoice.on_account, 0)"
+
+  # What is open by our bookings alone. The ERP may have less, since people book there too.
+  open_by_us:
+    takes: {invoice: invoice_progress}
+    returns: money
+    is: >-
+      math.greatest(invoice.erp.total - sum(invoice.payments.map(one, one.amount)) - gross(invoice.credited) + owed_to_customer(invoice), invoice.open * 0)
+
+  # The newest booking of the payment that is being unapplied.
+  next_release:
+    takes: {invoice: invoice_progress}
+    returns: booked_payment
+    is: "last(invoice.payments.filter(one, one.payment == invoice.release.payment))"
+
+  # The wait after so many reminders. The last one is repeated before a person decides.
+  reminder_wait:
+    takes: {sent: number}
+    returns: duration
+    is: "remind_after()[math.least(sent, size(remind_after()) - 1)]"
+
+  # A new link after the last reminder is sent with that reminder again.
+  reminder_number:
+    takes: {sent: number}
+    returns: number
+    is: "math.greatest(1, math.least(sent, size(remind_after())))"
+
+  # The default text of the mails.
+  describe_debt:
+    takes: {invoice: invoice, link?: text}
+    returns: text
+    is: >-
+      invoice.open + ' of invoice ' + invoice.number + ' are open' + (has(invoice.due) ? ', due on ' + invoice.due : '') + '. '
+      + (link == null ? 'Please name the invoice in your transfer.' : 'You can pay at ' + link)
+    examples:
+      - invoice: {number: INV-9, open: 119 EUR, due: 2027-01-31}
+        is: 119.00 EUR of invoice INV-9 are open, due on 2027-01-31. Please name the invoice in your transfer.
+
+  invoice_rests:
+    takes: {state: text}
+    returns: bool
+    is: "state in ['new', 'refund_due', 'no_link', 'open', 'overdue', 'unpaid', 'settled']"

@@ -1,0 +1,175 @@
+# Rules about an order and its reports.
+
+functions:
+  add_lines:
+    takes: {order: order}
+    returns: money
+    is: "money(sum(order.lines.map(line, line.net + default(line.tax, 0))), order.total.currency)"
+    examples:
+      - {order: {total: 0 EUR, lines: [{net: 100 EUR, tax: 19 EUR}, {net: 5 EUR}]}, is: 124 EUR}
+
+  # Says how an order disagrees with itself; empty if it does not.
+  find_imbalance:
+    takes: {order: order}
+    returns: text
+    is: >-
+      size(order.lines) == 0 ? 'it has no lines' : order.total < 0 ? 'its total is negative'
+      : add_lines(order) != order.total ? 'its lines add up to ' + add_lines(order) + ', and its total is ' + order.total
+      : order.lines.exists(line, has(line.tax) != has(order.tax) || has(line.tax_rate) != has(order.tax)) ? 'only a part of it has tax'
+      : has(order.tax) && sum(order.lines.map(line, line.tax)) != order.tax
+        ? 'the tax of its lines is ' + sum(order.lines.map(line, line.tax)) + ', and its own is ' + order.tax : ''
+    examples:
+      - {order: {total: 119 EUR, tax: 19 EUR, lines: [{net: 100 EUR, tax: 19 EUR, tax_rate: 19}]}, is: ""}
+      - {order: {total: 105 EUR, lines: [{net: 100 EUR}]}, is: "its lines add up to 100.00 EUR, and its total is 105.00 EUR"}
+
+  # Differs if an order was edited. A shop may divide the same total among its lines differently later.
+  # Running orders store it: a change needs a migration that computes `digest` anew, or they are booked again.
+  order_digest:
+    takes: {order: order}
+    returns: text
+    is: "sha256('' + order.total + string(order.lines.map(line, [default(line.sku, ''), round(line.quantity, 6)])))"
+    examples:
+      - {order: {total: 119 EUR, lines: [{sku: MUG, quantity: 2}]}, is: 24e0a229d8aab32210795bdc261818b2ddfdd5583f41b9929093ac23611b62b9}
+
+  # A release covers the goods, the total, the customer and the addresses.
+  release_digest:
+    takes: {order: order}
+    returns: text
+    is: "sha256(order_digest(order) + string(parties(order)))"
+
+  with_tax:
+    takes: {order: order, taxes: [{tax: money, tax_rate: number}]}
+    returns: order
+    let:
+      tax: "sum(taxes.map(one, one.tax))"
+    is: "merge(order, {'lines': order.lines.transformList(i, line, merge(line, taxes[i])), 'tax': tax, 'total': order.total + tax})"
+    examples:
+      - order: {total: 100 EUR, lines: [{net: 100 EUR}]}
+        taxes: [{tax: 19 EUR, tax_rate: 19}]
+        is: {total: 119 EUR, tax: 19 EUR, lines: [{net: 100 EUR, tax: 19 EUR, tax_rate: 19}]}
+
+  # Returns the order with the extra fields of a newer report. Its lines get theirs only if they are still the same goods.
+  with_extra:
+    takes: {order: order, newer: order}
+    returns: order
+    let:
+      same_goods: "order.lines.map(line, default(line.sku, '')) == newer.lines.map(line, default(line.sku, ''))"
+    is: >-
+      merge(order, {'extra': filled_or_null(default(newer.extra, {})), 'lines': !same_goods ? order.lines
+      : order.lines.transformList(i, line, merge(line, {'extra': filled_or_null(default(newer.lines[i].extra, {}))}))})
+
+  filled_or_null:
+    takes: {extra: map}
+    returns?: map
+    is: "size(extra) == 0 ? null : extra"
+
+  describe_extra:
+    takes: {extra: map}
+    returns: [text]
+    is: >-
+      keys(extra).map(name, name.replace('_', ' ') + ': '
+      + (type(extra[name]) == map && keys(extra[name]) == ['amount', 'currency'] ? '' + extra[name] : string(extra[name])))
+    examples:
+      - {extra: {cost_centre: K-7}, is: ["cost centre: K-7"]}
+
+  describe_line:
+    takes: {line: line}
+    returns: text
+    let:
+      extra: "describe_extra(default(line.extra, {})).join(', ')"
+    is: "string(line.quantity) + ' × ' + line.description + ': ' + line.net + (extra == '' ? '' : ' (' + extra + ')')"
+    examples:
+      - {line: {quantity: 2, description: Mug, net: 20 EUR}, is: "2 × Mug: 20.00 EUR"}
+
+  # The same for a guest and for the account that they open later. A company's email address is only a contact's.
+  debtor_key:
+    takes: {source: text, customer: party}
+    returns: text
+    is: >-
+      sha256(coalesce(default(customer.company, false) ? null : or_null(default(customer.email, null)),
+        has(customer.id) ? source + ' ' + customer.id : null,
+        customer.name + ' ' + default(customer.address.postal_code, '')).lower()).substring(0, 16)
+    examples:
+      - {source: shop, customer: {id: "7", name: Ada, email: Ada@example.com}, is: "b5fc85e55755f9e0"}
+      - {source: crm, customer: {id: "7", name: Acme, company: true, email: ada@example.com}, is: "d54320b48ac2c49e"}
+
+  parties:
+    takes: {order: order}
+    returns: list
+    is: "[order.customer, default(order.ship_to, null)]"
+
+  addresses:
+    takes: {order: order}
+    returns: list
+    is: "[default(order.customer.address, null), default(order.ship_to, null)]"
+
+  # True if two reports differ in more than their time. Absent extra fields equal empty ones.
+  is_news:
+    takes: {report: order_report, known: order_report}
+    returns: bool
+    is: >-
+      merge(report, {'changed_at': '', 'order': with_extra(report.order, report.order)})
+      != merge(known, {'changed_at': '', 'order': with_extra(known.order, known.order)})
+    examples:
+      - {report: {changed_at: "2", order: {extra: {}, lines: [{extra: {}}]}}, known: {changed_at: "1", order: {lines: [{}]}}, is: false}
+      - {report: {shipped: true, order: {lines: []}}, known: {shipped: false, order: {lines: []}}, is: true}
+
+  new_payments:
+    takes: {report: order_report, told: [text]}
+    returns: [payment]
+    is: "default(report.payments, []).filter(one, !(one.id + ' ' + one.amount in told))"
+    examples:
+      - {report: {payments: [{id: a, amount: 5 EUR}, {id: b, amount: 7 EUR}]}, told: [a 5.00 EUR], is: [{id: b, amount: 7 EUR}]}
+
+  refunds_by_id:
+    takes: {report: order_report}
+    returns: map
+    is: "index_by(default(report.refunds, []), 'id').transformMap(id, same, sum(same.map(one, one.amount)))"
+
+  # A refund grows if it is paid in parts. Only the growth is new, and its tax is not known.
+  new_refunds:
+    takes: {report: order_report, refunded: map}
+    returns: [refund]
+    let:
+      amounts: "refunds_by_id(report)"
+      by_id: "index_by(default(report.refunds, []), 'id')"
+    is: >-
+      distinct(default(report.refunds, []).map(one, one.id)).map(id, amounts[id] > default(refunded[id], 0),
+      merge(by_id[id][0], id in refunded || size(by_id[id]) > 1 ? {'amount': amounts[id] - default(refunded[id], 0), 'parts': []} : {}))
+    examples:
+      - report: {refunds: [{id: a, amount: 5 EUR}, {id: a, amount: 7 EUR}]}
+        refunded: {a: {amount: 5, currency: EUR}}
+        is: [{id: a, amount: 7 EUR, parts: []}]
+
+  sample_line:
+    takes: {sample: map, description: text, quantity: number, amount: number}
+    returns: line
+    let:
+      net: "money(amount, sample.currency)"
+    is:
+      description: description
+      quantity: quantity
+      unit_price: unit_price(net, quantity)
+      net: net
+      tax: round(net * sample.tax_rate / 100)
+      tax_rate: sample.tax_rate
+
+  # The order of `syncline connectors verify`: a price that does not divide evenly, and shipping.
+  sample_order:
+    takes: {sample: map}
+    returns: order
+    let:
+      lines: >-
+        [merge(sample_line(sample, 'Test of the connector', 3, 100), {'sku': default(sample.sku, null), 'shipping': false}),
+        merge(sample_line(sample, 'Shipping', 1, 5), {'sku': null, 'shipping': true})]
+      address: >-
+        {'street': 'Test Street 1', 'city': 'Test', 'region': default(sample.region, null),
+        'postal_code': default(sample.postal_code, '20457'), 'country': sample.country}
+    is:
+      number: sample.run
+      date: sample.today
+      customer: {name: "'Syncline test ' + sample.run", email: "sample.run.lower() + '@example.com'", address: address}
+      ship_to: address
+      lines: lines
+      tax: sum(lines.map(line, line.tax))
+      total: sum(lines.map(line, line.net + line.tax))

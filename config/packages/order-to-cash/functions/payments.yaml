@@ -1,0 +1,117 @@
+# Which invoices a payment is for, and how it is divided among them.
+
+functions:
+  # The invoices that were found, in the order in which a payment names them.
+  as_named:
+    takes: {found: [invoice_match], numbers: [text]}
+    returns: [invoice_match]
+    is: "distinct(flatten(numbers.map(number, found.filter(one, one.number.upper() == number.upper()))) + found)"
+    examples:
+      - {found: [{number: A1}, {number: A2}], numbers: [a2, a1], is: [{number: A2}, {number: A1}]}
+
+  # The words that tell a name from others, as a bank writes them too.
+  name_words:
+    takes: {name: text}
+    returns: [text]
+    is: >-
+      regex.extractAll(name.lower().replace('ä', 'ae').replace('ö', 'oe').replace('ü', 'ue').replace('ß', 'ss'), '[a-z0-9]{3,}')
+      .filter(word, !(word in ['gmbh', 'ltd', 'inc', 'llc', 'limited', 'and', 'und', 'the']))
+    examples:
+      - {name: Müller und Söhne GmbH, is: [mueller, soehne]}
+
+  is_other_name:
+    takes: {payer: [text], name: text}
+    returns: bool
+    let:
+      customer: "name_words(name)"
+    is: "size(payer) > 0 && size(customer) > 0 && !customer.exists(word, word in payer)"
+
+  # The invoices that a transfer may name by mistake: neither their amounts nor their customers' names fit it.
+  doubtful_invoices:
+    takes: {payment: payment_progress}
+    returns: [invoice_match]
+    let:
+      fits: "payment.channel != 'transfer' || sum(payment.found.map(one, one.open.amount)) == payment.rest.amount"
+      payer: "fits ? [] : name_words(payment.payer)"
+    is: "fits ? [] : payment.found.filter(one, one.open != payment.rest && is_other_name(payer, default(one.customer, '')))"
+    examples:
+      - payment: {channel: transfer, payer: ACME, rest: 5 EUR, found: [{customer: Acme Ltd, open: 7 EUR}, {customer: Globex, open: 9 EUR}]}
+        is: [{customer: Globex, open: 9 EUR}]
+
+  all_but_first:
+    takes: {items: list}
+    returns: list
+    is: "items.transformList(i, one, i > 0, one)"
+
+  # Adds money to one entry of a map, and drops entries that have none left.
+  add_to:
+    takes: {amounts: map, key: text, amount: money}
+    returns: map
+    is: "merge(amounts, {key: default(amounts[key], 0) + amount}).transformMap(each, sum, sum > 0, sum)"
+
+  # True if a person's shares of a payment are amounts of its currency, for different invoices, and at most `most` together.
+  shares_fit:
+    takes: {shares: [payment_share], most: money}
+    returns: bool
+    is: >-
+      size(shares) > 0 && size(distinct(shares.map(one, one.number.upper()))) == size(shares) && sum(shares.map(one, one.amount)) <= most.amount
+      && shares.all(one, one.amount > 0 && one.amount == round(one.amount, decimals(most.currency)))
+    examples:
+      - {shares: [{number: A1, amount: 4}, {number: A2, amount: 6}], most: 10 EUR, is: true}
+      - {shares: [{number: A1, amount: 4.005}], most: 10 EUR, is: false}
+
+  why_left_over:
+    takes: {stated: [text], found: [text]}
+    returns: text
+    let:
+      unknown: "stated.filter(number, !(number.upper() in found))"
+    is: "size(unknown) == 0 ? 'it is more than the payer states for invoices' : 'the ERP has no invoice ' + unknown.join(', ')"
+    examples:
+      - {stated: [a1, A2], found: [A1], is: the ERP has no invoice A2}
+
+  describe_shares:
+    takes: {shares: [payment_share], currency: text}
+    returns: text
+    is: "shares.map(one, money(one.amount, currency) + ' to invoice ' + one.number).join(', ')"
+
+  # What a payment offers to the next invoice: the share that a person has given it, or else all that is left.
+  next_offer:
+    takes: {payment: payment_progress}
+    returns: money
+    is: >-
+      size(payment.shares) == 0 ? payment.rest : math.least(payment.rest,
+      money(sum(payment.shares.map(one, one.number.upper() == payment.found[0].number.upper(), one.amount)), payment.rest.currency))
+
+  # A shop says itself which order a payment is for, and a refund is booked against the invoice that was paid.
+  can_unapply:
+    takes: {payment: payment_progress, state: text}
+    returns: bool
+    is: >-
+      state in ['applied', 'unapplied'] && size(payment.applied) > 0 && payment.channel != 'shop' && payment.explained == 0 && size(payment.returns) == 0
+      && !has(payment.transferred)
+
+  # The ids of the invoices of a payment that a person means by a key, or by `all`.
+  chosen_invoices:
+    takes: {applied: map, key: text}
+    returns: [text]
+    is: "keys(applied).filter(id, key == 'all' || id == 'invoice/' + key)"
+
+  # What went back of a payment, less the refunds that are booked.
+  unexplained:
+    takes: {payment: payment_progress}
+    returns: money
+    is: "sum(payment.returns.map(one, one.amount)) - payment.explained"
+
+  # A shop and its provider may date one payment differently. A bank does not.
+  # The id has `~other:` if a person has retried a message with a known id and other content.
+  is_other_payment:
+    takes: {report: {channel: text, date: date, amount: money}, id: text, payment: payment_progress}
+    returns: bool
+    is: >-
+      report.amount != payment.amount || report.channel == 'transfer' && report.date != payment.date || id.contains('~other:')
+
+  payment_rests:
+    takes: {state: text}
+    returns: bool
+    is: >-
+      state in ['expecting', 'unapplied', 'applied', 'contested', 'awaiting_credit', 'uncovered', 'awaiting_refund', 'not_paid_back', 'paid_out']

@@ -1,0 +1,10 @@
+# Each invoice keeps its state and its data, and no system is called. An overdue one begins the wait for its next reminder anew.
+
+process: invoice
+from: 1
+to: 2
+same: [new, reading, unreadable, deleted, deciding, offered, paying, payment_refused, declined, answered, releasing, reversing,
+       not_reversed, checking_reversal, reversed, release_kept, release_done, credit_wanted, credit_refused, credit_confirmed, crediting,
+       miscredited, credited, refunding, credit_done, paying_back, refund_due, transferred, left_on_account, booking_refund, linking,
+       no_link, unlinked, open, overdue, reminding, unpaid, settled, other_invoice]
+pending: carry

@@ -1,0 +1,52 @@
+# The fields of the processes that their functions read. The processes say what each one means.
+
+types:
+  order_progress:
+    sale: order
+    report: order_report
+    digest: text
+    item_waits?: number
+    sales_order_id?: text
+    sales_order?: text
+    shipment_id?: text
+    left_warehouse: bool
+    shipped: bool
+    delivered: bool
+    invoice?: text
+    refunded: map
+    called_off: bool
+    cancel_reason?: text
+    cancelled: bool
+
+  invoice_progress:
+    number: text
+    customer?: text
+    open: money
+    erp: invoice
+    payments: [booked_payment]
+    release?: {payment: text, amount: money, done: money}
+    wanted?: credit_request
+    credit: money
+    credited: [part]
+    back: money
+    on_account?: money
+
+  payment_progress:
+    amount: money
+    payer: text
+    date: date
+    channel: text
+    found: [invoice_match]
+    shares: [payment_share]
+    applied: map
+    rest: money
+    returns: [{id: text, amount: money, date: date}]
+    explained: money
+    transferred?: money
+
+  booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date}
+  payment_share: {number: text, amount: number}
+  payment_loss: {payment: text, amount: money}
+  refund_booking: {amount: money, account: text, payment?: text}
+  credit_request:
+    {amount?: money, keeps?: money, parts?: [part], date: date, reason: text, refunded: bool, payment?: text, by_person?: bool, confirmed?: bool}
