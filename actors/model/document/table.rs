@@ -3,7 +3,11 @@
 //! A table is read once and shared by all expressions that use it. The first row names the columns; every cell is text, so ids keep their
 //! zeros. An empty cell is absent. The first column is the key, unless an expression names others.
 
+mod column;
+mod layout;
 mod read;
+#[cfg(test)]
+mod typed_tests;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,6 +17,9 @@ use crate::budget::take_steps;
 use crate::definitions::SharedDefinitions;
 use crate::document::{Reader, suggest};
 use crate::value::{SmolStr, Value};
+
+pub use column::{CellType, TypedColumn};
+pub(crate) use layout::fold_name;
 
 /// Maximum size of a table, in bytes.
 pub const BYTES_MAX: usize = 16 << 20;
@@ -116,7 +123,18 @@ pub enum RowLookup {
 impl Table {
     /// Parses a CSV file with a header row, as batches are read. `file` is its name in problems, which go to `reader`. O(bytes × log rows).
     pub fn parse(name: &str, file: &str, text: &str, reader: &Reader) -> Option<Self> {
-        let (columns, cells) = read::read_table(file, text, reader)?;
+        Self::parse_typed(name, file, text, &[], reader)
+    }
+
+    /// Parses a file like [`Table::parse`], and checks and normalizes the `declared` columns. These come first, whatever their order in the file.
+    pub fn parse_typed(
+        name: &str,
+        file: &str,
+        text: &str,
+        declared: &[TypedColumn],
+        reader: &Reader,
+    ) -> Option<Self> {
+        let (columns, cells) = read::read_table(file, text, declared, reader)?;
         let mut table = Self { columns, cells, ..Self::unreadable(name) };
         table.index = (0..table.columns.len()).map(|column| table.sort_rows(column)).collect();
         Some(table)

@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use super::column::TypedColumn;
+use super::layout::{ColumnLayout, RowFinding};
 use super::{BYTES_MAX, TableCells};
 use crate::document::rows::{Row, RowFormat, RowSplitter, TableStart, count};
 use crate::document::{Place, Problem, Reader};
@@ -14,7 +16,12 @@ const PART: usize = 64 << 10;
 const PROBLEMS_MAX: usize = 100;
 
 /// Returns the names of the columns and the cells; `None` if an error was reported.
-pub(super) fn read_table(file: &str, text: &str, reader: &Reader) -> Option<(Vec<SmolStr>, TableCells)> {
+pub(super) fn read_table(
+    file: &str,
+    text: &str,
+    declared: &[TypedColumn],
+    reader: &Reader,
+) -> Option<(Vec<SmolStr>, TableCells)> {
     let mut table = TableFile { file, reader, problems: 0, is_sound: true, has_odd_cell: false };
     if text.len() > BYTES_MAX {
         let message = format!("the table has {} bytes, at most {BYTES_MAX} are allowed", text.len());
@@ -31,20 +38,46 @@ pub(super) fn read_table(file: &str, text: &str, reader: &Reader) -> Option<(Vec
         let fix = "begin it with the names of the columns: `code,name`";
         return table.refuse(1, "the table is empty".to_owned(), fix);
     };
-    let (line, names) = (header.line, table.read_cells(header, format, None));
+    let (line, raw, names) = (header.line, header.raw.clone(), table.read_cells(header, format, None));
     let columns = table.read_columns(line, &names)?;
+    let mut findings = Vec::new();
+    let mut layout = (!declared.is_empty()).then(|| ColumnLayout::find(declared, &columns, &mut findings));
+    table.report(line, &locate_cells(&raw, start.delimiter), findings);
+    if !table.is_sound {
+        return None;
+    }
     let (mut cells, mut has_stray_quote) = (TableCells::default(), false);
     // Growing would leave copies behind, as large as the result.
     cells.text.reserve_exact(text.len());
     cells.ends.reserve_exact(count(text.as_bytes(), start.delimiter) + count(text.as_bytes(), b'\n') + 1);
     for row in rows {
         has_stray_quote |= row.fault.is_some();
+        let starts = if layout.is_some() { locate_cells(&row.raw, start.delimiter) } else { Vec::new() };
         let (line, row) = (row.line, table.read_cells(row, format, Some(names.len())));
         if (columns.len()..=names.len()).contains(&row.len())
             && row[columns.len()..].iter().all(String::is_empty)
         {
-            table.check_notation(line, &row);
-            row[..columns.len()].iter().for_each(|cell| cells.push(cell));
+            let Some(layout) = &mut layout else {
+                table.check_notation(line, &row);
+                row[..columns.len()].iter().for_each(|cell| cells.push(cell));
+                continue;
+            };
+            let mut findings = Vec::new();
+            let is_quoted = |at: usize| starts.get(at).is_some_and(|cell| cell.is_quoted);
+            if let Some(row) = layout.fit_row(line, &row, is_quoted, &mut findings) {
+                table.check_notation(line, &row);
+                for cell in &row {
+                    cells.push(cell);
+                }
+            }
+            table.report(line, &starts, findings);
+            continue;
+        }
+        let may_be_split = start.delimiter == b',' && row.len() > columns.len();
+        if let Some(split) =
+            layout.as_ref().filter(|_| may_be_split).and_then(|layout| layout.find_split_rate(&row))
+        {
+            table.report(line, &starts, vec![split]);
             continue;
         }
         let message = format!("the row has {} cells, and there are {} columns", row.len(), columns.len());
@@ -56,7 +89,28 @@ pub(super) fn read_table(file: &str, text: &str, reader: &Reader) -> Option<(Vec
             table.refuse::<()>(line, message, fix);
         }
     }
-    table.is_sound.then_some((columns, cells))
+    table.is_sound.then(|| (layout.map_or(columns, |layout| layout.list_names()), cells))
+}
+
+/// The beginning of a cell in its line.
+struct CellStart {
+    /// In characters, from 1.
+    column: u32,
+    is_quoted: bool,
+}
+
+fn locate_cells(raw: &[u8], delimiter: u8) -> Vec<CellStart> {
+    let (mut starts, mut is_within_quotes) = (Vec::new(), false);
+    let mut current = CellStart { column: 1, is_quoted: false };
+    for (letter, column) in String::from_utf8_lossy(raw).chars().zip(2..) {
+        if letter == '"' {
+            (current.is_quoted, is_within_quotes) = (true, !is_within_quotes);
+        } else if letter == char::from(delimiter) && !is_within_quotes {
+            starts.push(std::mem::replace(&mut current, CellStart { column, is_quoted: false }));
+        }
+    }
+    starts.push(current);
+    starts
 }
 
 /// The file of a table, and the mistakes found in it.
@@ -87,6 +141,20 @@ impl TableFile<'_> {
             self.reader.note(Problem::warning(self.place(line), "", message).fix(fix));
         }
         self.problems += 1;
+    }
+
+    /// Reports the findings of one row, each at its cell.
+    fn report(&mut self, line: u64, starts: &[CellStart], findings: Vec<RowFinding>) {
+        for RowFinding { is_error, position, column, fault } in findings {
+            if self.problems < PROBLEMS_MAX || (is_error && self.is_sound) {
+                let place =
+                    Place { column: starts.get(position).map_or(1, |cell| cell.column), ..self.place(line) };
+                let create = if is_error { Problem::error } else { Problem::warning };
+                self.reader.note(create(place, column, fault.message).fix(fault.fix));
+            }
+            self.problems += 1;
+            self.is_sound &= !is_error;
+        }
     }
 
     /// Warns of the first cell that a spreadsheet seems to have rewritten, so that no lookup finds it.

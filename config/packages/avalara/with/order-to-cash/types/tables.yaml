@@ -1,0 +1,2 @@
+tables:
+  avalara: {name: text, value?: code, meaning?: text}

@@ -1,0 +1,2 @@
+tables:
+  countries: {name: text, code: country}

@@ -1,0 +1,2 @@
+tables:
+  hubspot_countries: {name: text, code: country}

@@ -1,0 +1,2 @@
+tables:
+  items: {name: text, value?: code, meaning?: text}

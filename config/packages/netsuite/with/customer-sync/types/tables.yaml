@@ -1,0 +1,2 @@
+tables:
+  netsuite_customers: {name: text, value?: code, meaning?: text}

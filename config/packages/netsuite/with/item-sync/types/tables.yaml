@@ -1,0 +1,2 @@
+tables:
+  netsuite_items: {name: text, value?: code, meaning?: text}

@@ -1,0 +1,3 @@
+tables:
+  netsuite: {name: text, value?: code, meaning?: text}
+  netsuite_taxes: {country: country, rate: rate, code: code}

@@ -1,0 +1,2 @@
+tables:
+  quickbooks_items: {name: text, value?: code, meaning?: text}

@@ -1,0 +1,2 @@
+tables:
+  salesforce_countries: {name: text, code: country}

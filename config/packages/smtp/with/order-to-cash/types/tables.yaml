@@ -1,0 +1,2 @@
+tables:
+  smtp: {name: text, value?: code, meaning?: text}

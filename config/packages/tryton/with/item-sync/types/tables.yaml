@@ -1,0 +1,2 @@
+tables:
+  tryton_items: {name: text, value?: code, meaning?: text}

@@ -1,0 +1,3 @@
+tables:
+  tryton: {name: text, value?: code, meaning?: text}
+  tryton_taxes: {country: country, rate: rate, code: code}
