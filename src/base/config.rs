@@ -575,17 +575,19 @@ impl Settings {
         environment: impl IntoIterator<Item = (String, String)>,
         set: &[String],
     ) -> Result<Self, Error> {
-        let file = file.map(read).transpose()?;
-        let mut layers = layer::SettingLayers::default();
-        if let Some((path, text)) = &file {
-            layers.add_file(path, text);
-        }
-        layers.add_environment(environment);
-        layers.add_arguments(set);
-        let (settings, origins, mut mistakes) = layers.merge();
+        let (settings, origins, mut mistakes) = collect_layers(file, environment, set)?.merge();
         mistakes.extend(check::check(&settings, &origins, &mistakes));
         mistakes.sort_by(|a, b| a.place.cmp(&b.place));
         if mistakes.is_empty() { Ok(settings) } else { Err(Error::Mistakes(mistakes)) }
+    }
+
+    /// Returns `node.config_dir` as [`Settings::load`] would, even if other settings have mistakes.
+    pub fn find_config_dir(
+        file: Option<&Path>,
+        environment: impl IntoIterator<Item = (String, String)>,
+        set: &[String],
+    ) -> PathBuf {
+        collect_layers(file, environment, set).unwrap_or_default().merge().0.node.config_dir
     }
 
     /// Returns the path of the embedded store's file.
@@ -598,7 +600,21 @@ impl Settings {
 pub fn environment() -> impl Iterator<Item = (String, String)> {
     // Values that are not UTF-8 are kept in damaged form, so that the setting is reported by name.
     let text = |text: std::ffi::OsString| text.to_string_lossy().into_owned();
-    std::env::vars_os().map(move |(name, value)| (text(name), text(value)))
+    crate::variables::list_variables().map(move |(name, value)| (text(name), text(value)))
+}
+
+fn collect_layers(
+    file: Option<&Path>,
+    environment: impl IntoIterator<Item = (String, String)>,
+    set: &[String],
+) -> Result<layer::SettingLayers, Error> {
+    let mut layers = layer::SettingLayers::default();
+    if let Some((path, text)) = &file.map(read).transpose()? {
+        layers.add_file(path, text);
+    }
+    layers.add_environment(environment);
+    layers.add_arguments(set);
+    Ok(layers)
 }
 
 fn read(path: &Path) -> Result<(PathBuf, String), Error> {

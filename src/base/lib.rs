@@ -20,4 +20,5 @@ pub mod telemetry;
 pub mod terminal;
 pub mod trust;
 pub mod unpack;
+pub mod variables;
 pub mod wildcard;

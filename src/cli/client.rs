@@ -10,6 +10,7 @@ use syncline_base::clock::{Backoff, SystemClock};
 use syncline_base::guard::{self, own};
 use syncline_base::secret::SecretRef;
 use syncline_base::trust::list_hidden_roots;
+use syncline_base::variables::read_variable;
 
 use super::CliError;
 use super::failure::Explanation;
@@ -43,6 +44,10 @@ pub(super) struct NodeOptions {
 }
 
 impl NodeOptions {
+    pub(super) fn new(node: &str, token: Option<SecretRef>) -> Self {
+        Self { node: node.to_owned(), token }
+    }
+
     /// Returns true if the user has named a token.
     pub(super) fn has_token(&self) -> bool {
         self.token.is_some() || token_from_environment().is_some()
@@ -83,7 +88,7 @@ pub(super) fn build_http_client() -> Result<reqwest::Client, CliError> {
 /// Returns a reference to the token in `SYNCLINE_TOKEN`, if it is set.
 fn token_from_environment() -> Option<SecretRef> {
     let name = "SYNCLINE_TOKEN";
-    std::env::var_os(name).filter(|token| !token.is_empty()).map(|_token| SecretRef::Env(name.to_owned()))
+    read_variable(name).filter(|token| !token.is_empty()).map(|_token| SecretRef::Env(name.to_owned()))
 }
 
 /// Returns the token of a node that this user runs on this machine.

@@ -42,7 +42,7 @@ impl ResolvedSettings {
 /// `None` if it is missing or empty.
 pub fn read_reference(reference: &str) -> Option<String> {
     let text = match reference.split_once(':')? {
-        ("env", name) => std::env::var(name).ok()?,
+        ("env", name) => syncline_base::variables::read_variable(name)?.into_string().ok()?,
         ("file", path) => std::fs::read_to_string(path).ok()?,
         _ => return None,
     };

@@ -8,6 +8,8 @@ use std::str::FromStr;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::variables::read_variable;
+
 /// Maximum size of a secret file in bytes. Longer files are refused, since no secret is that long.
 const LENGTH_MAX: u64 = 64 * 1024;
 
@@ -75,7 +77,7 @@ impl SecretRef {
     /// # Errors
     /// If the secret is missing, empty, or not text.
     pub fn resolve(&self) -> Result<SecretString, Error> {
-        self.resolve_in(|name| std::env::var_os(name).map(|value| value.into_string().ok()))
+        self.resolve_in(|name| read_variable(name).map(|value| value.into_string().ok()))
     }
 
     /// Reads an access token now, without the white space around it, which no request can carry. Every token is read here: at the start,

@@ -1,0 +1,105 @@
+//! Finds and reads the `.env` files of a command: the one beside the settings, then the one in the integration's folder.
+//!
+//! Their mistakes are warnings, because such a file may belong to another program.
+
+mod parse;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::ArgMatches;
+use syncline_base::config::{Settings, environment};
+use syncline_base::variables::set_file_variables;
+use syncline_formats::content::decode_text;
+
+use super::output::note;
+
+/// The commands that need no variables. The demo must not find the addresses of real systems.
+const SELF_CONTAINED: [&str; 6] = ["demo", "sandbox", "init", "schema", "completions", "man"];
+
+/// The variables that count only in the real environment. A file in a checkout must not decide where a token is sent, or who is trusted.
+const ENVIRONMENT_ONLY: [&str; 6] = [
+    "SYNCLINE_CONFIG",
+    "SYNCLINE_NODE",
+    "SYNCLINE_TOKEN_REF",
+    "SYNCLINE_CA",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+];
+
+/// Makes the variables of the command's files available. `default_folder` is the integration of a command that names none.
+pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
+    let Some((command, mut args)) = matches.subcommand().filter(|(name, _)| !SELF_CONTAINED.contains(name))
+    else {
+        return;
+    };
+    while let Some((_, inner)) = args.subcommand() {
+        args = inner;
+    }
+    let get_path = |id: &str| args.try_get_one::<PathBuf>(id).ok().flatten().cloned();
+    let has_settings = matches!(command, "run" | "store");
+    let settings = get_path("config").filter(|_| has_settings);
+    let settings = settings.or_else(|| std::env::var_os("SYNCLINE_CONFIG").map(PathBuf::from));
+    let mut files = EnvFiles::default();
+    if let Some(folder) = settings.as_deref().and_then(Path::parent) {
+        files.add_folder(folder);
+    }
+    let folder = if has_settings {
+        let set: Vec<String> =
+            args.try_get_many("set").ok().flatten().into_iter().flatten().cloned().collect();
+        Settings::find_config_dir(settings.as_deref(), environment(), &set)
+    } else {
+        ["config_dir", "directory", "config", "new", "definitions"]
+            .into_iter()
+            .find_map(get_path)
+            .unwrap_or(default_folder)
+    };
+    files.add_folder(&folder);
+}
+
+/// The files that were read, and their variables.
+#[derive(Default)]
+struct EnvFiles {
+    paths: Vec<PathBuf>,
+    variables: BTreeMap<String, String>,
+}
+
+impl EnvFiles {
+    /// Adds the variables of a folder's file, except those that an earlier file has.
+    fn add_folder(&mut self, folder: &Path) {
+        let path = folder.join(".env");
+        // Python's virtual environments are folders of this name.
+        let Some(real) = path.canonicalize().ok().filter(|real| real.is_file() && !self.paths.contains(real))
+        else {
+            return;
+        };
+        self.paths.push(real);
+        for (name, value) in read_file(&path) {
+            self.variables.entry(name).or_insert(value);
+        }
+        set_file_variables(self.variables.clone());
+    }
+}
+
+/// Returns the variables that have a value; of two, the later one.
+fn read_file(path: &Path) -> BTreeMap<String, String> {
+    let bytes = std::fs::read(path).unwrap_or_else(|error| {
+        note(format_args!("warning: {} is ignored: {error}", path.display()));
+        Vec::new()
+    });
+    let mut variables = BTreeMap::new();
+    for (number, line) in parse::parse_lines(&decode_text(&bytes)) {
+        let warn = |why: &str| note(format_args!("warning: {}:{number} is ignored: {why}", path.display()));
+        match line {
+            Ok((name, value)) if value.is_empty() || std::env::var_os(&name).is_some() => {}
+            Ok((name, _)) if ENVIRONMENT_ONLY.contains(&name.as_str()) => {
+                warn(&format!("{name} counts only in the real environment; set it there"));
+            }
+            Ok((name, value)) => {
+                variables.insert(name, value);
+            }
+            Err(why) => warn(why),
+        }
+    }
+    variables
+}
