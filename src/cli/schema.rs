@@ -3,13 +3,19 @@
 //! They are generated from the `keys.rs` beside each parser, and so is `docs/reference.md`.
 
 mod json;
+mod packages;
 mod reference;
 
 use std::path::{Path, PathBuf};
 
+use serde_json::{Value, json};
 use syncline_actors::process::keys::PROCESS;
 use syncline_connector::contract::keys::CONNECTOR;
 use syncline_ingress::keys::SOURCE;
+use syncline_integration::packages::keys::MANIFEST;
+use syncline_integration::read_files;
+use syncline_integration::suite::keys::CONNECTOR_TESTS;
+use syncline_model::definitions::keys::{FUNCTIONS, TYPES};
 
 use super::output::Printer;
 use super::{CliError, config_dir};
@@ -19,7 +25,7 @@ pub(super) const DIRECTORY: &str = ".schema";
 
 const EXAMPLES: &str = "\
 Examples:
-  # write config/.schema/process.json, source.json and connector.json
+  # write config/.schema/company.json, process.json and the others
   syncline schema
 
 Then begin a file with a line such as this one, which most editors know (VS Code: with the extension YAML):
@@ -44,18 +50,38 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     out.print_value(&written, |written| written.join("\n"))
 }
 
-/// Writes a schema for each kind of file. Returns their paths.
+/// Writes a schema for each kind of file into `directory`, which lies in an integration's folder. Returns their paths.
 pub(super) fn write_all(directory: &Path) -> Result<Vec<String>, CliError> {
     let refused = |path: &Path, error: std::io::Error| {
         CliError::input(format!("cannot write {}: {error}", path.display()))
     };
     std::fs::create_dir_all(directory).map_err(|error| refused(directory, error))?;
     let mut written = Vec::new();
-    for (name, table) in [("process", &PROCESS), ("source", &SOURCE), ("connector", &CONNECTOR)] {
+    // A folder that is no integration yet gets the schema of the built-in packages.
+    let files = read_files(&directory.with_file_name(".")).unwrap_or_default();
+    for (name, schema) in [
+        ("process", json::build_schema(&PROCESS)),
+        ("source", json::build_schema(&SOURCE)),
+        ("connector", json::build_schema(&CONNECTOR)),
+        ("connector-test", json::build_schema(&CONNECTOR_TESTS)),
+        ("company", packages::build_company_schema(&files)),
+        ("package", json::build_schema(&MANIFEST)),
+        ("functions", json::build_schema(&FUNCTIONS)),
+        ("types", build_types_schema()),
+    ] {
         let path = directory.join(format!("{name}.json"));
-        let text = serde_json::to_string_pretty(&json::build_schema(table)).expect("it is JSON");
+        let text = serde_json::to_string_pretty(&schema).expect("it is JSON");
         std::fs::write(&path, text + "\n").map_err(|error| refused(&path, error))?;
         written.push(path.display().to_string());
     }
     Ok(written)
+}
+
+fn build_types_schema() -> Value {
+    let mut schema = json::build_schema(&TYPES);
+    let column =
+        json!({"anyOf": [{"enum": ["country", "rate", "code", "text"]}, {"type": "array", "minItems": 1}]});
+    schema["properties"]["tables"]["additionalProperties"] =
+        json!({"type": "object", "additionalProperties": column});
+    schema
 }

@@ -10,6 +10,7 @@ use syncline_connector::contract::keys as connector;
 use syncline_expr::keys as expr;
 use syncline_formats::edi::guide_keys as guide;
 use syncline_ingress::keys as source;
+use syncline_integration::packages::keys as package;
 use syncline_integration::stream_keys as stream;
 use syncline_model::definitions::keys as definitions;
 use syncline_model::document::{InnerKeys, Key, KeyPresence, KeyTable};
@@ -29,7 +30,8 @@ beside each parser.
 | `sources/` | [system that sends messages](#sources), and [presets](#presets) |
 | `connectors/` | [system that Syncline calls](#connectors) |
 | `roles/` | [role](#roles); [`company.yaml`](#company) says who fills it |
-| `types/`, `expressions/` | group of [types](#types) or [named expressions](#named-expressions) |
+| `packages/` | [package of your own](#package-manifests), as a folder |
+| `types/`, `functions/`, `expressions/` | group of [types](#types), [functions](#functions) or [named expressions](#named-expressions) |
 | `schemas/` | [version of a message](changes.md#schema-versions), or [Avro or Protobuf schema](formats.md#schema-files) |
 | `migrations/` | [step between process versions](#migrations) |
 | `slos/` | [objective](#objectives) |
@@ -41,7 +43,7 @@ beside each parser.
 | `views/` | [version of a view](#views) |
 | `edi/` | [kind of X12 or EDIFACT document](#guides) |
 
-**Bold** keys are required. Durations are written `30s`, `4h` or `2d`. Nodes have [settings](#settings).
+**Bold** keys are required. Durations are written `30s`, `4h` or `2d`. [Packages](#packages) and [nodes](#settings) have settings.
 
 ## In several files
 
@@ -81,17 +83,18 @@ static SHARED: &[&KeyTable] = &[
 
 /// The chapters of the page, each with the tables of its kinds of file. The tables within those follow them.
 static CHAPTERS: &[&[&KeyTable]] = &[
+    &[&package::COMPANY, &package::MANIFEST, &package::LOCK],
     &[&process::PROCESS],
     &[&source::SOURCE, &source::PRESET],
     &[&connector::CONNECTOR, &connector::SECRET, &connector::EXTENSION],
     &[
         &definitions::ROLE,
         &connector::KIT,
-        &definitions::COMPANY,
         &definitions::TYPES,
+        &definitions::FUNCTIONS,
         &definitions::EXPRESSIONS,
     ],
-    &[&cases::TEST_FILE, &test::SOURCE_TESTS],
+    &[&cases::TEST_FILE, &test::SOURCE_TESTS, &test::CONNECTOR_TESTS],
     &[&migration::keys::MIGRATION],
     &[&slo::OBJECTIVE],
     &[&people::keys::PEOPLE],
@@ -115,6 +118,7 @@ pub(super) fn render_page() -> String {
             write_section(&mut page, if nth == 0 { "##" } else { "###" }, table, &mut written);
         }
     }
+    page.push_str(&super::packages::render_chapter());
     page.push_str(SETTINGS_INTRO);
     for (section, keys) in list_settings(syncline_base::config::DEFAULT) {
         let _ = writeln!(page, "| `{section}` | `{}` |", keys.join("`, `"));
