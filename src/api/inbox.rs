@@ -161,6 +161,35 @@ pub struct ConsoleStatus {
     pub stopped: Vec<ConnectorInfo>,
     /// The backlogs of the intake that need attention.
     pub backlogs: Vec<BacklogInfo>,
+    /// The known faults of the packages in use.
+    pub faults: Vec<KnownFault>,
+}
+
+/// A fault of a package's version that a later version has fixed.
+#[derive(Debug, Clone)]
+pub struct KnownFault {
+    /// The name of the package.
+    pub package: String,
+    /// The version in use.
+    pub version: u32,
+    /// `money` or `access`.
+    pub concerns: &'static str,
+    /// The first version without the fault.
+    pub fixed_in: u32,
+    /// The note on that version.
+    pub note: String,
+    /// The way to get the fix, with commands in backticks.
+    pub fix: String,
+}
+
+impl std::fmt::Display for KnownFault {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { package, version, concerns, fixed_in, note, .. } = self;
+        write!(
+            f,
+            "version {version} of `{package}` has a known fault with {concerns}. Version {fixed_in} fixes it: {note}"
+        )
+    }
 }
 
 /// The operations behind the inbox. The node implements them; `console` serves them.

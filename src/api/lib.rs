@@ -99,8 +99,8 @@ pub use form::{
     InputItem, InputOption,
 };
 pub use inbox::{
-    CauseGroup, CommentInfo, ConsoleStatus, Inbox, InboxViews, ME, Money, NOBODY, OperateInbox, TriageInfo,
-    TriageRequest,
+    CauseGroup, CommentInfo, ConsoleStatus, Inbox, InboxViews, KnownFault, ME, Money, NOBODY, OperateInbox,
+    TriageInfo, TriageRequest,
 };
 pub use json::{Page, to_raw_json};
 pub use linked::{LinkedException, OperateLinks};

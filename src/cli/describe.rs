@@ -15,6 +15,7 @@ use syncline_integration::Integration;
 use syncline_model::definitions::DataType;
 
 use super::add::update::is_edited;
+use super::faults::is_shipped;
 use super::output::Printer;
 use super::{CliError, config_dir, diff};
 
@@ -104,7 +105,10 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         })),
         processes: list_newest(&integration).map(|process| assess_process(process, &integration)).collect(),
         sources: sources.values().map(assess_source).collect(),
-        connectors: connectors.values().map(|one| assess_connector(one, &args.directory)).collect(),
+        connectors: connectors
+            .values()
+            .map(|one| assess_connector(one, &integration, &args.directory))
+            .collect(),
     };
     out.print_report(&assessment, markdown::render)
 }
@@ -134,9 +138,16 @@ fn group(pairs: impl Iterator<Item = (impl ToString, impl ToString)>) -> NameGro
     groups
 }
 
-fn assess_connector(connector: &ConnectorDef, directory: &Path) -> AssessedPart {
+fn assess_connector(connector: &ConnectorDef, integration: &Integration, directory: &Path) -> AssessedPart {
+    let package =
+        integration.packages.iter().find(|used| used.systems.iter().any(|name| **name == *connector.name));
     let shipped = crate::shipped::list_systems().into_iter().find_map(|one| {
-        let note = if is_edited(directory, &one.system, &connector.name)? { ", edited since" } else { "" };
+        let note = match package {
+            Some(used) if used.name != one.system || !is_shipped(used) => return None,
+            Some(used) if used.is_own => ", ejected since",
+            None if is_edited(directory, &one.system, &connector.name)? => ", edited since",
+            _ => "",
+        };
         Some(format!("{}{note}", one.proof))
     });
     let proof = shipped.unwrap_or_else(|| if connector.sandbox { "simulated" } else { "unknown" }.to_owned());

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use serde_json::json;
-use syncline_actors::document::{Problems, Severity};
+use syncline_actors::document::{Problem, Problems, Severity};
 use syncline_integration::LoadOutcome;
 
-use super::output::{Printer, wrap};
+use super::faults::find_faults;
+use super::output::{Printer, note, wrap};
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};
@@ -33,8 +34,12 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     drop(progress);
     let problems = &checked.problems;
     let (errors, warnings) = count(problems);
+    let of_copies = describe_copied_faults(&checked);
     if out.is_json() {
-        let problem = |problem: &syncline_actors::document::Problem| {
+        if !of_copies.is_empty() {
+            note(of_copies.trim_end());
+        }
+        let problem = |problem: &Problem| {
             json!({
                 "severity": if problem.severity == Severity::Error { "error" } else { "warning" },
                 "file": *problem.place.file,
@@ -48,7 +53,7 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         out.print_value(&problems.iter().map(problem).collect::<Vec<_>>(), |_| String::new())?;
     } else {
         let hint = suggest_intake(&checked).unwrap_or_default();
-        out.print_text(&format!("{hint}{}", render(&checked, out)))?;
+        out.print_text(&format!("{of_copies}{hint}{}", render(&checked, out)))?;
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }
@@ -67,9 +72,25 @@ fn suggest_intake(checked: &LoadOutcome) -> Option<String> {
     (!names.is_empty()).then(|| format!("{}\n    {fix}\n\n", hint.trim()))
 }
 
-/// Adds the problems of the test files to those of an integration.
+/// Returns a paragraph on each known fault of copied files. They are no warnings, so that such files still pass `--deny-warnings`.
+fn describe_copied_faults(checked: &LoadOutcome) -> String {
+    let faults = checked.integration.iter().flat_map(find_faults).filter(|(_, place)| place.is_none());
+    let hints = faults.map(|(fault, _)| {
+        let hint = wrap(&format!("hint: your copy of {fault}"), 4);
+        format!("{}\n    {}\n\n", hint.trim(), fault.fix)
+    });
+    hints.collect::<Vec<_>>().concat()
+}
+
+/// Adds the problems of the test files and the known faults of packages to those of an integration.
 pub(super) fn check(mut read: LoadOutcome) -> LoadOutcome {
     read.problems.extend(integration::suite::check_files(&read.texts, read.integration.as_ref()));
+    let faults = read.integration.iter().flat_map(find_faults);
+    read.problems.extend(
+        faults.filter_map(|(fault, place)| {
+            Some(Problem::warning(place?, "", fault.to_string()).fix(fault.fix))
+        }),
+    );
     read
 }
 

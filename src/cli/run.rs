@@ -10,6 +10,7 @@ use syncline_integration::{Files, Integration};
 use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+use super::faults::find_faults;
 use super::{CliError, dev, output, sign_in};
 use crate::integration;
 
@@ -236,7 +237,7 @@ impl NodeLauncher<'_> {
     ) -> Result<Node, LaunchError> {
         let port = port.map(TcpListener::try_clone).transpose();
         let port = port.map_err(|error| CliError::internal(format!("cannot keep the port open: {error}")))?;
-        Ok(Box::pin(Node::start_on(port, self.settings, machine.with(integration))).await?)
+        Ok(start_on(port, self.settings, machine.with(integration)).await?)
     }
 }
 
@@ -250,7 +251,18 @@ fn read_applied(files: Result<Files, String>) -> Result<Integration, String> {
 
 pub(super) async fn start(settings: &Settings, integration: Integration) -> Result<Node, node::Error> {
     let deps = NodeDeps::of_machine(settings, integration).await?;
-    Box::pin(Node::start(settings, deps)).await
+    start_on(None, settings, deps).await
+}
+
+async fn start_on(
+    port: Option<TcpListener>,
+    settings: &Settings,
+    deps: NodeDeps,
+) -> Result<Node, node::Error> {
+    let faults = find_faults(&deps.integration).into_iter().map(|(fault, _)| fault).collect();
+    let node = Box::pin(Node::start_on(port, settings, deps)).await?;
+    node.report_faults(faults);
+    Ok(node)
 }
 
 /// Listens for a signal, which then no longer ends the process by itself.

@@ -148,6 +148,13 @@ impl Node {
         self.tasks.spawn_cancellable("own files", guard);
     }
 
+    /// Logs the known faults of the integration's packages, and shows them in the console. Only the first call counts.
+    pub fn report_faults(&self, faults: Vec<syncline_api::KnownFault>) {
+        for fault in self.operator.deployments.faults.get_or_init(|| faults) {
+            tracing::warn!(%fault, fix = %fault.fix, "package has a known fault");
+        }
+    }
+
     /// Stops like [`Node::stop`], but finishes calls under way while requests are still answered, and keeps the port open: later
     /// connections wait for the node that [`Node::start_on`] starts there.
     pub async fn stop_for_restart(mut self) -> Option<std::net::TcpListener> {

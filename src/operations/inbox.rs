@@ -94,7 +94,8 @@ impl OperateInbox for OperationsService {
         });
         let mut backlogs = backlogs.ok().and_then(Result::ok).unwrap_or_default();
         backlogs.retain(api::BacklogInfo::needs_attention);
-        api::ConsoleStatus { exceptions: exceptions.unwrap_or_default(), stopped, backlogs }
+        let faults = self.deployments.faults.get().cloned().unwrap_or_default();
+        api::ConsoleStatus { exceptions: exceptions.unwrap_or_default(), stopped, backlogs, faults }
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) fn render(all: &Assessment) -> String {
     let mut blocks = vec![format!("# Integration {}", all.hash)];
     blocks.extend(kinds.iter().map(|(kind, parts)| render_parts(kind, parts)));
     blocks.extend([
-        format!("Proof is known for copies of shipped connectors. {levels}."),
+        format!("Proof is known for shipped connectors and their copies. {levels}."),
         render_groups(["connector", "offered in the views"], &all.connector_views),
         PERSONAL_DATA.to_owned(),
         "## Gaps".to_owned(),

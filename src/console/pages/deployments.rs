@@ -9,12 +9,13 @@ use maud::{Markup, html};
 use serde::Deserialize;
 use syncline_api::{
     AffectedRecords, ApprovalRequest, ChangedFile, DeploymentAct, DeploymentFindings, DeploymentReview,
-    DeploymentStatus, RunningIntegration,
+    DeploymentStatus, KnownFault, RunningIntegration,
 };
 use syncline_base::problem::HttpProblem;
 
 use super::inbox::format::format_number;
 use super::layout::{ErrorPage, HtmlPage};
+use super::navigation::list_faults;
 use super::visitor::{Decider, Visitor};
 use super::words::{encode, render_entity_link, render_minute, to_words};
 use crate::deployments::{VERDICTS, decide, find_operations};
@@ -111,6 +112,15 @@ async fn build_page(
     Ok(HtmlPage::new("Deployment", Some(visitor), &content))
 }
 
+fn render_fault(fault: &KnownFault) -> Markup {
+    let text = format!("This node's {fault} To get the fix, {}. Then deploy the files.", fault.fix);
+    html! {
+        p.notice {
+            @for (nth, part) in text.split('`').enumerate() { @if nth % 2 == 0 { (part) } @else { code { (part) } } }
+        }
+    }
+}
+
 fn render_list(running: &RunningIntegration, reviews: &[DeploymentReview]) -> Markup {
     let (waiting, ended): (Vec<_>, Vec<_>) =
         reviews.iter().partition(|one| one.status == DeploymentStatus::Waiting);
@@ -124,6 +134,7 @@ fn render_list(running: &RunningIntegration, reviews: &[DeploymentReview]) -> Ma
     };
     html! {
         h1 { "Deployments" }
+        @for fault in list_faults() { (render_fault(&fault)) }
         p.quiet {
             "This node runs the files " code { (running.hash) }
             @if let Some(name) = &running.environment { " in " strong { (name) } } "."

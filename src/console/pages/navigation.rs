@@ -1,4 +1,4 @@
-//! The navigation with its counts, and the banner for systems that take no calls and for delayed webhooks.
+//! The navigation with its counts, and the banner for systems that take no calls, delayed webhooks and known faults.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use axum::extract::{FromRequestParts as _, Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use maud::{Markup, html};
-use syncline_api::{ConnectorInfo, ConsoleStatus, SignInStatus};
+use syncline_api::{ConnectorInfo, ConsoleStatus, KnownFault, SignInStatus};
 
 use super::inbox::format::{format_count, format_number};
 use super::visitor::Visitor;
@@ -131,14 +131,28 @@ pub(super) fn has_delays() -> bool {
     STATUS.try_with(|status| !status.backlogs.is_empty()).unwrap_or(false)
 }
 
+/// Returns the known faults of the packages in use.
+pub(super) fn list_faults() -> Vec<KnownFault> {
+    STATUS.try_with(|status| status.faults.clone()).unwrap_or_default()
+}
+
 /// Renders the banner. It is there even if empty, so that a live page can fill it.
 pub(super) fn render_banner() -> Markup {
-    let render = |ConsoleStatus { stopped, backlogs, .. }: &ConsoleStatus| {
+    let render = |ConsoleStatus { stopped, backlogs, faults, .. }: &ConsoleStatus| {
         html! {
             @for connector in stopped.iter().take(NAMED_MAX) { (render_stopped(connector)) }
             @if stopped.len() > NAMED_MAX { p { a href="/systems" { (stopped.len() - NAMED_MAX) " more" } } }
             @for backlog in backlogs.iter().take(NAMED_MAX) { (render_backlog_line(backlog)) }
             @if backlogs.len() > NAMED_MAX { p { a href=(INTAKE_PATH) { (backlogs.len() - NAMED_MAX) " more" } } }
+            @if let [first, others @ ..] = &faults[..] {
+                p {
+                    span {
+                        strong { "The package " (first.package) " has a known fault with " (first.concerns) }
+                        @if !others.is_empty() { " · " (format_count(others.len() as u64, "more fault")) }
+                    }
+                    a href="/deployments" { "View" }
+                }
+            }
         }
     };
     html! { div id="stopped" { (STATUS.try_with(render).unwrap_or_default()) } }

@@ -1,13 +1,13 @@
 //! The rules by which deployments are judged: those of the files in the store, whatever this node was started with.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use syncline_actors::entity::State;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::{ActionKind, ActionRequest, Caller, Rights};
-use syncline_api::{Principal, Refusal};
+use syncline_api::{KnownFault, Principal, Refusal};
 use syncline_base::config::Role;
 use syncline_connector::protocol::ProtocolList;
 use syncline_integration::{self as integration, Files, Integration, package};
@@ -55,6 +55,8 @@ pub struct DeploymentContext {
     pub(crate) contracts: Arc<ContractCache>,
     /// True if the node was told to ignore files with a policy.
     pub(super) is_overriding: AtomicBool,
+    /// The known faults of the node's packages, once the program has named them.
+    pub faults: OnceLock<Vec<KnownFault>>,
 }
 
 impl DeploymentContext {
@@ -66,6 +68,7 @@ impl DeploymentContext {
             contracts: ContractCache::new(own),
             checks,
             is_overriding,
+            faults: OnceLock::new(),
         })
     }
 

@@ -1,0 +1,74 @@
+//! Known faults of the package versions in use, in `lint` and in the console.
+
+use std::fs;
+use std::path::Path;
+
+use syncline::clock::{Clock as _, SystemClock};
+use syncline::integration::{Files, ORDER_TO_CASH, list_packages, template_files};
+use syncline_actors::document::Reader;
+use syncline_integration::packages::{Package, PackageLock};
+
+use crate::support::process::NodeProcess;
+use crate::support::program::{Copy, SMALL, syncline};
+
+const FAULT: &str = "has a known fault with money";
+
+fn write(path: &Path, text: &str) {
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, text).unwrap();
+}
+
+/// Returns an integration with a package `odoo` in `folder` that has only a manifest.
+fn build_integration(folder: &str, version: u32, about: &str) -> Copy {
+    let (copy, mut lock) = (Copy::of(SMALL), PackageLock::default());
+    let manifest = format!("package: odoo\nversion: {version}\nkind: system\nabout: {about}\n");
+    write(&copy.file(&format!("{folder}/odoo/package.yaml")), &manifest);
+    write(&copy.file("company.yaml"), "systems: {erp: {is: odoo}}");
+    if folder == ".packages" {
+        let files = Files::from([("package.yaml".to_owned(), manifest)]);
+        lock.pin(&Package::read("odoo", files, &Reader::default()).unwrap());
+    }
+    write(&copy.file("syncline.lock"), &lock.render());
+    copy
+}
+
+#[test]
+fn lint_warns_of_a_pinned_or_ejected_version_with_a_fault() {
+    let ours = &list_packages()["odoo"].manifest;
+    for (folder, version, about, place) in [
+        (".packages", 1, "Older.", Some("syncline.lock:3:3  warning")),
+        (".packages", ours.version, "Older.", None),
+        ("packages", 1, ours.about.as_str(), Some("packages/odoo/package.yaml:1:10  warning")),
+        ("packages", 1, "Only the name is the same.", None),
+    ] {
+        let copy = build_integration(folder, version, about);
+        let said = syncline(["lint", copy.path(), "--deny-warnings"])
+            .run()
+            .assert_exit_code(place.is_some().into())
+            .out;
+        for part in [FAULT, "another customer", "`syncline update`"].into_iter().chain(place) {
+            assert_eq!(said.contains(part), place.is_some(), "{part}: {said}");
+        }
+    }
+}
+
+#[test]
+fn copied_files_get_one_hint_that_fails_nothing() {
+    let home = tempfile::tempdir().unwrap();
+    for (path, text) in template_files(ORDER_TO_CASH, &["odoo16".to_owned()], SystemClock.now()).unwrap() {
+        write(&home.path().join(path), &text);
+    }
+    let said =
+        syncline(["lint", home.path().to_str().unwrap(), "--deny-warnings"]).run().assert_exit_code(0).out;
+    assert_eq!(said.matches("hint: your copy of version 1 of `odoo").count(), 1, "{said}");
+}
+
+#[tokio::test]
+async fn the_console_names_a_fault_on_every_page_and_explains_it_with_the_deployments() {
+    let copy = build_integration(".packages", 1, "Older.");
+    let node = NodeProcess::new().config(copy.path()).start();
+    node.wait_for_log(FAULT);
+    assert!(node.text("/records").await.unwrap().contains(&format!("The package odoo {FAULT}")));
+    let page = node.text("/deployments").await.unwrap();
+    assert!(page.contains("another customer") && page.contains("<code>syncline update</code>"), "{page}");
+}
