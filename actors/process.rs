@@ -31,6 +31,7 @@ pub use syncline_model::people::Owner;
 pub(crate) mod ahead;
 pub mod check;
 pub(crate) mod close;
+mod dependency;
 pub mod field_path;
 pub mod form;
 pub mod keys;
@@ -47,11 +48,14 @@ pub mod record;
 mod rest;
 pub mod result_form;
 pub mod route;
+mod version;
 
+pub use dependency::Dependency;
 use form::{FormField, HeadLine, HoldChoice, PageAction};
 pub use kind::{FieldKind, TypeMismatch};
 use matching::{MatchRules, index};
 use protected::ProtectedFields;
+pub use version::VersionMatch;
 
 /// Variables that expressions of a process may use, besides the process's own name.
 pub const NAMES: [&str; 8] = ["data", "result", "error", "step", "steps", "entity", "message", "now"];
@@ -61,6 +65,8 @@ pub const NAMES: [&str; 8] = ["data", "result", "error", "step", "steps", "entit
 pub struct Process {
     /// Its name. Also the kind of its entities, and their variable in expressions.
     pub name: Arc<str>,
+    /// Another name for that variable, from `as`.
+    pub alias: Option<Arc<str>>,
     /// Its version: 1, 2, … An instance keeps the version it began with.
     pub version: u32,
     /// A title for people.
@@ -123,20 +129,15 @@ pub struct Process {
     pub people: Arc<People>,
     /// The tables and definitions with which it was compiled.
     pub tables: Tables,
-    /// The YAML source, kept in the store so that instances can outlive the file.
+    /// The definitions that its own file has.
+    pub own_definitions: BTreeSet<Dependency>,
+    /// The text that the store keeps, so that instances can outlive the file. If it uses a function, with its definitions.
     pub text: Arc<str>,
     /// The position of the definition.
     pub place: Place,
 }
 
 impl Process {
-    /// Returns true if `text` differs from its own at most in comments, layout and line ends.
-    pub fn is_defined_by(&self, text: &str) -> bool {
-        let content =
-            |text| syncline_model::document::parse(&self.name, text).ok().map(|root| root.to_json());
-        *self.text == *text || content(text).is_some_and(|other| content(&self.text) == Some(other))
-    }
-
     /// Returns the ownership rules of the field at a dotted path, if it has an owner.
     pub fn ownership(&self, path: &str) -> Option<&Ownership> {
         if !self.has_owners {

@@ -31,6 +31,7 @@ mod search;
 mod sight;
 mod spreadsheets;
 mod upkeep;
+mod versions;
 
 use std::path::Path;
 

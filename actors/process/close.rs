@@ -1,8 +1,10 @@
 //! The `close:` of a process: how its records take part in the month-end close.
 
-use syncline_expr::{Expr, Names, reading};
+use jiff::tz::TimeZone;
+use syncline_expr::{Expr, Names, Scope, parse_zone, reading};
 use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item, Place, Spanned};
+use syncline_model::time::Timestamp;
 
 use super::{BUILTIN, Process};
 
@@ -11,6 +13,9 @@ use super::{BUILTIN, Process};
 pub struct CloseRules {
     pub(crate) when: Option<Expr>,
     pub(crate) company: Option<Expr>,
+    /// The company of all its records, if that has a close of its own.
+    sole_company: Option<String>,
+    pub(crate) zone: Option<TimeZone>,
     pub(crate) day: Option<Expr>,
     pub(crate) interface: Expr,
     pub(crate) currency: Expr,
@@ -38,6 +43,8 @@ impl CloseRules {
         let compile = |item: Item<'_>| reading::compile_expr(&item, names);
         let when = fields.optional("when").and_then(|item| reading::compile_guard(&item, names));
         let company = fields.optional("company").and_then(compile);
+        let sole_company = company.as_ref().and_then(eval_constant).filter(|name| is_plain_name(name));
+        let zone = fields.optional("zone").and_then(|item| read_zone(&item, names));
         let day = fields.optional("day").and_then(compile);
         let interface = fields.require("interface").and_then(compile);
         let currency = fields.require("currency").and_then(compile);
@@ -58,6 +65,8 @@ impl CloseRules {
         Some(Self {
             when,
             company,
+            sole_company,
+            zone,
             day,
             interface: interface?,
             currency: currency?,
@@ -67,6 +76,17 @@ impl CloseRules {
             unsettled,
             place,
         })
+    }
+
+    /// Returns the company to which all its records belong, if there is one.
+    pub fn sole_company(&self) -> Option<&str> {
+        self.sole_company.as_deref()
+    }
+
+    /// Returns the time that clocks in its zone show at `at`, as if that were UTC.
+    pub fn to_local(&self, at: Timestamp) -> Timestamp {
+        let zoned = self.zone.as_ref().zip(jiff::Timestamp::from_millisecond(at.0).ok());
+        Timestamp(at.0 + zoned.map_or(0, |(zone, at)| i64::from(zone.to_offset(at).seconds()) * 1000))
     }
 
     /// Returns true if records in this state are never in step.
@@ -96,6 +116,29 @@ impl CloseRules {
             .chain(parts)
             .chain(amounts)
     }
+}
+
+/// Returns the text of an expression that reads no data.
+fn eval_constant(expr: &Expr) -> Option<String> {
+    let value = expr.eval(&Scope::new()).ok().filter(|_| expr.references().is_empty())?;
+    value.as_text().map(str::to_owned)
+}
+
+/// Returns true if a name can be part of a key and of an address.
+fn is_plain_name(name: &str) -> bool {
+    (1..=64).contains(&name.len())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'))
+}
+
+fn read_zone(item: &Item<'_>, names: &Names) -> Option<TimeZone> {
+    let zone = eval_constant(&reading::compile_expr(item, names)?).and_then(|name| parse_zone(&name));
+    if zone.is_none() {
+        item.refuse(
+            "this is not one time zone for all records",
+            "write a constant such as `\"'Europe/Berlin'\"`",
+        );
+    }
+    zone
 }
 
 impl Process {

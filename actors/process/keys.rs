@@ -12,6 +12,7 @@ pub static PROCESS: KeyTable = KeyTable {
     keys: &[
         Key::mandatory("process", "the name; entities are called `<name>/<key>`"),
         Key::mandatory("version", "a number; a changed process needs a higher one"),
+        Key::optional("as", "another name by which expressions read its fields, also in migrations and views"),
         Key::optional("title", "the name for people"),
         Key::mandatory("owner", "its [owner](#owner)").table(&OWNER),
         Key::optional("class", "its [class](#class)").table(&CLASS),
@@ -50,6 +51,9 @@ pub static PROCESS: KeyTable = KeyTable {
         Key::optional("close", "its part in [the month-end close](#close)").table(&CLOSE),
         Key::optional("outside_close", "instead of `close`: why its money is left out; the close shows it"),
         Key::optional("goal", "the milestone at which an entity is done, for [figures](reports.md#comparing-periods); by default its end with `end: completed`"),
+        Key::optional("types", "[its own](changes.md#process-versions), which replace shared ones of the same name"),
+        Key::optional("expressions", "[its own](changes.md#process-versions), which replace shared ones of the same name"),
+        Key::optional("functions", "[its own](changes.md#process-versions), which replace shared ones of the same name"),
     ],
 };
 
@@ -250,7 +254,8 @@ pub static CLOSE: KeyTable = KeyTable {
     intro: "In `close`. Its expressions read only the fields, `entity.key` and `entity.status`. See [the month-end close](reports.md#month-end-close).",
     keys: &[
         Key::optional("when", "the condition under which an entity counts, e.g. once it is shipped"),
-        Key::optional("company", "the company in whose totals it counts"),
+        Key::optional("company", "the company in whose totals it counts; a constant gives it [its own close](reports.md#companies)"),
+        Key::optional("zone", "a constant: the time zone in which its days end; default `'UTC'`"),
         Key::optional("day", "the date under which an entity counts; if absent or null, the day on which it began"),
         Key::mandatory("interface", "the system that reported the money"),
         Key::mandatory("currency", "the money that was reported"),

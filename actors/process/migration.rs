@@ -15,7 +15,7 @@ use syncline_model::document::{Item, Place, Problem, Spanned, suggest};
 use syncline_model::envelope::Migration;
 use syncline_model::value::{Entries, Value};
 
-use crate::process::Process;
+use crate::process::{Catalog, Process};
 
 /// A plan for the migration from one version to another.
 #[derive(Debug)]
@@ -85,6 +85,11 @@ pub enum MigrationObstacle {
 
 /// Parses a migration plan. Mistakes go to the reader of `item`.
 pub fn parse(item: &Item<'_>) -> Option<MigrationPlan> {
+    parse_with(item, &Catalog::default())
+}
+
+/// Like [`parse`], for a process of `catalog`, whose fields may have another name in expressions.
+pub fn parse_with(item: &Item<'_>, catalog: &Catalog) -> Option<MigrationPlan> {
     let mut top = item.fields()?;
     let process = top.text("process");
     let version = |item: Option<Item<'_>>| item.and_then(|item| item.number_within(1_u32..=1_000_000));
@@ -108,7 +113,9 @@ pub fn parse(item: &Item<'_>) -> Option<MigrationPlan> {
         state.refuse(item.reader(), message, "keep one of them");
     }
     let kind = process.as_ref().map_or("", |process| process.value.as_str());
-    let names = Names::new([kind, "entity", "now"]);
+    let versions = catalog.iter().filter(|process| *process.name == *kind);
+    let names = versions
+        .fold(Names::new([kind, "entity", "now"]), |names, one| names.with_alias(one.alias.as_deref(), kind));
     let fields = top.optional_entries("fields");
     let fields =
         fields.into_iter().filter_map(|(name, item)| Some((name, reading::compile_mapping(&item, &names)?)));

@@ -21,9 +21,10 @@ use super::{
     Owner, Process, ProtectedFields, StateDef, Transition, Trigger,
 };
 use crate::process::close::CloseRules;
-use crate::process::matching;
+use crate::process::dependency::{Dependency, SECTIONS};
 use crate::process::personal::PersonalRules;
 use crate::process::record::{BrakeRule, EditPolicy};
+use crate::process::{matching, version};
 
 mod form;
 mod page;
@@ -35,7 +36,20 @@ pub(crate) use timers::parse_time as read_time;
 /// Compiles the definition in `node`; `text` is its source. Mistakes go to `reader`. Returns `None` if they leave nothing worth checking.
 /// Call [`check`](super::check::check) on the result.
 pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
+    let Some(own) = version::read_own(node, reader) else { return compile(node, text, reader) };
+    let inner = Reader::with_tables(reader.tables().with_definitions(own));
+    version::check_own(node, &inner);
+    let process = compile(node, text, &inner);
+    inner.into_problems().iter().cloned().for_each(|problem| reader.note(problem));
+    process
+}
+
+/// Compiles a process whose own definitions `reader` has already.
+fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     let mut top = Item::root(node, reader).fields()?;
+    for section in SECTIONS {
+        top.optional(section);
+    }
     let name = top.text("process")?;
     if let Err(error) = check_kind(&name.value) {
         reading::refuse(
@@ -48,13 +62,18 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     }
     let version = top.require("version").and_then(|item| item.number_within(1_u32..=1_000_000));
     let initial = top.text("initial");
+    let alias = top.optional("as").and_then(|item| parse_alias(&item));
+    let of_record = Names::new([name.value.as_str(), "entity"]).with_alias(alias.as_deref(), &name.value);
     let fields = parse_fields(top.optional_entries("fields"));
     let types = fields.iter().map(|(field, def)| (format!("{}.{field}", name.value), def.kind.value_type()));
     let names = Names::new(NAMES.into_iter().chain([name.value.as_str()])).with_types(types);
     let declared = fields
         .iter()
         .filter_map(|(field, def)| Some((format!("{}.{field}", name.value), def.declared.as_ref()?)));
-    let names = declared.fold(names, |names, (path, kind)| names.with_declared(&path, kind));
+    let names = declared
+        .fold(names, |names, (path, kind)| names.with_declared(&path, kind))
+        .with_all_members(&name.value);
+    let names = names.with_alias(alias.as_deref(), &name.value);
     let messages = node.get("messages").and_then(YamlNode::as_map).unwrap_or_default();
     let messages = messages.iter().map(|(name, _)| name.text.clone()).collect();
     let parser = ProcessParser { names, kinds: form::list_kinds(&fields), messages };
@@ -79,13 +98,11 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         amount: top.optional_map("amount").and_then(parse_amount),
         personal: top
             .optional_map("personal")
-            .map(|keys| PersonalRules::parse(keys, &name.value, &fields, node)),
+            .map(|keys| PersonalRules::parse(keys, (&name.value, &of_record), &fields, node)),
         head: parser.parse_head(&mut top),
         actions: parser.parse_actions(&mut top),
         page: top.optional_map("page").map(|page| parser.parse_page(page)),
-        close: top
-            .optional_map("close")
-            .and_then(|close| CloseRules::parse(close, &Names::new([name.value.as_str(), "entity"]))),
+        close: top.optional_map("close").and_then(|close| CloseRules::parse(close, &of_record)),
         outside_close: top.optional_text("outside_close"),
         fields,
         messages: parser.parse_each(top.entries("messages"), ProcessParser::parse_message),
@@ -96,7 +113,9 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
             .parse_each(Some(top.optional_entries("milestones")), ProcessParser::parse_milestone),
         goal: top.optional_text("goal"),
         tables: reader.tables().clone(),
-        text: text.into(),
+        own_definitions: Dependency::list_defined(node),
+        text: version::seal(node, reader.tables().definitions()).as_deref().unwrap_or(text).into(),
+        alias,
         place: node.place.clone(),
         name: name.value.into(),
     };
@@ -106,6 +125,17 @@ pub fn parse(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     process.set_rests();
     process.add_record_messages();
     Some(process)
+}
+
+/// Parses `as: order`.
+fn parse_alias(item: &Item<'_>) -> Option<Arc<str>> {
+    let alias = item.text()?.value;
+    if check_kind(&alias).is_err() || NAMES.contains(&&*alias) {
+        let fix = format!("use lower-case letters, digits and `_`, and none of: {}", NAMES.join(", "));
+        item.refuse(format!("`{alias}` cannot name the fields of a process"), fix);
+        return None;
+    }
+    Some(alias.into())
 }
 
 /// Parses `amount: {field: total, currency: currency}`.

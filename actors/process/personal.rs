@@ -51,7 +51,7 @@ impl PersonalRules {
     /// Parses the rules of the process `name`, whose file is `top`.
     pub(super) fn parse(
         mut keys: Fields<'_>,
-        name: &str,
+        (name, names): (&str, &Names),
         declared: &BTreeMap<String, Field>,
         top: &YamlNode,
     ) -> Self {
@@ -74,10 +74,13 @@ impl PersonalRules {
             state.value
         };
         let of = keys.optional("of").and_then(|item| {
-            let of = reading::compile_expr(&item, &Names::new([name, "entity"]))?;
+            let of = reading::compile_expr(&item, names)?;
             let text = item.text()?.value;
             let paths = text.split(|c: char| !c.is_alphanumeric() && c != '_' && c != '.');
-            let mut read = paths.filter_map(|path| path.strip_prefix(name)?.strip_prefix('.')).map(root);
+            let own = paths
+                .filter_map(|path| path.split_once('.'))
+                .filter(|(of, _)| names.resolve_alias(of) == name);
+            let mut read = own.map(|(_, path)| root(path));
             if let Some(unknown) = read.find(|field| !declared.contains_key(*field)) {
                 item.refuse(format!("there is no field `{unknown}`"), "name one of `fields`");
             }

@@ -116,7 +116,8 @@ pub fn run(file: &YamlNode, process: &Process) -> Vec<CaseResult> {
 
 /// Compiles the process again as if these roles were filled or not, so that a case does not depend on the company's systems.
 fn with_roles(process: &Process, roles: &[(&str, bool)]) -> Option<Process> {
-    let mut definitions = process.tables.definitions().clone();
+    let all = process.tables.definitions();
+    let mut definitions = all.underlying.as_deref().unwrap_or(all).clone();
     for (name, is_filled) in roles {
         definitions.assume(name, *is_filled);
     }

@@ -192,11 +192,14 @@ impl CloseEntry {
         let (day, why) = if state.has_begun() {
             match Self::compute(rules, entity, state) {
                 Ok(entry) => return entry,
-                Err(why) => (day_of(state.began_at), Some(format!("its sums cannot be computed: {why}"))),
+                Err(why) => (
+                    day_of(rules.to_local(state.began_at)),
+                    Some(format!("its sums cannot be computed: {why}")),
+                ),
             }
         } else {
             let why = "a message is about it, but no system has reported it";
-            (day_of(updated_at), (!state.deferred.is_empty()).then(|| why.to_owned()))
+            (day_of(rules.to_local(updated_at)), (!state.deferred.is_empty()).then(|| why.to_owned()))
         };
         let unsettled =
             why.map(|why| Box::new(UnsettledRecord::without_amount(entity, day.clone(), None, why)));
@@ -253,9 +256,11 @@ impl CloseEntry {
         let day = match rules.day.as_ref().map(eval).transpose()?.filter(|day| !day.is_null()) {
             Some(day) => {
                 let date = day.as_text().and_then(|day| day.get(..10)?.parse::<jiff::civil::Date>().ok());
-                date.ok_or("`day` is not a date")?.to_string()
+                let date = date.ok_or("`day` is not a date")?;
+                let time = rules.zone.as_ref().and_then(|_| Timestamp::parse(day.as_text()?));
+                time.map_or_else(|| date.to_string(), |time| day_of(rules.to_local(time)))
             }
-            None => day_of(state.began_at),
+            None => day_of(rules.to_local(state.began_at)),
         };
         let money = EntryMoney {
             company: rules.company.as_ref().map(text).transpose()?.unwrap_or_default(),

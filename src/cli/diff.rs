@@ -59,6 +59,19 @@ pub(super) struct DiffReport {
 }
 
 impl DiffReport {
+    /// Returns a sentence if an edit applies to running entities without a migration.
+    fn describe_reach(&self) -> Option<String> {
+        let names: Vec<&str> = self.difference.running.iter().map(String::as_str).collect();
+        (!names.is_empty()).then(|| {
+            format!("This reaches running entities of {}, and may change their calls.", names.join(", "))
+        })
+    }
+
+    /// Leaves out the files that only come or go, as all do when copies become packages.
+    pub(super) fn drop_moved_files(&mut self) {
+        self.difference.changes.retain(|change| change.breaking || !matches!(change.what, "definitions" | "file"));
+    }
+
     pub(super) fn count_breaking(&self) -> usize {
         self.difference.changes.iter().filter(|change| change.breaking).count()
     }
@@ -175,6 +188,9 @@ pub(super) fn render_report(report: &DiffReport, out: Printer) -> String {
     }
     for kind in &report.more {
         let _ = writeln!(text, "Not all instances of {kind} were checked; raise --limit");
+    }
+    if let Some(warning) = report.describe_reach() {
+        let _ = writeln!(text, "\n{}", out.paint(Style::Bold, &warning));
     }
     let summary = match report.count_breaking() {
         0 => out.paint(Style::Good, "No breaking changes"),

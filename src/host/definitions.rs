@@ -1,19 +1,43 @@
 //! Process definitions that running instances need but that no file has any more. The store keeps the text of each version ever used.
 
-use syncline_actors::process::{Catalog, Process, parse};
+use syncline_actors::process::{Catalog, Process, VersionMatch, parse};
 use syncline_journal::{EntityStore, Error};
 use syncline_model::document::{Problem, Problems, Reader};
 
-/// Stores the text of a process. A stored text that says the same stays, so that nodes which have it still start.
-pub(super) async fn keep(process: &Process, journal: &dyn EntityStore) -> Result<(), Error> {
-    let (kind, version) = (&*process.name, process.version);
-    match journal.keep_definition(kind, version, &process.text).await {
-        Err(changed @ Error::Open(_)) => {
-            let stored = journal.definitions().await?.remove(&(kind.to_owned(), version));
-            stored.filter(|text| process.is_defined_by(text)).map(drop).ok_or(changed)
+/// Stores the text of each process. A stored text that says the same stays, so that nodes which have it still start. An older version
+/// gets the functions and types with which it was stored.
+pub(super) async fn keep_all(catalog: &mut Catalog, journal: &dyn EntityStore) -> Result<(), Error> {
+    let processes: Vec<_> = catalog.iter().cloned().collect();
+    for process in processes {
+        let (kind, version) = (&*process.name, process.version);
+        let refusal = match journal.keep_definition(kind, version, &process.text).await {
+            Ok(()) => continue,
+            Err(refusal @ Error::Open(_)) => refusal,
+            Err(error) => return Err(error),
+        };
+        let Some(text) = journal.definitions().await?.remove(&(kind.to_owned(), version)) else {
+            return Err(refusal);
+        };
+        let refuse = |why: String| Error::Open(format!("version {version} of process `{kind}` {why}"));
+        match catalog.match_stored(&process, &text) {
+            VersionMatch::Same => {}
+            VersionMatch::Superseded => {
+                let stored = parse_stored(catalog, (kind, version), &text);
+                catalog
+                    .replace(stored.map_err(|problems| {
+                        refuse(format!("needs a definition that is gone: {problems}"))
+                    })?);
+            }
+            VersionMatch::Changed(definitions) if definitions.is_empty() => return Err(refusal),
+            changed @ VersionMatch::Changed(_) => {
+                let cause = changed.describe_cause();
+                return Err(refuse(format!(
+                    "is in use, and has changed{cause}: give the process a new version"
+                )));
+            }
         }
-        kept => kept,
     }
+    Ok(())
 }
 
 /// Adds the stored definitions that `catalog` lacks. Logs an alarm for a text that this version of the program cannot read; its instances
@@ -33,7 +57,8 @@ pub(super) async fn add_stored(catalog: &mut Catalog, journal: &dyn EntityStore)
     Ok(())
 }
 
-/// Compiles the stored text of a process with the tables, types and roles of `catalog`.
+/// Compiles the stored text of a process with the tables, types and roles of `catalog`. A file of that version may carry the
+/// definitions that the text lacks.
 ///
 /// # Errors
 /// If its instances could not run with these.
@@ -42,6 +67,9 @@ pub fn parse_stored(
     (kind, version): (&str, u32),
     text: &str,
 ) -> Result<Process, Problems> {
+    if let Some(same) = catalog.version(kind, version).filter(|process| process.is_defined_by(text)) {
+        return Ok(Process::clone(same));
+    }
     let reader = Reader::with_tables(catalog.tables.clone());
     let node = reader.read(&format!("{kind}, version {version}, as the store keeps it"), text);
     let process = node.and_then(|node| parse::parse(&node, text, &reader));

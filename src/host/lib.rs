@@ -195,9 +195,7 @@ impl Host {
             syncline_journal::Error::Unavailable(why) => Error::Unavailable(why),
             lasting => Error::Start(lasting.to_string()),
         };
-        for process in deps.catalog.iter() {
-            definitions::keep(process, &*deps.journal).await.map_err(refused)?;
-        }
+        definitions::keep_all(&mut deps.catalog, &*deps.journal).await.map_err(refused)?;
         definitions::add_stored(&mut deps.catalog, &*deps.journal).await.map_err(refused)?;
         let shards: Vec<_> = ShardId::all().filter(|_| config.takes_all).collect();
         let began = Moment::now(&*deps.clock);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use syncline_actors::process::{Catalog, Process, check};
+use syncline_actors::process::{Catalog, Dependency, Process, VersionMatch, check};
 use syncline_actors::slo::Slo;
 use syncline_formats::schema::{VersionPair, compare, sort_versions};
 use syncline_ingress::source::{MessageRule, SourceDef};
@@ -11,18 +11,21 @@ use syncline_model::document::table::Table;
 use syncline_model::value::{SmolStr, Value};
 
 use super::{Files, Integration};
-use crate::files::COMPANY;
 use crate::loader::version_pointers;
 
 mod contracts;
+mod definitions;
 mod fields;
 mod intakes;
 mod views;
 
+use definitions::ReachFinder;
+
 /// One change between two integrations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct IntegrationChange {
-    /// `process`, `command`, `stream`, `view`, `mask`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices` or `file`.
+    /// `process`, `command`, `stream`, `view`, `mask`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices`,
+    /// `package`, `definitions`, `role`, `setting`, `hook` or `file`.
     pub what: &'static str,
     /// Its name, e.g. `order 2` or `crm opportunity.confirmed 1`.
     pub name: String,
@@ -39,8 +42,10 @@ pub struct IntegrationChange {
 pub struct IntegrationDiff {
     /// The changes.
     pub changes: Vec<IntegrationChange>,
-    /// Processes with an added, removed or changed version, and their old versions.
+    /// Processes with an added, removed or changed version, or in `running`, and their old versions.
     pub processes: BTreeMap<String, BTreeSet<u32>>,
+    /// Processes whose running entities get a changed function, type, table or role at once.
+    pub running: BTreeSet<String>,
 }
 
 impl IntegrationDiff {
@@ -50,9 +55,12 @@ impl IntegrationDiff {
     }
 }
 
-/// Compares `old` with `new`, given the files of both.
+/// Compares `old` with `new`, given the files of both. Packages count with the files that they bring.
 pub fn compare_integrations(old: (&Integration, &Files), new: (&Integration, &Files)) -> IntegrationDiff {
-    let mut found = IntegrationDiff::default();
+    let [old, new] =
+        [old, new].map(|(one, files)| (one, if one.packages.is_empty() { files } else { &*one.expanded }));
+    let (mut found, reach) = (IntegrationDiff::default(), ReachFinder::new(old.0, new.0));
+    found.compare_packages(old.0, new.0);
     found.compare_processes(old.0, new.0);
     found.compare_contracts(old.0, new.0);
     found.compare_views(old.0, new.0);
@@ -61,10 +69,10 @@ pub fn compare_integrations(old: (&Integration, &Files), new: (&Integration, &Fi
     found.compare_intakes(old.0, new.0);
     found.compare_connectors(old, new);
     found.compare_objectives(old.0, new.0);
-    found.compare_tables(old, new);
+    found.compare_tables(&reach, old, new);
     found.compare_notices(old.1, new.1);
     found.compare_guides(old.1, new.1);
-    found.compare_definitions(old.1, new.1);
+    found.compare_definitions(&reach, old.1, new.1);
     found.compare_other_files(old.1, new.1);
     found
 }
@@ -86,10 +94,13 @@ impl IntegrationDiff {
             let name = format!("{} {}", process.name, process.version);
             let systems = list_systems(process, &[old, new]);
             match new.catalog.version(&process.name, process.version) {
-                Some(same) if process.is_defined_by(&same.text) => continue,
-                Some(_) => {
+                Some(same) => {
+                    let Some(cause) = describe_redefinition((&old.catalog, process), (&new.catalog, same))
+                    else {
+                        continue;
+                    };
                     let change = format!(
-                        "has changed under the same version: a node that knows the old text refuses to start; give it version {}",
+                        "has changed{cause} under the same version: a node that knows the old text refuses to start; give it version {}",
                         process.version + 1
                     );
                     self.add("process", name, change, true, systems);
@@ -196,29 +207,10 @@ impl IntegrationDiff {
         }
     }
 
-    /// Compares types, named expressions, roles and `company.yaml`, which apply to running entities too.
-    fn compare_definitions(&mut self, old: &Files, new: &Files) {
-        let is_shared = |file: &&String| {
-            *file == COMPANY || ["types/", "expressions/", "roles/"].iter().any(|part| file.starts_with(part))
-        };
-        for file in old.keys().chain(new.keys()).filter(is_shared).collect::<BTreeSet<_>>() {
-            let (change, is_breaking) = match (old.get(file), new.get(file)) {
-                (before, after) if before == after => continue,
-                (None, _) => ("is new", false),
-                (_, None) => ("is removed: entities on versions that use it cannot continue", true),
-                _ if file == COMPANY => (
-                    "has changed: running entities call the new connectors, with the ids of the old ones",
-                    true,
-                ),
-                _ => ("has changed, also for running entities", false),
-            };
-            self.add("definitions", file.clone(), change, is_breaking, BTreeSet::new());
-        }
-    }
-
     /// Adds the changes of lookup tables to the diff. Removing data from a table that is in use is a breaking change.
     fn compare_tables(
         &mut self,
+        reach: &ReachFinder<'_>,
         (old, old_files): (&Integration, &Files),
         (new, new_files): (&Integration, &Files),
     ) {
@@ -238,6 +230,7 @@ impl IntegrationDiff {
                 let users = users.iter().copied().collect::<Vec<_>>().join(", ");
                 change = format!("{change}; used in {users}");
             }
+            change += &self.note_reach(&reach.find_processes(&[Dependency::Table(name.to_owned())]), old);
             self.add("table", name.to_owned(), change, loses && !users.is_empty(), BTreeSet::new());
         }
     }
@@ -428,6 +421,20 @@ impl IntegrationDiff {
             self.add("connector", name.to_string(), "is new", false, own(name));
         }
     }
+}
+
+/// Returns the words for the definitions in which a version has changed; `None` if a node would accept it.
+fn describe_redefinition(
+    (old, was): (&Catalog, &Process),
+    (new, is): (&Catalog, &Process),
+) -> Option<String> {
+    let found = new.match_stored(is, &was.text);
+    let VersionMatch::Changed(definitions) = &found else { return None };
+    // Only the store knows the shared definitions with which an older version runs.
+    let is_unknown = old.newest(&was.name).is_some_and(|newest| newest.version > was.version)
+        && !definitions.is_empty()
+        && !definitions.iter().any(|one| was.own_definitions.contains(one));
+    (!is_unknown).then(|| found.describe_cause())
 }
 
 /// Returns true if the file containing the line `says` is the same in both, or `None` if one of them has no such file.

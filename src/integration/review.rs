@@ -8,6 +8,7 @@ use std::time::Duration;
 
 pub use calls::CallChecker;
 pub use scope::find_scope;
+pub(crate) use scope::list_served;
 use similar::TextDiff;
 
 use crate::files::{COMPANY, Files};
@@ -25,7 +26,7 @@ pub fn list_changed_files<'f>(old: &'f Files, new: &'f Files) -> BTreeSet<&'f st
 
 /// Returns true if a file changes that running instances need for their calls.
 pub fn may_change_calls(old: &Files, new: &Files) -> bool {
-    let parts = ["connectors/", "environments/", "expressions/", "roles/", "types/", COMPANY];
+    let parts = ["connectors/", "environments/", "expressions/", "functions/", "roles/", "types/", COMPANY];
     list_changed_files(old, new).iter().any(|file| parts.iter().any(|part| file.starts_with(part)))
 }
 

@@ -7,6 +7,7 @@ use syncline_actors::decision::Verdict;
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Command};
 use syncline_actors::id::NodeId;
+use syncline_actors::process::VersionMatch;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
@@ -17,6 +18,7 @@ use syncline_api::{
 use syncline_integration::{self as integration, Integration, package};
 use syncline_journal::SharedJournal;
 use syncline_tasks::deployment;
+use syncline_tasks::senders::check_senders;
 
 use super::{OperationsService, store_refusal, to_refusal};
 
@@ -104,7 +106,8 @@ impl OperationsService {
         let reason = ask.reason().to_owned();
         let change = self.find_replacement(&state, ask).await?;
         if let Some(change) = &change {
-            check_versions(&self.journal, &self.to_reader().read_new(&change.files)?.0).await?;
+            check_versions(&self.journal, &self.to_reader().read_new(&change.files)?.0, self.clock.now())
+                .await?;
         } else if text(&state, "hash").is_none() {
             return Err(Refusal::Conflict(
                 "each node runs the files of its own directory already".to_owned(),
@@ -228,16 +231,21 @@ async fn run_blocking<T: Send + 'static>(
     done.map_err(|error| Refusal::Broken(format!("the check failed: {error}")))?
 }
 
-/// Refuses a process that has changed without a new version: its instances could not continue.
-async fn check_versions(journal: &SharedJournal, new: &Integration) -> Result<(), Refusal> {
+/// Refuses files with which stored instances could not continue: a changed process without a new version, or a renamed sender.
+async fn check_versions(journal: &SharedJournal, new: &Integration, now: Timestamp) -> Result<(), Refusal> {
+    check_senders(journal, &new.senders, now).await.map_err(|error| match error {
+        syncline_journal::Error::Open(why) => Refusal::Conflict(why),
+        other => store_refusal(&other),
+    })?;
     let stored = journal.definitions().await.map_err(|error| store_refusal(&error))?;
-    let changed = new.catalog.iter().find(|process| {
-        let known = stored.get(&(process.name.to_string(), process.version));
-        known.is_some_and(|text| !process.is_defined_by(text))
+    let changed = new.catalog.iter().find_map(|process| {
+        let found =
+            new.catalog.match_stored(process, stored.get(&(process.name.to_string(), process.version))?);
+        matches!(found, VersionMatch::Changed(_)).then(|| (process, found.describe_cause()))
     });
-    let Some(process) = changed else { return Ok(()) };
+    let Some((process, cause)) = changed else { return Ok(()) };
     Err(Refusal::Conflict(format!(
-        "process `{}` has changed, and is still version {}: write `version: {}`",
+        "process `{}` has changed{cause}, and is still version {}: write `version: {}`",
         process.name,
         process.version,
         process.version + 1

@@ -25,7 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 const PAGE: usize = 200;
 
 /// The folders whose files can change what a view computes from a stored record.
-const FOLDERS: [&str; 5] = ["views/", "types/", "expressions/", "tables/", "environments/"];
+const FOLDERS: [&str; 6] = ["views/", "functions/", "types/", "expressions/", "tables/", "environments/"];
 
 /// Adds to `facts` each field that would fail or lose its value. Returns a note for each view that was not tried on all records.
 pub(super) async fn try_views(
@@ -33,7 +33,7 @@ pub(super) async fn try_views(
     (old, new): (&Integration, &Integration),
     facts: &mut DeploymentFacts,
 ) -> Result<Vec<String>, Refusal> {
-    let changed = list_changed_files(&old.files, &new.files);
+    let changed = list_changed_files(&old.expanded, &new.expanded);
     if !changed.iter().any(|file| FOLDERS.iter().any(|folder| file.starts_with(folder))) {
         return Ok(Vec::new());
     }

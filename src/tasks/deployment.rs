@@ -95,9 +95,12 @@ impl Deployment {
     }
 }
 
-/// Returns true if the rights mention deployments. It needs only the text, since a node may be unable to read the files.
+/// Returns true if any rights, also those of a package, mention deployments. It needs only the text, since a node may be unable to read the files.
 pub fn may_have_policy(files: &Files) -> bool {
-    let rights = files.iter().filter(|(name, _)| name.starts_with("rights/"));
+    let rights = files.iter().filter(|(name, _)| {
+        name.starts_with("rights/")
+            || (name.trim_start_matches('.').starts_with("packages/") && name.contains("/rights/"))
+    });
     let mut lines = rights.flat_map(|(_, text)| text.split(['\n', '\r']));
     lines.any(|line| line.contains("deployments") && !line.trim_start().starts_with('#'))
 }

@@ -61,11 +61,11 @@ pub fn find_unmasked_copies(process: &Process, key: &str, expr: &Expr) -> Vec<(S
     let plain: String = expr.source().split_whitespace().collect();
     let shown = |reference: &Vec<String>| {
         let [root, field, ..] = &reference[..] else { return None };
-        let word = format!("{root}.{field}");
         let is_masked = *root == *process.name && mask.declares(field);
-        if !is_masked || !plain.replace(&format!("masked({word})"), "").contains(&word) {
-            return None;
-        }
+        let mut words =
+            process.alias.as_deref().into_iter().chain([&**root]).map(|name| format!("{name}.{field}"));
+        let word =
+            words.find(|word| is_masked && plain.replace(&format!("masked({word})"), "").contains(word))?;
         let message = format!("`{word}` is masked, but would be shown in full here");
         let fix = format!("write `masked({word})`, or pass it on under a masked name, e.g. `{field}`");
         Some((message, fix))

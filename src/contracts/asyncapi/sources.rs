@@ -88,8 +88,9 @@ fn describe_message(source: &SourceDef, name: &str, rule: &MessageRule) -> Value
 /// Adds a file of `schemas/`, and returns a reference to it.
 fn add_file(schemas: &mut NamedParts, integration: &Integration, file: &str) -> Value {
     let path = format!("schemas/{file}");
-    let in_any_case = || Some(integration.files.iter().find(|(name, _)| name.eq_ignore_ascii_case(&path))?.1);
-    let text = integration.files.get(&path).or_else(in_any_case);
+    let in_any_case =
+        || Some(integration.expanded.iter().find(|(name, _)| name.eq_ignore_ascii_case(&path))?.1);
+    let text = integration.expanded.get(&path).or_else(in_any_case);
     let read = text.and_then(|text| serde_json::from_str::<Schema>(text.trim_start_matches('\u{feff}')).ok());
     let Some(mut schema) = read else { return json!({"description": format!("See `{path}`.")}) };
     let name = choose_name(schemas, &format!("{} payload", file.trim_end_matches(".json")));

@@ -14,7 +14,9 @@ impl Loader<'_> {
         let mut plans = BTreeMap::new();
         for (file, text) in self.files_in("migrations/") {
             let Some(node) = self.reader.read(&file, text) else { continue };
-            let Some(plan) = migration::parse(&Item::root(&node, self.reader)) else { continue };
+            let Some(plan) = migration::parse_with(&Item::root(&node, self.reader), catalog) else {
+                continue;
+            };
             let name = format!("{}.{}-{}", plan.process.value, plan.from.value, plan.to.value);
             if !file.ends_with(&format!("/{name}.yaml")) && file != format!("{name}.yaml") {
                 let message = format!("the file says `{name}` and is called otherwise");

@@ -8,15 +8,22 @@ use syncline_actors::view::ViewSource;
 use syncline_model::document::{Reader, YamlNode};
 
 use super::list_changed_files;
+use crate::files::is_in_package;
 use crate::{Files, Integration};
 
 /// Returns the parts that change if `new` replaces `old`. Owners are those of `old`, unless a part is new.
 pub fn find_scope(old: &Integration, new: &Integration) -> ChangeScope {
     let mut finder = ScopeFinder { both: [old, new], scope: ChangeScope::default() };
-    for file in list_affected_files(&old.files, &new.files) {
-        for text in [old, new].into_iter().filter_map(|one| one.files.get(file)) {
+    for file in list_affected_files(&old.expanded, &new.expanded) {
+        for text in [old, new].into_iter().filter_map(|one| one.expanded.get(file)) {
             finder.add_file(file, text);
         }
+    }
+    // The cases of a package are not among the expanded files, so it is not known whose they are.
+    let is_cases = |file: &&str| is_in_package(file) && file.ends_with(".test.yaml");
+    for file in list_changed_files(&old.files, &new.files).into_iter().filter(is_cases) {
+        finder.scope.changes_access |= file.contains("/rights/");
+        finder.list_processes().for_each(|process| finder.add_process(&process.name));
     }
     // A file with such an ending is left out if another one has errors.
     let is_fragile = |file: &String| {
@@ -25,6 +32,13 @@ pub fn find_scope(old: &Integration, new: &Integration) -> ChangeScope {
     };
     finder.scope.changes_access |= old.files.keys().any(is_fragile);
     finder.scope
+}
+
+/// Returns the processes that the file of a connector or a source serves.
+pub(crate) fn list_served(integration: &Integration, file: &str, text: &str) -> BTreeSet<String> {
+    let mut finder = ScopeFinder { both: [integration; 2], scope: ChangeScope::default() };
+    finder.add_file(file, text);
+    finder.scope.processes
 }
 
 fn find_folder(file: &str) -> &str {
@@ -56,7 +70,8 @@ fn list_defined_names(file: &str, text: &str) -> Vec<String> {
             let name = path.rsplit('/').next().unwrap_or(path);
             vec![name.rsplit_once('.').map_or(name, |(stem, _)| stem).to_owned()]
         }
-        "types" | "expressions" => read_keys(folder),
+        "types" => [read_keys(folder), read_keys("tables")].concat(),
+        "expressions" | "functions" => read_keys(folder),
         "environments" => read_keys("tables"),
         _ => Vec::new(),
     }
@@ -74,7 +89,11 @@ fn mentions(text: &str, name: &str) -> bool {
     text.lines().filter(|line| !line.trim_start().starts_with('#')).any(|line| {
         let mut places = line.match_indices(name);
         places.any(|(at, _)| {
-            !line[..at].ends_with(is_letter) && !line[at + name.len()..].starts_with(is_letter)
+            // An escaped line break or tab ends with a letter or digit too.
+            let is_after_escape =
+                ["\\n", "\\t", "\\u000a", "\\u0009"].iter().any(|one| line[..at].ends_with(one));
+            (is_after_escape || !line[..at].ends_with(is_letter))
+                && !line[at + name.len()..].starts_with(is_letter)
         })
     })
 }
@@ -92,7 +111,10 @@ impl<'i> ScopeFinder<'i> {
 
     fn add_file(&mut self, file: &str, text: &str) {
         let folder = find_folder(file);
-        if matches!(folder, "tables" | "schemas" | "databases" | "types" | "expressions" | "slos") {
+        if matches!(
+            folder,
+            "tables" | "schemas" | "databases" | "types" | "expressions" | "functions" | "slos"
+        ) {
             return;
         }
         let node = Reader::default().read(file, text);
@@ -196,7 +218,7 @@ impl<'i> ScopeFinder<'i> {
             self.scope.processes.extend(compared.map(|rule| rule.kind.value.clone()));
             // Sources poll, watch and consume through connectors.
             let sources = one
-                .files
+                .expanded
                 .iter()
                 .filter(|(file, text)| find_folder(file) == "sources" && mentions(text, name));
             for node in sources.filter_map(|(file, text)| Reader::default().read(file, text)) {

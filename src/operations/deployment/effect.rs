@@ -54,7 +54,7 @@ impl<'s> EffectScan<'s> {
         let mut kinds: Vec<&str> = stored.keys().map(|(kind, _)| kind.as_str()).collect();
         kinds.dedup();
         kinds.retain(|kind| !BUILTIN.contains(kind));
-        let (checks_calls, mut effects) = (may_change_calls(&old.files, &new.files), Vec::new());
+        let (checks_calls, mut effects) = (may_change_calls(&old.expanded, &new.expanded), Vec::new());
         for kind in kinds {
             let calls = checks_calls.then(|| CallChecker::new((old, new), kind, &stored));
             let calls = calls.filter(|calls| calls.has_obstacles() || facts.scope.processes.contains(kind));

@@ -48,6 +48,9 @@ impl<'c> ViewVariables<'c> {
             members.insert(name.as_str().into(), ShapeMember { kind, is_optional: true });
         }
         self.add_value(name, DataType::Shape(Arc::new(members)));
+        for process in self.list_versions(name) {
+            self.names = self.names.clone().with_alias(process.alias.as_deref(), name);
+        }
     }
 
     /// Returns the versions of a process, the newest last.
