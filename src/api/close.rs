@@ -15,6 +15,10 @@ pub use sign_off::{CloseChange, SignOff, SignOffRequest, SignedFigures};
 pub struct CloseChecklist {
     /// The month.
     pub period: DayRange,
+    /// The company; empty for all together.
+    pub company: String,
+    /// The companies whose close the caller may read, with an empty name for all together.
+    pub companies: Vec<String>,
     /// The month before, e.g. `2026-11`.
     pub month_before: String,
     /// The records that are not in step, the largest amount first. The month is settled if these and `backlogs` are empty.
@@ -212,6 +216,21 @@ impl CloseChecklist {
     /// Returns the month, e.g. `2026-12`.
     pub fn month(&self) -> &str {
         self.period.first.get(..7).unwrap_or_default()
+    }
+
+    /// Returns the name by which this close is read and signed: its month, and after a colon its company, as in `2026-12:us`.
+    pub fn to_name(&self) -> String {
+        Self::join_name(self.month(), &self.company)
+    }
+
+    /// Returns the name of a close. The company is empty for all together.
+    pub fn join_name(month: &str, company: &str) -> String {
+        if company.is_empty() { month.to_owned() } else { format!("{month}:{company}") }
+    }
+
+    /// Returns the month and the company in the name of a close.
+    pub fn split_name(name: &str) -> (&str, &str) {
+        name.split_once(':').unwrap_or((name, ""))
     }
 
     /// Returns what the note of a sign-off must explain; `None` if it needs no note.

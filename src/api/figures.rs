@@ -197,7 +197,7 @@ pub struct MapState {
 pub trait OperateFigures: Debug + Send + Sync + 'static {
     /// Returns the figures of a period and of the one before, for all processes or one.
     async fn figures(&self, query: &FigureQuery) -> Result<FigureReport, Refusal>;
-    /// Returns the close checklist of a month, e.g. `2026-12`; by default the current one.
+    /// Returns the close checklist of a month, e.g. `2026-12`, or `2026-12:us` for one company; by default the current one.
     async fn close_checklist(&self, month: Option<String>) -> Result<CloseChecklist, Refusal>;
     /// Returns the records behind a figure of a month's totals.
     async fn break_down(&self, _figure: &CloseFigure) -> Result<CloseBreakdown, Refusal> {
@@ -210,6 +210,10 @@ pub trait OperateFigures: Debug + Send + Sync + 'static {
     /// Stores the figures of a month under the name of `who`, if they are still those that `who` has seen.
     async fn sign_off(&self, _who: &Principal, _ask: SignOffRequest) -> Result<SignOff, Refusal> {
         Err(Refusal::NotFound("months cannot be signed off here".to_owned()))
+    }
+    /// Returns name and title of each process with `as`, whose name is no word for people.
+    fn list_aliased_titles(&self) -> Vec<(String, String)> {
+        Vec::new()
     }
     /// Returns the map of a process with the current counts of its states.
     async fn map(&self, process: &str) -> Result<ProcessMap, Refusal>;

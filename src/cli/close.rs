@@ -19,6 +19,9 @@ pub(super) struct Args {
     /// The month.
     #[arg(long, value_name = "YYYY-MM", default_value = NOW)]
     month: String,
+    /// Show or sign only the close of this company.
+    #[arg(long, value_name = "NAME")]
+    company: Option<String>,
     /// Show the sums by day, interface and currency instead.
     #[arg(long, group = "view")]
     sums: bool,
@@ -40,17 +43,18 @@ pub(super) struct Args {
 
 pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let client = Client::new(&args.to)?;
+    let month = CloseChecklist::join_name(&args.month, args.company.as_deref().unwrap_or_default());
     if let Some(digest) = args.sign {
-        let ask = SignOffRequest { month: args.month, digest, note: args.note.unwrap_or_default() };
+        let ask = SignOffRequest { month, digest, note: args.note.unwrap_or_default() };
         let signed: SignOff = client.post(&["v1", "close", "sign"], &ask).await?;
         return out.print_value(&signed, |signed| format!("Signed off by {} at {}\n", signed.by, signed.at));
     }
-    let list: CloseChecklist = client.get(&["v1", "close"], &[("month", &*args.month)]).await?;
+    let list: CloseChecklist = client.get(&["v1", "close"], &[("month", &*month)]).await?;
     if args.totals && list.digest.is_empty() {
         return Err(CliError::input("this node computes no totals").fix("upgrade it, or use --sums"));
     }
     if args.changes && list.sign_off.is_none() {
-        return Err(CliError::input(format!("{} is not signed off", list.month()))
+        return Err(CliError::input(format!("{} is not signed off", list.to_name()))
             .fix("name another month with --month"));
     }
     out.print_value(&list, |list| {

@@ -30,6 +30,11 @@ impl ConsoleState {
         self.unlimited.as_seen_by(Some(who)).unwrap_or_else(|| self.unlimited.clone())
     }
 
+    /// Returns the node as an unknown caller may see it.
+    pub(crate) fn limit_to_nobody(&self) -> Arc<dyn Operate> {
+        self.unlimited.as_seen_by(None).unwrap_or_else(|| self.unlimited.clone())
+    }
+
     /// Returns an error with the reason if the node could not acknowledge a message now.
     pub(crate) async fn check_ready(&self) -> Result<(), String> {
         self.unlimited.ready().await

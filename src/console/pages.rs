@@ -36,6 +36,7 @@ mod sign_on;
 mod spreadsheet;
 mod sync;
 mod systems;
+mod titles;
 mod visitor;
 mod waiting;
 mod watch;
@@ -122,6 +123,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .layer(middleware::from_fn_with_state(state.clone(), failure::complete_error_page))
         .merge(evidence::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
+        .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))
         .layer(middleware::from_fn(locale::apply))
         // Outside `prolong`: a page that is left open keeps nobody signed in.
         .layer(middleware::from_fn_with_state(state.clone(), live::stream))

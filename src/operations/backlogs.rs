@@ -44,10 +44,18 @@ impl OperationsService {
         Ok(backlogs.into_iter().map(show).collect())
     }
 
-    /// Returns the backlogs that may have a request from `last_day` or before.
-    pub(super) async fn list_backlogs_until(&self, last_day: &str) -> Result<Vec<BacklogInfo>, Refusal> {
+    /// Returns the backlogs that may have a request from `last_day` or before, in local time.
+    pub(super) async fn list_backlogs_until(
+        &self,
+        last_day: &str,
+        to_local: impl Fn(Timestamp) -> Timestamp + Send,
+    ) -> Result<Vec<BacklogInfo>, Refusal> {
         let mut backlogs = self.list_backlogs().await?;
-        backlogs.retain(|backlog| may_reach_back(backlog.oldest.as_deref(), last_day));
+        backlogs.retain(|backlog| {
+            let oldest =
+                backlog.oldest.as_deref().and_then(Timestamp::parse).map(|at| to_local(at).to_string());
+            may_reach_back(oldest.as_deref(), last_day)
+        });
         Ok(backlogs)
     }
 

@@ -15,7 +15,7 @@ use syncline_actors::outbox::ExceptionRow;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{
-    CloseBreakdown, CloseChecklist, CloseFigure, CloseItem, CloseShare, DayRange, Refusal, SignedFigures,
+    CloseBreakdown, CloseChecklist, CloseFigure, CloseItem, CloseShare, DayRange, NOW, Refusal, SignedFigures,
 };
 use syncline_journal::JournalHead;
 use syncline_routing::inbox::{ShardRows, collect_rows};
@@ -23,8 +23,11 @@ use syncline_routing::inbox::{ShardRows, collect_rows};
 use super::query_checks::unknown_name_error;
 use super::{OperationsService, store_refusal, to_refusal};
 
+mod scope;
 mod sign_off;
 mod view;
+
+use scope::CloseScope;
 
 /// Number of heads read from the store at once.
 const PAGE: usize = 5_000;
@@ -80,16 +83,18 @@ fn index_holdups(shards: &[ShardRows]) -> Holdups<'_> {
 
 impl OperationsService {
     /// Returns the checklist of a month. Fails if a record cannot be read, because sums without it would look right and be wrong.
-    pub(super) async fn build_checklist(&self, month: PeriodComparison) -> Result<CloseChecklist, Refusal> {
-        let (now, covered) = (self.clock.now(), self.list_covered());
+    pub(super) async fn build_checklist(&self, name: Option<&str>) -> Result<CloseChecklist, Refusal> {
+        let scope = self.find_close(name)?;
+        let (now, month, covered) = (self.clock.now(), scope.month, &scope.covered);
         // The intake is read first, so that a request that has left it is in the records.
-        let backlogs = self.list_backlogs_until(&month.whole.last()).await?;
+        let mut backlogs = self.list_backlogs_until(&month.whole.last(), |at| scope.to_local(at)).await?;
+        backlogs.retain(|backlog| !self.is_foreign_source(&scope, &backlog.source));
         let exceptions = self.collect_exceptions().await?;
         let (holdups, mut sheet) = (index_holdups(&exceptions), CloseSheet::new(month.whole));
-        let sign_off = self.load_sign_off(&month.whole.months().concat()).await?;
+        let sign_off = self.load_sign_off(&scope.to_name()).await?;
         let signed_at = sign_off.as_ref().and_then(|signed| Timestamp::parse(&signed.at));
         let mut updated = Vec::new();
-        for (&name, &rules) in &covered {
+        for (&name, &rules) in covered {
             let add = |head: &JournalHead, entry: &CloseEntry| {
                 sheet.add(name, rules, entry);
                 if signed_at.is_some_and(|at| head.updated_at > at) && month.whole.has(entry.day()) {
@@ -98,17 +103,19 @@ impl OperationsService {
             };
             self.visit_entries((name, rules), month, &holdups, add).await?;
         }
-        self.add_quarantined(&mut sheet).await?;
+        self.add_quarantined(&scope, &mut sheet).await?;
         sheet.unsettled.sort_by_cached_key(|record| {
             (Reverse(record.amount.as_ref().map(|(amount, _)| amount.abs())), record.entity.clone())
         });
         let named = sheet.unsettled.iter().flat_map(|record| &record.between);
         let mut list = CloseChecklist {
             period: DayRange { first: month.whole.first(), last: month.whole.last() },
+            company: scope.company.to_owned(),
+            companies: self.list_companies().into_iter().map(str::to_owned).collect(),
             month_before: month.whole_before.months().concat(),
-            month_after: view::find_month_after(month.whole, now),
+            month_after: view::find_month_after(month.whole, scope.to_local(now)),
             as_of: now.to_string(),
-            coverage: view::list_coverage(self.host().catalog()),
+            coverage: view::list_coverage(self.host().catalog(), &scope),
             systems: named.filter_map(|name| Some((name.clone(), self.name_system(name)?))).collect(),
             open: view::sum_open_items(covered.values().flat_map(|rules| rules.headings()), &sheet.unsettled),
             items: sheet.unsettled.into_iter().map(|record| self.show_item(record, &holdups)).collect(),
@@ -118,7 +125,7 @@ impl OperationsService {
             ..CloseChecklist::default()
         };
         let figures = SignedFigures::of(&list);
-        list.digest = figures.digest(list.month(), sign_off.as_ref().map_or(0, |signed| signed.number));
+        list.digest = figures.digest(&scope.to_name(), sign_off.as_ref().map_or(0, |signed| signed.number));
         list.sign_off = sign_off.map(|signed| self.hide_unseen(signed, &figures));
         list.changes = list.sign_off.iter().flat_map(|signed| signed.figures.compare(&figures)).collect();
         updated.sort_by(|one, other| one.of.cmp(&other.of));
@@ -127,21 +134,19 @@ impl OperationsService {
     }
 
     /// Returns the records behind a figure of the month's totals.
-    pub(super) async fn list_shares(
-        &self,
-        month: PeriodComparison,
-        figure: &CloseFigure,
-    ) -> Result<CloseBreakdown, Refusal> {
-        let (CloseFigure { process, company, currency, part, .. }, covered) = (figure, self.list_covered());
+    pub(super) async fn list_shares(&self, figure: &CloseFigure) -> Result<CloseBreakdown, Refusal> {
+        let CloseFigure { process, company, currency, part, month } = figure;
+        let scope = self.find_close(Some(month.as_deref().unwrap_or(NOW)))?;
+        let (month, covered) = (scope.month, &scope.covered);
         let Some(&rules) = covered.get(&**process) else {
-            return Err(unknown_name_error("process in the close", process, covered.into_keys()));
+            return Err(unknown_name_error("process in the close", process, covered.keys().copied()));
         };
         if !rules.figures().any(|name| name == part) {
             return Err(unknown_name_error("part", part, rules.figures()));
         }
         let group =
             PeriodGroup { process: process.into(), company: company.into(), currency: currency.into() };
-        let signed = self.load_sign_off(&month.whole.months().concat()).await?;
+        let signed = self.load_sign_off(&scope.to_name()).await?;
         let signed_at = signed.and_then(|signed| Timestamp::parse(&signed.at));
         let (mut shares, mut sum) = (Vec::new(), ExactDecimal::default().0);
         let add = |head: &JournalHead, entry: &CloseEntry| {
@@ -240,16 +245,17 @@ impl OperationsService {
         }
     }
 
-    async fn add_quarantined(&self, sheet: &mut CloseSheet) -> Result<(), Refusal> {
+    async fn add_quarantined(&self, scope: &CloseScope<'_>, sheet: &mut CloseSheet) -> Result<(), Refusal> {
         let add = |head: &JournalHead, state: &State| {
             let why = "a message could not be read, and may be about money".to_owned();
             let source = state.field("source").and_then(Value::as_text);
-            if !self.sees_source(source.unwrap_or_default()) {
+            let name = source.unwrap_or_default();
+            if !self.sees_source(name) || self.is_foreign_source(scope, name) {
                 return;
             }
             sheet.add_unsettled(UnsettledRecord::without_amount(
                 &head.entity,
-                day_of(state.began_at),
+                day_of(scope.to_local(state.began_at)),
                 source,
                 why,
             ));

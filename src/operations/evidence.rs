@@ -178,7 +178,7 @@ impl OperationsService {
     ) -> Result<(), Refusal> {
         self.add_records(parts, self.select_period(process, &times).await?, times.clone()).await?;
         for month in self.read_visible_heads(CLOSE_SIGN_OFF, None, PAGE).await? {
-            let start = Timestamp::parse_date(&format!("{}-01", month.entity.key()));
+            let start = Timestamp::parse_date(&format!("{:.7}-01", month.entity.key()));
             if process.is_none() && start.is_some_and(|start| times.contains(&start.0)) {
                 self.add_records(parts, self.select_chain(&month.entity).await?, times.end..i64::MAX).await?;
             }

@@ -67,11 +67,11 @@ impl OperateFigures for OperationsService {
     }
 
     async fn close_checklist(&self, month: Option<String>) -> Result<CloseChecklist, Refusal> {
-        self.build_checklist(self.read_month(month)?).await
+        self.build_checklist(month.as_deref()).await
     }
 
     async fn break_down(&self, figure: &CloseFigure) -> Result<CloseBreakdown, Refusal> {
-        self.list_shares(self.read_month(figure.month.clone())?, figure).await
+        self.list_shares(figure).await
     }
 
     fn check_signer(&self, who: &Principal, month: &str) -> Result<(), Refusal> {
@@ -81,6 +81,11 @@ impl OperateFigures for OperationsService {
     async fn sign_off(&self, who: &Principal, ask: SignOffRequest) -> Result<SignOff, Refusal> {
         let list = self.close_checklist(Some(ask.month.clone())).await?;
         self.store_sign_off(who, &ask, &list).await
+    }
+
+    fn list_aliased_titles(&self) -> Vec<(String, String)> {
+        let aliased = self.host().catalog().iter().filter(|process| process.alias.is_some());
+        aliased.map(|process| (process.name.to_string(), process.title.clone())).collect()
     }
 
     async fn map(&self, process: &str) -> Result<ProcessMap, Refusal> {
@@ -137,10 +142,6 @@ impl OperationsService {
             (month, None) => PeriodComparison::of_month(month.filter(|month| *month != NOW), now),
         };
         compared.map_err(|problem| Refusal::Malformed(problem.to_string()))
-    }
-
-    fn read_month(&self, month: Option<String>) -> Result<PeriodComparison, Refusal> {
-        self.read_period(&FigureQuery { month, ..FigureQuery::default() })
     }
 }
 

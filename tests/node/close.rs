@@ -177,3 +177,68 @@ async fn a_sign_off_keeps_the_figures_that_were_seen_and_shows_what_changes_late
     assert_eq!(read(&node).await.changes, []);
     assert!(node.stop().await);
 }
+
+const COMPANY_RIGHTS: &str = r#"
+rights:
+  - {name: Boris sees only the US, actions: [see], processes: [parcel], only: "who.name != 'boris'"}
+  - {name: Boris signs for the US, actions: [decide], when: "what == 'close.signed:us'", only: "who.name == 'boris'"}
+"#;
+
+/// Starts a node on which each parcel counts for two companies, at a time that is February in Berlin and January in New York.
+async fn open_companies(directory: &Path) -> Node {
+    let mut files = files();
+    for (name, company, zone) in [("parcel", "de", "Europe/Berlin"), ("parcel_us", "us", "America/New_York")]
+    {
+        let close = format!("\"'{company}'\"\n  zone: \"'{zone}'\"\n  day: \"'2020-02-01T02:00:00Z'\"");
+        let head = format!("process: {name}\nas: parcel\ntitle: Parcel ({company})");
+        let text = PROCESS.replace("entity.key.split('-')[0]", &close).replace("process: parcel", &head);
+        files.insert(format!("processes/{name}.yaml"), text);
+    }
+    let second = "      - {event: parcel.seen, to: {process: parcel_us, key: body.parcel}, map: {weight: body.weight}}\n";
+    files.get_mut("sources/scanner.yaml").unwrap().push_str(second);
+    files.insert("rights/close.yaml".into(), COMPANY_RIGHTS.into());
+    start(directory, files).await
+}
+
+#[tokio::test]
+async fn each_company_closes_its_own_months_and_signs_them_by_itself() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = open_companies(directory.path()).await;
+    charge(&node, "A-EUR-1", "5").await;
+    let read = async |name: &str| node.operate().close_checklist(Some(name.into())).await;
+    for (name, expected) in [
+        ("2020-01:us", "us"),
+        ("2020-02:us", ""),
+        ("2020-01:de", ""),
+        ("2020-02:de", "de"),
+        ("2020-01", "us"),
+    ] {
+        let companies: String =
+            read(name).await.unwrap().totals.into_iter().map(|total| total.company).collect();
+        assert_eq!(companies, expected, "{name}");
+    }
+    assert!(read("2020-01:fr").await.unwrap_err().to_string().contains("de, us"));
+
+    let boris = Principal::from("boris");
+    let limited = node.operate().as_seen_by(Some(&boris)).unwrap();
+    assert_eq!(limited.close_checklist(None).await.unwrap().companies, ["us"]);
+    for name in ["2020-01", "2020-01:de"] {
+        assert!(matches!(limited.close_checklist(Some(name.into())).await, Err(Refusal::Forbidden(_))));
+    }
+    let seen = read("2020-01:us").await.unwrap();
+    let ask = SignOffRequest { month: seen.to_name(), digest: seen.digest, note: String::new() };
+    assert!(matches!(
+        node.operate().sign_off(&Principal::from("anna"), ask.clone()).await,
+        Err(Refusal::Forbidden(_))
+    ));
+    limited.sign_off(&boris, ask).await.unwrap();
+    for (name, is_signed) in [("2020-01:us", true), ("2020-01:de", false), ("2020-01", false)] {
+        assert_eq!(read(name).await.unwrap().sign_off.is_some(), is_signed, "{name}");
+    }
+
+    let page = super::client().get(format!("http://{}/close?month=2020-01:us", node.address()));
+    let page = page.send().await.unwrap().text().await.unwrap();
+    for words in ["January 2020 (us)", "Parcels (us)", "/close?month=2020-01:de", "/close?month=2020-02:us"] {
+        assert!(page.contains(words), "{words}: {page}");
+    }
+}

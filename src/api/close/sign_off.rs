@@ -13,7 +13,7 @@ use super::{CloseChecklist, CloseCoverage, CloseTotal};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SignOffRequest {
-    /// The month, e.g. `2026-11`.
+    /// The month, e.g. `2026-11`, or `2026-11:us` for one company.
     pub month: String,
     /// [`CloseChecklist::digest`] of the figures that the person has seen.
     pub digest: String,

@@ -85,13 +85,15 @@ fn month_path(month: &str) -> String {
     format!("/close?month={month}")
 }
 
-/// Writes `2026-11` as `November 2026`.
-fn name_month(month: &str) -> String {
+/// Writes `2026-11` as `November 2026`, and `2026-11:us` as `November 2026 (us)`.
+fn name_month(close: &str) -> String {
+    let (month, company) = CloseChecklist::split_name(close);
     let name = || {
         let (year, number) = month.split_once('-')?;
         Some(format!("{} {year}", MONTHS.split(' ').nth(number.parse::<usize>().ok()?.checked_sub(1)?)?))
     };
-    name().unwrap_or_else(|| "This month".to_owned())
+    let name = name().unwrap_or_else(|| "This month".to_owned());
+    if company.is_empty() { name } else { format!("{name} ({company})") }
 }
 
 /// Spells the name of a system without a title. A short one is an abbreviation, such as ERP.
@@ -141,13 +143,13 @@ async fn render_page(
                 h2 id="totals" { "Totals by company and currency" }
                 p.quiet { "Select an amount to see the records behind it" }
             }
-            (totals::render_totals(&list.totals, Some(list.month())))
+            (totals::render_totals(&list.totals, Some(&list.to_name())))
             p.facts {
                 @let until = list.month_after.as_ref().map(|after| format!("&until={after}-01")).unwrap_or_default();
                 a href=(format!("/evidence.zip?since={}{until}", list.period.first)) { "Signed evidence of the month" }
                 span.quiet { "Download as CSV:" }
                 @for (path, name) in [("/close/totals.csv", "Totals"), ("/close/sums.csv", "Sums by day and source"), ("/close.csv", "Open items")] {
-                    a href=(format!("{path}?month={}", list.month())) { (name) }
+                    a href=(format!("{path}?month={}", list.to_name())) { (name) }
                 }
             }
         }
@@ -157,22 +159,30 @@ async fn render_page(
 
 fn render_head(list: &CloseChecklist) -> Markup {
     let locale = Locale::current();
+    let to_path = |month: &str, company: &str| month_path(&CloseChecklist::join_name(month, company));
     html! {
         div.top {
             h1 {
-                (name_month(list.month())) " "
+                (name_month(&list.to_name())) " "
                 @if list.sign_off.is_none() { span.pill.warn { "Not signed off" } }
                 @else if !list.backlogs.is_empty() { span.pill.warn { "Signed off, but incomplete" } }
                 @else if list.changes.is_empty() { span.pill.good { "Signed off" } }
                 @else { span.pill.warn { "Changed since sign-off" } }
             }
             p.buttons {
-                a.button.second href=(month_path(&list.month_before)) { "‹ " (name_month(&list.month_before)) }
-                @if let Some(after) = &list.month_after { a.button.second href=(month_path(after)) { (name_month(after)) " ›" } }
-                a.button.second href=(format!("/close/totals.csv?month={}", list.month())) { "Export" }
+                a.button.second href=(to_path(&list.month_before, &list.company)) { "‹ " (name_month(&list.month_before)) }
+                @if let Some(after) = &list.month_after { a.button.second href=(to_path(after, &list.company)) { (name_month(after)) " ›" } }
+                a.button.second href=(format!("/close/totals.csv?month={}", list.to_name())) { "Export" }
             }
         }
         p.quiet { (locale.format_day(&list.period.first)) " to " (locale.format_day(&list.period.last)) " · Figures as of " (render_minute(&list.as_of)) }
+        @if list.companies.len() > 1 { p.facts {
+            span.quiet { "Company:" }
+            @for company in &list.companies {
+                @let name = if company.is_empty() { "All" } else { company.as_str() };
+                @if *company == list.company { strong { (name) } } @else { a href=(to_path(list.month(), company)) { (name) } }
+            }
+        } }
     }
 }
 
@@ -228,7 +238,7 @@ fn render_items(
                 } } }
             } }
             @if open.count > rows.len() as u64 {
-                p.quiet { "The " (rows.len()) " largest of " (format_number(open.count)) ". " a href=(format!("/close.csv?month={}", list.month())) { "Download all" } }
+                p.quiet { "The " (rows.len()) " largest of " (format_number(open.count)) ". " a href=(format!("/close.csv?month={}", list.to_name())) { "Download all" } }
             }
         }
     }

@@ -88,9 +88,9 @@ pub(super) fn class_help(word: &str) -> &'static str {
     CLASSES.iter().find(|class| class.word == word).map_or("", |class| class.help)
 }
 
-/// Replaces underscores with spaces: `awaiting_invoice` becomes `awaiting invoice`.
+/// Replaces underscores with spaces: `awaiting_invoice` becomes `awaiting invoice`. A process with `as` is called by its title.
 pub(super) fn to_words(word: &str) -> String {
-    word.replace('_', " ")
+    super::titles::find_noun(word).unwrap_or_else(|| word.replace('_', " "))
 }
 
 /// Returns the path of an entity's page.

@@ -266,7 +266,7 @@ fn add_reports(api: &mut ApiBuilder) {
         .query::<types::FigureQuery>()
         .answer::<types::FigureReport>();
     api.get("/v1/close", "get_close", "Read the close checklist of a month.")
-        .option("month", "The month, e.g. `2026-11`.")
+        .option("month", "The month, e.g. `2026-11`, or `2026-11:us` for one company.")
         .answer::<types::CloseChecklist>();
     api.get("/v1/close/records", "list_close_records", "List the records behind a total of the close.")
         .query::<types::CloseFigure>()

@@ -54,7 +54,10 @@ impl OperationsService {
         let Some(rules) = self.list_covered().remove(id.kind()) else { return Ok(None) };
         let entry = CloseEntry::new(rules, id, state, self.clock.now());
         let Some(month) = entry.day().get(..7) else { return Ok(None) };
-        let signed = self.load_sign_off(month).await?;
+        let mut signed = self.load_sign_off(month).await?;
+        if let Some(company) = rules.sole_company() {
+            signed = self.load_sign_off(&CloseChecklist::join_name(month, company)).await?.or(signed);
+        }
         Ok(signed.map(|signed| format!("This record counts in the close of {month}, which {} has signed off: that month's figures may change.", signed.by)))
     }
 
@@ -68,10 +71,19 @@ impl OperationsService {
         signed
     }
 
-    /// Checks a sign-off against the rules, for which it is a decision.
+    /// Checks a sign-off against the rules, for which it is a decision. That of one company is also called `close.signed:us`.
     pub(crate) fn check_may_sign(&self, who: &Principal, month: &str) -> Result<(), Refusal> {
-        let intent = Intent::new(ActionKind::Decide, SIGNED, None);
-        self.rights.check_rules(who, &to_entity(month)?, &State::default(), &intent)
+        let (entity, (_, company)) = (to_entity(month)?, CloseChecklist::split_name(month));
+        let own = (!company.is_empty()).then(|| format!("{SIGNED}:{company}"));
+        for what in [SIGNED].into_iter().chain(own.as_deref()) {
+            self.rights.check_rules(
+                who,
+                &entity,
+                &State::default(),
+                &Intent::new(ActionKind::Decide, what, None),
+            )?;
+        }
+        Ok(())
     }
 
     /// Stores the figures of `list`. Of two people who sign at once, one is refused; the same request again gets the first answer.
@@ -81,7 +93,8 @@ impl OperationsService {
         ask: &SignOffRequest,
         list: &CloseChecklist,
     ) -> Result<SignOff, Refusal> {
-        let (month, note, now) = (list.month(), ask.note.trim(), self.clock.now());
+        let name = list.to_name();
+        let (month, note, now) = (name.as_str(), ask.note.trim(), self.clock.now());
         self.check_may_sign(who, month)?;
         let is_repeated = |signed: &SignOff| {
             signed.by == who.0

@@ -10,6 +10,7 @@ use syncline_actors::time::Timestamp;
 use syncline_api::{CloseChange, CloseCoverage, ClosePart, CloseSum, CloseTotal, OpenItems};
 use syncline_journal::JournalHead;
 
+use super::CloseScope;
 use crate::view::to_api_money;
 
 /// Returns the next month, if it has begun.
@@ -18,11 +19,13 @@ pub(super) fn find_month_after(month: Period, now: Timestamp) -> Option<String> 
     (next <= now).then(|| format!("{:.7}", day_of(next)))
 }
 
-pub(super) fn list_coverage(catalog: &Catalog) -> Vec<CloseCoverage> {
+pub(super) fn list_coverage(catalog: &Catalog, scope: &CloseScope<'_>) -> Vec<CloseCoverage> {
     let describe = |name: &str| {
         let process = catalog.newest(name)?;
         let left_out = match (&process.close, &process.outside_close) {
-            (Some(_), _) => None,
+            _ if scope.foreign.contains(name) => return None,
+            (Some(_), _) if scope.covered.contains_key(name) => None,
+            (Some(_), _) => Some("only in the close of all companies".to_owned()),
             (None, Some(reason)) => Some(reason.value.clone()),
             (None, None) if process.has_money() => Some("not set up for the close".to_owned()),
             (None, None) => return None,

@@ -43,15 +43,15 @@ pub(super) async fn show_signed(
     params: QueryParams,
 ) -> Result<HtmlPage, ErrorPage> {
     let list = load_checklist(&backend, params).await?;
-    let month = name_month(list.month());
+    let month = name_month(&list.to_name());
     let signed =
         list.sign_off.as_ref().ok_or_else(|| HttpProblem::not_found(format!("{month} is not signed off")))?;
     let content = html! {
         div.month {
-            p.quiet { a href=(month_path(list.month())) { "Today's figures" } }
+            p.quiet { a href=(month_path(&list.to_name())) { "Today's figures" } }
             h1 { (month) ", as signed" }
             (render_signature(signed))
-            @if signed.number > 1 { p { a href=(entity_path(&format!("{CLOSE_SIGN_OFF}/{}", list.month()))) { "Earlier sign-offs" } } }
+            @if signed.number > 1 { p { a href=(entity_path(&format!("{CLOSE_SIGN_OFF}/{}", list.to_name()))) { "Earlier sign-offs" } } }
             (render_coverage(&signed.figures.coverage))
             h2 { "Totals by company and currency" }
             (render_totals(&signed.figures.totals, None))
@@ -87,7 +87,7 @@ pub(super) fn render_panel(
             h2.first { "Sign-off" }
             @if let Some(signed) = &list.sign_off {
                 (render_signature(signed))
-                p { a href=(format!("/close/signed?month={}", list.month())) { "Signed figures" } }
+                p { a href=(format!("/close/signed?month={}", list.to_name())) { "Signed figures" } }
             }
             @if !list.backlogs.is_empty() {
                 ul.checks { @for backlog in &list.backlogs { li.warn { (backlog.title) ": " (format_count(backlog.requests, "webhook")) " waiting" } } }
@@ -97,7 +97,7 @@ pub(super) fn render_panel(
             @else {
                 (render_checks(list))
                 @if !visitor.may_decide { p.quiet { "You can view this but not sign it. Ask an operator." } }
-                @else if let Err(why) = backend.operate.check_signer(&visitor.who, list.month()) {
+                @else if let Err(why) = backend.operate.check_signer(&visitor.who, &list.to_name()) {
                     p.quiet { "You cannot sign this: " (why.to_string().replace('`', "")) }
                 } @else { (render_form(list, note)) }
             }
@@ -125,7 +125,7 @@ fn render_form(list: &CloseChecklist, note: &str) -> Markup {
     let topic = list.find_note_topic();
     html! {
         form method="post" action="/close/sign" {
-            input type="hidden" name="month" value=(list.month());
+            input type="hidden" name="month" value=(list.to_name());
             input type="hidden" name="digest" value=(list.digest);
             label {
                 "Note" @if let Some(topic) = topic { " on " (topic) } @else { small { " optional" } }
@@ -134,7 +134,7 @@ fn render_form(list: &CloseChecklist, note: &str) -> Markup {
             @if !list.items.is_empty() {
                 label.carry { input type="checkbox" required; "Carry " (format_count(list.items.len() as u64, "open item")) " forward" }
             }
-            button { "Sign off " (name_month(list.month())) @if list.sign_off.is_some() { " again" } }
+            button { "Sign off " (name_month(&list.to_name())) @if list.sign_off.is_some() { " again" } }
             small { "Saves these figures with your name and the time. The period stays open in your ERP." }
         }
     }
@@ -146,7 +146,7 @@ pub(super) fn render_changes(list: &CloseChecklist) -> Markup {
             h2 { "Changed since sign-off" }
             table {
                 thead { tr { th { "Figure or record" } th.num { "Signed" } th.num { "Now" } } }
-                tbody { @for change in list.changes.iter().take(CHANGES_MAX) { (render_change(list.month(), change)) } }
+                tbody { @for change in list.changes.iter().take(CHANGES_MAX) { (render_change(&list.to_name(), change)) } }
             }
             @if list.changes.len() > CHANGES_MAX {
                 p.quiet { "The first " (CHANGES_MAX) " of " (format_number(list.changes.len() as u64)) ". " code { "syncline close --changes" } " lists all." }

@@ -45,7 +45,8 @@ pub(in crate::pages) fn format_count(count: u64, process: &str) -> String {
 /// Returns the plural of a process's name: `shop orders`.
 pub(in crate::pages) fn pluralize(process: &str) -> String {
     let name = to_words(process);
-    name.strip_suffix('y').map_or_else(|| format!("{name}s"), |stem| format!("{stem}ies"))
+    let (name, remark) = name.split_at(name.find(" (").unwrap_or(name.len()));
+    name.strip_suffix('y').map_or_else(|| format!("{name}s{remark}"), |stem| format!("{stem}ies{remark}"))
 }
 
 /// Returns the summary of an exception for a page: with the visitor's amounts, without backticks, and with a failed call in words.
