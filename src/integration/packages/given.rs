@@ -51,13 +51,16 @@ pub(super) fn build_context(
     if instance.is_system() {
         add("system_name", &[], "text", json!(instance.name).to_string());
     }
+    if instance.is_system() || instance.company.is_some() {
+        let currency = instance.company.map(|company| &company.currency);
+        add("company_currency", &[], "text?", json!(currency).to_string());
+    }
     if let Some(company) = instance.company {
         let prefix = if company.is_main { String::new() } else { format!("{}-", company.name) };
         let roles = company.roles.iter().filter(|(_, filler)| filler.value != "none");
         let roles: BTreeMap<_, _> = roles.map(|(role, filler)| (&role.value, &filler.value)).collect();
         add("company_name", &[], "text", json!(company.name).to_string());
         add("company_zone", &[], "text", json!(company.zone).to_string());
-        add("company_currency", &[], "text?", json!(company.currency).to_string());
         add("company_prefix", &[], "text", json!(prefix).to_string());
         add("system_for", &["role"], "text?", format!("default({}[role], null)", json!(roles)));
     }

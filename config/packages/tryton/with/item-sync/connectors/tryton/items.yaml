@@ -1,7 +1,9 @@
 # Variants that can be sold, as items. The price is the list price for the user's company.
 #
 # The user needs the group Product Administration. A new item is a product with one variant, of the type Goods. To be sold, it
-# needs an account category: name one in this system's setting `item_category` in company.yaml.
+# needs an account category: name one in this system's setting `item_category` in company.yaml, and add the user to the group
+# Account Product Administration.
+#
 # Variants of one product share their name and the start of their code, so those are changed only in Tryton.
 # An item that is deleted elsewhere becomes inactive here.
 #
@@ -21,6 +23,13 @@ checks:
     call: get_company
     expect: [{that: "result.currency == item_currency()", else: "'the company keeps its prices in ' + result.currency"}]
     fix: Correct tables/items.csv, or turn off this system's setting `sync_prices` in company.yaml.
+
+  right to set the category:
+    when: "item_category() != ''"
+    call: is_in_group
+    with: {group: "'account_product.group_account_product_admin'"}
+    expect: [{that: result.member, else: "'the user is not in the group Account Product Administration'"}]
+    fix: Add the group to the user under Administration, Users, Access Permissions.
 
   category of new products:
     when: "item_category() != ''"

@@ -26,7 +26,7 @@ operations:
   read:
     method: GET
     path: "/api.xro/2.0/{input.kind}/{input.id}"
-    query: {unitdp: "4"}
+    query: {unitdp?: "input.kind == 'Contacts' ? null : 4"}
     result: {row: "body[input.kind][0]"}
 
   # Creates a record, and never changes one.
