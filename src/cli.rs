@@ -30,7 +30,9 @@ mod describe;
 mod dev;
 mod diff;
 mod differ;
+mod env_file;
 mod failure;
+mod faults;
 mod figures;
 mod help;
 mod import;
@@ -44,6 +46,7 @@ mod may;
 mod mcp;
 mod migrate;
 mod output;
+mod packages;
 mod paint;
 mod privacy;
 mod progress;
@@ -69,6 +72,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand, ValueEnum};
+use syncline_base::variables::read_variable;
 use syncline_lab::load;
 
 use failure::{CliError, Explanation};
@@ -112,6 +116,12 @@ enum CliCommand {
     SignIn(sign_in::Args),
     /// Write a small integration, or one from a --template.
     Init(init::Args),
+    /// Add packages of processes, and systems; or list them.
+    Add(packages::add::Args),
+    /// Take this program's packages (a preview unless --yes).
+    Update(packages::update::Args),
+    /// Make a package your own, to edit its files.
+    Eject(packages::eject::Args),
     /// Write schemas of the integration files, for editors.
     ///
     /// Editors then complete keys and show their meaning.
@@ -234,9 +244,10 @@ impl CliCommand {
 }
 
 impl Cli {
-    /// Reads the command line. On wrong usage, or if only help was wanted, prints that and returns the exit code.
+    /// Reads the command line and its `.env` files. On wrong usage, or if only help was wanted, prints that and returns the exit code.
     pub fn read() -> Result<Self, ExitCode> {
         let matches = help::group_commands(Self::command()).try_get_matches();
+        let matches = matches.inspect(|matches| env_file::load_for_command(matches, config_dir()));
         matches.and_then(|matches| Self::from_arg_matches(&matches)).map_err(|error| {
             if error.use_stderr()
                 && wants_json(std::env::args_os().map(|word| word.to_string_lossy().into_owned()))
@@ -284,13 +295,17 @@ pub async fn run(cli: Cli) -> ExitCode {
         return report_failure(&CliError::input(only).fix("leave out `-o csv`, or write `-o json`"), as_json);
     }
     let out = Printer::new(as_json).with_csv(cli.output == OutputFormat::Csv);
-    if let Some(name) = cli.environment.filter(|name| !name.is_empty()) {
+    let environment = cli.environment.or_else(|| read_variable("SYNCLINE_ENVIRONMENT")?.into_string().ok());
+    if let Some(name) = environment.filter(|name| !name.is_empty()) {
         crate::integration::ENVIRONMENT.get_or_init(|| name);
     }
     let done = match cli.command {
         CliCommand::Run(args) => Box::pin(run::run(args)).await,
         CliCommand::SignIn(args) => sign_in::run(&args, out),
         CliCommand::Init(args) => init::run(&args, out),
+        CliCommand::Add(args) => packages::add::run(&args, out),
+        CliCommand::Update(args) => Box::pin(packages::update::run(args, out)).await,
+        CliCommand::Eject(args) => packages::eject::run(&args, out),
         CliCommand::Schema(args) => schema::run(&args, out),
         CliCommand::Lint(args) => lint::run(&args, out),
         CliCommand::Test(args) => test::run(&args, out),

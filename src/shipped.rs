@@ -1,62 +1,72 @@
-//! The files that are built into the program: the shipped integration, the templates, and the connectors for real systems.
+//! The files that are built into the program: the shipped integration, the packages, and the connectors for real systems.
 //!
 //! They are in the program's crate, so that an edit of one builds no other crate again.
 
 use std::collections::BTreeMap;
 
 use include_dir::{Dir, include_dir};
-use syncline_integration::{Files, PARTS};
+use syncline_integration::Files;
 
 mod blocks;
+mod copies;
 mod excerpt;
+mod packages;
 mod settings;
-mod sync;
 mod systems;
 mod templates;
 mod update;
 
+pub(crate) use copies::{
+    FIRST_CURSOR, INTAKE_LINE, list_copied_systems, read_common_copies, read_system_copies,
+};
+pub use copies::{customer_files, find_roles, sync_system_files, system_files};
+pub use packages::{ORDER_TO_CASH, SYNC_TEMPLATES, list_packages};
+pub(crate) use packages::{PACKAGED_TEMPLATES, find_package, list_systems_for};
 pub use settings::{EnvSetting, list_settings};
-pub use sync::{SYNC_TEMPLATES, sync_system_files};
-pub use systems::{PROOF_LEVELS, ShippedSystem, find_roles, list_systems, system_files};
-pub use templates::{ORDER_TO_CASH, TemplateError, list_templates, template_files};
+pub use systems::{PROOF_LEVELS, ShippedSystem, list_systems};
+pub(crate) use templates::choose_systems;
+pub use templates::{TemplateError, list_templates, template_files};
 pub use update::{MergedCopy, UNDATED, merge_copy};
+pub(crate) use update::{ORIGINALS, split_head};
 
-/// The folder of the files that `syncline init` writes.
-const STARTER: &str = "examples/start";
+/// The files that `syncline init` writes.
+static STARTER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config/examples/start");
+
+/// The finished files of the tutorial.
+static TUTORIAL: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config/examples/rma");
 
 /// Connectors for real systems, one file for each vendor.
-const VENDORS: &str = "vendors";
+static VENDORS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config/vendors");
 
-/// The template with the customers that many of these connectors subscribe to.
-const CUSTOMERS: &str = "customer-sync";
-
-/// The integration that is built into the program.
-static SHIPPED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config");
+/// The folders of the built-in integration. All of `config` would have the packages three times, through its links.
+static SHIPPED: [(&str, Dir<'_>); 11] = [
+    ("connectors", include_dir!("$CARGO_MANIFEST_DIR/config/connectors")),
+    ("expressions", include_dir!("$CARGO_MANIFEST_DIR/config/expressions")),
+    ("notices", include_dir!("$CARGO_MANIFEST_DIR/config/notices")),
+    ("people", include_dir!("$CARGO_MANIFEST_DIR/config/people")),
+    ("processes", include_dir!("$CARGO_MANIFEST_DIR/config/processes")),
+    ("rights", include_dir!("$CARGO_MANIFEST_DIR/config/rights")),
+    ("schemas", include_dir!("$CARGO_MANIFEST_DIR/config/schemas")),
+    ("slos", include_dir!("$CARGO_MANIFEST_DIR/config/slos")),
+    ("sources", include_dir!("$CARGO_MANIFEST_DIR/config/sources")),
+    ("tables", include_dir!("$CARGO_MANIFEST_DIR/config/tables")),
+    ("views", include_dir!("$CARGO_MANIFEST_DIR/config/views")),
+];
 
 /// Returns the files of the built-in integration: order to cash with the simulated systems.
 pub fn default_files() -> Files {
-    let mut files = Files::new();
-    PARTS.iter().filter_map(|part| SHIPPED.get_dir(part)).for_each(|part| collect_built_in(part, &mut files));
-    files
-}
-
-fn collect_built_in(directory: &Dir<'_>, files: &mut Files) {
-    for file in directory.files() {
-        if let (Some(path), Some(text)) = (file.path().to_str(), file.contents_utf8()) {
-            files.insert(path.replace('\\', "/"), text.to_owned());
-        }
-    }
-    directory.dirs().for_each(|directory| collect_built_in(directory, files));
+    let parts = SHIPPED.iter().map(|(part, folder)| (part, read_built_in(folder).into_iter()));
+    parts.flat_map(|(part, files)| files.map(move |(path, text)| (format!("{part}/{path}"), text))).collect()
 }
 
 /// Returns the files of a small integration to begin with, by their path in its directory.
 pub fn starter_files() -> Files {
-    read_built_in(STARTER)
+    read_built_in(&STARTER)
 }
 
 /// Returns the shipped connectors for real systems, by the name of the vendor.
 pub fn vendor_files() -> BTreeMap<String, String> {
-    let files = read_built_in(VENDORS).into_iter();
+    let files = read_built_in(&VENDORS).into_iter();
     files
         .filter_map(|(path, text)| Some((path.strip_suffix(".yaml")?.to_owned(), text)))
         .filter(|(name, _)| !name.contains('/'))
@@ -68,17 +78,35 @@ pub fn find_connector_name(text: &str) -> Option<&str> {
     text.lines().find_map(|line| line.strip_prefix("connector: "))
 }
 
-/// Returns the process `customer` and its source, by their path in an integration, for integrations that lack them.
-pub fn customer_files() -> Files {
-    let mut files = sync::read_common_files(CUSTOMERS);
-    files.retain(|path, _| path.starts_with("processes/") || path == "sources/customers.yaml");
+/// Returns the built-in files below `root`, by their path in it.
+fn read_built_in(root: &Dir<'_>) -> Files {
+    let (mut files, mut folders) = (Files::new(), vec![root]);
+    while let Some(folder) = folders.pop() {
+        folders.extend(folder.dirs());
+        files.extend(folder.files().filter_map(|file| {
+            let path = file.path().strip_prefix(root.path()).ok()?.to_str()?;
+            Some((path.replace('\\', "/"), file.contents_utf8()?.to_owned()))
+        }));
+    }
     files
 }
 
-/// Returns the built-in files below `folder`, by their path in it.
-fn read_built_in(folder: &str) -> Files {
-    let mut files = Files::new();
-    collect_built_in(SHIPPED.get_dir(folder).expect("it is built in"), &mut files);
-    let name = |path: String| path.trim_start_matches(folder).trim_start_matches('/').to_owned();
-    files.into_iter().map(|(path, text)| (name(path), text)).collect()
+/// Returns the files below `folder`, by their path in it.
+pub(crate) fn select_folder(files: &Files, folder: &str) -> Files {
+    let below =
+        files.iter().filter_map(|(path, text)| Some((path.strip_prefix(folder)?.strip_prefix('/')?, text)));
+    below.map(|(path, text)| (path.to_owned(), text.clone())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_folder_of_the_shipped_integration_is_built_in() {
+        let config = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("config");
+        for part in syncline_integration::PARTS {
+            assert_eq!(SHIPPED.iter().any(|(name, _)| *name == part), config.join(part).is_dir(), "{part}");
+        }
+    }
 }

@@ -1,19 +1,28 @@
 //! Tests the command line as a user runs it: standard output, standard error and exit code.
 
+mod add;
 mod approvals;
 mod ask;
+mod connector_cases;
 mod connectors;
+mod copies;
 mod deployment;
 mod describe;
 mod dev;
+mod env_file;
 mod fake;
+mod faults;
+mod folder;
 mod generated;
 mod inbox;
 mod integration;
+mod order_hooks;
+mod packages;
 mod policy;
 mod run;
 mod schema;
 mod store;
+mod tables;
 mod templates;
 mod terminal;
 mod top;

@@ -1,4 +1,4 @@
-//! `syncline connectors add`: copies the connector of a known system into an integration.
+//! `syncline connectors add`: copies the connector of a known system into an integration, or adds its package if the integration has some.
 
 use std::path::{Path, PathBuf};
 
@@ -6,10 +6,15 @@ use serde_json::json;
 use syncline_actors::document::suggest;
 use syncline_actors::time::Timestamp;
 use syncline_base::clock::{Clock as _, SystemClock};
+use syncline_integration::packages::is_packaged;
+use syncline_integration::packages::undo::{FileChanges, FolderWriter};
 
 use super::output::{Printer, note};
-use super::{CliError, config_dir, init};
+use super::packages::add::{PackageChoice, add_packages};
+use super::packages::draft::{FolderDraft, lock_folder};
+use super::{CliError, config_dir};
 use crate::integration::{self, Files, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES};
+use crate::shipped::{ORIGINALS, UNDATED, list_packages};
 
 pub(super) mod update;
 
@@ -42,7 +47,13 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         return list(out);
     }
     let directory = &args.config_dir;
-    let mut files = collect_files(&args.names, directory, SystemClock.now())?;
+    let (packages, copied): (Vec<String>, Vec<String>) = args
+        .names
+        .iter()
+        .cloned()
+        .partition(|name| list_packages().contains_key(name) && has_packages(directory));
+    let writer = (directory.is_dir() && packages.is_empty()).then(|| lock_folder(directory)).transpose()?;
+    let mut files = collect_files(&copied, directory, SystemClock.now())?;
     // Two systems may share a file, e.g. of named expressions.
     files.retain(|name, text| {
         name.starts_with("connectors/")
@@ -52,14 +63,22 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         let message = format!("{} exists already; nothing was written", directory.join(name).display());
         return Err(CliError::input(message).fix("delete it first, or leave out its name"));
     }
+    let mut changes = list_originals(&copied, directory)?;
+    if !packages.is_empty() {
+        let mut draft = FolderDraft::open(directory, true)?;
+        draft.files.extend(files);
+        draft.others = changes;
+        return add_packages(draft, &PackageChoice::new(packages), out);
+    }
     let required = integration::list_settings(&files).into_iter().filter(|setting| setting.required);
     let mut settings: Vec<String> = required.map(|setting| setting.name).collect();
     settings.sort();
     if files.values().any(|text| text.contains("\nsubscribes:\n  customer:")) && !has_customers(directory)? {
         files.extend(integration::customer_files());
     }
-    let written = init::write_files(directory, &files)?;
-    update::keep_originals(&args.names, directory)?;
+    let written: Vec<String> = files.keys().map(|name| directory.join(name).display().to_string()).collect();
+    changes.extend(to_changes(&files));
+    write_changes(&writer.map_or_else(|| lock_folder(directory), Ok)?, directory, &changes)?;
     let roles = integration::find_roles(&files);
     out.print_report(&json!({"written": written, "settings": settings, "roles": roles}), |_| {
         written.join("\n")
@@ -75,9 +94,41 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     Ok(())
 }
 
+fn has_packages(directory: &Path) -> bool {
+    integration::read_files(directory).is_ok_and(|files| is_packaged(&files))
+}
+
+fn to_changes(files: &Files) -> FileChanges {
+    files.iter().map(|(name, text)| (name.clone(), Some(text.clone().into_bytes()))).collect()
+}
+
+fn write_changes(writer: &FolderWriter, directory: &Path, changes: &FileChanges) -> Result<(), CliError> {
+    let before = integration::read_files(directory).unwrap_or_default();
+    writer
+        .write(&before, changes)
+        .map_err(|error| CliError::input(format!("cannot write {error}; nothing was written")))
+}
+
+/// Returns the changes that keep the shipped files of systems that are being copied or updated.
+fn list_originals(names: &[String], directory: &Path) -> Result<FileChanges, CliError> {
+    let mut changes = FileChanges::new();
+    for name in names {
+        let folder = format!("{ORIGINALS}/{name}");
+        let old = integration::read_files(&directory.join(&folder)).unwrap_or_default().into_keys();
+        let new = to_changes(&collect_files(std::slice::from_ref(name), directory, UNDATED)?);
+        changes.extend(
+            old.map(|file| (file, None))
+                .chain(new)
+                .map(|(file, content)| (format!("{folder}/{file}"), content)),
+        );
+    }
+    Ok(changes)
+}
+
 /// Returns the files of the systems. Only an integration with roles or from a template for a sync gets more than their connections.
 fn collect_files(names: &[String], directory: &Path, now: Timestamp) -> Result<Files, CliError> {
     let has_roles = directory.join("roles").is_dir();
+    let is_beside_packages = has_packages(directory);
     let vendors = integration::vendor_files();
     let mut files = Files::new();
     for name in names {
@@ -87,7 +138,11 @@ fn collect_files(names: &[String], directory: &Path, now: Timestamp) -> Result<F
             .filter_map(|(template, _)| integration::sync_system_files(template, name, now))
             .flatten()
             .collect();
-        let own = if has_roles {
+        let own = if is_beside_packages && vendors.contains_key(name) && !has_customers(directory)? {
+            let mut own = integration::system_files(name, now).unwrap_or_default();
+            own.retain(|path, _| path.strip_prefix("connectors/").is_some_and(|rest| !rest.contains('/')));
+            Some(own)
+        } else if has_roles {
             integration::system_files(name, now)
         } else if !synced.is_empty() {
             Some(synced)

@@ -571,7 +571,7 @@ impl ConnectorsCommand {
     pub(super) async fn run(self, out: Printer) -> Result<(), CliError> {
         let (name, verb, ask, to) = match self {
             Self::Add(args) => return add::run(&args, out),
-            Self::Update(args) => return add::update::run(&args, out),
+            Self::Update(args) => return Box::pin(add::update::run(&args, out)).await,
             Self::Import(args) => return import::run(&args, out),
             Self::Try(args) => return Box::pin(trial::run(args, out)).await,
             Self::Check(args) => return Box::pin(verify::check(args, out)).await,

@@ -28,7 +28,7 @@ const LOOK: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_mins(1);
 
 /// Maximum number of running instances of each process that are counted.
-const COUNTED_MAX: u64 = 10_000;
+pub(super) const COUNTED_MAX: u64 = 10_000;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -252,7 +252,7 @@ async fn preview(
 }
 
 /// Applies or proposes files. Without a policy, an undo does not wait for their effect to be measured.
-async fn deploy(
+pub(super) async fn deploy(
     client: &Client,
     running: &RunningIntegration,
     ask: &DeployRequest,
@@ -274,7 +274,7 @@ async fn follow(client: &Client, found: &DeploymentReview, out: Printer) -> Resu
 }
 
 /// Runs the tests of an integration that was read from `directory`.
-fn run_tests(directory: &Path, integration: &Integration, out: Printer) -> Result<(), CliError> {
+pub(super) fn run_tests(directory: &Path, integration: &Integration, out: Printer) -> Result<(), CliError> {
     let texts = integration.files.iter();
     let texts = texts.map(|(name, text)| (directory.join(name).display().to_string(), text.clone()));
     if test::report_failed(&texts.collect(), integration, out)? {
@@ -325,9 +325,10 @@ fn render(running: &RunningIntegration, out: Printer) -> String {
     let behind: Vec<_> =
         running.nodes.iter().filter(|(_, hash)| hash.as_ref() != Some(&applied.hash)).collect();
     if behind.is_empty() {
+        let what = if applied.trouble.is_some() { "the one before" } else { "it" };
         let _ = write!(
             text,
-            "\nAll nodes run it: {}",
+            "\nAll nodes run {what}: {}",
             running.nodes.keys().cloned().collect::<Vec<_>>().join(", ")
         );
     }

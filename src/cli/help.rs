@@ -8,9 +8,20 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("Start", &["demo", "init", "run", "sign-in"]),
     (
         "Build an integration",
-        &["lint", "test", "connectors", "connect", "webhook", "sandbox", "schema", "describe", "contracts"],
+        &[
+            "add",
+            "lint",
+            "test",
+            "connectors",
+            "connect",
+            "webhook",
+            "sandbox",
+            "schema",
+            "describe",
+            "contracts",
+        ],
     ),
-    ("Change an integration", &["diff", "whatif", "config", "migrate"]),
+    ("Change an integration", &["update", "eject", "diff", "whatif", "config", "migrate"]),
     (
         "Work with records",
         &["search", "entity", "command", "exceptions", "approvals", "batch", "sync", "reconcile", "mcp"],

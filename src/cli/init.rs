@@ -6,10 +6,15 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use serde_json::json;
 use syncline_base::clock::{Clock as _, SystemClock};
+use syncline_integration::packages::COMPANY;
 
-use super::output::{Printer, note, wrap};
-use super::{CliError, config_dir, schema};
-use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES};
+use super::output::{Printer, note, quote_for_shell, render_sections, wrap};
+use super::packages::company::render_company;
+use super::packages::draft::{FolderDraft, refuse};
+use super::packages::variables::{extend_example, render_variables};
+use super::{CliError, config_dir};
+use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES, TemplateError};
+use crate::shipped::{PACKAGED_TEMPLATES, choose_systems};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -59,13 +64,7 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         }
         Some("") => list_templates(out),
         Some(template) => {
-            let files =
-                integration::template_files(template, &systems, SystemClock.now()).map_err(|error| {
-                    let fix = wrap(&error.suggest_fix(), "  fix: ".len());
-                    CliError::input(format!("{error}; nothing was written")).fix(fix.trim_start())
-                })?;
-            let report = build_report(template, &files, &directory, write_integration(&directory, &files)?);
-            super::add::update::keep_originals(&systems, &directory)?;
+            let report = write_template(template, &systems, &directory)?;
             out.print_report(&report, |report| render_report(report, &directory))
         }
         None => {
@@ -111,29 +110,28 @@ fn list_templates(out: Printer) -> Result<(), CliError> {
 
 /// Writes `files` and the editors' schemas into a new or empty directory. Returns their paths.
 fn write_integration(directory: &Path, files: &Files) -> Result<Vec<String>, CliError> {
-    let is_used = std::fs::read_dir(directory).is_ok_and(|mut entries| entries.next().is_some());
-    if is_used || directory.is_file() {
-        let message = format!("{} exists already", directory.display());
-        return Err(CliError::input(message).fix("name another directory: `syncline init NAME`"));
-    }
-    let mut names = write_files(directory, files)?;
-    names.extend(schema::write_all(&directory.join(schema::DIRECTORY))?);
-    Ok(names)
+    let mut draft = FolderDraft::create(directory)?;
+    draft.files.clone_from(files);
+    draft.commit()
 }
 
-/// Writes files below `directory`. Returns their paths.
-pub(super) fn write_files(directory: &Path, files: &Files) -> Result<Vec<String>, CliError> {
-    let write = |(name, text): (&String, &String)| {
-        let path = directory.join(name);
-        let parent = path.parent().unwrap_or(directory);
-        std::fs::create_dir_all(parent)
-            .and_then(|()| std::fs::write(&path, text))
-            .map_err(|error| CliError::input(format!("cannot write {}: {error}", path.display())))?;
-        Ok(path.display().to_string())
+fn write_template(template: &str, systems: &[String], directory: &Path) -> Result<InitReport, CliError> {
+    let explain = |error: TemplateError| refuse(&error.to_string(), &error.suggest_fix());
+    let Some(template) = PACKAGED_TEMPLATES.into_iter().find(|name| *name == template) else {
+        let files = integration::template_files(template, systems, SystemClock.now()).map_err(explain)?;
+        let report = build_report(template, &files, directory, write_integration(directory, &files)?);
+        return Ok(InitReport { settings: integration::list_settings(&files), ..report });
     };
-    files.iter().map(write).collect()
+    let (company, roles) = render_company(template, &choose_systems(template, systems).map_err(explain)?);
+    let mut draft = FolderDraft::create(directory)?;
+    draft.files.insert(COMPANY.to_owned(), company);
+    let expansion = draft.complete()?;
+    draft.check_problems(&expansion.problems)?;
+    let settings = extend_example(&mut draft, &expansion)?;
+    Ok(InitReport { roles, settings, ..build_report(template, &expansion.files, directory, draft.commit()?) })
 }
 
+/// Describes `files`, in which packages are expanded. The roles and the variables are left empty.
 fn build_report(template: &str, files: &Files, directory: &Path, written: Vec<String>) -> InitReport {
     let has_text = |folder: &str, words: &str| {
         files.iter().any(|(path, text)| path.starts_with(folder) && text.contains(words))
@@ -141,13 +139,13 @@ fn build_report(template: &str, files: &Files, directory: &Path, written: Vec<St
     let place = quote_for_shell(&directory.to_string_lossy());
     let mut notes = Vec::new();
     let mut next = vec![format!("syncline lint {place}"), format!("syncline test {place}")];
-    if template == ORDER_TO_CASH && !has_text("sources/", "event: order.reported") {
-        notes.push("None of these systems sends orders. Add a shop or a CRM with `syncline connectors add`, or write a source that sends `order.reported`.".to_owned());
+    if template == ORDER_TO_CASH && !has_text("sources/", "order.reported") {
+        notes.push("None of these systems sends orders. Add a shop or a CRM with `syncline add`, or write a source that sends `order.reported`.".to_owned());
     }
     let synced = SYNC_TEMPLATES.iter().find(|(name, _)| *name == template).map(|(_, process)| process);
     if let Some(process) = synced {
         notes.push(format!(
-            "Read the top of each connectors/*/{process}s.yaml: it names the rights that a sync needs, and what travels."
+            "Read the top of each .packages/*/with/{template}/connectors/*/{process}s.yaml: it names the rights that a sync needs, and what travels."
         ));
     }
     let processes = files.keys().filter_map(|path| path.strip_prefix("processes/")?.strip_suffix(".yaml"));
@@ -165,7 +163,9 @@ fn build_report(template: &str, files: &Files, directory: &Path, written: Vec<St
     }
     let with_checks = files.iter().filter(|(_, text)| text.contains("\nchecks:"));
     let checked: BTreeSet<&str> = with_checks
-        .filter_map(|(path, _)| Some(path.strip_prefix("connectors/")?.split_once('/')?.0))
+        .filter_map(|(path, _)| {
+            path.strip_prefix("connectors/")?.trim_start_matches('@').split(['/', '.']).next()
+        })
         .collect();
     next.extend(checked.iter().map(|name| format!("syncline connectors check {name} --config-dir {place}")));
     next.push(format!("syncline run --set node.config_dir={place}"));
@@ -175,8 +175,8 @@ fn build_report(template: &str, files: &Files, directory: &Path, written: Vec<St
     let tables = files.keys().filter(|path| path.starts_with("tables/"));
     InitReport {
         written,
-        roles: integration::find_roles(files),
-        settings: integration::list_settings(files),
+        roles: BTreeMap::new(),
+        settings: Vec::new(),
         tables: tables.map(|path| directory.join(path).display().to_string()).collect(),
         notes,
         next,
@@ -187,35 +187,12 @@ fn render_report(report: &InitReport, directory: &Path) -> String {
     let mut parts = vec![format!("Wrote {} files to {}.", report.written.len(), directory.display())];
     parts.extend(report.notes.iter().map(|text| wrap(text, 0)));
     let roles = report.roles.iter().map(|(role, connector)| format!("{role}: {connector}"));
-    let settings = |required: bool| -> Vec<String> {
-        let chosen: Vec<_> = report.settings.iter().filter(|one| one.required == required).collect();
-        chosen
-            .chunk_by(|one, next| one.about == next.about && one.file == next.file)
-            .map(render_settings)
-            .collect()
-    };
-    let sections: [(&str, Vec<String>); 5] = [
+    parts.extend(render_sections([
         ("Roles, in company.yaml:", roles.collect()),
-        ("Set these environment variables:", settings(true)),
-        ("Optional:", settings(false)),
+        ("Set these variables, in .env or in the environment:", render_variables(&report.settings, true)),
+        ("Optional:", render_variables(&report.settings, false)),
         ("Check the values in these tables:", report.tables.clone()),
         ("Then run:", report.next.clone()),
-    ];
-    let filled = sections.into_iter().filter(|(_, lines)| !lines.is_empty());
-    parts.extend(filled.map(|(title, lines)| format!("{title}\n  {}", lines.join("\n  "))));
+    ]));
     parts.join("\n\n")
-}
-
-/// Renders variables that share a description: a line for each name, and the description below.
-fn render_settings(settings: &[&EnvSetting]) -> String {
-    let names: Vec<&str> = settings.iter().map(|one| one.name.as_str()).collect();
-    let describe = |one: &&EnvSetting| {
-        if one.about.is_empty() { format!("see {}", one.file) } else { one.about.clone() }
-    };
-    format!("{}\n{}", names.join("\n  "), wrap(&settings.first().map(describe).unwrap_or_default(), 6))
-}
-
-pub(super) fn quote_for_shell(word: &str) -> String {
-    let is_plain = word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }

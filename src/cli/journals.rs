@@ -50,6 +50,11 @@ pub(super) struct EntityListItem {
 impl JournalOrigin {
     pub(super) fn open(from: &JournalOptions) -> Result<Self, CliError> {
         let Some(path) = &from.store else { return Ok(Self::Node(Client::new(&from.to)?)) };
+        Self::open_store(path)
+    }
+
+    /// Opens the store of a stopped node: its data directory or the file.
+    pub(super) fn open_store(path: &Path) -> Result<Self, CliError> {
         let path = find_store(path)?;
         let opened = Redb::open(&path, RedbOptions::default());
         let opened = opened.map_err(|error| CliError::input(format!("{}: {error}", path.display())))?;

@@ -22,7 +22,7 @@ use super::output::Printer;
 use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir};
-use crate::integration;
+use crate::integration::{self, Integration};
 
 /// Maximum size of an instance's fields, in bytes of JSON.
 const FIELDS_MAX: usize = 16 << 20;
@@ -32,6 +32,8 @@ const PAGE: &str = "500";
 const IDS_MAX: usize = 5;
 /// Retries for an instance that changed in the meantime.
 const AGAIN_MAX: u32 = 3;
+/// Instances per second, unless the user says otherwise.
+const RATE: u32 = 50;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -56,7 +58,7 @@ pub(super) struct Args {
     #[arg(long)]
     reason: Option<String>,
     /// Maximum number of instances per second.
-    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    #[arg(long, default_value_t = RATE, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rate: u32,
     /// Start after this key.
     #[arg(long)]
@@ -70,7 +72,7 @@ pub(super) struct Args {
 
 /// The result of a migration or of its dry run.
 #[derive(Debug, Default, Serialize)]
-struct MigrationReport {
+pub(super) struct MigrationReport {
     process: String,
     from: u32,
     to: u32,
@@ -109,6 +111,33 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
             "the integration has mistakes, so nothing was migrated:\n\n{rendered}"
         )));
     };
+    let report = run_plan(&integration, &args).await?;
+    out.print_report(&report, |report| render_report(report, out))?;
+    if report.is_stuck() { Err(CliError::Reported) } else { Ok(()) }
+}
+
+/// Moves all running instances that the migration `plan` covers.
+pub(super) async fn apply_plan(
+    integration: &Integration,
+    plan: &str,
+    reason: &str,
+    to: &NodeOptions,
+) -> Result<MigrationReport, CliError> {
+    let (plan, reason, to) = (plan.to_owned(), Some(reason.to_owned()), to.clone());
+    let args = Args {
+        plan,
+        config: config_dir(),
+        apply: true,
+        reason,
+        rate: RATE,
+        after: None,
+        limit: usize::MAX,
+        to,
+    };
+    run_plan(integration, &args).await
+}
+
+async fn run_plan(integration: &Integration, args: &Args) -> Result<MigrationReport, CliError> {
     let Some(plan) = integration.migrations.get(&args.plan) else {
         let names = sort_versions(integration.migrations.keys()).join(", ");
         let there =
@@ -118,11 +147,8 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     };
     let new = integration.catalog.version(&plan.process.value, plan.to.value).cloned();
     let new = new.ok_or_else(|| CliError::internal("a plan without its definition passed the check"))?;
-    let work = MigrationInput { client: Client::new(&args.to)?, plan, new, args: &args };
-    let report = work.migrate_all().await?;
-    let is_stuck = report.stay.keys().any(|why| !why.ends_with(" on the old version"));
-    out.print_report(&report, |report| render_report(report, out))?;
-    if is_stuck { Err(CliError::Reported) } else { Ok(()) }
+    let work = MigrationInput { client: Client::new(&args.to)?, plan, new, args };
+    work.migrate_all().await
 }
 
 impl MigrationInput<'_> {
@@ -246,6 +272,11 @@ fn to_instance(entity: &EntityInfo, key: &str) -> Result<Instance, CliError> {
 }
 
 impl MigrationReport {
+    /// Returns true if an instance stays that was meant to move.
+    pub(super) fn is_stuck(&self) -> bool {
+        self.stay.keys().any(|why| !why.ends_with(" on the old version"))
+    }
+
     fn add_staying(&mut self, why: &str, id: &str) {
         let staying = self.stay.entry(why.to_owned()).or_default();
         staying.count += 1;
@@ -255,7 +286,7 @@ impl MigrationReport {
     }
 }
 
-fn render_report(report: &MigrationReport, out: Printer) -> String {
+pub(super) fn render_report(report: &MigrationReport, out: Printer) -> String {
     let MigrationReport { process, from, to, seen, elsewhere, .. } = report;
     let title = format!("{process} {from} → {to}: {seen} running, {elsewhere} of them on other versions");
     let mut text = out.paint(Style::Bold, &title);

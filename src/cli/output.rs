@@ -20,15 +20,33 @@ pub(super) struct Printer {
     json: bool,
     csv: bool,
     colour: bool,
+    channel: OutputChannel,
     /// Columns of the terminal; none if results go elsewhere, and then no line is wrapped.
     width: Option<u16>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum OutputChannel {
+    Results,
+    Notes,
 }
 
 impl Printer {
     pub(super) fn new(json: bool) -> Self {
         // Some terminals do not know their width and report 0.
         let width = Table::new().width().filter(|width| *width > 0);
-        Self { json, csv: false, colour: !json && is_colourful(&std::io::stdout()), width }
+        Self {
+            json,
+            csv: false,
+            colour: !json && is_colourful(&std::io::stdout()),
+            channel: OutputChannel::Results,
+            width,
+        }
+    }
+
+    /// Returns an output for the steps of a command, as text. Beside a result in JSON, they go to standard error.
+    pub(super) fn to_commentary(self) -> Self {
+        if self.json { Self { json: false, channel: OutputChannel::Notes, ..self } } else { self }
     }
 
     /// Returns the same output, with tables written as CSV if `csv` is set.
@@ -49,6 +67,10 @@ impl Printer {
     /// Prints text, with a line break at its end.
     pub(super) fn print_text(self, text: &str) -> Result<(), CliError> {
         let text = text.trim_end_matches('\n');
+        if self.channel == OutputChannel::Notes {
+            note(text);
+            return Ok(());
+        }
         let text = if self.json { Cow::Borrowed(text) } else { escape_controls(text, self.colour) };
         write_out(format_args!("{text}\n"))
     }
@@ -260,6 +282,17 @@ pub(super) fn wrap(text: &str, indent: usize) -> String {
     lines.join("\n")
 }
 
+/// Renders each list that is not empty below its title.
+pub(super) fn render_sections<'t>(sections: impl IntoIterator<Item = (&'t str, Vec<String>)>) -> Vec<String> {
+    let filled = sections.into_iter().filter(|(_, lines)| !lines.is_empty());
+    filled.map(|(title, lines)| format!("{title}\n  {}", lines.join("\n  "))).collect()
+}
+
+pub(super) fn quote_for_shell(word: &str) -> String {
+    let is_plain = word.chars().all(|letter| letter.is_alphanumeric() || "/._-".contains(letter));
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -269,7 +302,8 @@ mod tests {
         let id = "order/a-rather-long-business-key-0000017";
         let row = [id, "a sentence that may be wrapped at its spaces", "order/SO-1 order/SO-2 order/SO-3"];
         for width in (1..=200).map(Some).chain([None]) {
-            let out = Printer { json: false, csv: false, colour: false, width };
+            let out =
+                Printer { json: false, csv: false, colour: false, channel: OutputChannel::Results, width };
             let tables = [
                 out.render_table(&["id", "reason", "e.g."], [row.map(str::to_owned)]),
                 out.render_facts([(id, row[1].to_owned()), ("others", row[2].to_owned())]),
@@ -289,7 +323,13 @@ mod tests {
 
     #[test]
     fn an_id_with_spaces_is_whole_in_the_first_column() {
-        let out = Printer { json: false, csv: false, colour: false, width: Some(20) };
+        let out = Printer {
+            json: false,
+            csv: false,
+            colour: false,
+            channel: OutputChannel::Results,
+            width: Some(20),
+        };
         assert!(
             out.render_table(&["id", "state"], [["order/a b c d e f g h i", "open"].map(str::to_owned)])
                 .contains("order/a b c d e f g h i")
@@ -298,7 +338,13 @@ mod tests {
 
     #[test]
     fn a_table_without_rows_has_only_its_header() {
-        let out = Printer { json: false, csv: false, colour: false, width: Some(80) };
+        let out = Printer {
+            json: false,
+            csv: false,
+            colour: false,
+            channel: OutputChannel::Results,
+            width: Some(80),
+        };
         assert!(out.render_table(&["id"], Vec::<[String; 1]>::new()).starts_with(" id"));
         assert_eq!(out.render_facts([("a", String::new())]), "");
     }

@@ -15,9 +15,8 @@ use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::Value;
 
-use super::init::quote_for_shell;
 use super::json::to_one_line;
-use super::output::Printer;
+use super::output::{Printer, quote_for_shell};
 use super::paint::{Style, status_style};
 
 /// Renders an entity: state, data, pending calls, completed steps and exceptions.
@@ -215,6 +214,9 @@ fn render_triage(exception: &ExceptionInfo) -> String {
 /// Renders one exception with its form, and the command for each choice.
 pub(super) fn render_exception(exception: &ExceptionInfo, out: Printer) -> String {
     let mut rendered = render_exception_list(std::slice::from_ref(exception), out);
+    if let Some(entity) = find_meant_entity(exception) {
+        let _ = write!(rendered, "\n    The message is for {entity}.");
+    }
     let Some(form) = &exception.form else {
         let how =
             format!("syncline exceptions retry|resolve {} --reason WHY", quote_for_shell(&exception.id));
@@ -249,6 +251,13 @@ pub(super) fn render_exception(exception: &ExceptionInfo, out: Printer) -> Strin
         let _ = write!(rendered, "\n    {command}{}", render_options(form, choice));
     }
     rendered
+}
+
+/// Returns the entity that a message in quarantine was meant for, if its key could be read.
+fn find_meant_entity(exception: &ExceptionInfo) -> Option<String> {
+    let detail: serde_json::Value = serde_json::from_str(exception.detail.get()).ok()?;
+    let entity = detail["missing"]["entity"].as_str()?;
+    (exception.entity.starts_with("quarantine/") && !entity.is_empty()).then(|| entity.to_owned())
 }
 
 /// Renders the options that a choice needs.

@@ -48,23 +48,33 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
             "the definitions have mistakes, so nothing was replayed:\n\n{rendered}"
         )));
     };
-    let processes = select_newest(&integration.catalog, args.process.as_deref())?;
     let journals = JournalOrigin::open(&args.from)?;
+    let tallies = replay(&integration, args.process.as_deref(), &journals, args.limit).await?;
+    journals.close().await;
+    out.print_report(&tallies, |tallies| render_tallies(tallies, out))?;
+    if tallies.values().any(|tally| tally.different > 0) { Err(CliError::Reported) } else { Ok(()) }
+}
+
+/// Replays up to `limit` instances of each process, or `only` of one. Returns the results by process and version.
+pub(super) async fn replay(
+    integration: &integration::Integration,
+    only: Option<&str>,
+    journals: &JournalOrigin,
+    limit: u64,
+) -> Result<BTreeMap<String, WhatIfSummary>, CliError> {
+    let processes = select_newest(&integration.catalog, only)?;
     if !integration.environments.is_empty() && integration.environment.is_none() {
-        check_no_environment(&journals).await?;
+        check_no_environment(journals).await?;
     }
     let progress = ProgressLine::start("replaying");
     let mut tallies = BTreeMap::new();
     for process in processes {
         tallies.insert(
             format!("{} {}", process.name, process.version),
-            replay_instances(&journals, process, args.limit, &progress).await?,
+            replay_instances(journals, process, limit, &progress).await?,
         );
     }
-    journals.close().await;
-    drop(progress);
-    out.print_report(&tallies, |tallies| render_tallies(tallies, out))?;
-    if tallies.values().any(|tally| tally.different > 0) { Err(CliError::Reported) } else { Ok(()) }
+    Ok(tallies)
 }
 
 /// Refuses to compare files without an overlay with a node that runs one: the overlay's values would show as differences.
@@ -120,7 +130,7 @@ async fn replay_instances(
     }
 }
 
-fn render_tallies(tallies: &BTreeMap<String, WhatIfSummary>, out: Printer) -> String {
+pub(super) fn render_tallies(tallies: &BTreeMap<String, WhatIfSummary>, out: Printer) -> String {
     tallies.iter().map(|(name, tally)| render_tally(name, tally, out)).collect::<Vec<_>>().join("\n\n")
 }
 

@@ -1,27 +1,15 @@
 //! The systems for which the program has files, and how well each is proven.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use include_dir::{Dir, File};
+use include_dir::File;
 use serde::Serialize;
-use syncline_actors::time::Timestamp;
-use syncline_integration::Files;
 
-use super::blocks::{drop_blocks, read_name};
-use super::sync::{SYNC_TEMPLATES, list_sync_systems};
-use super::{SHIPPED, find_connector_name, read_built_in, vendor_files};
+use super::packages::{FOLDERS, ORDER_TO_CASH, SYNC_TEMPLATES, list_systems_for};
+use super::vendor_files;
 
-/// The folder that has a folder for each system of order to cash.
-const SYSTEMS: &str = "systems";
-
-/// The table with the columns `system`, `about` and `proof`.
-const CATALOG: &str = "systems/catalog.csv";
-
-/// The roles that systems can fill.
-const ROLES: &str = "templates/order-to-cash/roles";
-
-/// The time that the built-in files have in the place of the start of today.
-pub(super) const FIRST_CURSOR: &str = "1999-12-31T00:00:00Z";
+/// The table beside the packages, with the columns `system`, `about` and `proof`.
+const CATALOG: &str = "catalog.csv";
 
 /// The levels of proof with their meanings, the strongest first.
 pub const PROOF_LEVELS: [(&str, &str); 3] = [
@@ -47,10 +35,10 @@ pub struct ShippedSystem {
 
 /// Returns all vendors and systems, by name.
 pub fn list_systems() -> Vec<ShippedSystem> {
-    let catalog = SHIPPED.get_file(CATALOG).and_then(File::contents_utf8).unwrap_or_default();
-    let usable = list_system_names();
+    let catalog = FOLDERS.get_file(CATALOG).and_then(File::contents_utf8).unwrap_or_default();
+    let usable = list_systems_for(ORDER_TO_CASH);
     let names: BTreeSet<String> = vendor_files().into_keys().chain(usable.iter().cloned()).collect();
-    let synced = SYNC_TEMPLATES.map(|(template, _)| (template, list_sync_systems(template)));
+    let synced = SYNC_TEMPLATES.map(|(template, _)| (template, list_systems_for(template)));
     let describe = |system: String| {
         let row = catalog.lines().find_map(|line| line.strip_prefix(system.as_str())?.strip_prefix(','));
         let (about, proof) = row.and_then(|row| row.rsplit_once(',')).unwrap_or_default();
@@ -71,47 +59,6 @@ pub fn list_systems() -> Vec<ShippedSystem> {
     names.into_iter().map(describe).collect()
 }
 
-/// Returns the names of the systems that order to cash can use.
-pub(super) fn list_system_names() -> BTreeSet<String> {
-    let folders = SHIPPED.get_dir(SYSTEMS).into_iter().flat_map(Dir::dirs);
-    folders.filter_map(|folder| Some(folder.path().file_name()?.to_str()?.to_owned())).collect()
-}
-
-/// Returns the files that a system or a vendor adds to an integration with roles; `None` if the name is unknown.
-///
-/// Its connector subscribes to nothing, and its polls begin at the start of the day of `now`, in UTC.
-pub fn system_files(name: &str, now: Timestamp) -> Option<Files> {
-    let mut files = Files::new();
-    if let Some(text) = vendor_files().get(name) {
-        let connector = find_connector_name(text).unwrap_or(name);
-        let text = drop_blocks(text, |block| block.section == "subscribes");
-        files.insert(format!("connectors/{connector}.yaml"), text);
-    }
-    if list_system_names().contains(name) {
-        files.extend(read_built_in(&format!("{SYSTEMS}/{name}")));
-    }
-    set_first_cursors(&mut files, now);
-    (!files.is_empty()).then_some(files)
-}
-
-pub(super) fn set_first_cursors(files: &mut Files, now: Timestamp) {
-    for text in files.values_mut() {
-        *text = set_first_cursor(text, now);
-    }
-}
-
-pub(super) fn set_first_cursor(text: &str, now: Timestamp) -> String {
-    text.replace(FIRST_CURSOR, &format!("{:.10}T00:00:00Z", now.to_string()))
-}
-
-/// Returns the roles of order to cash that `files` fill, each with its connector: `connectors/xero/receivables.yaml` fills `receivables`.
-pub fn find_roles(files: &Files) -> BTreeMap<String, String> {
-    let roles = read_built_in(ROLES);
-    let parts = files.keys().filter_map(|path| path.strip_prefix("connectors/")?.split_once('/'));
-    let filled = parts.filter(|(_, file)| roles.contains_key(*file));
-    filled.map(|(connector, file)| (read_name(file).to_owned(), connector.to_owned())).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -120,7 +67,10 @@ mod tests {
     fn every_system_has_a_description_and_a_level_of_proof() {
         for one in list_systems() {
             let is_level = PROOF_LEVELS.iter().any(|(level, _)| *level == one.proof);
-            assert!(is_level && !one.about.is_empty(), "correct its row in config/{CATALOG}: {one:?}");
+            assert!(
+                is_level && !one.about.is_empty(),
+                "correct its row in config/packages/{CATALOG}: {one:?}"
+            );
         }
     }
 }

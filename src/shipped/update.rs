@@ -3,10 +3,13 @@
 use similar::TextMerge;
 use syncline_actors::time::Timestamp;
 
-use super::systems::{FIRST_CURSOR, set_first_cursor};
+use super::copies::{FIRST_CURSOR, set_first_cursor};
 
 /// The time for which shipped files are as they are built in, without the day on which their polls begin.
 pub const UNDATED: Timestamp = Timestamp(946_598_400_000);
+
+/// The folder that keeps the copied files of each system as they were shipped, by which edits are told from updates.
+pub(crate) const ORIGINALS: &str = ".shipped";
 
 /// The start of the line that `syncline init` puts before a copy.
 const EDITOR_LINE: &str = "# yaml-language-server:";
@@ -36,7 +39,7 @@ pub fn merge_copy(original: &str, own: &str, shipped: &str, now: Timestamp) -> M
 }
 
 /// Returns the byte order mark and the editors' line, and the rest with plain line ends.
-fn split_head(text: &str) -> (&str, String) {
+pub(crate) fn split_head(text: &str) -> (&str, String) {
     let mut rest = text.trim_start_matches('\u{feff}');
     if rest.starts_with(EDITOR_LINE) {
         rest = rest.split_once('\n').map_or("", |(_, rest)| rest);

@@ -1,44 +1,9 @@
-//! `init --template`, and `connectors add` in an integration with roles.
-
-use std::path::PathBuf;
+//! `init --template`, and `connectors add` in its integrations.
 
 use serde_json::{Value, json};
 
-use crate::support::program::{RunOutput, syncline};
-
-/// A directory that does not exist yet. Deleted on drop.
-struct Target {
-    path: PathBuf,
-    _home: tempfile::TempDir,
-}
-
-impl Target {
-    fn new() -> Self {
-        let home = tempfile::tempdir().unwrap();
-        Self { path: home.path().join("x"), _home: home }
-    }
-
-    /// Runs the program with `words` and the directory.
-    fn run(&self, words: &[&str]) -> RunOutput {
-        syncline(words.iter().copied().chain(self.path.to_str())).run()
-    }
-
-    fn init_mix(&self, systems: &str) -> Value {
-        self.run(&["init", "--json", "--template", "order-to-cash", "--use", systems])
-            .assert_exit_code(0)
-            .json()
-    }
-
-    fn read(&self, name: &str) -> String {
-        std::fs::read_to_string(self.path.join(name)).unwrap()
-    }
-
-    fn assert_valid(&self) {
-        let linted = self.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
-        assert!(!linted.out.contains("hint:"), "{}", linted.out);
-        self.run(&["test"]).assert_exit_code(0);
-    }
-}
+use super::folder::Target;
+use crate::support::program::syncline;
 
 /// Returns the values of `member` in the rows of a command's JSON for which `is_chosen` holds.
 fn list_names(words: &[&str], member: &str, is_chosen: impl Fn(&Value) -> bool) -> Vec<String> {
@@ -117,12 +82,33 @@ fn a_sync_names_its_next_commands_and_takes_a_further_system() {
     for part in ["HUBSPOT_TOKEN", "connectors check hubspot", "syncline sync plan customer"] {
         assert!(said.contains(part), "{part}: {said}");
     }
-    assert!(!target.read("sources/odoo_customers.yaml").contains("1999-12-31"));
-    assert!(!target.path.join("connectors/odoo/receivables.yaml").exists());
+    assert!(!target.read_expanded("sources/").contains("1999-12-31"));
+    assert!(!target.read_expanded("connectors/").contains("ensure_customer"));
 
     target.run(&["connectors", "add", "shopify", "--config-dir"]).assert_exit_code(0);
-    assert!(target.read("connectors/shopify/customers.yaml").contains("read: read_customer"));
+    assert!(target.read_expanded("connectors/@shopify").contains("read_customer"));
     target.assert_valid();
+}
+
+#[test]
+fn the_user_owns_under_100_lines_beside_the_tables() {
+    let target = Target::new();
+    target.init_mix("shopify,odoo,stripe");
+    let mut own = target.read_all();
+    own.retain(|name, _| {
+        ![".packages/", ".schema/", "syncline.lock", "tables/"].iter().any(|start| name.starts_with(start))
+    });
+    assert_eq!(own.keys().collect::<Vec<_>>(), [".env.example", ".gitignore", "company.yaml"]);
+    let lines: Vec<&str> = own.values().flat_map(|text| text.lines()).collect();
+    assert!(lines.len() < 100 && lines.iter().all(|line| line.chars().count() <= 80), "{lines:#?}");
+    assert!(own[".env.example"].contains("\n# the name of the database\nODOO_DATABASE=\n"), "{lines:#?}");
+    assert_eq!(own[".gitignore"], ".env\n");
+
+    // The examples in the comments work.
+    for key in ["zone:", "settings:", "hooks:", "connectors:"] {
+        target.replace("company.yaml", &format!("# {key}"), key);
+    }
+    target.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
 }
 
 #[test]
@@ -147,11 +133,11 @@ fn a_mix_names_its_roles_settings_and_next_commands() {
     let place = target.path.to_str().unwrap();
     assert!(said.lines().all(|line| line.contains(place) || line.chars().count() <= 80), "{said}");
     let company = target.read("company.yaml");
-    for line in ["\n  receivables: xero ", "\n  payments: stripe ", "\n  warehouse: none "] {
+    for line in ["\n  receivables: xero\n", "\n  payments: stripe\n", "\n  warehouse: none\n"] {
         assert!(company.contains(line), "{line}: {company}");
     }
-    assert!(!target.read("connectors/xero.yaml").contains("subscribes:"));
-    assert!(!target.read("sources/hubspot.yaml").contains("1999-12-31"));
+    assert!(!target.read_expanded("connectors/@xero").contains("subscribes:"));
+    assert!(!target.read_expanded("sources/@hubspot").contains("1999-12-31"));
     assert!(target.path.join(".schema/process.json").exists());
 }
 
@@ -194,7 +180,7 @@ fn a_system_is_added_to_an_integration_with_roles_only() {
     let said = target.run(&["connectors", "add", "tryton", "--config-dir"]).assert_exit_code(2).err;
     assert!(said.contains("init --template order-to-cash --use tryton"), "{said}");
 
-    target.init_mix("tryton");
+    let target = Target::with_copies("order-to-cash", "tryton");
     let said = target.run(&["connectors", "add", "xero", "--config-dir"]).assert_exit_code(0).err;
     assert!(said.contains("write `receivables: xero` in"), "{said}");
     assert!(!target.path.join("sources/customers.yaml").exists());

@@ -1,8 +1,13 @@
-//! `connectors update`: copies get the changes of the shipped files, and keep their edits.
+//! `update` and `eject`; and `connectors update`, by which copies get the changes of the shipped files and keep their edits.
 
 use std::fs;
 use std::path::Path;
 
+use serde_json::json;
+use syncline::integration::packages::undo::FolderWriter;
+
+use super::folder::Target;
+use crate::support::net::nowhere;
 use crate::support::program::{RunOutput, syncline};
 
 const COPY: &str = "connectors/stripe.yaml";
@@ -55,5 +60,71 @@ fn a_new_integration_is_up_to_date() {
             .run()
             .assert_exit_code(0);
         assert_eq!(run(home.path(), &["update"]).assert_exit_code(0).out, "Up to date.\n");
+    }
+}
+
+const CUSTOMER: &str = ".packages/customer-sync/processes/customer.yaml";
+
+/// Returns a sync whose package and process are one version behind the program's.
+fn make_older_sync() -> Target {
+    let target = Target::with_packages("customer-sync", "mollie,stripe");
+    target.set_version(CUSTOMER, 2);
+    target.replace(CUSTOMER, "title: Customer", "title: Client");
+    target.pin_as("customer-sync", 1);
+    target
+}
+
+#[test]
+fn an_update_of_packages_is_shown_first_and_keeps_the_replaced_process() {
+    let target = make_older_sync();
+    let (company, said) = (target.read("company.yaml"), target.preview("update", 0));
+    for part in ["customer-sync 1 → 2 - ", "process customer", "was not computed", "Add --yes"] {
+        assert!(said.contains(part), "{part}: {said}");
+    }
+    let files = target.change("connectors update --json", 0).json();
+    assert_eq!((&files[1]["file"], &files[1]["kind"]), (&json!(CUSTOMER), &json!("merged")));
+    assert!(target.preview(&format!("update --yes --node {}", nowhere()), 3).contains("nothing answers"));
+
+    let report = target.change("update --yes --json", 0).json();
+    assert!(report["next"][1].as_str().unwrap().starts_with("syncline migrate customer.2-3 "), "{report}");
+    assert_eq!(target.read_yaml(".packages/earlier/customer.v2.yaml")["title"], "Client");
+    assert_eq!(target.read("company.yaml"), company);
+    assert_eq!(target.preview("update --yes", 0), "Up to date.");
+}
+
+#[test]
+fn a_downgrade_and_a_result_with_mistakes_are_refused() {
+    let target = make_older_sync();
+    target.write(".packages/sync/expressions/gone.yaml", "expressions:\n  gone(x): x\n");
+    target.write("expressions/own.yaml", "expressions:\n  own(x): gone(x)\n");
+    target.pin_as("sync", 1);
+    let said = target.preview("update --yes", 1);
+    assert!(
+        said.contains("would leave these mistakes") && said.contains("expressions/own.yaml:2:"),
+        "{said}"
+    );
+    target.pin_as("sync", 99);
+    assert!(target.preview("update --yes", 2).contains("version 99 of `sync` is newer than this program"));
+}
+
+#[test]
+fn an_ejected_package_expands_as_before_and_is_told_what_it_misses() {
+    let target = make_older_sync();
+    let before = target.read_expanded("");
+    assert!(target.preview("eject customers", 2).contains("choose from: "));
+    target.change("eject customer-sync", 0);
+    assert_eq!(target.read_expanded(""), before);
+    assert!(!target.path.join(".packages/customer-sync").exists());
+    assert!(target.preview("eject customer-sync", 2).contains("exists already"));
+    assert!(target.preview("update --yes", 0).contains("is yours, and stays at version 1. It misses: - "));
+}
+
+#[test]
+fn two_commands_cannot_change_a_folder_at_once() {
+    let target = make_older_sync();
+    let _other = FolderWriter::open(&target.path).unwrap();
+    for line in ["update --yes", "add xero", "eject stripe", "connectors add jira", "connectors update --yes"]
+    {
+        assert!(target.preview(line, 2).contains("another command is changing"), "{line}");
     }
 }

@@ -1,8 +1,10 @@
 """Holds the program in $SYNCLINE to every recorded release."""
 
+import gzip
 import json
 import os
 import re
+import shutil
 import time
 import unittest
 import zipfile
@@ -13,7 +15,7 @@ from functools import partial
 from pathlib import Path
 
 from tests.kit.node import PATIENCE, PROGRAM, Failure, wait_until
-from tests.releases import orders, scenario, surface
+from tests.releases import copies, orders, scenario, surface
 from tests.releases.driver import SOON, STORE_SETTINGS, Site
 from tests.releases.systems import list_writes
 
@@ -235,6 +237,20 @@ class LaterReleaseTests(ReleaseTests):
         site = self.enterContext(Site(PROGRAM, self.release, has_config=False))
         site.require("init", "today", *self.recorded["init"][name])
         self.check_integration(site, site.unpack_once("init.tar.xz") / name)
+        if "+" in name:
+            self.check_update(site, site.unpack_once("init.tar.xz") / name)
+
+    def check_update(self, site: Site, written: Path) -> None:
+        """An unedited folder becomes the one that `init` writes today, with its own tables."""
+        folder = shutil.copytree(written, site.folder / "config")
+        self.assertEqual(site.require("update", "--yes", "--json").parse()["edits"], [])
+        self.assertEqual(sorted(os.listdir(folder)), sorted(os.listdir(site.folder / "today")))
+        self.assertEqual((folder / "syncline.lock").read_text(), (site.folder / "today/syncline.lock").read_text())
+        for table in written.glob("tables/*"):
+            self.assertEqual((folder / "tables" / table.name).read_bytes(), table.read_bytes())
+
+    def test_the_program_knows_the_files_that_9902ab9d_copied(self) -> None:
+        self.assertEqual(json.loads(gzip.decompress(copies.FROZEN.read_bytes())), copies.read_released())
 
     def check_store_goes_on(self, name: str) -> Site:
         site = super().check_store_goes_on(name)
@@ -285,14 +301,43 @@ class LaterReleaseTests(ReleaseTests):
         self.assertEqual(answer.status, 1, answer)
         self.assertIn("entries.jsonl", answer.text)
 
-    def test_a_node_finishes_its_running_orders_with_the_same_calls_and_amounts(self) -> None:
+    def open_orders(self) -> tuple[Site, dict]:
         site = self.open_site(SOON)
         orders.install(site)
         site.unpack(self.release / "orders.tar.xz")
         recorded = json.loads((site.folder / "orders.json").read_text())
         site.systems.exchanges = recorded["exchanges"]
+        return site, recorded
+
+    def test_a_node_finishes_its_running_orders_with_the_same_calls_and_amounts(self) -> None:
+        site, recorded = self.open_orders()
         site.start_node(*self.list_upgrade_settings())
         self.check_contents(site, "orders", recorded["contents"])
+        self.check_orders_end(site, recorded)
+
+    def test_a_folder_is_updated_while_its_node_is_stopped_and_orders_end_on_their_versions(self) -> None:
+        site, recorded = self.open_orders()
+        report = site.require("update", "--yes", "--store", "data", "--json").parse()
+        self.assertEqual({name: tally["groups"] for name, tally in report["effect"].items() if tally["different"]}, {})
+        self.assertEqual(report["effect"]["order 2"]["same"], len(orders.QUANTITIES))
+        site.start_node(*self.list_upgrade_settings())
+        self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
+        self.check_orders_end(site, recorded)
+
+    def test_a_folder_is_updated_on_a_running_node_and_its_orders_are_migrated(self) -> None:
+        site, recorded = self.open_orders()
+        site.start_node(*self.list_upgrade_settings())
+        before = orders.read_entities(site)
+        for is_first in (True, False):
+            report = site.require("update", "--yes", "--node", site.url, "--json").parse()
+            moved = sum(sum(each["moved"].values()) for each in report["migrations"])
+            self.assertEqual((report["deployed"], moved), (True, len(before) if is_first else 0))
+        for name, entity in orders.read_entities(site).items():
+            self.assertEqual((entity["version"], entity["status"]), (before[name]["version"] + 1, before[name]["status"]))
+        self.assertEqual(list_writes(site.systems.calls), [])
+        self.check_orders_end(site, recorded)
+
+    def check_orders_end(self, site: Site, recorded: dict) -> None:
         orders.finish(site)
         self.assertEqual(site.get("/v1/exceptions")["items"], [])
         problems = surface.list_differences(recorded["totals"], orders.read_totals(site), "totals")

@@ -5,17 +5,22 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_integration::review::compare_texts;
+use syncline_integration::review::{compare_texts, list_changed_files};
 use syncline_integration::{Files, read_files};
 
-use super::collect_files;
+use super::{collect_files, has_packages, list_originals, to_changes, write_changes};
 use crate::cli::config::review::render_diff;
 use crate::cli::output::{Printer, note};
-use crate::cli::{CliError, config_dir, init};
-use crate::shipped::{UNDATED, list_systems, merge_copy};
+use crate::cli::packages::convert::list_copied_templates;
+use crate::cli::packages::draft::lock_folder;
+use crate::cli::packages::update::update_files;
+use crate::cli::{CliError, config_dir};
+use crate::shipped::{ORIGINALS, UNDATED, list_packages, list_systems, merge_copy};
 
-/// The folder that keeps the files of each system as they were shipped, by which edits are told from updates.
-const ORIGINALS: &str = ".shipped";
+/// The advice for a folder with the copy of a template.
+const OFFER: &str = "\
+These files are copies, which get no more fixes. `syncline update` shows the
+fixes that they lack, and turns them into packages.";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -66,45 +71,85 @@ struct UpdatePlan {
     texts: Files,
 }
 
-pub(in crate::cli) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
-    let (names, mut plan) = (choose_systems(args)?, UpdatePlan::default());
-    for name in &names {
+pub(in crate::cli) async fn run(args: &Args, out: Printer) -> Result<(), CliError> {
+    let (directory, mut names) = (&args.config_dir, choose_systems(args)?);
+    let mut of_packages = Vec::new();
+    if has_packages(directory) {
+        let count = names.len();
+        names.retain(|name| {
+            !list_packages().contains_key(name) || directory.join(ORIGINALS).join(name).is_dir()
+        });
+        if args.names.is_empty() || names.len() < count {
+            let (old, new) = update_files(directory, args.yes, out).await?;
+            of_packages.extend(
+                list_changed_files(&old, &new).into_iter().map(|file| compare_file(file, &old, &new)),
+            );
+        }
+        if names.is_empty() {
+            return if out.is_json() { out.print_report(&of_packages, |_| String::new()) } else { Ok(()) };
+        }
+    }
+    update_copies(&names, &of_packages, args, out)
+}
+
+fn compare_file(file: &str, old: &Files, new: &Files) -> FileUpdate {
+    let [old, new] = [old, new].map(|files| files.get(file).map(String::as_str));
+    let kind = match (old, new) {
+        (None, _) => UpdateKind::Added,
+        (_, None) => UpdateKind::Dropped,
+        _ => UpdateKind::Merged,
+    };
+    FileUpdate {
+        file: file.to_owned(),
+        kind,
+        diff: compare_texts(old.unwrap_or_default(), new.unwrap_or_default()),
+    }
+}
+
+fn update_copies(
+    names: &[String],
+    of_packages: &[FileUpdate],
+    args: &Args,
+    out: Printer,
+) -> Result<(), CliError> {
+    let (directory, mut plan) = (&args.config_dir, UpdatePlan::default());
+    let writer = (args.yes && directory.is_dir()).then(|| lock_folder(directory)).transpose()?;
+    for name in names {
         plan.add_system(name, args)?;
     }
-    out.print_report(&plan.updates, |updates| render(updates, out))?;
+    let is_copy = !list_copied_templates(&read_files(directory).unwrap_or_default()).is_empty();
+    out.print_report(&of_packages.iter().chain(&plan.updates).collect::<Vec<_>>(), |_| {
+        match plan.updates[..] {
+            [] if is_copy || has_packages(directory) => {
+                "Nothing to merge into the copied connectors.".to_owned()
+            }
+            [] => "Up to date.".to_owned(),
+            _ => render(&plan.updates, out),
+        }
+    })?;
+    if is_copy {
+        out.to_commentary().print_text(&format!("\n{OFFER}"))?;
+    }
     let has = |kind: UpdateKind| plan.updates.iter().any(|update| update.kind == kind);
     if has(UpdateKind::Unknown) {
         return Err(CliError::general("your edits cannot be told from updates; nothing was written")
             .fix("name the unedited files with --base DIR, e.g. an old checkout;\n       if you edited nothing, name the integration itself"));
     }
-    if !args.yes {
+    let Some(writer) = writer else {
         if !plan.updates.is_empty() {
             note("Nothing was written. Add --yes to write it.");
         }
         return Ok(());
-    }
-    init::write_files(&args.config_dir, &plan.texts)?;
-    keep_originals(&names, &args.config_dir)?;
+    };
+    let mut changes = list_originals(names, directory)?;
+    changes.extend(to_changes(&plan.texts));
+    write_changes(&writer, directory, &changes)?;
     if has(UpdateKind::Conflict) {
         return Err(CliError::general("the files were written, with conflicts")
             .fix("choose between the lines from <<<<<<< to >>>>>>>"));
     }
     if !plan.texts.is_empty() {
         note("Written. Run `syncline lint` and `syncline test`, then deploy.");
-    }
-    Ok(())
-}
-
-/// Stores the shipped files of systems that were just copied or updated.
-pub(in crate::cli) fn keep_originals(names: &[String], directory: &Path) -> Result<(), CliError> {
-    for name in names {
-        let shipped = collect_files(std::slice::from_ref(name), directory, UNDATED)?;
-        let folder = directory.join(ORIGINALS).join(name);
-        for file in list_dropped(&folder, &shipped) {
-            // If it stays, it is only reported again.
-            let _ = std::fs::remove_file(folder.join(file));
-        }
-        init::write_files(&folder, &shipped)?;
     }
     Ok(())
 }
@@ -135,7 +180,7 @@ fn choose_systems(args: &Args) -> Result<Vec<String>, CliError> {
     let folder = args.config_dir.join(ORIGINALS);
     let names: Vec<_> =
         list_systems().into_iter().map(|one| one.system).filter(|name| folder.join(name).is_dir()).collect();
-    if names.is_empty() {
+    if names.is_empty() && !has_packages(&args.config_dir) {
         return Err(CliError::input(format!("{} names no system", folder.display()))
             .fix("name those that you copied: `syncline connectors update stripe`"));
     }
@@ -200,9 +245,6 @@ fn read_text(path: &Path) -> Result<Option<String>, CliError> {
 }
 
 fn render(updates: &[FileUpdate], out: Printer) -> String {
-    if updates.is_empty() {
-        return "Up to date.".to_owned();
-    }
     let parts = updates.iter().map(|update| {
         let words = match update.kind {
             UpdateKind::Added => "new",

@@ -1,0 +1,50 @@
+//! `syncline eject`: moves a pinned package into the user's own `packages/`, to be edited there.
+
+use std::path::PathBuf;
+
+use serde_json::json;
+use syncline_integration::packages::{OWN, UNPACKED};
+
+use super::draft::{FolderDraft, refuse};
+use crate::cli::output::{Printer, wrap};
+use crate::cli::{CliError, config_dir};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:\n  syncline eject order-to-cash      write config/packages/order-to-cash")]
+pub(in crate::cli) struct Args {
+    /// A package that the integration uses.
+    package: String,
+    /// The integration's directory.
+    #[arg(long, value_name = "DIR", default_value_os_t = config_dir())]
+    config_dir: PathBuf,
+}
+
+pub(in crate::cli) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
+    let (mut draft, name) = (FolderDraft::open(&args.config_dir, true)?, args.package.trim().to_lowercase());
+    let (from, to) = (format!("{UNPACKED}/{name}"), format!("{OWN}/{name}"));
+    if args.config_dir.join(&to).exists() {
+        return Err(refuse(&format!("{} exists already", draft.locate(&to)), "edit the files there"));
+    }
+    if draft.lock.packages.remove(&name).is_none() {
+        let pinned: Vec<&str> = draft.lock.packages.keys().map(String::as_str).collect();
+        let fix = if pinned.is_empty() {
+            "all its files are yours to edit already".to_owned()
+        } else {
+            format!("choose from: {}", pinned.join(", "))
+        };
+        return Err(refuse(&format!("the integration pins no package `{name}`"), &fix));
+    }
+    let package = draft.read_package(UNPACKED, &name);
+    let package = package.ok_or_else(|| {
+        refuse(&format!("{from} is missing or damaged"), "restore it, or run `syncline add`")
+    })?;
+    for (path, text) in package.files {
+        draft.files.remove(&format!("{from}/{path}"));
+        draft.files.insert(format!("{to}/{path}"), text);
+    }
+    draft.store_lock();
+    let (written, folder) = (draft.commit()?, draft.locate(&to));
+    out.print_report(&json!({"package": name, "folder": folder, "written": written}), |_| {
+        wrap(&format!("{folder} is yours to edit. `syncline update` no longer changes it, but shows the notes of later versions."), 0)
+    })
+}

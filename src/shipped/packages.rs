@@ -1,0 +1,75 @@
+//! The packages that are built into the program. Commands unpack them; loading an integration never reads them.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use include_dir::{Dir, include_dir};
+use syncline_actors::document::Reader;
+use syncline_integration::packages::{Package, PackageKind};
+
+use super::read_built_in;
+
+/// The template whose systems fill roles.
+pub const ORDER_TO_CASH: &str = "order-to-cash";
+
+/// The templates for a sync, each with the process of its records.
+pub const SYNC_TEMPLATES: [(&str, &str); 2] = [("customer-sync", "customer"), ("item-sync", "item")];
+
+/// The templates that are packages.
+pub(crate) const PACKAGED_TEMPLATES: [&str; 3] = [ORDER_TO_CASH, SYNC_TEMPLATES[0].0, SYNC_TEMPLATES[1].0];
+
+pub(super) static FOLDERS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/config/packages");
+
+/// Returns the built-in packages by name, each with only the files of its own folder.
+pub fn list_packages() -> &'static BTreeMap<String, Package> {
+    static PACKAGES: LazyLock<BTreeMap<String, Package>> =
+        LazyLock::new(|| read_packages(&Reader::default()));
+    &PACKAGES
+}
+
+fn read_packages(reader: &Reader) -> BTreeMap<String, Package> {
+    let read = |folder: &Dir<'_>| {
+        let name = folder.path().to_str()?;
+        Some((name.to_owned(), Package::read(name, read_built_in(folder), reader)?))
+    };
+    FOLDERS.dirs().filter_map(read).collect()
+}
+
+/// Returns a built-in package, laid over the one on which it is based.
+pub(crate) fn find_package(name: &str) -> Option<Package> {
+    let package = list_packages().get(name)?.clone();
+    Some(match package.manifest.based_on.as_ref().and_then(|base| find_package(&base.value)) {
+        Some(base) => package.lay_over(&base),
+        None => package,
+    })
+}
+
+/// Returns the systems that have a part in a package of processes, sorted.
+pub(crate) fn list_systems_for(processes: &str) -> Vec<String> {
+    let all = list_packages().keys().filter_map(|name| find_package(name));
+    let systems =
+        all.filter(|one| one.manifest.kind == PackageKind::System && one.list_parts().contains(processes));
+    systems.map(|one| one.manifest.name).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_package_has_a_manifest_whose_first_note_is_on_its_version() {
+        let reader = Reader::default();
+        let packages = read_packages(&reader);
+        assert_eq!(reader.into_problems().to_string(), "");
+        assert_eq!(packages.len(), FOLDERS.dirs().count());
+        for (name, Package { manifest, .. }) in packages {
+            assert_eq!(manifest.name, name);
+            assert_eq!(
+                manifest.changes.first().map(|change| change.version),
+                Some(manifest.version),
+                "{name}"
+            );
+            assert!(manifest.changes.is_sorted_by(|one, next| one.version >= next.version), "{name}");
+        }
+    }
+}
