@@ -60,7 +60,10 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
         debtor["receives_from"]["order"].is_array() && debtor["sends_to"]["order"].is_array(),
         "{debtor}"
     );
-    assert_eq!(order["personal_data"]["sale"], json!(["odoo", "process debtor", "process invoice"]));
+    assert_eq!(
+        order["personal_data"]["sale"],
+        json!(["odoo", "process debtor", "process invoice", "process xref"])
+    );
     assert!(order["commands"].to_string().contains("order.cancel"), "{order}");
     assert!(!order["exceptions"].to_string().contains("commit_tax"), "{order}");
     assert!(!all.to_string().contains("only the default class"));

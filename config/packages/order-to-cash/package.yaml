@@ -74,3 +74,6 @@ changes:
     note: >-
       Adds settings, hooks, extra fields and companies. Days follow the company's zone.
       Running orders, invoices and payments move to the new versions without a booking.
+      An overdue invoice begins the wait for its next reminder anew.
+  - version: 2
+    note: Exporting or erasing a person now also reaches the payments of their invoices.

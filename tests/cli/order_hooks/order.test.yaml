@@ -62,6 +62,8 @@ cases:
         data: {order: {number: 1, date: 2025-11-24, customer: {id: "7", name: Ada}, total: 100 EUR,
                        lines: [{sku: MUG, description: Mug, quantity: 1, unit_price: 100 EUR, net: 100 EUR}]}}
         then: {calls: [], exceptions: [{class: mapping, summary: hold_order}]}
+      - {when: order.reported, data: {changed_at: "2025-11-24T11:00:00Z", cancelled: true}, then: {state: withdrawn}}
+      - {when: retry, then: {state: withdrawn, fields: {report: {cancelled: true}}, exceptions: []}}
 
   - name: an order is left out with its reason, but never once it was booked
     key: shop-1
@@ -118,9 +120,10 @@ cases:
       - {when: customer.lookup, then: {calls: {ask_debtor: {data: {known_id: C1}}}, exceptions: []}}
       - {when: debtor.found}
       - {when: book_order.failed, detail: there is no product MUG, then: {state: awaiting_items, exceptions: []}}
-      - {wait: 1m, then: {calls: {book_order: {reference: us-vendure-1}}, fields: {item_waits: 1}}}
+      - {wait: 1m, then: {calls: {book_order: {reference: us-vendure-1}}}}
       - {when: book_order.failed, detail: the period is closed, then: {state: refused}}
-      - {when: retry, set: {item_waits: 30}, then: {verdict: applied, state: awaiting_customer}}
+      - {wait: 30m}
+      - {when: retry, then: {state: awaiting_customer}}
       - {when: customer.lookup}
       - {when: debtor.found}
       - {when: book_order.failed, detail: there is no product MUG, then: {state: refused}}

@@ -91,10 +91,10 @@ functions:
 
   # True for half an hour if the ERP refuses an order over a SKU that the item sync may still bring.
   awaits_items:
-    takes: {key: text, order: order_progress, refusal: text}
+    takes: {key: text, order: order_progress, refusal: text, at: time}
     returns: bool
     is: >-
-      joins_sync(key, systems_of('item-sync')) && default(order.item_waits, 0) < 30
+      joins_sync(key, systems_of('item-sync')) && (!has(order.items_since) || at < timestamp(order.items_since) + duration('30m'))
       && order.sale.lines.exists(line, has(line.sku) && refusal.contains(line.sku))
 
   order_rests:

@@ -79,13 +79,13 @@ cases:
       - {when: invoice.status_changed, data: {status: cancelled}, then: {state: reversed}}
 
   - name: a CRM's customer is the company, whoever its contact is
-    key: hubspot-1
+    key: crm-1
     steps:
       - when: order.reported
         data:
           order: {number: 1, date: "2025-11-24", customer: {id: 77, company: true, name: Acme, email: ada@example.com}, total: 5 EUR,
                   lines: [{description: Advice, quantity: 1, unit_price: 5 EUR, net: 5 EUR}]}
-        then: {calls: {ask_debtor: {to: debtor/938b7fe44726a072}}}      # the SHA-256 of "hubspot 77"
+        then: {calls: {ask_debtor: {to: debtor/34dba421d1d8cfae}}}      # the SHA-256 of "crm 77"
 
   - name: with only an accounting system, it is invoiced at once and taxed there
     roles: {sales_orders: false}

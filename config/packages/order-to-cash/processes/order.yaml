@@ -20,7 +20,7 @@ fields:
   bookings: number
   customer_id: text            # in the ERP
   known_id: text               # the same, as the customer sync says
-  item_waits: number           # the minutes that it has waited for the item sync
+  items_since: text            # when it began to wait for the item sync
   hook_reason: text            # why it is held or left out
   released: text               # the digest of the order that a person has released
   taxed: bool                  # by the tax engine
@@ -313,8 +313,9 @@ states:
       - {set: {known_id: null}, to: identifying}
 
   awaiting_items:
+    set: {items_since: "default(order.items_since, now)"}
     after:
-      1m: {set: {item_waits: "default(order.item_waits, 0) + 1"}, to: deciding}
+      1m: {to: deciding}
 
   identifying:
     call: [ask_debtor]
@@ -334,7 +335,7 @@ states:
     on:
       book_order.ok: {to: deciding}
       book_order.failed:
-        - {when: "awaits_items(entity.key, order, error.detail)", to: awaiting_items}
+        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
         - {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: refused}
 
   dispatching:
@@ -410,7 +411,7 @@ states:
           to: invoiced
         - to: misbooked
       issue_invoice.failed:
-        - {when: "awaits_items(entity.key, order, error.detail)", to: awaiting_items}
+        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
         - {set: {trouble: "'the ERP has refused the invoice: ' + error.detail"}, to: refused}
 
   misbooked:
@@ -548,12 +549,14 @@ milestones:
   paid: {reached_in: [paid], counts: Orders paid}
 goal: paid
 
-# An order counts from the day on which its shipment is reported, even if it cannot be booked. One that is on hold counts at once.
+# An order counts from the day on which its shipment is reported, even if it cannot be booked.
+# One that is on hold counts at once, and so does one that is still `new` because a hook has failed.
 close:
   company: company_name()
   zone: company_zone()
   when: >-
-    (default(order.shipped, false) || order.left_warehouse || default(order.report.shipped, false) || entity.status == 'held')
+    (default(order.shipped, false) || default(order.left_warehouse, false) || default(order.report.shipped, false)
+    || entity.status in ['new', 'held'])
     && (order.invoice != null || !(entity.status in ['withdrawn', 'cancelled']))
   day: default(order.shipped_on, null)
   interface: "'shop'"

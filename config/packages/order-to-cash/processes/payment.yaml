@@ -46,7 +46,7 @@ fields:
   other: text                  # the amount and day of a second payment with the same id
 
 personal:
-  of: "payment.applied.map(number, 'invoice/' + number)"
+  of: keys(payment.applied)
   fields: []                   # the payer may be somebody else, such as a provider
   also: [payer, text, dispute, trouble]
   erase_in: [applied]

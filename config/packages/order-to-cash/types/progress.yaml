@@ -5,7 +5,7 @@ types:
     sale: order
     report: order_report
     digest: text
-    item_waits?: number
+    items_since?: text
     sales_order_id?: text
     sales_order?: text
     shipment_id?: text

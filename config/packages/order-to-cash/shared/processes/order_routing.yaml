@@ -81,7 +81,7 @@ states:
 
 # Once it has a company, the order counts there.
 close:
-  when: "entity.status == 'unassigned'"
+  when: "entity.status in ['new', 'unassigned']"
   day: order_routing.report.order.date
   interface: "'shop'"
   currency: order_routing.total.currency
