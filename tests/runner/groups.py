@@ -70,6 +70,12 @@ GROUPS = {
     "real-sync": Group(
         "two-way sync of a real Vendure and a real Tryton", 6, ("python", "node"), {"real sync": "scripts/real-sync"}
     ),
+    "real-packages": Group(
+        "three packages, and two companies, on Vendure and Tryton",
+        5,
+        ("python", "node"),
+        {"real packages": "scripts/real-packages"},
+    ),
     "tryton": Group(
         "the connector for Tryton, on the real one",
         5,
@@ -80,7 +86,7 @@ GROUPS = {
         "the connector for Odoo, on the real one",
         10,
         ("python", "postgres"),
-        {"odoo": "scripts/systems tests/systems/real/odoo_test.py"},
+        {"odoo": "scripts/systems tests/systems/real/odoo_test.py tests/systems/real/adapted_test.py"},
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.

@@ -161,11 +161,11 @@ class OdooStaff:
 class VendureStaff:
     system = "vendure"
 
-    def __init__(self, shop: vendure.Shop) -> None:
+    def __init__(self, shop: vendure.Shop, *more_rights: str) -> None:
         self.admin = shop.admin
         (role,) = self.admin.ask('{ roles(options: {filter: {code: {eq: "syncline"}}}) { items { id } } }')["items"]
         rights = [verb + kind for verb in ("Create", "Read", "Update") for kind in ("Customer", "Catalog")]
-        self.admin.change("updateRole", "UpdateRoleInput", {**role, "permissions": [*rights, "DeleteCustomer"]})
+        self.admin.change("updateRole", "UpdateRoleInput", {**role, "permissions": [*rights, "DeleteCustomer", *more_rights]})
 
     def add_customer(self, name: str, email: str | None, phone: str | None, city: str) -> str:
         first, last = name.split(" ", 1)

@@ -66,8 +66,9 @@ class Session:
 
 
 class Shop:
-    def __init__(self, home: Path, work: Path) -> None:
-        self.home, self.work = home, work
+    def __init__(self, home: Path, work: Path, first_number: int = 0) -> None:
+        """Orders are counted from `first_number`; without one they get Vendure's random codes."""
+        self.home, self.work, self.first_number = home, work, first_number
         version = hash_files(FILES / "package-lock.json", FILES / "server.js", Path(vendure_catalog.__file__))
         self.prepared = home / f"prepared-{version}"
         self.server: Server | None = None
@@ -114,6 +115,7 @@ class Shop:
         self.url = f"http://127.0.0.1:{port}"
         env = {"SHOP_PORT": str(port), "SHOP_DATABASE": str(database), "SHOP_PASSWORD": password, "TZ": "UTC"}
         env |= {"SHOP_CREATE": str(create).lower(), "NODE_ENV": "production", "PATH": os.environ["PATH"]}
+        env |= {"SHOP_FIRST_NUMBER": str(self.first_number)}
         self.server = Server(["node", "server.js"], self.work / "vendure.log", port, env, cwd=self.home, ready_path="/health")
         self.server.start(timeout=600)
         self.admin = Session(f"{self.url}/admin-api")

@@ -2,6 +2,9 @@
 process.env.VENDURE_DISABLE_TELEMETRY = 'true';
 const {bootstrap, DefaultLogger, LogLevel, dummyPaymentHandler} = require('@vendure/core');
 
+// With SHOP_FIRST_NUMBER, orders are counted from there, so that two shops can have equal numbers.
+let number = Number(process.env.SHOP_FIRST_NUMBER);
+
 bootstrap({
   apiOptions: {hostname: '127.0.0.1', port: Number(process.env.SHOP_PORT), cors: false},
   authOptions: {
@@ -15,6 +18,8 @@ bootstrap({
     synchronize: process.env.SHOP_CREATE === 'true',
     prepareDatabase: database => database.pragma('synchronous = OFF'),
   },
+  customFields: {Order: [{name: 'costCentre', type: 'string'}]},
+  orderOptions: number ? {orderCodeStrategy: {generate: () => String(number++)}} : {},
   paymentOptions: {paymentMethodHandlers: [dummyPaymentHandler]},
   schedulerOptions: {tasks: []},
   logger: new DefaultLogger({level: LogLevel.Warn}),
