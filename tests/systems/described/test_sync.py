@@ -246,3 +246,21 @@ def test_without_sync_prices_a_price_is_neither_read_nor_cleared(open_system, na
         assert "price" not in system.read(number)
         system.change(number, BOLT | {"name": "Bolt", "price": None}, "name", "price")
     system.assert_has(number, BOLT | {"name": "Bolt"})
+
+
+def test_without_sync_prices_a_shop_keeps_its_own_price_while_names_travel(tmp_path):
+    with serve(tmp_path, "item", "xero", "woocommerce") as (integration, fakes):
+        books, shop = (System(integration, name, "item", fake) for name, fake in fakes.items())
+        gross = BOLT | {"price": Decimal("1.49")}
+        in_books, in_shop = books.create(BOLT), shop.create(gross)
+        edited = BOLT | {"name": "Screw", "price": Decimal("2.00")}
+        with integration.adapt("woocommerce", settings={"sync_prices": False}), Node(integration) as node:
+            node.run_program("sync", "plan", "item")
+            node.run_program("sync", "start", "item")
+            books.change(in_books, edited, "name", "price")
+            node.run_program("source", "poll", "xero_items")
+            node.wait_until(lambda: shop.read(in_shop)["name"] == "Screw", "the new name in the shop")
+            node.wait_until(lambda: "changing" not in node.run_program("entity", "list", "item"), "the item to be in sync")
+            assert node.list_exceptions() == []
+        shop.assert_has(in_shop, gross | {"name": "Screw"})
+        books.assert_has(in_books, edited)

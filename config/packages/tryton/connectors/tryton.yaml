@@ -12,7 +12,7 @@
 # of the default revenue account. Tryton refuses a new customer whose EU VAT number has a wrong check digit.
 #
 # Run against Tryton 8.2.5 with its own chart of accounts, on SQLite and PostgreSQL (tests/systems/real/tryton_test.py). Facts about
-# Tryton come from that version's source. Not run: national charts, taxes that consist of others, several companies or warehouses, a
+# Tryton come from that version's source. Not run: national charts, taxes that consist of others, several warehouses, a
 # worker for Tryton's queue, modules beyond those that `sale` needs, and invoices of more than 300 lines, which Tryton posts slowly.
 
 connector: tryton
