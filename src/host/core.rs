@@ -19,6 +19,7 @@ use syncline_model::placement::lease;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+use super::definitions::UnreadableVersions;
 use super::entity_table::{CountGuard, Route};
 use super::message::ShardMessage;
 use super::observer::{HostObserver, HostStats, KindCounters, WorkHints};
@@ -40,6 +41,7 @@ const SMALL_STATE_BYTES: usize = 2_048;
 pub(super) struct Core {
     pub(super) config: HostConfig,
     pub(super) catalog: Catalog,
+    pub(super) unreadable: UnreadableVersions,
     pub(super) journal: Arc<dyn EntityStore>,
     pub(super) clock: SharedClock,
     pub(super) hints: Arc<dyn WorkHints>,
@@ -65,7 +67,7 @@ pub(super) struct Core {
 }
 
 impl Core {
-    pub(super) fn new(config: HostConfig, deps: HostDeps) -> Self {
+    pub(super) fn new(config: HostConfig, deps: HostDeps, unreadable: UnreadableVersions) -> Self {
         let HostDeps { catalog, journal, clock, hints, observer } = deps;
         let kinds = catalog.iter().map(|process| (process.name.clone(), KindCounters::default())).collect();
         let names = catalog.names().into_iter().map(Arc::<str>::from);
@@ -89,6 +91,7 @@ impl Core {
             kinds,
             config,
             catalog,
+            unreadable,
             journal,
             clock,
             hints,

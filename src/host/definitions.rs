@@ -1,5 +1,7 @@
 //! Process definitions that running instances need but that no file has any more. The store keeps the text of each version ever used.
 
+use std::collections::BTreeMap;
+
 use syncline_actors::process::{Catalog, Process, VersionMatch, parse};
 use syncline_journal::{EntityStore, Error};
 use syncline_model::document::{Problem, Problems, Reader};
@@ -40,21 +42,25 @@ pub(super) async fn keep_all(catalog: &mut Catalog, journal: &dyn EntityStore) -
     Ok(())
 }
 
-/// Adds the stored definitions that `catalog` lacks. Logs an alarm for a text that this version of the program cannot read; its instances
-/// wait.
-pub(super) async fn add_stored(catalog: &mut Catalog, journal: &dyn EntityStore) -> Result<(), Error> {
+/// The stored definitions that cannot be compiled, by process and version, with the reasons. Their instances wait.
+pub type UnreadableVersions = BTreeMap<(String, u32), Problems>;
+
+/// Adds the stored definitions that `catalog` lacks, and returns those that cannot be compiled.
+pub(super) async fn add_stored(
+    catalog: &mut Catalog,
+    journal: &dyn EntityStore,
+) -> Result<UnreadableVersions, Error> {
+    let mut unreadable = UnreadableVersions::new();
     for ((kind, version), text) in journal.definitions().await? {
         if catalog.version(&kind, version).is_some() {
             continue;
         }
         match parse_stored(catalog, (&kind, version), &text) {
             Ok(process) => catalog.add_retired(process),
-            Err(problems) => {
-                tracing::error!(alarm = true, kind, version, "stored definition cannot be read: {problems}");
-            }
+            Err(problems) => drop(unreadable.insert((kind, version), problems)),
         }
     }
-    Ok(())
+    Ok(unreadable)
 }
 
 /// Compiles the stored text of a process with the tables, types and roles of `catalog`. A file of that version may carry the

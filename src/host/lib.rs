@@ -59,7 +59,7 @@ use self::message::ShardMessage;
 pub use builtin::{
     BALANCE, DEPLOYMENT, DEPLOYMENT_REVIEW, NOTICE, POLL, RECONCILE, UPKEEP, WATCH_FINDING, add_builtin,
 };
-pub use definitions::parse_stored;
+pub use definitions::{UnreadableVersions, parse_stored};
 pub use error::Error;
 pub use observer::{HostObserver, HostStats, KindStats, NoopObserver, WorkHints};
 pub use syncline_actors::stream;
@@ -196,16 +196,21 @@ impl Host {
             lasting => Error::Start(lasting.to_string()),
         };
         definitions::keep_all(&mut deps.catalog, &*deps.journal).await.map_err(refused)?;
-        definitions::add_stored(&mut deps.catalog, &*deps.journal).await.map_err(refused)?;
+        let unreadable = definitions::add_stored(&mut deps.catalog, &*deps.journal).await.map_err(refused)?;
         let shards: Vec<_> = ShardId::all().filter(|_| config.takes_all).collect();
         let began = Moment::now(&*deps.clock);
         let grants = deps.journal.acquire(&shards, &config.node).await.map_err(refused)?;
-        let core = Arc::new(Core::new(config, deps));
+        let core = Arc::new(Core::new(config, deps, unreadable));
         let spawned =
             node::NodeSupervisor::spawn(None, node::NodeSupervisor, (core.clone(), grants, began)).await;
         let (node, _task) = spawned.map_err(|error| Error::Start(error.to_string()))?;
         let received_by = core.config.node.0.clone();
         Ok(Self { core: Opaque::new(core), node: Opaque::new(node), received_by })
+    }
+
+    /// Returns the stored definitions that it cannot run.
+    pub fn list_unreadable(&self) -> &UnreadableVersions {
+        &self.core.unreadable
     }
 
     /// Returns the state of an entity, including every message acknowledged before; `None` if it has no record. Does not load the entity

@@ -103,7 +103,8 @@ pub(crate) async fn assemble(
     let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
     let remembered = startup.check_store().await?;
-    let sender_notes = senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
+    let sender_notes =
+        senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
     Box::pin(startup.relink_archive(&integration)).await?;
 
     let Integration {
@@ -281,6 +282,12 @@ impl Startup<'_> {
             HostConfig { streams: processes.streams, ..config::host_config(settings, regions.clone()) };
         let host = Host::start(config, host_deps).await?;
         begun.host = Some(host.clone());
+        for ((kind, version), problems) in host.list_unreadable() {
+            // A deployment that was rolled back leaves definitions which no entity has.
+            if !journal.heads(kind, None, 1).await.is_ok_and(|heads| heads.is_empty()) {
+                tracing::error!(alarm = true, kind, version, "stored definition cannot be read: {problems}");
+            }
+        }
 
         let board_counts = Arc::new(BoardCounts::new(processes.slos));
         let joining = join::JoinDeps {
