@@ -25,7 +25,7 @@ use definitions::ReachFinder;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct IntegrationChange {
     /// `process`, `command`, `stream`, `view`, `mask`, `source`, `connector`, `schema`, `objective`, `table`, `guide`, `notices`,
-    /// `package`, `definitions`, `role`, `setting`, `hook` or `file`.
+    /// `package`, `definitions`, `type`, `role`, `setting`, `hook` or `file`.
     pub what: &'static str,
     /// Its name, e.g. `order 2` or `crm opportunity.confirmed 1`.
     pub name: String,
@@ -241,6 +241,19 @@ impl IntegrationDiff {
         let Some(last) = before.newest(&process.name) else {
             return self.add("process", name, "is new", false, systems);
         };
+        if all
+            .last()
+            .and_then(|new| new.catalog.newest(&process.name))
+            .is_some_and(|newest| newest.version > process.version)
+        {
+            return self.add(
+                "process",
+                name,
+                "is added as an older version: no instance begins under it",
+                false,
+                systems,
+            );
+        }
         let olds = before.iter().filter(|old| old.name == process.name).map(|old| old.version);
         self.processes.entry(process.name.to_string()).or_default().extend(olds);
         let gone: Vec<&str> = last

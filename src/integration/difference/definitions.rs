@@ -9,6 +9,7 @@ use syncline_model::definitions::strip_package;
 use syncline_model::document::parse;
 
 use super::IntegrationDiff;
+use super::contracts::{TypeUser, compare_types};
 use crate::files::COMPANY;
 use crate::review::{list_changed_files, list_served};
 use crate::{Files, Integration};
@@ -149,7 +150,28 @@ impl IntegrationDiff {
             };
             self.add("definitions", file.to_owned(), change, is_breaking, BTreeSet::new());
         }
+        self.compare_unversioned_types(reach);
         self.compare_roles(reach);
+    }
+
+    /// Finds the types without versions, such as extra fields, that refuse values which running entities may hold.
+    fn compare_unversioned_types(&mut self, reach: &ReachFinder<'_>) {
+        let (was, is) = (reach.old.tables.definitions(), reach.new.tables.definitions());
+        for name in &was.unversioned_types {
+            let Some(types) = was.types.get(name).zip(is.types.get(name)) else { continue };
+            let mut breaks = Vec::new();
+            compare_types(TypeUser::Caller, name, types, &mut breaks);
+            if !breaks.is_empty() {
+                let effect = "running entities with such a value cannot pass it on; keep the declaration until they have ended";
+                self.add(
+                    "type",
+                    name.clone(),
+                    format!("{}: {effect}", breaks.join(", ")),
+                    true,
+                    BTreeSet::new(),
+                );
+            }
+        }
     }
 
     /// Compares the versions of the packages in use.

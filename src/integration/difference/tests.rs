@@ -208,12 +208,15 @@ fn a_changed_table_is_a_change_and_breaks_where_something_is_gone_that_is_used()
         with(old, "currency,region\nEUR,europe\nUSD,americas\nJPY,apac\n", used),
         change(
             false,
-            "1 key new, 1 key changed; used in sources/crm.yaml, also for running entities of order"
+            "1 key new, 1 key changed; used in sources/crm.yaml, also for running entities of contract, customer, order"
         )
     );
     assert_eq!(
         with(old, "currency,region\nEUR,emea\n", used),
-        change(true, "1 key gone; used in sources/crm.yaml, also for running entities of order")
+        change(
+            true,
+            "1 key gone; used in sources/crm.yaml, also for running entities of contract, customer, order"
+        )
     );
     assert_eq!(with(old, "currency\nEUR\nUSD\n", unused), change(false, "columns -region, 2 keys changed"));
 }

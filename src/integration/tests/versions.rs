@@ -53,7 +53,7 @@ functions:
     ("expressions/e.yaml", "expressions:\n  tax(net): net * dec(lookup('rates', 'full', 'rate'))"),
     (
         TYPES,
-        "types:\n  report: {line: line, iban: text, extra?: extra}\n  line: {net: number, sku?: text}\n  extra: {}\nunversioned: [extra]",
+        "types:\n  report: {line: line, iban: text, extra?: extra}\n  line: {net: number, sku?: text}\n  extra: {b?: text}\nunversioned: [extra]",
     ),
     ("tables/rates.csv", "kind,rate\nfull,0.2\n"),
 ];
@@ -108,7 +108,9 @@ fn an_edit_needs_a_new_version_or_reaches_running_entities_or_does_neither() {
         ((TYPES, "sku?", "sku"), (true, false), "in type `line`"),
         ((FUNCTIONS, "is: base()", "is: 5"), (false, true), "running entities of order (function `limit`)"),
         ((FUNCTIONS, "is: 100", "is: 5"), (false, true), "running entities of order (function `base`)"),
-        ((TYPES, "extra: {}", "extra: {a?: text}"), (false, true), "(type `extra`)"),
+        ((TYPES, "b?: text", ""), (true, true), "`extra.b` is removed"),
+        ((TYPES, "b?: text", "b?: date"), (true, true), "`extra.b` was text, and is a date"),
+        ((TYPES, "b?: text", "b?: text, a?: text"), (false, true), "(type `extra`)"),
         (("tables/rates.csv", "0.2", "0.3"), (false, true), "running entities of order"),
         ((FUNCTIONS, "is: 7", "is: 8"), (false, false), "function `unused`"),
         ((FUNCTIONS, "10}, is: 12", "20}, is: 24"), (false, false), ""),
@@ -191,6 +193,23 @@ fn an_edited_hook_is_replayed_and_needs_the_approvals_of_the_processes_that_call
         format!("{:?} {:?}", scope.redefined, scope.owners),
         r#"{"order_us"} {"sales": {"process order_us"}}"#
     );
+}
+
+#[test]
+fn moving_a_role_to_another_connector_is_breaking() {
+    let erp = "owner: {team: it, escalate: desk}\nbase_url: 'http://127.0.0.1:9'\nauth: {scheme: none}\noperations: {ping: {method: GET, path: /}}";
+    let [one, two] = ["one", "two"].map(|name| format!("connector: {name}\n{erp}"));
+    let added = [
+        (COMPANY, "uses: {sales: {}}\nroles: {books: one}"),
+        (
+            "packages/sales/roles/books.yaml",
+            "role: books\noperations: {post: {input: {}, returns: {}, optional: true}}",
+        ),
+        ("connectors/one.yaml", &one),
+        ("connectors/two.yaml", &two),
+    ];
+    let (breaks, _, text) = compare(&[&PACKAGED[1..], &added].concat(), &[(COMPANY, "one", "two")]);
+    assert!(breaks && text.starts_with("role books: moves from one to two"), "{text}");
 }
 
 #[test]
