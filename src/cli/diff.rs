@@ -67,13 +67,6 @@ impl DiffReport {
         })
     }
 
-    /// Leaves out the files that only come or go, as all do when copies become packages.
-    pub(super) fn drop_moved_files(&mut self) {
-        self.difference
-            .changes
-            .retain(|change| change.breaking || !matches!(change.what, "definitions" | "file"));
-    }
-
     pub(super) fn count_breaking(&self) -> usize {
         self.difference.changes.iter().filter(|change| change.breaking).count()
     }

@@ -24,6 +24,7 @@ mod rename;
 mod senders;
 mod tree;
 pub mod undo;
+mod versions;
 
 pub(crate) use defaults::expand_defaults;
 pub use expansion::{Expansion, PackageInUse, PackageVariable, expand};

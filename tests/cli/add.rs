@@ -60,13 +60,14 @@ fn a_system_takes_only_empty_roles_of_its_own_company() {
     assert!(report["notes"].to_string().contains("write `receivables: tryton` in"), "{report}");
     assert!(["connectors/jira.yaml", "tables/tryton.csv"].iter().all(|name| target.path.join(name).exists()));
 
-    let companies = "companies:\n  de: {main: true, roles: {receivables: xero}}\n  us: {currency: USD}\n";
+    let companies =
+        "companies:\n  de: {main: true, roles: {receivables: xero}}\n  us: {roles: {receivables: xero }}\n";
     target.write(
         COMPANY,
         &format!("since: 2020-01-01\n{companies}systems:\n  xero:\nuses:\n  order-to-cash:\n"),
     );
     target.change("add xero --as books_us --company us", 0);
-    assert!(target.read(COMPANY).contains(&companies.replace("USD", "USD, roles: {receivables: books_us}")));
+    assert!(target.read(COMPANY).contains(&companies.replace("xero }", "books_us }")));
     assert!(target.path.join("tables/books_us.csv").exists());
 }
 

@@ -120,6 +120,21 @@ fn an_ejected_package_expands_as_before_and_is_told_what_it_misses() {
 }
 
 #[test]
+fn an_ejected_process_can_be_migrated_from_the_version_that_was_ejected() {
+    let (target, folder) =
+        (Target::with_packages("customer-sync", "mollie,stripe"), "packages/customer-sync");
+    target.change("eject customer-sync", 0);
+    target.write(
+        &format!("{folder}/migrations/customer.3-4.yaml"),
+        "process: customer\nfrom: 3\nto: 4\nsame: [new, changing, ready]\n",
+    );
+    let said = target.run(&["lint"]).assert_exit_code(0).out;
+    assert!(said.contains("not loaded: there is no version 4") && said.contains(" 1 warning "), "{said}");
+    target.set_version(&format!("{folder}/processes/customer.yaml"), 4);
+    assert!(target.read_expanded("migrations/customer.3-4").contains("changing"));
+}
+
+#[test]
 fn two_commands_cannot_change_a_folder_at_once() {
     let target = make_older_sync();
     let _other = FolderWriter::open(&target.path).unwrap();

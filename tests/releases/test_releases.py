@@ -340,6 +340,9 @@ class LaterReleaseTests(ReleaseTests):
     def check_orders_end(self, site: Site, recorded: dict) -> None:
         orders.finish(site)
         self.assertEqual(site.get("/v1/exceptions")["items"], [])
+        if (site.folder / "config/syncline.lock").exists():
+            # The package's close also counts the orders that hooks hold or leave out.
+            recorded["totals"][1]["parts"] += [{"name": name, "amount": "0.00"} for name in ("on_hold", "left_out")]
         problems = surface.list_differences(recorded["totals"], orders.read_totals(site), "totals")
         self.check(problems, "the sums of their close", "compute the same amounts from the same files")
 

@@ -4,8 +4,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use syncline_actors::document::{Problems, Reader};
+use syncline_actors::process::Process;
 use syncline_integration::packages::undo::{FileChanges, FolderWriter, read_if_present};
-use syncline_integration::packages::{Expansion, LOCK, OWN, Package, PackageLock, UNPACKED, expand};
+use syncline_integration::packages::{EARLIER, Expansion, LOCK, OWN, Package, PackageLock, UNPACKED, expand};
 use syncline_integration::review::list_changed_files;
 use syncline_integration::{Files, Integration, read_files, read_in};
 
@@ -136,6 +137,14 @@ impl FolderDraft {
         self.files.extend(package.files.iter().map(|(path, text)| (format!("{folder}{path}"), text.clone())));
         self.lock.pin(package);
         self.store_lock();
+    }
+
+    /// Keeps a version of a process, sealed with the functions and types that it uses.
+    pub(super) fn keep_version(&mut self, process: &Process) {
+        self.files.insert(
+            format!("{EARLIER}/{}.v{}.yaml", process.name, process.version),
+            process.to_sealed_text(),
+        );
     }
 
     pub(super) fn store_lock(&mut self) {

@@ -8,6 +8,7 @@ use syncline_integration::packages::{OWN, UNPACKED};
 use super::draft::{FolderDraft, refuse};
 use crate::cli::output::{Printer, wrap};
 use crate::cli::{CliError, config_dir};
+use crate::integration::{self, Integration};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  syncline eject order-to-cash      write config/packages/order-to-cash")]
@@ -38,9 +39,23 @@ pub(in crate::cli) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     let package = package.ok_or_else(|| {
         refuse(&format!("{from} is missing or damaged"), "restore it, or run `syncline add`")
     })?;
+    // A copy that was edited in place does not load, and is moved whole.
+    let has_processes = package.files.keys().any(|path| path.contains("processes/"));
+    let loaded = has_processes.then(|| integration::read(&draft.files, "").integration).flatten();
     for (path, text) in package.files {
-        draft.files.remove(&format!("{from}/{path}"));
-        draft.files.insert(format!("{to}/{path}"), text);
+        let old = format!("{from}/{path}");
+        draft.files.remove(&old);
+        let is_unused =
+            |loaded: &Integration| loaded.migrations.values().all(|plan| *plan.process.place.file != *old);
+        if !path.contains("migrations/") || !loaded.as_ref().is_some_and(is_unused) {
+            draft.files.insert(format!("{to}/{path}"), text);
+        }
+        // A migration to the user's first version will need today's.
+        for process in
+            loaded.iter().flat_map(|loaded| loaded.catalog.iter()).filter(|one| *one.place.file == *old)
+        {
+            draft.keep_version(process);
+        }
     }
     draft.store_lock();
     let (written, folder) = (draft.commit()?, draft.locate(&to));

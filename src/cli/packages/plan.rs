@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use syncline_actors::document::{Problems, Severity};
-use syncline_integration::packages::{EARLIER, Expansion, FaultKind, OWN, expand, is_packaged};
+use syncline_integration::packages::{Expansion, FaultKind, OWN, expand, is_packaged};
 use syncline_integration::review::compare_texts;
 use syncline_integration::{Files, Integration};
 
@@ -212,14 +212,11 @@ fn skip_version(draft: &mut FolderDraft, name: &str) {
     draft.notes.push(format!("No migration fits your `{name}`, so running records stay on your version."));
 }
 
-/// Keeps each process version that the update takes away, sealed with the functions and types that it uses.
+/// Keeps each process version that the update takes away.
 fn keep_earlier_versions(draft: &mut FolderDraft, old: &Integration, new: &Expansion) {
     let present: Vec<(String, u32)> = list_versions(&new.files).into_values().collect();
     for process in old.catalog.iter().filter(|one| !present.contains(&(one.name.to_string(), one.version))) {
-        draft.files.insert(
-            format!("{EARLIER}/{}.v{}.yaml", process.name, process.version),
-            process.to_sealed_text(),
-        );
+        draft.keep_version(process);
     }
 }
 

@@ -82,7 +82,7 @@ struct UpdateReport {
 pub(in crate::cli) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let (mut draft, mut report) = (FolderDraft::open(&args.config_dir, args.yes)?, UpdateReport::default());
     let done = Box::pin(update(&args, &mut draft, &mut report, out.to_commentary())).await;
-    if out.is_json() {
+    if out.is_json() && (done.is_ok() || !report.packages.is_empty() || report.deployed) {
         out.print_report(&report, |_| String::new())?;
     }
     done
@@ -169,11 +169,8 @@ async fn assess(
         (None, Some(node)) => Some(JournalOrigin::Node(Client::new(node)?)),
         (None, None) => None,
     };
-    let mut difference =
+    let difference =
         diff::compare(old, new, journals.as_ref().map(|journals| (journals, COUNTED_MAX))).await?;
-    if old.packages.is_empty() {
-        difference.drop_moved_files();
-    }
     report.difference = Some(difference);
     if let Some(journals) = journals {
         report.effect = Some(whatif::replay(new, None, &journals, COUNTED_MAX).await?);

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncline_model::document::{Item, Place, Problem, Problems, Reader, YamlKey, YamlKind, YamlNode, suggest};
+use syncline_model::document::{
+    Item, Place, Problem, Problems, Reader, YamlKey, YamlKind, YamlNode, suggest,
+};
 
 use super::company::CompanyFile;
 use super::given::{GivenFunctions, build_context, build_extra, build_hooks, build_settings};
@@ -13,9 +15,10 @@ use super::plan::{InstanceFile, PackageInstance, SHARED, plan_instances};
 use super::rename::{Renaming, collect_values};
 use super::senders::SendingSystem;
 use super::tree::{build_map, build_text, edit_entries, get_text, refuse_unknown, remove_key};
-use crate::files::{COMPANY, EARLIER, Files, LOCK, PARTS, is_in_package, name_in};
+use super::versions::{drop_needless_migrations, drop_repeated_versions};
+use crate::files::{COMPANY, EARLIER, Files, LOCK, OWN, PARTS, is_in_package, name_in};
 
-/// The time that packages write for the start of the day `since`.
+/// The time that packages write for `since`.
 const FIRST_CURSOR: &str = "1999-12-31T00:00:00Z";
 
 /// The folders whose files keep their paths and texts, because others refer to them by path.
@@ -158,7 +161,13 @@ impl Expander<'_> {
             }
         }
         for (instance, documents) in instances.iter().zip(documents) {
-            self.add_instance(instance, documents, build_context(instance, &instances, &file), &of_companies, &file);
+            self.add_instance(
+                instance,
+                documents,
+                build_context(instance, &instances, &file),
+                &of_companies,
+                &file,
+            );
         }
         self.add_roles(&file, &of_companies);
         self.check_overlay(&file);
@@ -166,7 +175,13 @@ impl Expander<'_> {
         for (name, node) in self.out.documents.iter_mut().filter(|_| !self.is_for_cases) {
             packages.lock.raise_versions(name, node);
         }
-        self.drop_needless_migrations();
+        drop_repeated_versions(&mut self.out.documents);
+        let own = format!("{}/", name_in(self.prefix, OWN));
+        for problem in drop_needless_migrations(&mut self.out.documents, self.files) {
+            if problem.place.file.starts_with(&own) && !self.is_for_cases {
+                reader.note(problem);
+            }
+        }
         self.out.scopes.sort_by_key(|scope| std::cmp::Reverse(scope.len()));
         self.out.files.extend(self.out.documents.iter().map(|(name, node)| (name.clone(), node.to_yaml())));
         Some(())
@@ -193,13 +208,19 @@ impl Expander<'_> {
             };
             let folder = file.inner.split('/').next().unwrap_or_default();
             if !PARTS.contains(&folder) {
-                let meant = suggest(folder, PARTS).map_or_else(|| "out of the package".to_owned(), |part| format!("to {part}/"));
+                let meant = suggest(folder, PARTS)
+                    .map_or_else(|| "out of the package".to_owned(), |part| format!("to {part}/"));
                 refuse("the file is in no folder that is read".to_owned(), format!("move it {meant}"));
             } else if file.inner.ends_with(".test.yaml") {
                 self.out.cases.insert(name, file.text.to_owned());
             } else if COPIED.iter().any(|folder| file.inner.starts_with(folder)) {
-                if self.out.files.entry(file.inner.to_owned()).or_insert_with(|| file.text.to_owned()) != file.text {
-                    refuse(format!("the integration has another {}", file.inner), "rename one of them".to_owned());
+                if self.out.files.entry(file.inner.to_owned()).or_insert_with(|| file.text.to_owned())
+                    != file.text
+                {
+                    refuse(
+                        format!("the integration has another {}", file.inner),
+                        "rename one of them".to_owned(),
+                    );
                 }
             } else {
                 documents.extend(self.reader.read(&name, file.text).map(|node| (file, node)));
@@ -220,10 +241,16 @@ impl Expander<'_> {
         // One that nothing calls would only take time to compile, and show up in differences.
         let texts = || instance.package.files.values().chain(self.files.get(COMPANY));
         context.retain(|(name, _)| texts().any(|text| text.contains(name)));
-        let given = context.iter().map(|(name, _)| name).chain(manifest.settings.keys()).chain(manifest.hooks.keys());
+        let given =
+            context.iter().map(|(name, _)| name).chain(manifest.settings.keys()).chain(manifest.hooks.keys());
         let for_user = choose_user_names(instance, given.cloned().collect(), self.files);
         let mut names = choose_names(instance, &documents, of_companies, &for_user);
-        self.out.senders.extend(of_companies.describe_sender(instance, &documents, company_file, self.reader));
+        self.out.senders.extend(of_companies.describe_sender(
+            instance,
+            &documents,
+            company_file,
+            self.reader,
+        ));
         let hooks = build_hooks(instance, &names, &for_user, self.reader);
         let settings = build_settings(instance, self.reader);
         for (kind, functions) in [("context", context), ("settings", settings), ("hooks", hooks)] {
@@ -238,8 +265,8 @@ impl Expander<'_> {
         }
         self.add_tables(instance, &names);
         for (file, mut node) in documents {
-            if let Some(day) = instance.find_since(file.part, company_file) {
-                names.phrases.insert(FIRST_CURSOR.to_owned(), format!("{day}T00:00:00Z"));
+            if let Some(since) = instance.find_since(file.part, company_file) {
+                names.phrases.insert(FIRST_CURSOR.to_owned(), since.to_owned());
             } else if file.text.contains(FIRST_CURSOR) {
                 let problem = Problem::error(company_file.place.clone(), "", "the key `since` is missing");
                 self.reader.note(problem.fix("add the day from which systems are read: `since: 2027-01-31`"));
@@ -273,13 +300,16 @@ impl Expander<'_> {
             instance.package.manifest.copy_only.iter().for_each(|key| remove_key(node, key));
         }
         if !self.is_for_cases {
-            edit_entries(node, "functions").iter_mut().for_each(|(_, function)| remove_key(function, "examples"));
+            edit_entries(node, "functions")
+                .iter_mut()
+                .for_each(|(_, function)| remove_key(function, "examples"));
         }
         if let YamlKind::Map(sections) = &mut node.kind
             && file.inner.starts_with("types/")
         {
             let origin = instance.package.name_file(file.path);
-            let mut is_new = |section: &str, name: &str| self.seen.insert(format!("{origin} {section} {name}"));
+            let mut is_new =
+                |section: &str, name: &str| self.seen.insert(format!("{origin} {section} {name}"));
             sections.retain_mut(|(section, value): &mut (YamlKey, YamlNode)| match &mut value.kind {
                 YamlKind::Map(entries) => {
                     entries.retain(|(name, _)| is_new(&section.text, &name.text));
@@ -300,19 +330,33 @@ impl Expander<'_> {
             if self.is_for_cases {
                 self.out.files.insert(path.clone(), file.text.to_owned());
             } else if !self.files.keys().any(|own| own.eq_ignore_ascii_case(&path)) {
-                let problem = Problem::error(instance.place.clone(), "", format!("`{}` needs {path}", instance.name));
-                self.reader.note(problem.fix("run `syncline add`, which writes a sample, and put your values into it"));
+                let problem =
+                    Problem::error(instance.place.clone(), "", format!("`{}` needs {path}", instance.name));
+                self.reader.note(
+                    problem.fix("run `syncline add`, which writes a sample, and put your values into it"),
+                );
             }
             self.out.samples.insert(path, file.text.to_owned());
         }
     }
 
-    fn add_variables(&mut self, instance: &PackageInstance<'_>, file: InstanceFile<'_>, node: &YamlNode, names: &Renaming) {
+    fn add_variables(
+        &mut self,
+        instance: &PackageInstance<'_>,
+        file: InstanceFile<'_>,
+        node: &YamlNode,
+        names: &Renaming,
+    ) {
         let mut references = BTreeSet::new();
         collect_values(node, "ref", &mut references);
         self.out.variables.extend(references.into_iter().filter_map(|written| {
             Some(PackageVariable {
-                name: names.variables.get(written).map_or(written, String::as_str).strip_prefix("env:")?.to_owned(),
+                name: names
+                    .variables
+                    .get(written)
+                    .map_or(written, String::as_str)
+                    .strip_prefix("env:")?
+                    .to_owned(),
                 written: written.strip_prefix("env:")?.to_owned(),
                 file: instance.package.name_file(file.path),
                 instance: instance.name.clone(),
@@ -333,15 +377,22 @@ impl Expander<'_> {
                 roles.insert(key.text.clone(), (key, build_text(&filler.place, &filler.value)));
             }
         }
-        let roles = YamlNode { place: file.place.clone(), kind: YamlKind::Map(roles.into_values().collect()) };
+        let roles =
+            YamlNode { place: file.place.clone(), kind: YamlKind::Map(roles.into_values().collect()) };
         self.out.documents.insert(COMPANY.to_owned(), build_map(&file.place, [("roles", roles)]));
     }
 
     fn check_overlay(&self, file: &CompanyFile) {
         for (what, parts) in [("connector", &file.overlay.connectors), ("source", &file.overlay.sources)] {
-            let known: Vec<&str> = self.out.documents.values().filter_map(|node| get_text(node, what)).collect();
+            let known: Vec<&str> =
+                self.out.documents.values().filter_map(|node| get_text(node, what)).collect();
             for (name, _) in parts.iter().filter(|(name, _)| !known.contains(&name.value.as_str())) {
-                refuse_unknown(self.reader, name, &format!("no package has the {what}"), known.iter().copied());
+                refuse_unknown(
+                    self.reader,
+                    name,
+                    &format!("no package has the {what}"),
+                    known.iter().copied(),
+                );
             }
         }
     }
@@ -349,32 +400,18 @@ impl Expander<'_> {
     /// Warns if the user's functions, which belong to no company, read a table that a company replaces.
     fn check_company_tables(&self, file: &CompanyFile) {
         let tables = self.files.keys().filter_map(|path| name_table(path)?.split_once('/'));
-        for (company, table) in tables.filter(|(folder, _)| file.companies.iter().any(|one| one.name == *folder)) {
-            let rules = self.files.iter().filter(|(path, _)| path.starts_with("functions/") || path.starts_with("expressions/"));
+        for (company, table) in
+            tables.filter(|(folder, _)| file.companies.iter().any(|one| one.name == *folder))
+        {
+            let rules = self
+                .files
+                .iter()
+                .filter(|(path, _)| path.starts_with("functions/") || path.starts_with("expressions/"));
             for (path, _) in rules.filter(|(_, text)| text.contains(&format!("('{table}'"))) {
-                let message = format!("it reads tables/{table}.csv for company `{company}` too, which has its own");
+                let message =
+                    format!("it reads tables/{table}.csv for company `{company}` too, which has its own");
                 let problem = Problem::warning(Place::start_of(&name_in(self.prefix, path)), "", message);
                 self.reader.note(problem.fix("read the table in the hook, and pass the value on"));
-            }
-        }
-    }
-
-    /// Keeps the migrations between versions that this integration has, under the names that the loader expects.
-    fn drop_needless_migrations(&mut self) {
-        let read = |node: &YamlNode, key: &str| node.get(key).and_then(YamlNode::to_plain_text);
-        let processes = self.out.documents.iter().filter(|(name, _)| name.starts_with("processes/"));
-        let versions: BTreeSet<_> =
-            processes.filter_map(|(_, node)| read(node, "process").zip(read(node, "version"))).collect();
-        let migrations: Vec<_> = self.out.documents.extract_if(.., |name, _| name.starts_with("migrations/")).collect();
-        for (name, node) in migrations {
-            let [Some(process), Some(from), Some(to)] = ["process", "from", "to"].map(|key| read(&node, key)) else {
-                self.out.documents.insert(name, node);
-                continue;
-            };
-            let name = format!("migrations/{process}.{from}-{to}.yaml");
-            let is_needed = [from, to].into_iter().all(|version| versions.contains(&(process.clone(), version)));
-            if is_needed && !self.files.contains_key(&name) {
-                self.out.documents.insert(name, node);
             }
         }
     }

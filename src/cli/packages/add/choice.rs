@@ -79,7 +79,7 @@ impl PackageChoice {
         let Some(name) = self.company.as_ref().filter(|name| !known.contains(name)) else { return Ok(()) };
         let fix = if known.is_empty() {
             format!(
-                "write `companies:` with two entries: your present one, with `main: true` and your zone, currency and roles; and `{name}`, with its zone and currency"
+                "write `companies:` with two entries: your present one, with `main: true` and your zone, currency and roles; and `{name}`, with its zone and currency. Then give each of your present systems `company:` with the name of the first"
             )
         } else {
             format!(
@@ -278,8 +278,15 @@ impl Addition<'_> {
         Ok(paths.collect())
     }
 
+    /// Returns the system that fills a role. One that belongs to another company does not, and `lint` asks for a second one.
     fn find_filler(&self, path: &[String]) -> Option<&str> {
-        path.iter().fold(&self.file.value, |value, key| &value[key]).as_str().filter(|name| *name != "none")
+        let file = &self.file.value;
+        let name =
+            path.iter().fold(file, |value, key| &value[key]).as_str().filter(|name| *name != "none")?;
+        let [_, company, _, role] = path else { return Some(name) };
+        let users = file["companies"].as_object()?.iter().filter(|(_, one)| one["roles"][role] == name);
+        let (first, _) = users.min_by_key(|(_, one)| one["main"].as_bool() != Some(true))?;
+        (file["systems"][name]["company"].as_str().unwrap_or(first) == company).then_some(name)
     }
 
     /// Gives a system all its roles or none, since one ERP cannot invoice the sales orders of another.
