@@ -14,7 +14,7 @@ use syncline_expr::{Expr, ExprError, LazyValue, LazyVariable, Scope};
 use syncline_formats as format;
 use syncline_formats::schema::{self, Schema, UnsupportedPart};
 use syncline_model::builtin::letter::Letter;
-use syncline_model::document::{Problem, Reader};
+use syncline_model::document::{Place, Problem, Reader};
 use syncline_model::envelope::{Body, Command, Envelope, Event, Evidence};
 use syncline_model::id::EntityId;
 use syncline_model::time::Timestamp;
@@ -27,7 +27,7 @@ use crate::source::{MessageRule, SendRule, SourceDef};
 mod instance;
 mod items;
 
-use items::{Expansion, ItemTally};
+use items::{ItemExpansion, ItemTally};
 
 /// Maximum bytes of evidence that the messages of one request store together.
 const EVIDENCE_MAX: usize = 8 << 20;
@@ -167,7 +167,7 @@ impl Schemas {
         let schema = match serde_json::from_str(text) {
             Ok(schema) => schema,
             Err(error) => {
-                let place = syncline_model::document::Place {
+                let place = Place {
                     file: file.into(),
                     line: u32::try_from(error.line().max(1)).unwrap_or(u32::MAX),
                     column: u32::try_from(error.column().max(1)).unwrap_or(u32::MAX),
@@ -190,7 +190,7 @@ impl Schemas {
                 self.compiled.insert(key.to_owned(), compiled);
             }
             Err(error) => {
-                let place = syncline_model::document::Place::start_of(file);
+                let place = Place::start_of(file);
                 let path = error.instance_path().to_string();
                 let problem = Problem::error(place, path, format!("not a JSON Schema: {error}"));
                 reader.note(problem.fix("see https://json-schema.org/draft/2020-12"));
@@ -359,7 +359,7 @@ pub(super) fn check_and_map_with(
             };
             envelopes.extend(build_envelope(source, send, id, received, &about)?);
         } else {
-            items.expand(&Expansion { source, send, index, received }, &about, &mut envelopes)?;
+            items.expand(&ItemExpansion { source, send, index, received }, &about, &mut envelopes)?;
         }
     }
     let (left_out, dropped) = (items.to_error(received.event_type), items.count_dropped());
@@ -460,13 +460,29 @@ fn build_envelope(
 ) -> Result<Option<Envelope>, GateError> {
     evaluate_send(source, send, id, received, scope).map_err(|mut error| {
         if let GateError::Mapping { problem, .. } | GateError::Key { problem, .. } = &mut error {
-            // The folders above the integration are no business of a sender.
-            let place = &send.name.place;
-            let file = &place.file[place.file.rfind("sources/").unwrap_or_default()..];
-            *problem = format!("{problem} ({file}:{})", place.line);
+            *problem = locate_problem(problem, &send.name.place);
         }
         error
     })
+}
+
+/// Adds a place to a problem, without the folders above the integration, which are no business of a sender.
+fn locate_problem(problem: &str, Place { file, line, .. }: &Place) -> String {
+    let (above, own) = file.split_at(file.rfind("sources/").unwrap_or_default());
+    let folders: Vec<_> = above.split_terminator('/').collect();
+    let depth = match folders[..] {
+        [.., ".packages" | "packages", _, "with", _] => 4,
+        [.., ".packages" | "packages", _, "shared"] => 3,
+        [.., ".packages" | "packages", _] => 2,
+        _ => return format!("{problem} ({own}:{line})"),
+    };
+    let is_extra = problem.starts_with("`map.") && problem.contains(".extra.");
+    let fix = if is_extra {
+        "; in company.yaml, correct its type under `extra`, or the hook that fills it"
+    } else {
+        ""
+    };
+    format!("{problem}{fix} ({}/{own}:{line})", folders[folders.len() - depth..].join("/"))
 }
 
 fn evaluate_send(

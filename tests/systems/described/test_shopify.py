@@ -350,3 +350,16 @@ def test_hooks_read_the_same_by_poll_and_by_webhook(shop):
         send_webhook(node, 4, note="", tags="")
         found = [wait_for_centres(node, f"shopify-{number}") for number in (1, 2, 3, 4)]
     assert found == [["K-7/Bonn/b2b/rush", "Bonn"], [None, None]] * 2
+
+
+def test_an_extra_field_of_another_type_names_the_order_and_where_to_correct_it(shop):
+    with adapt_source(shop.integration, "shopify", "raw.note", "raw.properties.site"):
+        company = shop.integration.folder / "company.yaml"
+        company.write_text(company.read_text().replace('"text"', '"date"'))
+        with Node(shop.integration) as node:
+            send_webhook(node, 1011, note="5.1.2027")
+            wait_for_exception(node, "not a date")
+            (held,) = [one for one in node.list_exceptions() if "not a date" in one["summary"]]
+            shown = node.run_program("exceptions", "show", held["id"])
+    assert "The message is for order/shopify-1011." in shown
+    assert "the hook that fills it (.packages/shopify/with/order-to-cash/sources/shopify.yaml:" in shown
