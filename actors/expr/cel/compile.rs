@@ -123,6 +123,8 @@ struct Compiler<'n> {
     callers: Vec<String>,
     /// The number of their calls so far.
     named_calls: usize,
+    /// The number of parts around the current one, with those of the callers.
+    nesting: usize,
     /// True if calls were too deep, too many, or in a circle.
     is_over_limit: bool,
     /// True in the body of a typed function.
@@ -149,6 +151,7 @@ impl<'n> Compiler<'n> {
             doubts: Vec::new(),
             callers: Vec::new(),
             named_calls: 0,
+            nesting: 0,
             is_over_limit: false,
             is_in_function: false,
             has_typed_calls: false,
@@ -183,7 +186,9 @@ impl<'n> Compiler<'n> {
 
     fn compile_node(&mut self, node: IdedExpr) -> Result<TypedNode, ExprError> {
         self.cost.steps += 1;
+        self.nesting += 1;
         let mut compiled = self.compile_by_kind(node);
+        self.nesting -= 1;
         if let Ok(TypedNode { gives: gives @ ValueType::Any, known, .. }) = &mut compiled
             && self.is_in_function
         {

@@ -5,7 +5,7 @@ use std::path::Path;
 use syncline_expr::function::check_function;
 use syncline_integration::{Files, packages, read, suite};
 use syncline_model::definitions::{FunctionBody, SharedDefinitions, TypedFunction};
-use syncline_model::document::table::Tables;
+use syncline_model::document::table::{Table, Tables};
 use syncline_model::document::{Item, Reader, Severity, Spanned, YamlNode, parse};
 
 use crate::roles::change;
@@ -146,8 +146,8 @@ fn read_shipped() -> Tables {
             &mut files,
         );
     }
-    let (files, reader, mut all) =
-        (packages::expand(&files, "").files, Reader::default(), SharedDefinitions::default());
+    let packages::Expansion { files, samples, .. } = packages::expand(&files, "");
+    let (reader, mut all) = (Reader::default(), SharedDefinitions::default());
     let parse_all = |folder| -> Vec<YamlNode> {
         files
             .iter()
@@ -163,7 +163,11 @@ fn read_shipped() -> Tables {
         all.read_functions(&Item::root(&node, &reader));
     }
     assert_eq!(reader.problems().to_string(), "");
-    Tables::default().with_definitions(all)
+    let tables = samples.iter().map(|(file, text)| {
+        Table::parse(file.trim_start_matches("tables/").trim_end_matches(".csv"), file, text, &reader)
+            .unwrap()
+    });
+    tables.collect::<Tables>().with_definitions(all)
 }
 
 /// Returns the expressions of a function's steps and result.

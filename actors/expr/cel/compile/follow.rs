@@ -51,8 +51,8 @@ impl Compiler<'_> {
         };
         if self.is_in_function || (of.is_of_function() && self.callers.is_empty()) {
             self.report_lint(message, fix);
-        } else if is_near {
-            // Without declared types, asking for a member that only other values have is no mistake.
+        } else if is_near && !name.ends_with(|c: char| c.is_ascii_digit()) {
+            // Without declared types, asking for a member that only other values have is no mistake, as for `street2` beside `street`.
             self.doubts.push(ExprError::new(message).with_hint(fix));
         }
         KnownType::ANY

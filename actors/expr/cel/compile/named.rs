@@ -15,6 +15,8 @@ use crate::cel::{ExprError, Names};
 const DEPTH_MAX: usize = 16;
 /// Maximum number of their calls in one expression, with those that they make.
 const CALLS_MAX: usize = 1024;
+/// Maximum number of parts around a call, with those of its callers. Every one uses some stack.
+const NESTING_MAX: usize = 320;
 
 /// Checks the number of a call's arguments.
 pub(super) fn check_count<'p>(
@@ -76,6 +78,9 @@ impl<'n> Compiler<'n> {
                 "functions and named expressions call each other more than {DEPTH_MAX} deep or {CALLS_MAX} times"
             );
             ExprError::new(message).with_hint("split it: assign a part to a field first")
+        } else if self.nesting > NESTING_MAX {
+            let error = ExprError::new("the expression is nested too deeply, with those that it calls");
+            error.with_hint("split it: assign a part to a field first")
         } else {
             return Ok(());
         };
@@ -106,6 +111,7 @@ impl<'n> Compiler<'n> {
             innermost: self.innermost,
             callers: self.callers.iter().cloned().chain([name.to_owned()]).collect(),
             named_calls: self.named_calls,
+            nesting: self.nesting,
             ..Compiler::new(names, self.tables)
         })
     }

@@ -16,7 +16,7 @@ const TYPES: &str = "types:
 
 const NAMED: &str = r#"expressions:
   same(value): value
-  country(order): "default(order.shipto.country, default(order.region, ''))"
+  country(order): "default(order.shipto.country, coalesce(order.region, order.number2, ''))"
 "#;
 
 const FUNCTIONS: &str = r#"
@@ -245,6 +245,7 @@ fn calls_go_sixteen_deep() {
         write!(chain, "\n  f{level}: {{returns: number, is: f{}() + 1}}", level - 1).unwrap();
     }
     assert_eq!(run(&chain, "f16()"), "16");
+    assert!(define(&chain.replace(" + 1", &" + 1".repeat(150))).1.contains("nested too deeply"));
     assert!(define(&(chain + "\n  f: {returns: number, is: f16()}")).1.contains("more than 16 deep"));
 }
 
