@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use syncline_base::config::{Settings, StoreKind};
 use syncline_integration::{Files, Integration};
@@ -10,7 +10,7 @@ use syncline_node::{Machine, Node, SavedSignIns};
 
 use super::output::{Printer, note};
 use super::run::{Signals, start, to_failure};
-use super::{CliError, lint, sign_in, test};
+use super::{CliError, env_file, lint, sign_in, test};
 use crate::integration;
 
 /// Interval for polling the files for changes.
@@ -34,9 +34,13 @@ pub(super) async fn run(mut settings: Settings, out: Printer) -> Result<(), CliE
     let mut sign_ins = None;
     let mut is_first = true;
     loop {
+        let env_times = env_file::list_change_times();
         if let Some(integration) = check(&files, &directory, out)? {
             if let Some(old) = running.take() {
                 old.stop().await;
+            }
+            if !is_first {
+                env_file::reload();
             }
             match start_anew(&settings, integration, &files, &mut sign_ins).await {
                 Ok(node) => {
@@ -59,7 +63,7 @@ pub(super) async fn run(mut settings: Settings, out: Printer) -> Result<(), CliE
             note("The node goes on with the files as they were before.");
         }
         tokio::select! {
-            changed = wait_for_change(&directory, &files) => files = changed,
+            changed = wait_for_change(&directory, &files, &env_times) => files = changed,
             () = signals.next() => break,
         }
     }
@@ -114,13 +118,14 @@ fn print_address(settings: &Settings, address: SocketAddr, is_first: bool) {
 }
 
 /// Waits until the files differ from `known`, and have not changed any more for a moment, since editors write several.
-async fn wait_for_change(directory: &Path, known: &Files) -> Files {
+/// A change of a `.env` file counts too.
+async fn wait_for_change(directory: &Path, known: &Files, env_times: &[SystemTime]) -> Files {
     let mut last = known.clone();
     loop {
         tokio::time::sleep(LOOK).await;
         // While an editor replaces a file, it may be missing.
         let Ok(now) = integration::read_files(directory) else { continue };
-        if now == last && now != *known {
+        if now == last && (now != *known || env_file::list_change_times() != env_times) {
             return now;
         }
         last = now;

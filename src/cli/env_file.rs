@@ -6,6 +6,8 @@ mod parse;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::time::SystemTime;
 
 use clap::ArgMatches;
 use syncline_base::config::{Settings, environment};
@@ -26,6 +28,9 @@ const ENVIRONMENT_ONLY: [&str; 6] = [
     "SSL_CERT_FILE",
     "SSL_CERT_DIR",
 ];
+
+/// The folders in which the command looks for a file, the winning one first.
+static FOLDERS: OnceLock<Vec<PathBuf>> = OnceLock::new();
 
 /// Makes the variables of the command's files available. `default_folder` is the integration of a command that names none.
 pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
@@ -55,11 +60,28 @@ pub(super) fn load_for_command(matches: &ArgMatches, default_folder: PathBuf) {
             .unwrap_or(default_folder)
     };
     files.add_folder(&folder);
+    FOLDERS.get_or_init(|| files.folders);
+}
+
+/// Reads the files again, for a node that starts with another integration. The settings stay as they were loaded.
+pub(super) fn reload() {
+    let mut files = EnvFiles::default();
+    for folder in FOLDERS.get().into_iter().flatten() {
+        files.add_folder(folder);
+    }
+    set_file_variables(files.variables);
+}
+
+/// Returns the times at which the files were last changed.
+pub(super) fn list_change_times() -> Vec<SystemTime> {
+    let folders = FOLDERS.get().into_iter().flatten();
+    folders.filter_map(|folder| folder.join(".env").metadata().ok()?.modified().ok()).collect()
 }
 
 /// The files that were read, and their variables.
 #[derive(Default)]
 struct EnvFiles {
+    folders: Vec<PathBuf>,
     paths: Vec<PathBuf>,
     variables: BTreeMap<String, String>,
 }
@@ -67,6 +89,7 @@ struct EnvFiles {
 impl EnvFiles {
     /// Adds the variables of a folder's file, except those that an earlier file has.
     fn add_folder(&mut self, folder: &Path) {
+        self.folders.push(folder.to_owned());
         let path = folder.join(".env");
         // Python's virtual environments are folders of this name.
         let Some(real) = path.canonicalize().ok().filter(|real| real.is_file() && !self.paths.contains(real))

@@ -11,7 +11,7 @@ use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExpo
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::faults::find_faults;
-use super::{CliError, dev, output, sign_in};
+use super::{CliError, dev, env_file, output, sign_in};
 use crate::integration;
 
 const SETTINGS: &str = "\
@@ -96,6 +96,7 @@ async fn run_until_stopped(settings: Settings, args: &Args) -> Result<(), CliErr
                     port = node.stop_for_restart() => port,
                     () = signals.next() => return Err(immediate_stop_error()),
                 };
+                env_file::reload();
                 node = tokio::select! {
                     started = deployed.start_when_possible(port) => started?,
                     () = signals.next() => return Ok(()),

@@ -40,9 +40,22 @@ fn a_node_starts_beside_foreign_lines_and_does_not_show_them() {
     fs::create_dir(etc.path().join(".env")).unwrap();
     let foreign = "KEY='hunter2\nSYNCLINE_HTTP_LISTEN=x\nOTEL_EXPORTER_OTLP_ENDPOINT=x\nSYNCLINE_CA=hunter2";
     fs::write(copy.file(".env"), format!("{foreign}\nOURS={OTHER}\nSYNCLINE_LOG__FORMAT=json")).unwrap();
-    let node = NodeProcess::new().args(["--config", settings.to_str().unwrap()]).start();
-    node.wait_for_log(r#""level":"#);
+    let node = NodeProcess::new().args(["--config", settings.to_str().unwrap()]);
+    node.spawn();
+    node.wait_for_log(r#""message":"ready""#);
     let said = node.log();
     assert!(said.contains(".env:1 is ignored") && said.contains(".env:4 is ignored: SYNCLINE_CA"), "{said}");
     assert!(!said.contains("hunter2") && !said.contains("OURS"), "{said}");
+}
+
+#[test]
+fn a_deployment_finds_a_variable_that_was_added_after_the_start() {
+    let copy = Copy::of(SMALL);
+    let node = NodeProcess::new().config(copy.path()).start();
+    let copy = copy.with("sources/website.yaml", "env:WEBSITE_SECRET\"", "env:OURS\"");
+    fs::write(copy.file(".env"), format!("OURS={OTHER}")).unwrap();
+    node.command(&["config", "apply", copy.path(), "--yes", "--reason", "new secret"])
+        .run()
+        .assert_exit_code(0);
+    assert!(!node.log().contains("OURS"), "{}", node.log());
 }
