@@ -30,7 +30,7 @@ pub(super) fn find_faults(integration: &Integration) -> Vec<(KnownFault, Option<
             }
             let fix = match used {
                 Some(own) if own.is_own => format!(
-                    "make the change in your copy and write `version: {}`, or delete packages/{} and run `syncline update`",
+                    "make the change in your copy and write `version: {}`, or delete packages/{} and run `syncline add`",
                     change.version, own.name
                 ),
                 _ => "run `syncline update`".to_owned(),

@@ -72,7 +72,7 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
 #[test]
 fn every_shipped_process_source_and_connector_declares_its_class() {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("config");
-    let folders = ["processes", "sources", "connectors", "systems", "templates", "vendors"];
+    let folders = ["processes", "sources", "connectors", "packages", "vendors"];
     let (mut paths, mut checked) = (folders.map(|name| config.join(name)).to_vec(), 0);
     while let Some(path) = paths.pop() {
         if path.is_dir() {
@@ -80,7 +80,9 @@ fn every_shipped_process_source_and_connector_declares_its_class() {
         } else if path.extension().is_some_and(|extension| extension == "yaml") {
             let text = fs::read_to_string(&path).unwrap();
             let has = |key: &str| text.lines().any(|line| line.starts_with(key));
-            if ["process:", "source:", "connector:"].into_iter().any(has) && !has("cases:") && !has("view:") {
+            if ["process:", "source:", "connector:"].into_iter().any(has)
+                && !["cases:", "view:", "from:"].into_iter().any(has)
+            {
                 assert!(has("class:"), "{} declares no class", path.display());
                 checked += 1;
             }

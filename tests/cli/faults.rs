@@ -46,7 +46,8 @@ fn lint_warns_of_a_pinned_or_ejected_version_with_a_fault() {
             .run()
             .assert_exit_code(place.is_some().into())
             .out;
-        for part in [FAULT, "another customer", "`syncline update`"].into_iter().chain(place) {
+        let command = if folder == "packages" { "`syncline add`" } else { "`syncline update`" };
+        for part in [FAULT, "another customer", command].into_iter().chain(place) {
             assert_eq!(said.contains(part), place.is_some(), "{part}: {said}");
         }
     }
@@ -66,7 +67,7 @@ fn copied_files_get_one_hint_that_fails_nothing() {
 #[tokio::test]
 async fn the_console_names_a_fault_on_every_page_and_explains_it_with_the_deployments() {
     let copy = build_integration(".packages", 1, "Older.");
-    let node = NodeProcess::new().config(copy.path()).start();
+    let node = NodeProcess::new().config(copy.path()).set(["auth.open=true"]).start();
     node.wait_for_log(FAULT);
     assert!(node.text("/records").await.unwrap().contains(&format!("The package odoo {FAULT}")));
     let page = node.text("/deployments").await.unwrap();
