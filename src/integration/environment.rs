@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use syncline_model::document::{Fields, Item, Place, Problem, Reader, Spanned, YamlKind, YamlNode};
+use syncline_model::document::{Item, Place, Problem, Reader, Spanned, YamlKind, YamlNode};
 
 use crate::{Files, Integration};
 
@@ -94,16 +94,15 @@ impl Overlay {
             tables.iter().filter_map(|(table, other)| find_file(table).zip(find_file(&other.text()?)));
         let overlay = Self {
             tables: tables.collect(),
-            ..Self::parse_parts(&mut top)
+            ..Self::parse_parts(["connectors", "sources"].map(|key| top.optional_entries(key)))
         };
         top.finish();
         Some((name?, overlay))
     }
 
-    /// Reads the keys `connectors` and `sources`, which `company.yaml` has too.
-    pub(crate) fn parse_parts(top: &mut Fields<'_>) -> Self {
-        let [connectors, sources] = ["connectors", "sources"]
-            .map(|key| top.optional_entries(key).into_iter().filter_map(parse_part).collect());
+    /// Reads the entries of `connectors` and `sources`, which `company.yaml` has too.
+    pub(crate) fn parse_parts(parts: [Vec<(Spanned<String>, Item<'_>)>; 2]) -> Self {
+        let [connectors, sources] = parts.map(|entries| entries.into_iter().filter_map(parse_part).collect());
         Self { connectors, sources, tables: BTreeMap::new() }
     }
 

@@ -20,5 +20,5 @@ pub async fn check_senders(
     }
     let (notes, census) = (journal.notes().await?, journal.census().await?);
     let has_entities = |process: &str| census.iter().any(|((kind, _), count)| kind == process && *count > 0);
-    compare_senders(senders, &notes, has_entities, &format!("{:.10}", now.to_string())).map_err(Error::Open)
+    compare_senders(senders, &notes, has_entities, &now.to_string()).map_err(Error::Open)
 }

@@ -1,9 +1,7 @@
 //! Parses `company.yaml`: the companies, their systems, and how each package is adapted.
 
-use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item, Place, Spanned, YamlNode};
 use syncline_model::money::find_decimals;
-use syncline_model::value::Value;
 
 use super::tree::check_name;
 use crate::environment::Overlay;
@@ -79,7 +77,7 @@ impl CompanyFile {
             companies: parse_companies(&mut top),
             systems: list_entries(&mut top, "systems").into_iter().map(parse_system).collect(),
             uses: list_entries(&mut top, "uses").into_iter().map(parse_use).collect(),
-            overlay: Overlay::parse_parts(&mut top),
+            overlay: Overlay::parse_parts(["connectors", "sources"].map(|key| list_entries(&mut top, key))),
         };
         top.finish();
         Some(file)
@@ -103,7 +101,12 @@ fn read_keys<T: Default>(item: &Item<'_>, read: impl FnOnce(&mut Fields<'_>) -> 
     value
 }
 
-fn parse_checked(fields: &mut Fields<'_>, key: &str, wanted: &str, is_valid: fn(&str) -> bool) -> Option<String> {
+fn parse_checked(
+    fields: &mut Fields<'_>,
+    key: &str,
+    wanted: &str,
+    is_valid: fn(&str) -> bool,
+) -> Option<String> {
     let item = fields.optional(key)?;
     let text = item.node().as_text().filter(|text| is_valid(text));
     if text.is_none() {
@@ -112,8 +115,14 @@ fn parse_checked(fields: &mut Fields<'_>, key: &str, wanted: &str, is_valid: fn(
     text.map(str::to_owned)
 }
 
+/// Returns the moment in UTC, to the second. A day begins in UTC, so that choosing a zone later moves no order in or out.
 fn parse_since(fields: &mut Fields<'_>) -> Option<String> {
-    parse_checked(fields, "since", "a day, such as 2027-01-31", |day| DataType::Date.fit(&Value::from(day)).is_ok())
+    fn read(text: &str) -> Option<jiff::Timestamp> {
+        text.parse().or_else(|_| format!("{text}T00:00:00Z").parse()).ok()
+    }
+    let wanted = "a day, such as 2027-01-31, or a time, such as 2027-01-31T00:00:00+01:00";
+    let text = parse_checked(fields, "since", wanted, |text| read(text).is_some())?;
+    Some(format!("{:.0}", read(&text)?))
 }
 
 fn parse_adaptation(fields: &mut Fields<'_>) -> Adaptation {
@@ -123,7 +132,12 @@ fn parse_adaptation(fields: &mut Fields<'_>) -> Adaptation {
 fn parse_system((name, item): (Spanned<String>, Item<'_>)) -> ChosenSystem {
     check_name(item.reader(), &name, &['_']);
     let (package, company, since, adaptation) = read_keys(&item, |fields| {
-        (fields.optional_text("is"), fields.optional_text("company"), parse_since(fields), parse_adaptation(fields))
+        (
+            fields.optional_text("is"),
+            fields.optional_text("company"),
+            parse_since(fields),
+            parse_adaptation(fields),
+        )
     });
     ChosenSystem { package: package.unwrap_or_else(|| name.clone()), name, company, since, adaptation }
 }
@@ -139,8 +153,10 @@ fn parse_use((name, item): (Spanned<String>, Item<'_>)) -> ChosenPackage {
 fn parse_company(fields: &mut Fields<'_>) -> LegalEntity {
     let is_zone = |zone: &str| jiff::tz::TimeZone::get(zone).is_ok();
     let zone = parse_checked(fields, "zone", "a time zone, such as Europe/Berlin", is_zone);
-    let currency = parse_checked(fields, "currency", "a code such as EUR", |code| find_decimals(code).is_some());
-    let roles = list_entries(fields, "roles").into_iter().filter_map(|(role, item)| Some((role, item.text()?)));
+    let currency =
+        parse_checked(fields, "currency", "a code such as EUR", |code| find_decimals(code).is_some());
+    let roles =
+        list_entries(fields, "roles").into_iter().filter_map(|(role, item)| Some((role, item.text()?)));
     let (zone, roles) = (zone.unwrap_or_else(|| "UTC".to_owned()), roles.collect());
     LegalEntity { name: String::new(), is_main: true, zone, currency, roles, uses: Vec::new() }
 }
@@ -150,7 +166,10 @@ fn parse_companies(top: &mut Fields<'_>) -> Vec<LegalEntity> {
     let Some((first, _)) = entries.first() else { return vec![parse_company(top)] };
     for key in COMPANY_KEYS {
         if let Some(item) = top.optional(key) {
-            item.refuse(format!("each company has its own `{key}`"), "move it below a company in `companies`");
+            item.refuse(
+                format!("each company has its own `{key}`"),
+                "move it below a company in `companies`",
+            );
         }
     }
     let mut companies = Vec::new();

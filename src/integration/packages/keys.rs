@@ -4,10 +4,11 @@ use syncline_model::document::{Key, KeyTable};
 
 const ZONE: Key = Key::optional("zone", "the time zone of its days and months; UTC by default");
 const CURRENCY: Key = Key::optional("currency", "the currency of its books");
-const ROLES: Key = Key::optional("roles", "by role: the system or connector that fills it, or `none`, the default");
+const ROLES: Key =
+    Key::optional("roles", "by role: the system or connector that fills it, or `none`, the default");
 const SETTINGS: Key = Key::optional("settings", "by name: a value");
 const HOOKS: Key = Key::optional("hooks", "by name: an expression, or a map of expressions");
-const SINCE: Key = Key::optional("since", "its own first day");
+const SINCE: Key = Key::optional("since", "its own start");
 const ABOUT: Key = Key::mandatory("about", "its description");
 const WITH: Key = Key::optional("with", "the package without which it does not exist");
 
@@ -17,7 +18,7 @@ pub static COMPANY: KeyTable = KeyTable {
     title: "Company",
     intro: "`company.yaml`, beside the folders. Without [packages](packages.md) it has only `roles`.",
     keys: &[
-        Key::optional("since", "the day, in UTC, from which systems are read. Earlier orders are left out"),
+        Key::optional("since", "the day (in UTC) or the time from which systems are read. Earlier orders are left out"),
         ZONE,
         CURRENCY,
         ROLES,

@@ -63,7 +63,7 @@ impl<'p> PackageInstance<'p> {
         files.filter(|file| self.has_part(file.part))
     }
 
-    /// Returns the day on which a part begins to read: that of its system or of its package, whichever was added later.
+    /// Returns the time at which a part begins to read: that of its system or of its package, whichever was added later.
     pub(super) fn find_since(&self, part: Option<&str>, file: &'p CompanyFile) -> Option<&'p str> {
         let used = file.uses.iter().find(|used| Some(used.name.value.as_str()) == part);
         self.since.max(used.and_then(|used| used.since.as_deref())).or(file.since.as_deref())
@@ -77,7 +77,8 @@ pub(super) fn plan_instances<'p>(
     reader: &Reader,
 ) -> Vec<PackageInstance<'p>> {
     check_uses(file, packages, reader);
-    let of_systems = file.systems.iter().flat_map(|system| &packages.found[&system.package.value].manifest.needs);
+    let of_systems =
+        file.systems.iter().flat_map(|system| &packages.found[&system.package.value].manifest.needs);
     let named = file.uses.iter().map(|used| &used.name).chain(of_systems);
     let loaded = packages.follow_needs(named.map(|name| name.value.as_str()));
     let mut instances = Vec::new();
@@ -90,9 +91,11 @@ pub(super) fn plan_instances<'p>(
             reader.note(problem.fix("name it under `systems`, and not under `uses` or `needs`"));
             continue;
         }
-        let companies = if manifest.per_company { file.companies.iter().map(Some).collect() } else { vec![None] };
+        let companies =
+            if manifest.per_company { file.companies.iter().map(Some).collect() } else { vec![None] };
         for company in companies {
-            let own = company.and_then(|company| company.uses.iter().find(|(name, _)| name.value == manifest.name));
+            let own =
+                company.and_then(|company| company.uses.iter().find(|(name, _)| name.value == manifest.name));
             let is_sharing = file.companies.len() > 1 && company.is_some_and(|company| company.is_main);
             instances.push(PackageInstance {
                 package,
@@ -101,7 +104,11 @@ pub(super) fn plan_instances<'p>(
                 company,
                 parts: loaded.iter().copied().chain(is_sharing.then_some(SHARED)).collect(),
                 since: used.and_then(|used| used.since.as_deref()),
-                adaptations: own.map(|(_, own)| own).into_iter().chain(used.map(|used| &used.adaptation)).collect(),
+                adaptations: own
+                    .map(|(_, own)| own)
+                    .into_iter()
+                    .chain(used.map(|used| &used.adaptation))
+                    .collect(),
             });
         }
     }
@@ -124,7 +131,11 @@ fn plan_system<'p>(
 ) -> PackageInstance<'p> {
     let package = &packages.found[&system.package.value];
     if package.manifest.kind != PackageKind::System {
-        system.package.refuse(reader, format!("`{}` is no system", system.package.value), "name it under `uses`");
+        system.package.refuse(
+            reader,
+            format!("`{}` is no system", system.package.value),
+            "name it under `uses`",
+        );
     }
     let takes_part = |used: &&ChosenPackage| match &used.systems {
         Some(systems) => systems.iter().any(|name| name.value == system.name.value),
@@ -135,14 +146,19 @@ fn plan_system<'p>(
         name: system.name.value.clone(),
         place: &system.name.place,
         company: find_company(system, file, reader),
-        parts: packages.follow_needs(file.uses.iter().filter(takes_part).map(|used| used.name.value.as_str())),
+        parts: packages
+            .follow_needs(file.uses.iter().filter(takes_part).map(|used| used.name.value.as_str())),
         since: system.since.as_deref(),
         adaptations: vec![&system.adaptation],
     }
 }
 
 /// Returns the company that a system names, or whose roles it fills, or the only one.
-fn find_company<'p>(system: &ChosenSystem, file: &'p CompanyFile, reader: &Reader) -> Option<&'p LegalEntity> {
+fn find_company<'p>(
+    system: &ChosenSystem,
+    file: &'p CompanyFile,
+    reader: &Reader,
+) -> Option<&'p LegalEntity> {
     let mut found = None;
     if let Some(name) = &system.company {
         found = file.companies.iter().find(|company| company.name == name.value);
@@ -157,7 +173,8 @@ fn find_company<'p>(system: &ChosenSystem, file: &'p CompanyFile, reader: &Reade
         let owner = &found.get_or_insert(company).name;
         if *owner != company.name {
             let (package, name) = (&system.package.value, &company.name);
-            let fix = format!("add it once more: `syncline add {package} --as {package}_{name} --company {name}`");
+            let fix =
+                format!("add it once more: `syncline add {package} --as {package}_{name} --company {name}`");
             filler.refuse(reader, format!("`{}` belongs to company `{owner}`", filler.value), fix);
         }
     }
@@ -171,7 +188,11 @@ fn check_uses(file: &CompanyFile, packages: &PackageSet<'_>, reader: &Reader) {
             return refuse_unknown(reader, name, "`systems` has no", known);
         };
         if !packages.found[&system.package.value].list_parts().contains(used) {
-            name.refuse(reader, format!("`{}` has no part in `{used}`", name.value), "remove it from this list");
+            name.refuse(
+                reader,
+                format!("`{}` has no part in `{used}`", name.value),
+                "remove it from this list",
+            );
         }
     };
     for used in &file.uses {

@@ -66,16 +66,16 @@ impl OperationsService {
     }
 
     fn start_check(&self, rules: Arc<RulesInForce>, packed: String) -> JoinSet<CheckResult> {
-        let (journal, reader, at) = (self.journal.clone(), self.to_reader(), self.clock.now().to_string());
+        let (journal, reader, at) = (self.journal.clone(), self.to_reader(), self.clock.now());
         let mut task = JoinSet::new();
         task.spawn(async move {
             let FileCheck { old, new, mut facts, mut findings } =
                 run_blocking(move || check_files(&rules, &packed, &reader)).await?;
-            check_versions(&journal, &new).await?;
+            check_versions(&journal, &new, at).await?;
             findings.effects = EffectScan::run(&journal, (&old, &new), &mut facts).await?;
             findings.changes.extend(try_views(&journal, (&old, &new), &mut facts).await?);
             findings.breaking.clone_from(&facts.breaks);
-            Ok((facts, DeploymentFindings { at, ..findings }))
+            Ok((facts, DeploymentFindings { at: at.to_string(), ..findings }))
         });
         task
     }
