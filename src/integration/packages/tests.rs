@@ -72,6 +72,7 @@ const ERP: [(&str, &str); 4] = [
 owner: {team: sales, escalate: "#sales"}
 class: {latency: minutes, failure_tolerance: 1h}
 base_url: {ref: "env:ERP_URL"}
+auth: {scheme: none}
 operations:
   book:
     method: PUT
@@ -115,7 +116,10 @@ fn build_folder(company: &str) -> Files {
         files.extend(own.iter().map(|(path, text)| (format!(".packages/{name}/{path}"), text.clone())));
         lock.pin(&Package::read(name, own, &Reader::default()).unwrap());
     }
-    files.extend([("company.yaml".to_owned(), company.to_owned()), ("syncline.lock".to_owned(), lock.render())]);
+    files.extend([
+        ("company.yaml".to_owned(), company.to_owned()),
+        ("syncline.lock".to_owned(), lock.render()),
+    ]);
     files.extend(expand(&files, "").samples);
     files
 }
@@ -144,7 +148,10 @@ fn check_refusals(cases: impl IntoIterator<Item = (Files, &'static str)>) {
     for (files, expected) in cases {
         let outcome = read(&files, "");
         let (shown, is_refused) = (outcome.problems.to_string(), outcome.integration.is_none());
-        if !is_refused || outcome.problems.len() != 1 || !expected.split(" … ").all(|part| shown.contains(part)) {
+        if !is_refused
+            || outcome.problems.len() != 1
+            || !expected.split(" … ").all(|part| shown.contains(part))
+        {
             let _ = writeln!(wrong, "expected: {expected}\n{shown}\n");
         }
     }
@@ -153,15 +160,21 @@ fn check_refusals(cases: impl IntoIterator<Item = (Files, &'static str)>) {
 
 #[test]
 fn a_setting_stays_text_and_a_hook_calls_the_users_function_of_a_private_name() {
-    let company = format!("{ONE}    settings: {{greeting: \"Grüß ' + \\\" wrap(\", waits: [90d, 2h]}}\n    hooks: {{label: wrap(sale.number)}}\n");
+    let company = format!(
+        "{ONE}    settings: {{greeting: \"Grüß ' + \\\" wrap(\", waits: [90d, 2h]}}\n    hooks: {{label: wrap(sale.number)}}\n"
+    );
     let mut files = build_folder(&company);
-    files.insert("expressions/own.yaml".to_owned(), "expressions:\n  wrap(text): \"'<' + text + '>'\"\n".to_owned());
+    files.insert(
+        "expressions/own.yaml".to_owned(),
+        "expressions:\n  wrap(text): \"'<' + text + '>'\"\n".to_owned(),
+    );
     check_texts(files, &[("sale", "Grüß ' + \" wrap( <7> sale/")]);
 }
 
 #[test]
 fn each_company_has_its_own_processes_settings_and_tables() {
-    let mut files = build_folder(&format!("{TWO}    hooks: {{label: \"lookup('words', sale.number, 'word')\"}}\n"));
+    let mut files =
+        build_folder(&format!("{TWO}    hooks: {{label: \"lookup('words', sale.number, 'word')\"}}\n"));
     files.insert("tables/words.csv".to_owned(), "number,word\n7,sieben\n".to_owned());
     files.insert("tables/us/words.csv".to_owned(), "number,word\n7,seven\n".to_owned());
     check_texts(files, &[("sale", "Hello sieben sale/"), ("sale_us", "Hi seven sale_us/us-")]);
@@ -174,7 +187,9 @@ fn a_second_instance_shares_no_address_table_or_receiver_with_the_first() {
     for part in ["connector: far", "env:FAR_URL", "lookup('far'", "2027-03-01T", "'sale/' + input"] {
         assert!(connector.contains(part), "{part} in {connector}");
     }
-    for (source, process, role, system) in [("erp_sales", "sale", "books", "erp"), ("far_sales", "sale_us", "books_us", "far")] {
+    for (source, process, role, system) in
+        [("erp_sales", "sale", "books", "erp"), ("far_sales", "sale_us", "books_us", "far")]
+    {
         assert_eq!(&*integration.sources[source].messages["line"].send[0].process.value, process);
         assert!(integration.catalog.newest(process).unwrap().text.contains(&format!("{role}.book")));
         assert_eq!(&*integration.tables.definitions().roles[role].filler.as_ref().unwrap().value, system);
@@ -183,8 +198,11 @@ fn a_second_instance_shares_no_address_table_or_receiver_with_the_first() {
 
 #[test]
 fn no_edit_of_company_yaml_changes_a_process_version() {
-    let read_version = |company: &str| load(&build_folder(company)).catalog.newest("sale").unwrap().text.clone();
-    let adapted = format!("{TWO}    settings: {{greeting: Ho}}\n    extra: {{sale: {{cost_centre: text}}}}\n    hooks: {{label: \"'x'\"}}\n");
+    let read_version =
+        |company: &str| load(&build_folder(company)).catalog.newest("sale").unwrap().text.clone();
+    let adapted = format!(
+        "{TWO}    settings: {{greeting: Ho}}\n    extra: {{sale: {{cost_centre: text}}}}\n    hooks: {{label: \"'x'\"}}\n"
+    );
     assert_eq!(read_version(ONE), read_version(&adapted));
 }
 
@@ -193,7 +211,9 @@ fn a_checkout_with_other_line_ends_and_an_ejected_copy_expand_alike() {
     let files = build_folder(ONE);
     let saved = files.iter().map(|(path, text)| match path.strip_suffix(".csv") {
         Some(_) => (path.clone(), text.clone()),
-        None => (path.replace(".packages/erp", "packages/erp"), format!("\u{feff}{}", text.replace('\n', "\r\n"))),
+        None => {
+            (path.replace(".packages/erp", "packages/erp"), format!("\u{feff}{}", text.replace('\n', "\r\n")))
+        }
     });
     assert_eq!(load(&saved.collect()).expanded, load(&files).expanded);
 }
@@ -201,7 +221,10 @@ fn a_checkout_with_other_line_ends_and_an_ejected_copy_expand_alike() {
 #[test]
 fn a_wrong_setting_hook_or_extra_field_gets_its_place_and_the_fix() {
     let cases = [
-        ("settings: {greting: Ho}", "company.yaml:7:16 … has no setting `greting` … did you mean `greeting`?"),
+        (
+            "settings: {greting: Ho}",
+            "company.yaml:7:16 … has no setting `greting` … did you mean `greeting`?",
+        ),
         ("settings: {waits: 14d}", "company.yaml:7:23  uses.sales.settings.waits: expected a list"),
         ("settings: {waits: [14]}", "company.yaml:7:24  uses.sales.settings.waits[0]"),
         ("settings: {limit: 10}", "company.yaml:7:23 … with its currency"),
@@ -211,7 +234,10 @@ fn a_wrong_setting_hook_or_extra_field_gets_its_place_and_the_fix() {
         ("hooks: {label: sale.numbr}", "company.yaml:7:20  uses.sales.hooks.label … did you mean `number`?"),
         ("hooks: {label: \"1 > 2\"}", "company.yaml:7:20  uses.sales.hooks.label … text"),
         ("hooks: {label: wrap(sale.number)}", "company.yaml:7:20 … wrap"),
-        ("hooks: {label: \"default(sale.extra.center, '')\"}\n    extra: {sale: {centre: text}}", "company.yaml:7:20 … `centre`"),
+        (
+            "hooks: {label: \"default(sale.extra.center, '')\"}\n    extra: {sale: {centre: text}}",
+            "company.yaml:7:20 … `centre`",
+        ),
         ("extra: {sales: {centre: text}}", "company.yaml:7:13 … did you mean `sale`?"),
         ("extra: {sale: {centre: txt}}", "company.yaml:7:28 … `text`"),
         ("systems: [epr]", "company.yaml:7:15 … erp"),
@@ -244,7 +270,12 @@ fn a_wrong_lock_file_or_a_missing_part_gets_its_place_and_the_fix() {
         ("syncline.lock", "version: 3", "version: 4", "syncline.lock:4:3 … write `version: 3`"),
         ("syncline.lock", "version: 3", "version: three", "syncline.lock:4:20 … restore syncline.lock"),
         ("syncline.lock", "  sales", "# sales", "company.yaml:6:3 … does not pin package `sales`"),
-        (".packages/erp/connectors/erp.yaml", "PUT", "POST", "syncline.lock:3:3 … move the folder to packages/erp"),
+        (
+            ".packages/erp/connectors/erp.yaml",
+            "PUT",
+            "POST",
+            "syncline.lock:3:3 … move the folder to packages/erp",
+        ),
     ];
     check_refusals(edits.map(|(path, old, new, expected)| {
         let mut files = build_folder(ONE);
@@ -263,17 +294,19 @@ fn a_wrong_lock_file_or_a_missing_part_gets_its_place_and_the_fix() {
 
 #[test]
 fn a_broken_case_of_a_package_fails_the_tests() {
-    let own = build_folder(ONE).into_iter().map(|(path, text)| (path.replace(".packages", "packages"), text.replace("then:", "than:")));
+    let own = build_folder(ONE)
+        .into_iter()
+        .map(|(path, text)| (path.replace(".packages", "packages"), text.replace("then:", "than:")));
     let summary = suite::summarize(&load(&own.collect()), &[].into());
     assert!(summary.problems[0].contains("packages/sales/processes/sale.test.yaml:5"), "{summary:?}");
 }
 
 #[test]
-fn a_system_that_has_booked_keeps_its_name_and_its_company() {
+fn a_system_that_has_booked_keeps_its_name_its_company_and_its_start() {
     let change = |old: &str, new: &str, has_entities: bool| {
         let [old, new] = [old, new].map(|company| expand(&build_folder(company), "").senders);
         let notes = compare_senders(&old, &[].into(), |_| false, "2027-01-31").unwrap();
-        compare_senders(&new, &notes, |_| has_entities, "2027-06-01").map(|changes| changes.len())
+        compare_senders(&new, &notes, |_| has_entities, "2027-06-01T09:00:00Z").map(|changes| changes.len())
     };
     assert_eq!(change(TWO, TWO, true), Ok(0));
     assert_eq!(change(ONE, TWO, true), Ok(1), "the first company only gets a name");
@@ -282,5 +315,20 @@ fn a_system_that_has_booked_keeps_its_name_and_its_company() {
     assert_eq!(change(TWO, &other_main, false), Ok(2));
     let renamed = TWO.replace("far", "west");
     assert!(change(TWO, &renamed, true).unwrap_err().contains("`west` takes the place of `far`"));
-    assert_eq!(change(TWO, &renamed.replace("2027-03-01", "2027-06-01"), true), Ok(2));
+    assert!(change(TWO, &renamed.replace("03-01", "06-01"), true).is_err(), "it may have booked today");
+    assert!(change(TWO, &renamed.replace("03-01", "06-01T10:30:00+02:00"), true).is_err());
+    assert_eq!(change(TWO, &renamed.replace("03-01", "06-01T11:30:00+02:00"), true), Ok(2));
+    assert!(change(TWO, &TWO.replace("03-01", "03-02"), true).unwrap_err().contains("a later `since`"));
+    assert_eq!(change(TWO, &TWO.replace("03-01", "02-01"), true), Ok(0));
+}
+
+#[test]
+fn the_cases_of_each_system_run_while_it_fills_its_roles() {
+    let mut files = build_folder(&TWO.replace("is: erp, ", ""));
+    files.extend(ERP.map(|(path, text)| {
+        (format!("packages/far/{path}").replace("erp", "far"), text.replace("erp", "far"))
+    }));
+    let rounds = super::expand_defaults(&files, "", &expand(&files, "").packages, false);
+    let roles: Vec<_> = rounds.iter().map(|round| round.files["company.yaml"].as_str()).collect();
+    assert_eq!(roles, ["roles:\n  books: erp\n", "roles:\n  books: far\n"]);
 }
