@@ -121,11 +121,9 @@ fn the_architecture_diagram_matches_the_manifests() {
 }
 
 #[test]
-fn the_readme_is_short_and_its_example_is_what_init_writes() {
+fn the_readme_is_short() {
     let readme = read("README.md");
     assert!(readme.len() < 8_000, "the README has {} bytes: move a topic into docs/", readme.len());
-    let example = readme.split("```").find_map(|block| block.strip_prefix("yaml\n")).expect("it has one");
-    assert!(syncline::integration::starter_files()["processes/request.yaml"].contains(example));
 }
 
 #[test]

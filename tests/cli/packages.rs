@@ -18,7 +18,8 @@ fn run_in(folder: &Path, words: &[&str]) -> RunOutput {
 fn the_worked_example_takes_under_fifteen_lines_and_its_slips_are_found() {
     let (home, examples) = (tempfile::tempdir().unwrap(), list_examples("docs/packages.md"));
     let (folder, file) = (home.path(), home.path().join("company.yaml"));
-    run_in(folder, &["init", "--template", "order-to-cash", "--use", "shopify,odoo,stripe,smtp"]).assert_exit_code(0);
+    run_in(folder, &["init", "--template", "order-to-cash", "--use", "shopify,odoo,stripe,smtp"])
+        .assert_exit_code(0);
     let written = fs::read_to_string(&file).unwrap();
     let added = examples[0].lines().filter(|line| !written.contains(line)).count();
     assert!(added < 15, "{added} lines");
@@ -26,11 +27,23 @@ fn the_worked_example_takes_under_fifteen_lines_and_its_slips_are_found() {
     fs::write(&file, &adapted).unwrap();
     run_in(folder, &["lint", "--deny-warnings"]).assert_exit_code(0);
 
-    fs::write(&file, adapted.replace("extra.cost_centre", "extra.cost_center").replace("raw.note", "raw.notes")).unwrap();
+    fs::write(
+        &file,
+        adapted.replace("extra.cost_centre", "extra.cost_center").replace("raw.note", "raw.notes"),
+    )
+    .unwrap();
     let report = run_in(folder, &["lint"]).assert_exit_code(1).out;
     for part in ["systems.odoo.hooks.sales_order_values", "`cost_centre`?", "`note`?", "2 errors"] {
         assert!(report.contains(part), "{part} in {report}");
     }
+}
+
+#[test]
+fn the_example_of_the_readme_is_a_whole_integration() {
+    let home = tempfile::tempdir().unwrap();
+    fs::write(home.path().join("company.yaml"), &list_examples("README.md")[0]).unwrap();
+    run_in(home.path(), &["add", "--config-dir"]).assert_exit_code(0);
+    run_in(home.path(), &["lint", "--deny-warnings"]).assert_exit_code(0);
 }
 
 #[test]
