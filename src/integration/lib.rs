@@ -38,8 +38,8 @@ use syncline_connector::protocol::ProtocolList;
 use syncline_host::stream::Streams;
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
-use syncline_model::document::{ParsedDocuments, Problems};
 use syncline_model::document::table::Tables;
+use syncline_model::document::{ParsedDocuments, Problems};
 
 mod difference;
 mod environment;
@@ -155,8 +155,10 @@ pub fn read_in(
 fn read_owned(files: Files, prefix: &str, protocols: ProtocolList, environment: Option<&str>) -> LoadOutcome {
     let named = |name: &str| files::name_in(prefix, name);
     let (integration, mut problems) = if packages::is_packaged(&files) {
-        let (loaded, problems) = load_expansion(&mut packages::expand(&files, prefix), prefix, protocols, environment);
-        let as_written = |loaded| Integration { hash: hash_files(&files), files: Arc::new(files.clone()), ..loaded };
+        let (loaded, problems) =
+            load_expansion(&mut packages::expand(&files, prefix), prefix, protocols, environment);
+        let as_written =
+            |loaded| Integration { hash: hash_files(&files), files: Arc::new(files.clone()), ..loaded };
         (loaded.map(as_written), problems)
     } else {
         let (loaded, problems) =
@@ -179,10 +181,20 @@ fn load_expansion(
         return (None, expansion.problems.clone());
     }
     let named = |name: &str| files::name_in(prefix, name);
-    let documents = std::mem::take(&mut expansion.documents).into_iter().map(|(name, node)| (named(&name), node));
-    let (loaded, mut problems) =
-        saved::load_in_any_case(&expansion.files, &Arc::new(documents.collect()), &named, protocols, environment);
+    let documents =
+        std::mem::take(&mut expansion.documents).into_iter().map(|(name, node)| (named(&name), node));
+    let (loaded, mut problems) = saved::load_in_any_case(
+        &expansion.files,
+        &Arc::new(documents.collect()),
+        &named,
+        protocols,
+        environment,
+    );
     problems.extend(expansion.problems.clone());
-    let loaded = Integration { packages: std::mem::take(&mut expansion.packages), senders: expansion.senders.clone(), ..loaded };
+    let loaded = Integration {
+        packages: std::mem::take(&mut expansion.packages),
+        senders: expansion.senders.clone(),
+        ..loaded
+    };
     ((!problems.is_fatal()).then_some(loaded), expansion.reword(problems))
 }

@@ -50,7 +50,8 @@ pub(crate) fn load_files(
     let overlays = Overlay::read_all(files, named, &reader);
     let environments = overlays.keys().cloned().collect();
     let overlay = Overlay::choose(overlays, environment, &named(ENVIRONMENTS), &reader);
-    let reader = read_guides(files, named, tables::read_tables(files, named, &overlay, reader)).with_documents(documents.clone());
+    let reader = read_guides(files, named, tables::read_tables(files, named, &overlay, reader))
+        .with_documents(documents.clone());
     let integration = Loader { reader: &reader, files, named, protocols, overlay, unread: BTreeSet::new() }
         .load_all(environment, environments);
     (integration, reader.into_problems())

@@ -45,9 +45,15 @@ pub(crate) fn load_in_any_case(
             names.insert(lower.as_str(), name);
         }
     }
-    let (mut integration, mut problems) =
-        load_files(&all, documents, &|name| named(names.get(name).copied().unwrap_or(name)), protocols, environment);
-    if let Some(without) = problems.is_fatal().then(|| load_files(&plain, documents, named, protocols, environment))
+    let (mut integration, mut problems) = load_files(
+        &all,
+        documents,
+        &|name| named(names.get(name).copied().unwrap_or(name)),
+        protocols,
+        environment,
+    );
+    if let Some(without) =
+        problems.is_fatal().then(|| load_files(&plain, documents, named, protocols, environment))
         && !without.1.is_fatal()
     {
         (integration, problems) = without;

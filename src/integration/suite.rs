@@ -64,8 +64,10 @@ fn run_own_files(texts: &BTreeMap<String, String>, integration: &Integration) ->
 fn run_packages(prefix: &str, integration: &Integration) -> Vec<TestFileResult> {
     let run = |has_own_files| {
         let mut tested = Vec::new();
-        for mut expansion in expand_defaults(&integration.files, prefix, &integration.packages, has_own_files) {
-            let (plain, mut problems) = crate::load_expansion(&mut expansion, prefix, integration.protocols, None);
+        for mut expansion in expand_defaults(&integration.files, prefix, &integration.packages, has_own_files)
+        {
+            let (plain, mut problems) =
+                crate::load_expansion(&mut expansion, prefix, integration.protocols, None);
             problems.extend(check_files(&expansion.cases, plain.as_ref()));
             let plain = plain.filter(|_| !problems.is_fatal()).ok_or(problems)?;
             tested.extend(run_own_files(&expansion.cases, &plain));
@@ -87,7 +89,8 @@ fn run_packages(prefix: &str, integration: &Integration) -> Vec<TestFileResult> 
 
 fn to_failed_case(Problem { place, message, fix, .. }: Problem) -> CaseResult {
     let differences = fix.into_iter().map(|fix| format!("fix: {fix}")).collect();
-    let failure = Some(CaseFailure { place: place.clone(), step: message, differences, exceptions: Vec::new() });
+    let failure =
+        Some(CaseFailure { place: place.clone(), step: message, differences, exceptions: Vec::new() });
     let name = "the package and its cases load with its defaults".to_owned();
     CaseResult { name, place, steps: 0, failure, seen: Coverage::default() }
 }
@@ -130,8 +133,11 @@ pub fn summarize(integration: &Integration, required: &BTreeSet<String>) -> Suit
 /// Returns the given/when/then files, without those in the packages of a whole integration: name and text.
 fn list_test_files(texts: &BTreeMap<String, String>) -> impl Iterator<Item = (&String, &String)> {
     let prefix = find_prefix(texts);
-    let is_of_package = move |name: &str| prefix.and_then(|prefix| name.strip_prefix(prefix)).is_some_and(is_in_package);
-    texts.iter().filter(move |(name, _)| name.to_ascii_lowercase().ends_with(".test.yaml") && !is_of_package(name))
+    let is_of_package =
+        move |name: &str| prefix.and_then(|prefix| name.strip_prefix(prefix)).is_some_and(is_in_package);
+    texts
+        .iter()
+        .filter(move |(name, _)| name.to_ascii_lowercase().ends_with(".test.yaml") && !is_of_package(name))
 }
 
 /// Checks the test files, for `lint` too. Their content is checked only if `integration` is given.

@@ -69,7 +69,8 @@ pub(super) fn build_context(
     };
     let systems: BTreeMap<_, _> =
         file.uses.iter().map(|used| (&used.name.value, list_systems(&used.name.value))).collect();
-    let endings: BTreeMap<_, _> = file.companies.iter().map(|one| (&one.name, one.qualify("", '_'))).collect();
+    let endings: BTreeMap<_, _> =
+        file.companies.iter().map(|one| (&one.name, one.qualify("", '_'))).collect();
     add("systems_of", &["used"], "list", format!("default({}[used], [])", json!(systems)));
     add("company_names", &[], "list", json!(endings.keys().collect::<Vec<_>>()).to_string());
     add("process_of", &["process", "company"], "text", format!("process + {}[company]", json!(endings)));
@@ -92,7 +93,8 @@ fn collect_written<'p>(
                 refuse_unknown(reader, name, &lack, parts.keys().copied());
             }
             Some(Some(part)) if !instance.parts.contains(part) => {
-                let message = format!("this {what} is for `{part}`, in which `{}` takes no part", instance.name);
+                let message =
+                    format!("this {what} is for `{part}`, in which `{}` takes no part", instance.name);
                 name.refuse(reader, message, format!("remove it, or add `{part}` to `uses`"));
             }
             Some(_) => drop(written.entry(name.value.as_str()).or_insert((name, node))),
@@ -112,9 +114,13 @@ pub(super) fn build_settings(instance: &PackageInstance<'_>, reader: &Reader) ->
             Some((key, node)) => Item::at(node, &key.path, reader),
             None => Item::at(&setting.default, format!("settings.{name}.default"), reader),
         };
-        let literal = write_literal(&Item::at(&setting.kind, format!("settings.{name}.type"), reader), &value)?;
+        let literal =
+            write_literal(&Item::at(&setting.kind, format!("settings.{name}.type"), reader), &value)?;
         let (place, kind) = (value.place(), setting.kind.clone());
-        Some((name.clone(), build_function(build_map::<String>(place, []), kind, false, build_text(place, literal))))
+        Some((
+            name.clone(),
+            build_function(build_map::<String>(place, []), kind, false, build_text(place, literal)),
+        ))
     });
     functions.collect()
 }
@@ -159,27 +165,36 @@ pub(super) fn build_hooks(
     let hooks = &instance.package.manifest.hooks;
     let parts = hooks.iter().map(|(name, hook)| (name.as_str(), hook.with.as_deref())).collect();
     let written = collect_written(instance, "hook", |one| &one.hooks, &parts, reader);
-    let functions = hooks.iter().filter(|(_, hook)| instance.has_part(hook.with.as_deref())).map(|(name, hook)| {
-        let own = written.get(name.as_str());
-        if let Some((key, _)) = own.filter(|(_, node)| node.kind == YamlKind::Null) {
-            key.refuse(reader, "the hook is empty", "write an expression in quotes, or remove the line");
-        }
-        let (body, renaming) = own.map_or((&hook.default, for_package), |(_, node)| (node, for_user));
-        let mut body = match body.kind {
-            YamlKind::Null | YamlKind::Bool(_) | YamlKind::Number(_) => build_text(&body.place, body.to_json()),
-            _ => body.clone(),
-        };
-        renaming.rename_value("", &mut body);
-        (name.clone(), build_function(hook.takes.clone(), hook.returns.clone(), hook.is_optional, body))
-    });
+    let functions =
+        hooks.iter().filter(|(_, hook)| instance.has_part(hook.with.as_deref())).map(|(name, hook)| {
+            let own = written.get(name.as_str());
+            if let Some((key, _)) = own.filter(|(_, node)| node.kind == YamlKind::Null) {
+                key.refuse(reader, "the hook is empty", "write an expression in quotes, or remove the line");
+            }
+            let (body, renaming) = own.map_or((&hook.default, for_package), |(_, node)| (node, for_user));
+            let mut body = match body.kind {
+                YamlKind::Null | YamlKind::Bool(_) | YamlKind::Number(_) => {
+                    build_text(&body.place, body.to_json())
+                }
+                _ => body.clone(),
+            };
+            renaming.rename_value("", &mut body);
+            (name.clone(), build_function(hook.takes.clone(), hook.returns.clone(), hook.is_optional, body))
+        });
     functions.collect()
 }
 
 /// Returns a file with the types of a package's extra fields, if it takes any.
-pub(super) fn build_extra(instance: &PackageInstance<'_>, file: &CompanyFile, reader: &Reader) -> Option<YamlNode> {
+pub(super) fn build_extra(
+    instance: &PackageInstance<'_>,
+    file: &CompanyFile,
+    reader: &Reader,
+) -> Option<YamlNode> {
     let (manifest, place) = (&instance.package.manifest, instance.place);
-    let mut shapes: BTreeMap<&str, _> = manifest.extra.keys().map(|name| (name.as_str(), Vec::new())).collect();
-    let written = file.uses.iter().filter(|used| used.name.value == manifest.name).flat_map(|used| &used.extra);
+    let mut shapes: BTreeMap<&str, _> =
+        manifest.extra.keys().map(|name| (name.as_str(), Vec::new())).collect();
+    let written =
+        file.uses.iter().filter(|used| used.name.value == manifest.name).flat_map(|used| &used.extra);
     for (name, node) in written {
         let Some(members) = shapes.get_mut(name.value.as_str()) else {
             refuse_unknown(reader, name, "there are no extra fields for", shapes.keys().copied());
@@ -191,9 +206,12 @@ pub(super) fn build_extra(instance: &PackageInstance<'_>, file: &CompanyFile, re
             members.push((format!("{}?", field.value), kind.node().clone()));
         }
     }
-    let types: Vec<_> =
-        shapes.into_iter().map(|(name, members)| (format!("{name}_extra"), build_map(place, members))).collect();
+    let types: Vec<_> = shapes
+        .into_iter()
+        .map(|(name, members)| (format!("{name}_extra"), build_map(place, members)))
+        .collect();
     let names = YamlKind::List(types.iter().map(|(name, _)| build_text(place, name)).collect());
     let names = YamlNode { place: place.clone(), kind: names };
-    (!types.is_empty()).then(|| build_map(place, [("types", build_map(place, types)), ("unversioned", names)]))
+    (!types.is_empty())
+        .then(|| build_map(place, [("types", build_map(place, types)), ("unversioned", names)]))
 }

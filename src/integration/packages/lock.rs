@@ -37,7 +37,8 @@ impl PackageLock {
             for (name, item) in top.entries("packages").unwrap_or_default() {
                 let Some(mut fields) = item.fields() else { continue };
                 if let (Some(version), Some(digest)) = (fields.number("version"), fields.text("digest")) {
-                    let locked = LockedPackage { version: version.value, digest: digest.value, place: name.place };
+                    let locked =
+                        LockedPackage { version: version.value, digest: digest.value, place: name.place };
                     packages.insert(name.value, locked);
                 }
                 fields.finish();
@@ -61,7 +62,8 @@ impl PackageLock {
 
     /// Returns the text of the lock file.
     pub fn render(&self) -> String {
-        let mut text = format!("# Written by `syncline add` and `syncline update`. Commit it with {UNPACKED}/.\n");
+        let mut text =
+            format!("# Written by `syncline add` and `syncline update`. Commit it with {UNPACKED}/.\n");
         text.push_str(if self.packages.is_empty() { "packages: {}\n" } else { "packages:\n" });
         for (name, LockedPackage { version, digest, .. }) in &self.packages {
             let _ = writeln!(text, "  {name}: {{version: {version}, digest: {digest}}}");
@@ -75,7 +77,8 @@ impl PackageLock {
 
     /// Applies [`Self::raised`] to a process or a migration of a package, which has `name` in the expansion.
     pub(super) fn raise_versions(&self, name: &str, document: &mut YamlNode) {
-        let is_versioned = name.starts_with("migrations/") || name.starts_with("processes/") && !name.contains("@earlier.");
+        let is_versioned =
+            name.starts_with("migrations/") || name.starts_with("processes/") && !name.contains("@earlier.");
         let by = document.get("process").and_then(|process| self.raised.get(process.as_text()?));
         let (true, Some(by), YamlKind::Map(entries)) = (is_versioned, by, &mut document.kind) else { return };
         for (key, value) in entries {

@@ -186,8 +186,11 @@ pub(super) fn compute_digest(files: &Files) -> String {
 
 fn parse_manifest(root: &Item<'_>) -> Option<PackageManifest> {
     let mut top = root.fields()?;
-    let kinds =
-        [("system", PackageKind::System), ("processes", PackageKind::Processes), ("library", PackageKind::Library)];
+    let kinds = [
+        ("system", PackageKind::System),
+        ("processes", PackageKind::Processes),
+        ("library", PackageKind::Library),
+    ];
     let (name, version) = (top.text("package"), top.number("version"));
     let (kind, about) = (top.choice("kind", &kinds), top.text("about"));
     let (needs, based_on) = (top.texts("needs"), top.optional_text("based_on"));
@@ -264,7 +267,8 @@ fn parse_hook(item: &Item<'_>) -> Option<PackageHook> {
 fn parse_change(item: &Item<'_>) -> Option<PackageChange> {
     let mut fields = item.fields()?;
     let (version, note) = (fields.number("version"), fields.text("note"));
-    let fixes = fields.optional_choice("fixes", &[("money", FaultKind::Money), ("access", FaultKind::Access)]);
+    let fixes =
+        fields.optional_choice("fixes", &[("money", FaultKind::Money), ("access", FaultKind::Access)]);
     fields.finish();
     Some(PackageChange { version: version?.value, note: note?.value, fixes: fixes.map(|kind| kind.value) })
 }

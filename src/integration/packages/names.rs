@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use syncline_model::document::{Problem, Reader, YamlNode};
 
 use super::company::CompanyFile;
-use super::senders::SendingSystem;
 use super::manifest::PackageKind;
 use super::plan::{InstanceFile, PackageInstance, SHARED};
 use super::rename::{NameMap, Renaming, collect_values};
+use super::senders::SendingSystem;
 use super::tree::get_text;
 use crate::files::Files;
 
@@ -48,12 +48,17 @@ impl CompanyNames {
                 since = instance.find_since(source.part, file);
             }
         }
-        if let Some(process) = receivers.iter().find(|name| instance.company.is_none() && !self.routes.contains_key(**name)) {
-            let message = format!("`{}` sends to `{process}`, and does not say of which company", instance.name);
-            let problem = Problem::error(instance.place.clone(), format!("systems.{}", instance.name), message);
+        if let Some(process) =
+            receivers.iter().find(|name| instance.company.is_none() && !self.routes.contains_key(**name))
+        {
+            let message =
+                format!("`{}` sends to `{process}`, and does not say of which company", instance.name);
+            let problem =
+                Problem::error(instance.place.clone(), format!("systems.{}", instance.name), message);
             reader.note(problem.fix("add `company: NAME`"));
         }
-        let of_all = receivers.iter().flat_map(|name| file.companies.iter().map(|one| one.qualify(name, '_')));
+        let of_all =
+            receivers.iter().flat_map(|name| file.companies.iter().map(|one| one.qualify(name, '_')));
         (!receivers.is_empty()).then(|| SendingSystem {
             name: instance.name.clone(),
             kind: instance.package.manifest.system.clone(),
@@ -65,7 +70,8 @@ impl CompanyNames {
 }
 
 fn list_defined(documents: &InstanceDocuments<'_>, folder: &str, key: &str) -> Vec<String> {
-    let inside = documents.iter().filter(|(file, _)| file.inner.starts_with(folder) && file.part != Some(SHARED));
+    let inside =
+        documents.iter().filter(|(file, _)| file.inner.starts_with(folder) && file.part != Some(SHARED));
     inside.filter_map(|(_, node)| Some(get_text(node, key)?.to_owned())).collect()
 }
 
@@ -93,10 +99,15 @@ fn qualify(instance: &PackageInstance<'_>, name: &str) -> String {
 }
 
 /// Returns the renaming for a user's hooks, which see the functions in `given` and the tables of their company.
-pub(super) fn choose_user_names(instance: &PackageInstance<'_>, given: Vec<String>, files: &Files) -> Renaming {
+pub(super) fn choose_user_names(
+    instance: &PackageInstance<'_>,
+    given: Vec<String>,
+    files: &Files,
+) -> Renaming {
     let folder = instance.company.map(|company| format!("{}/", company.name));
     let tables = files.keys().filter_map(|path| name_table(path));
-    let tables = tables.filter_map(|name| Some((name.strip_prefix(folder.as_ref()?)?.to_owned(), name.to_owned())));
+    let tables =
+        tables.filter_map(|name| Some((name.strip_prefix(folder.as_ref()?)?.to_owned(), name.to_owned())));
     let functions = map_names(given, |name| instance.to_scope() + name);
     Renaming { functions, tables: tables.collect(), ..Renaming::default() }
 }
@@ -114,7 +125,8 @@ pub(super) fn choose_names(
     for (_, node) in documents {
         collect_values(node, "ref", &mut references);
         if manifest.kind != PackageKind::Library {
-            let heads = ["functions", "expressions"].into_iter().filter_map(|key| node.get(key)?.as_map()).flatten();
+            let heads =
+                ["functions", "expressions"].into_iter().filter_map(|key| node.get(key)?.as_map()).flatten();
             let own = heads.filter_map(|(head, _)| Some(head.text.split('(').next()?.to_owned()));
             names.functions.extend(map_names(own, |name| instance.to_scope() + name));
         }
@@ -140,7 +152,8 @@ pub(super) fn choose_names(
         names.label = instance.company.filter(|company| !company.is_main).map(|company| company.name.clone());
     }
     let tables = names.tables.iter().filter(|(old, new)| old != new);
-    names.phrases = tables.map(|(old, new)| (format!("tables/{old}.csv"), format!("tables/{new}.csv"))).collect();
+    names.phrases =
+        tables.map(|(old, new)| (format!("tables/{old}.csv"), format!("tables/{new}.csv"))).collect();
     if let Some(company) = instance.company {
         names.processes = map_names(of_companies.processes.clone(), |name| company.qualify(name, '_'));
         if !instance.is_system() {

@@ -38,14 +38,17 @@ impl Renaming {
         let process = get_text(document, "process").map(str::to_owned);
         self.rename_value("", document);
         let named = [("functions", &self.functions), ("tables", &self.tables), ("related", &self.processes)];
-        for (section, names) in named.into_iter().chain([("reconcile", &self.processes), ("subscribes", &self.processes)]) {
+        for (section, names) in
+            named.into_iter().chain([("reconcile", &self.processes), ("subscribes", &self.processes)])
+        {
             edit_entries(document, section).iter_mut().for_each(|(key, _)| replace(names, &mut key.text));
         }
         for (head, _) in edit_entries(document, "expressions") {
             head.text = self.rename_expression(&head.text);
         }
-        let needs_alias =
-            folder == "processes" && document.get("as").is_none() && get_text(document, "process") != process.as_deref();
+        let needs_alias = folder == "processes"
+            && document.get("as").is_none()
+            && get_text(document, "process") != process.as_deref();
         let YamlKind::Map(entries) = &mut document.kind else { return };
         for (key, value) in entries.iter_mut() {
             let YamlKind::Text(text) = &mut value.kind else { continue };
@@ -66,6 +69,8 @@ impl Renaming {
     /// Renames all in the value of `key`.
     pub(super) fn rename_value(&self, key: &str, node: &mut YamlNode) {
         match &mut node.kind {
+            // They are data, and are run only under the package's own names.
+            YamlKind::List(_) if key == "examples" => {}
             YamlKind::List(items) => items.iter_mut().for_each(|item| self.rename_value(key, item)),
             YamlKind::Map(entries) => {
                 for (key, value) in entries {
@@ -77,7 +82,9 @@ impl Renaming {
                 self.replace_phrases(text);
                 *text = self.rename_expression(text);
                 match key {
-                    "process" | "processes" | "among" | "mentioned_in" | "service" => replace(&self.processes, text),
+                    "process" | "processes" | "among" | "mentioned_in" | "service" => {
+                        replace(&self.processes, text)
+                    }
                     "call" => *text = replace_head(&self.callees, text, '.'),
                     "ref" => replace(&self.variables, text),
                     _ => {}
@@ -100,7 +107,7 @@ impl Renaming {
         while !rest.is_empty() {
             let (token, after) = rest.split_at(measure_token(rest));
             let before = out.trim_end();
-            let names = match after.trim_start().as_bytes().first() {
+            let names = match after.as_bytes().first() {
                 _ if before.ends_with('.') => before.ends_with(".ids.").then_some(&self.callees),
                 Some(b'(') => Some(&self.functions),
                 _ => None,
@@ -118,10 +125,16 @@ impl Renaming {
 
     /// Renames a text in quotes if it names a table, a role or an entity.
     fn rename_literal(&self, before: &str, content: &str) -> String {
-        let function = before.strip_suffix('(').and_then(|rest| rest.trim_end().rsplit(|letter| !is_in_name(letter)).next());
+        let function = before
+            .strip_suffix('(')
+            .and_then(|rest| rest.trim_end().rsplit(|letter| !is_in_name(letter)).next());
         match function {
             Some("lookup" | "table") => self.tables.get(content).map_or(content, String::as_str).to_owned(),
-            Some("has_role") => self.callees.get(content).cloned().unwrap_or_else(|| replace_head(&self.callees, content, '.')),
+            Some("has_role") => self
+                .callees
+                .get(content)
+                .cloned()
+                .unwrap_or_else(|| replace_head(&self.callees, content, '.')),
             _ => replace_head(&self.entities, content, '/'),
         }
     }
@@ -135,7 +148,8 @@ fn replace(names: &NameMap, name: &mut String) {
 
 /// Replaces the name before the first `joint`.
 fn replace_head(names: &NameMap, text: &str, joint: char) -> String {
-    let renamed = text.split_once(joint).and_then(|(head, tail)| Some(format!("{}{joint}{tail}", names.get(head)?)));
+    let renamed =
+        text.split_once(joint).and_then(|(head, tail)| Some(format!("{}{joint}{tail}", names.get(head)?)));
     renamed.unwrap_or_else(|| text.to_owned())
 }
 

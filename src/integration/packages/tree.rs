@@ -12,8 +12,9 @@ pub(super) fn build_map<K: Into<String>>(
     place: &Place,
     entries: impl IntoIterator<Item = (K, YamlNode)>,
 ) -> YamlNode {
-    let entries =
-        entries.into_iter().map(|(key, node)| (YamlKey { text: key.into(), place: node.place.clone() }, node));
+    let entries = entries
+        .into_iter()
+        .map(|(key, node)| (YamlKey { text: key.into(), place: node.place.clone() }, node));
     YamlNode { place: place.clone(), kind: YamlKind::Map(entries.collect()) }
 }
 

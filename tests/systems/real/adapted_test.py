@@ -89,7 +89,14 @@ def set_up(work, erp, mailbox):
 def report(node, number, net, note, state, is_shipped=False):
     """Sends an order that is paid by transfer, and waits for its state."""
     tax = net * 19 // 100
-    line = {"id": 1, "sku": "MUG", "title": "Mug", "quantity": 1, "price": str(net), "tax_lines": [{"rate": 0.19, "price": str(tax)}]}
+    line = {
+        "id": 1,
+        "sku": "MUG",
+        "title": "Mug",
+        "quantity": 1,
+        "price": str(net),
+        "tax_lines": [{"rate": 0.19, "price": str(tax)}],
+    }
     order = {"id": number, "name": f"#{number}", "note": note, "currency": "EUR", "line_items": [line], "shipping_lines": []}
     order |= {"taxes_included": False, "total_price": str(net + tax), "total_tax": str(tax)}
     order |= {"financial_status": "pending", "payment_gateway_names": ["bank deposit"]}

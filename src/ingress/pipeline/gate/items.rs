@@ -26,7 +26,7 @@ pub(super) struct ItemTally {
 }
 
 /// A `send` that is expanded over its lists.
-pub(super) struct Expansion<'s> {
+pub(super) struct ItemExpansion<'s> {
     pub(super) source: &'s SourceDef,
     pub(super) send: &'s SendRule,
     /// The index in the `send` list of the message.
@@ -52,7 +52,7 @@ impl ItemTally {
     /// The outermost list cannot be read, or there are too many items.
     pub(super) fn expand(
         &mut self,
-        expansion: &Expansion<'_>,
+        expansion: &ItemExpansion<'_>,
         about: &Scope<'_>,
         envelopes: &mut Vec<Envelope>,
     ) -> Result<(), GateError> {
@@ -63,12 +63,12 @@ impl ItemTally {
 
     fn expand_level(
         &mut self,
-        expansion: &Expansion<'_>,
+        expansion: &ItemExpansion<'_>,
         level: usize,
         at: &Position<'_>,
         envelopes: &mut Vec<Envelope>,
     ) -> Result<(), GateError> {
-        let Expansion { source, send, received, .. } = expansion;
+        let ItemExpansion { source, send, received, .. } = expansion;
         let Some(each) = send.each.get(level) else {
             self.all += 1;
             if self.all > ITEMS_MAX {
@@ -138,7 +138,7 @@ impl ItemTally {
     }
 }
 
-impl Expansion<'_> {
+impl ItemExpansion<'_> {
     /// Returns the id and scope of an item, or `None` if `where` excludes it.
     fn enter<'i>(
         &self,
