@@ -135,7 +135,7 @@ impl std::error::Error for ExprError {}
 /// The variables that an expression may use. `now` is a time; the others are data.
 #[derive(Debug, Clone, Default)]
 pub struct Names {
-    names: Vec<String>,
+    variables: Vec<String>,
     /// The types that are known, by path: `order.amount`.
     types: Arc<BTreeMap<String, ValueType>>,
     /// The same types with all their parts, as one shape whose members are the variables.
@@ -149,13 +149,13 @@ impl Names {
     pub fn new<'n>(names: impl IntoIterator<Item = &'n str>) -> Self {
         let names: Vec<String> = names.into_iter().map(str::to_owned).collect();
         let now = names.iter().any(|name| name == "now").then(|| ("now".to_owned(), ValueType::Time));
-        Self { names, ..Self::default() }.with_types(now)
+        Self { variables: names, ..Self::default() }.with_types(now)
     }
 
     /// Adds a name, e.g. for the item of a loop.
     #[must_use]
     pub fn and(&self, name: &str) -> Self {
-        let names = self.names.iter().cloned().chain([name.to_owned()]).collect();
+        let names = self.variables.iter().cloned().chain([name.to_owned()]).collect();
         // It shadows another variable of that name, and that variable's known types.
         let is_hidden = |path: &String| path.split('.').next() == Some(name);
         let mut types = self.types.clone();
@@ -163,14 +163,14 @@ impl Names {
             Arc::make_mut(&mut types).retain(|path, _| !is_hidden(path));
         }
         let aliases = self.aliases.iter().filter(|(alias, _)| alias != name).cloned().collect();
-        Self { names, types, known: self.known.clone(), aliases }.with_known(name, KnownType::ANY)
+        Self { variables: names, types, known: self.known.clone(), aliases }.with_known(name, KnownType::ANY)
     }
 
     /// Adds a second name for the variable `name`, unless it is taken. References and scopes have only the first.
     #[must_use]
     pub fn with_alias(mut self, alias: Option<&str>, name: &str) -> Self {
         if let Some(alias) = alias.filter(|alias| !self.has(alias)) {
-            self.names.push(alias.to_owned());
+            self.variables.push(alias.to_owned());
             self.aliases.push((alias.to_owned(), name.to_owned()));
         }
         self
@@ -241,7 +241,7 @@ impl Names {
     }
 
     fn iter(&self) -> impl Iterator<Item = &str> + Clone {
-        self.names.iter().map(String::as_str)
+        self.variables.iter().map(String::as_str)
     }
 }
 

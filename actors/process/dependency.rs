@@ -206,10 +206,10 @@ fn add_calls(node: &YamlNode, has_templates: bool, found: &mut Vec<Dependency>) 
             for window in split_tokens(part).windows(3) {
                 match *window {
                     ["table" | "lookup", "(", name] => {
-                        found.push(Dependency::Table(name.trim_matches(['\'', '"']).to_owned()))
+                        found.push(Dependency::Table(name.trim_matches(['\'', '"']).to_owned()));
                     }
                     [name, "(", _] if name.starts_with(is_in_word) => {
-                        found.push(Dependency::Function(name.to_owned()))
+                        found.push(Dependency::Function(name.to_owned()));
                     }
                     _ => {}
                 }

@@ -56,7 +56,7 @@ fn the_example_of_two_companies_loads_with_a_shop_for_both() {
     assert!(outcome.problems.is_empty(), "{}", outcome.problems);
     let sources = outcome.integration.unwrap().sources;
     let receivers = ["shopify", "shop_us", "vendure", "bank_us"]
-        .map(|name| sources[name].messages.values().next().unwrap().send[0].process.value.to_string());
+        .map(|name| sources[name].messages.values().next().unwrap().send[0].process.value.clone());
     assert_eq!(receivers, ["order", "order_us", "order_routing", "payment_us"]);
 }
 

@@ -212,7 +212,7 @@ impl KnownType {
                     .members
                     .get(name)
                     .map(|member| member.kind.clone())
-                    .or(shape.is_open.then_some(Self::ANY))
+                    .or_else(|| shape.is_open.then_some(Self::ANY))
             }
         }
     }

@@ -53,7 +53,7 @@ impl ProcessChecker<'_> {
                         expr,
                         "result",
                         &role.contract.returns,
-                    )
+                    );
                 });
             }
             self.check_transition_reads(

@@ -125,7 +125,9 @@ impl IntegrationDiff {
             let edited: Vec<_> =
                 root.iter().flat_map(Dependency::list_defined).filter(|one| one.differs(was, is)).collect();
             if let Some(part) = split_configured(file) {
-                edited.iter().for_each(|one| self.compare_configured(reach, part, one));
+                for one in &edited {
+                    self.compare_configured(reach, part, one);
+                }
                 continue;
             }
             let mut reached = reach.find_processes(&edited);

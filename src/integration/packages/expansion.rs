@@ -300,9 +300,9 @@ impl Expander<'_> {
             instance.package.manifest.copy_only.iter().for_each(|key| remove_key(node, key));
         }
         if !self.is_for_cases {
-            edit_entries(node, "functions")
-                .iter_mut()
-                .for_each(|(_, function)| remove_key(function, "examples"));
+            for (_, function) in edit_entries(node, "functions") {
+                remove_key(function, "examples");
+            }
         }
         if let YamlKind::Map(sections) = &mut node.kind
             && file.inner.starts_with("types/")

@@ -135,24 +135,22 @@ fn write_literal(kind: &Item<'_>, value: &Item<'_>) -> Option<String> {
     let Some(data_type) = kind.choice(&SETTING_TYPES)?.value else {
         return Some(format!("duration('{}ms')", value.duration()?.value.as_millis()));
     };
-    match data_type.fit(&to_value(value.node()).unwrap_or_default()) {
-        Ok(fitted) => Some(match MoneyAmount::from_value(&fitted) {
-            Some(money) => format!("money({}, '{}')", money.amount, money.currency()),
-            None => fitted.to_json(),
-        }),
-        Err(_) => {
-            let example = match data_type {
-                DataType::Number => "a number such as 1250.50",
-                DataType::Date => "a day such as 2027-01-31",
-                DataType::Money => "an amount with its currency, such as 1250.50 EUR",
-                DataType::Bool => "`true` or `false`",
-                _ => "it in quotes",
-            };
-            let message = format!("expected {}, found {}", data_type.describe(), value.node().describe());
-            value.refuse(message, format!("write {example}"));
-            None
-        }
-    }
+    let Ok(fitted) = data_type.fit(&to_value(value.node()).unwrap_or_default()) else {
+        let example = match data_type {
+            DataType::Number => "a number such as 1250.50",
+            DataType::Date => "a day such as 2027-01-31",
+            DataType::Money => "an amount with its currency, such as 1250.50 EUR",
+            DataType::Bool => "`true` or `false`",
+            _ => "it in quotes",
+        };
+        let message = format!("expected {}, found {}", data_type.describe(), value.node().describe());
+        value.refuse(message, format!("write {example}"));
+        return None;
+    };
+    Some(match MoneyAmount::from_value(&fitted) {
+        Some(money) => format!("money({}, '{}')", money.amount, money.currency()),
+        None => fitted.to_json(),
+    })
 }
 
 /// Returns a function for each hook. A default is renamed as the package is; a user's expression by `for_user`, so it sees nothing private.

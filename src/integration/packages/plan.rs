@@ -178,7 +178,7 @@ fn find_company<'p>(
             filler.refuse(reader, format!("`{}` belongs to company `{owner}`", filler.value), fix);
         }
     }
-    found.or(file.companies.first().filter(|_| file.companies.len() == 1))
+    found.or_else(|| file.companies.first().filter(|_| file.companies.len() == 1))
 }
 
 fn check_uses(file: &CompanyFile, packages: &PackageSet<'_>, reader: &Reader) {

@@ -41,7 +41,9 @@ impl Renaming {
         for (section, names) in
             named.into_iter().chain([("reconcile", &self.processes), ("subscribes", &self.processes)])
         {
-            edit_entries(document, section).iter_mut().for_each(|(key, _)| replace(names, &mut key.text));
+            for (key, _) in edit_entries(document, section) {
+                replace(names, &mut key.text);
+            }
         }
         for (head, _) in edit_entries(document, "expressions") {
             head.text = self.rename_expression(&head.text);
@@ -83,7 +85,7 @@ impl Renaming {
                 *text = self.rename_expression(text);
                 match key {
                     "process" | "processes" | "among" | "mentioned_in" | "service" => {
-                        replace(&self.processes, text)
+                        replace(&self.processes, text);
                     }
                     "call" => *text = replace_head(&self.callees, text, '.'),
                     "ref" => replace(&self.variables, text),

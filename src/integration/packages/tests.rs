@@ -8,7 +8,7 @@ use crate::{Files, Integration, read, suite};
 const SALES: [(&str, &str); 5] = [
     (
         "package.yaml",
-        r#"package: sales
+        r"package: sales
 version: 3
 kind: processes
 about: Books sales.
@@ -20,7 +20,7 @@ settings:
   limit: {about: An amount., type: money, default: 10 EUR}
 hooks:
   label: {about: A text., takes: {sale: {number: text, extra?: sale_extra}}, returns: text, default: wrap(sale.number)}
-"#,
+",
     ),
     ("roles/books.yaml", "role: books\noperations:\n  book: {input: {text: text}, returns: {}}\n"),
     (

@@ -158,7 +158,7 @@ impl<'i> ConnectorCase<'i> {
             (RehearsedEnd::Stopped(want, part), RehearsedEnd::Stopped(found, reason))
                 if want == found && reason.contains(part) => {}
             (want, _) => {
-                differences.extend([format!("- {}", describe_end(want)), format!("+ {}", describe_end(end))])
+                differences.extend([format!("- {}", describe_end(want)), format!("+ {}", describe_end(end))]);
             }
         }
         if differences.is_empty() {

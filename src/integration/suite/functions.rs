@@ -27,7 +27,7 @@ pub(super) fn run_examples(integration: &Integration) -> Vec<TestFileResult> {
             let mut differences = Vec::new();
             match example.run(name, function, tables) {
                 Ok(found) => {
-                    add_differences("is", &complete(&example.expected, &found), &found, &mut differences)
+                    add_differences("is", &complete(&example.expected, &found), &found, &mut differences);
                 }
                 Err(error) => differences.push(error.to_string()),
             }

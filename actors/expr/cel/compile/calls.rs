@@ -205,19 +205,16 @@ impl Compiler<'_> {
         let Ast::Select(select) = arg.expr else {
             return Err(ExprError::new("has() asks for a member, as in `has(order.note)`"));
         };
-        let of = match path {
-            Some(mut path) => {
-                self.resolve_alias(&mut path[0]);
-                let needed = self.needed.take();
-                self.compile_path(path.clone())?; // for the reference and the error
-                self.needed = needed;
-                self.build_member_chain(&path[..path.len() - 1])
-            }
-            None => {
-                let of = self.compile_node(*select.operand)?;
-                self.follow_member(&of.known, &[], &select.field);
-                of.node
-            }
+        let of = if let Some(mut path) = path {
+            self.resolve_alias(&mut path[0]);
+            let needed = self.needed.take();
+            self.compile_path(path.clone())?; // for the reference and the error
+            self.needed = needed;
+            self.build_member_chain(&path[..path.len() - 1])
+        } else {
+            let of = self.compile_node(*select.operand)?;
+            self.follow_member(&of.known, &[], &select.field);
+            of.node
         };
         Ok(TypedNode::new(ExprNode::Has(Box::new(of), select.field.into()), ValueType::Bool))
     }
@@ -232,7 +229,7 @@ impl Compiler<'_> {
             let may_be_absent = parts.len() + 1 < count && member_path(&arg).is_some();
             let needed = self.needed.take_if(|_| may_be_absent);
             parts.push(self.compile_node(arg)?);
-            self.needed = needed.or(self.needed.take());
+            self.needed = needed.or_else(|| self.needed.take());
         }
         let known = KnownType::unite(parts.iter().map(|part| part.known.clone()));
         let gives = parts[0].gives;
