@@ -8,6 +8,7 @@ use syncline::ingress::preset::Presets;
 use syncline::ingress::source;
 use syncline_actors::document::{Item, Reader};
 use syncline_actors::process::{check, parse};
+use syncline_connector::rehearse::STOP_WORDS;
 
 fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
@@ -194,6 +195,10 @@ fn list_product_files(directory: &Path) -> Vec<PathBuf> {
 
 /// Returns the `keys.rs` that declares the keys of a parser: the one in its own folder, or the nearest above it.
 fn find_declarations(parser: &Path) -> Option<PathBuf> {
+    // The examples of a function are read where expressions can be evaluated, one crate above its other keys.
+    if parser.ends_with("actors/expr/function.rs") {
+        return Some(root().join("actors/model/definitions/keys.rs"));
+    }
     let declares = |file: &PathBuf| file.exists() && code(file).contains(": KeyTable = ");
     parser.with_extension("").ancestors().map(|folder| folder.join("keys.rs")).find(declares)
 }
@@ -221,7 +226,12 @@ fn parsers_read_the_keys_that_are_declared_beside_them() {
         wrong.extend(undeclared.map(|key| format!("{}: `{key}` is not declared", file.display())));
         all.extend(read);
         if let Some(declarations) = declarations {
-            beside.entry(declarations).or_default().push_str(&code);
+            let parsers = beside.entry(declarations).or_default();
+            parsers.push_str(&code);
+            // Each word with which a call can stop is a key of a connector's case.
+            if code.contains("STOP_WORDS") {
+                parsers.extend(STOP_WORDS.map(|word| format!("{word:?}")));
+            }
         }
     }
     assert!(all.len() > 150, "the keys were not found: {all:?}");
