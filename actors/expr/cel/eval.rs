@@ -123,6 +123,7 @@ impl<'a> Evaluator<'a> {
                 reserve(weight)?;
                 Ok(value)
             }
+            ExprNode::Within(body, lead) => self.eval(body).map_err(|fault| fault.put_within(lead)),
             ExprNode::Broken(problem) => Err(EvalFault::wrong(problem.clone())),
         }
     }

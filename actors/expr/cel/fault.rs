@@ -19,6 +19,19 @@ impl EvalFault {
     pub(super) fn wrong(message: impl Into<Cow<'static, str>>) -> Self {
         Self::Wrong(message.into())
     }
+
+    /// Puts `lead`, which names a function and its place, before the reason.
+    #[cold]
+    pub(super) fn put_within(self, lead: &str) -> Self {
+        match self {
+            Self::Spent => Self::Spent,
+            Self::Missing(None) => Self::wrong(format!("{lead}: the map does not have that key")),
+            Self::Missing(Some(name)) => Self::wrong(format!(
+                "{lead}: there is no `{name}`; if it may be absent, write `default(…, null)` around it"
+            )),
+            Self::Wrong(message) => Self::wrong(format!("{lead}: {message}")),
+        }
+    }
 }
 
 /// Counts steps.

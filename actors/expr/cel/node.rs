@@ -61,6 +61,8 @@ pub(super) enum ExprNode {
     Row(Box<TableLookup>),
     /// A value that a loop may put into its result many times. Each use is charged to the budget as a full copy.
     Repeated(Box<ExprNode>),
+    /// The body of a function that is no part of a process version, such as a hook, and the words with which its faults begin.
+    Within(Box<ExprNode>, Box<str>),
     /// A part that has no value, with the reason. `lint` reports it; a definition that a store keeps must load all the same.
     Broken(String),
 }

@@ -43,7 +43,10 @@ impl Formula {
 
     /// Evaluates the expression. The error says why it has no value.
     pub fn eval(&self, scope: &Scope<'_>) -> Result<Value, String> {
-        self.expr.eval(scope).map_err(|error| format!("`{}`: {error}", self.source))
+        self.expr.eval(scope).map_err(|error| match format!("`{}`: ", self.source) {
+            lead if error.to_string().starts_with(&lead) => error.to_string(),
+            lead => format!("{lead}{error}"),
+        })
     }
 
     /// Returns the sentence of `otherwise` for this expectation, which does not hold. Says so if it compares a text with a number, since

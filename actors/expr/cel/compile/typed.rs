@@ -2,8 +2,8 @@
 
 use cel::common::ast::{Expr as Ast, IdedExpr, LiteralValue, operators};
 use syncline_model::definitions::{FunctionBody, SignatureType, TypedFunction, strip_package};
-use syncline_model::document::Spanned;
 use syncline_model::document::table::Tables;
+use syncline_model::document::{Place, Spanned};
 use syncline_model::value::Value;
 
 use super::named::{bind_all, check_count, put_within};
@@ -127,7 +127,15 @@ impl Compiler<'_> {
         self.has_typed_calls = true;
         let node = match body {
             constant @ (ExprNode::Data(_) | ExprNode::Constant(_)) => constant,
-            body => bind_all(self.locals.len(), values.into_iter().map(|value| value.node).collect(), body),
+            mut body => {
+                // Whoever wrote a hook has not written the expression that calls it.
+                if !function.is_versioned && !values.is_empty() {
+                    let Place { file, line, .. } = &function.body.place;
+                    let lead = format!("in {}() at {file}:{line}", strip_package(name));
+                    body = ExprNode::Within(Box::new(body), lead.into());
+                }
+                bind_all(self.locals.len(), values.into_iter().map(|value| value.node).collect(), body)
+            }
         };
         let known = KnownType::from(&function.returns.kind);
         Ok(TypedNode::new(node, known.to_plain()).with_known(known))

@@ -30,6 +30,7 @@ impl<'a> Evaluator<'a> {
                 self.locals.push(value);
                 self.describe_figures(&parts[1])
             }
+            ExprNode::Within(body, _) => self.describe_figures(body),
             ExprNode::Loop(it) if it.kind == LoopKind::All => self.describe_item(it),
             ExprNode::Compare(_, sides) | ExprNode::Equal(sides, _) => {
                 let [left, right] = find_difference(&sides[0]).unwrap_or(sides);

@@ -229,6 +229,13 @@ fn an_optional_key_leaves_out_what_is_absent_and_hides_no_other_error() {
 }
 
 #[test]
+fn a_hook_that_fails_is_named_with_its_line() {
+    let hook = "hook: {takes: {order: order}, returns: text, is: order.ship_to.country, versioned: false}";
+    let found = run(hook, "'to ' + hook(order)");
+    assert!(found.contains("in hook() at f.yaml:2: there is no `ship_to`; if it may be absent"), "{found}");
+}
+
+#[test]
 fn a_call_compiles_to_what_one_would_write_by_hand() {
     let tables = define("").0;
     let compile = |source| format!("{:?}", call(source, &tables).0.node);
