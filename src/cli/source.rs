@@ -99,7 +99,11 @@ impl SourceCommand {
                 CliError::input(why).fix("to get one again, publish it again, or rewind a topic or stream")
             );
         }
-        let outcome = client.send_command(&format!("poll/{name}"), command, data).await?;
+        let outcome = client.send_command(&format!("poll/{name}"), command, data).await.map_err(|error| match error {
+            CliError::Failed(why) if why.problem.as_deref() == Some("rejected") => CliError::Failed(why)
+                .fix("`syncline source list` shows what it is doing. Wait until a poll under way has ended, or resume a paused source"),
+            other => other,
+        })?;
         out.print_value(&outcome, |outcome| show::render_outcome(outcome, out))
     }
 }

@@ -164,7 +164,8 @@ fn render_report(report: &AdditionReport, draft: &FolderDraft) -> String {
         ("Check the values in these tables:", report.tables.clone()),
     ]));
     if !report.written.is_empty() {
-        parts.push("A node gets the files from `syncline config apply`, or when it starts again.".to_owned());
+        let next = "A running node gets the files from `syncline config apply`. A restart reads them only if none were ever applied.";
+        parts.push(wrap(next, 0));
     }
     parts.join("\n\n")
 }
