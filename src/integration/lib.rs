@@ -96,6 +96,8 @@ pub struct Integration {
     pub packages: Vec<packages::PackageInUse>,
     /// The systems whose names and companies a store remembers.
     pub senders: Vec<packages::SendingSystem>,
+    /// The `since` of each source of a package that begins to read then, by the source's name.
+    pub starts: BTreeMap<String, String>,
     /// The protocols with which it was read.
     pub protocols: ProtocolList,
     /// The environment for which it was read, if any.
@@ -191,9 +193,11 @@ fn load_expansion(
         environment,
     );
     problems.extend(expansion.problems.clone());
+    problems.extend(packages::check_rows(expansion, &loaded.tables, prefix));
     let loaded = Integration {
         packages: std::mem::take(&mut expansion.packages),
         senders: expansion.senders.clone(),
+        starts: expansion.starts.clone(),
         ..loaded
     };
     ((!problems.is_fatal()).then_some(loaded), expansion.reword(problems))

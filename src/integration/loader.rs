@@ -1,6 +1,6 @@
 //! Parses the files of an integration in the order in which they refer to one another. Each module below loads or checks one part.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use syncline_connector::protocol::ProtocolList;
@@ -136,6 +136,7 @@ impl<'l> Loader<'l> {
             files,
             packages: Vec::new(),
             senders: Vec::new(),
+            starts: BTreeMap::new(),
             protocols: self.protocols,
             environment: environment.map(str::to_owned),
             environments,

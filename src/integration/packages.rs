@@ -21,6 +21,7 @@ mod manifest;
 mod names;
 mod plan;
 mod rename;
+mod rows;
 mod senders;
 mod tree;
 pub mod undo;
@@ -32,7 +33,8 @@ pub use lock::{LockedPackage, PackageLock};
 pub use manifest::{
     FaultKind, MANIFEST, Package, PackageChange, PackageHook, PackageKind, PackageManifest, PackageSetting,
 };
-pub use senders::{SendingSystem, compare_senders};
+pub(crate) use rows::check_rows;
+pub use senders::{SendingSystem, compare_senders, find_twin_senders};
 
 pub use crate::files::{COMPANY, EARLIER, LOCK, OWN, UNPACKED, is_packaged};
 

@@ -22,6 +22,7 @@ use syncline_host::{Host, HostConfig, HostDeps};
 use syncline_ingress::gate::Schemas;
 use syncline_ingress::source::SourceDef;
 use syncline_ingress::{self as ingress, Ingress};
+use syncline_integration::packages::find_twin_senders;
 use syncline_integration::{Files, Integration};
 use syncline_journal::SharedJournal;
 use syncline_operations::{
@@ -102,6 +103,9 @@ pub(crate) async fn assemble(
     let mask = integration.catalog.mask();
     let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
+    if let Some(twins) = find_twin_senders(&integration, &*startup.lookup.0) {
+        return Err(Error::Lacking { lacking: vec![twins] });
+    }
     let remembered = startup.check_store().await?;
     let sender_notes =
         senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
@@ -148,7 +152,7 @@ pub(crate) async fn assemble(
     };
     let edges = startup.open_edges(systems, &entities, &background, &entrance.guard)?;
     for (key, note) in &sender_notes {
-        startup.journal.set_note(key, Some(note)).await?;
+        startup.journal.set_note(key, Some(note.as_str()).filter(|note| !note.is_empty())).await?;
     }
     let operator = startup.build_operations(&entrance, &entities, edges, &background, (hash, deployments));
     Box::pin(startup.start_intake(&operator)).await?;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use syncline_actors::class::ServiceClass;
+use syncline_actors::decision::Verdict;
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Command, Envelope, Event};
 use syncline_actors::id::{EntityId, Epoch};
@@ -12,15 +13,19 @@ use syncline_actors::schedule::Schedule;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
-use syncline_base::deliver::{DeliverError, Priority};
+use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_host::{Host, POLL};
 use syncline_ingress::cursor;
 use syncline_ingress::source::{SourceDef, WatchRule};
+use syncline_integration::Integration;
 use syncline_journal::SharedJournal;
 use tokio::sync::watch;
 
 /// The first version of the process `poll` that keeps the position of a rewind, and knows `poll.tried`.
 pub(crate) const LOG_VERSION: u32 = 4;
+
+/// The beginning of the keys of the store's notes on the `since` from which each source reads.
+const SINCE_PREFIX: &str = "since/";
 
 /// Time between two checks of the schedules.
 const LOOK: Duration = Duration::from_millis(250);
@@ -41,6 +46,8 @@ pub struct PollSource {
     schedule: Schedule,
     class: ServiceClass,
     settings: Value,
+    /// The time from which `company.yaml` has it read, until the store has noted that time.
+    since: Option<String>,
     /// The epoch under which the entity was configured, and the last scheduled time that was sent.
     sent: Option<(Epoch, Timestamp)>,
     check_at: Timestamp,
@@ -57,8 +64,14 @@ pub struct PollScheduler {
 
 impl PollScheduler {
     /// Lists the polled sources.
-    pub fn list<'s>(sources: impl IntoIterator<Item = &'s SourceDef>) -> Vec<PollSource> {
-        sources.into_iter().filter_map(to_poll_source).collect()
+    pub fn list(integration: &Integration) -> Vec<PollSource> {
+        let to_polled = |source: &SourceDef| {
+            Some(PollSource {
+                since: integration.starts.get(&*source.name).cloned(),
+                ..to_poll_source(source)?
+            })
+        };
+        integration.sources.values().filter_map(to_polled).collect()
     }
 
     pub fn new(host: &Host, journal: &SharedJournal, clock: &SharedClock, polled: Vec<PollSource>) -> Self {
@@ -119,6 +132,7 @@ fn to_poll_source(source: &SourceDef) -> Option<PollSource> {
         schedule: schedule.clone(),
         class: source.class,
         settings,
+        since: None,
         sent: None,
         check_at: Timestamp(0),
     })
@@ -140,6 +154,9 @@ impl PollSource {
                 Timestamp(i64::MIN)
             }
         };
+        if turn > before || now >= self.check_at {
+            self.follow_since(host, journal, now).await?;
+        }
         if turn > before {
             self.convert_cursor(host, now).await?;
             let data = Value::map([("at", Value::from(turn.to_string()))]);
@@ -153,19 +170,62 @@ impl PollSource {
         Ok(())
     }
 
+    /// Rewinds to the start if `since` has changed, because a cursor would go on from the old one. A run under way ends first.
+    async fn follow_since(
+        &mut self,
+        host: &Host,
+        journal: &SharedJournal,
+        now: Timestamp,
+    ) -> Result<(), DeliverError> {
+        let Some(since) = &self.since else { return Ok(()) };
+        let key = format!("{SINCE_PREFIX}{}", self.entity.key());
+        let Ok(mut notes) = journal.notes().await else { return Ok(()) };
+        let noted = notes.remove(&key);
+        if noted.as_ref().is_some_and(|noted| noted != since) {
+            let Some(state) = host.state(&self.entity).await? else { return Ok(()) };
+            if !is_at_rest(&state) || !self.rewind(host, &state, self.get_start(), now).await? {
+                return Ok(());
+            }
+            tracing::info!(
+                source = self.entity.key(),
+                since,
+                "`since` has changed; reading again from there"
+            );
+        }
+        if noted.as_ref() == Some(since) || journal.set_note(&key, Some(since)).await.is_ok() {
+            self.since = None;
+        }
+        Ok(())
+    }
+
+    fn get_start(&self) -> Value {
+        self.settings.get("start").cloned().unwrap_or_default()
+    }
+
+    /// Returns true if the entity has taken the cursor.
+    async fn rewind(
+        &self,
+        host: &Host,
+        state: &State,
+        cursor: Value,
+        now: Timestamp,
+    ) -> Result<bool, DeliverError> {
+        let rewind =
+            Body::Command(Command { name: "poll.rewind".into(), data: Value::map([("cursor", cursor)]) });
+        let reply = deliver(host, &self.entity, format!("refit:{}", state.seq), rewind, now).await?;
+        Ok(reply.answer.verdict == Verdict::Applied)
+    }
+
     /// Converts a stored cursor to the current format of `start` in the source's file.
     async fn convert_cursor(&self, host: &Host, now: Timestamp) -> Result<(), DeliverError> {
         let Some(state) = host.state(&self.entity).await? else { return Ok(()) };
-        let (start, kept) = (self.settings.get("start"), state.field("cursor"));
-        let (start, kept) = (start.cloned().unwrap_or_default(), kept.cloned().unwrap_or_default());
-        let cursor = cursor::fit(&start, &kept);
+        let kept = state.field("cursor").cloned().unwrap_or_default();
+        let cursor = cursor::fit(&self.get_start(), &kept);
         // A call under way uses the old cursor; the next scheduled time converts it then.
-        if cursor == kept || !matches!(&*state.status, "idle" | "failed" | "paused") {
+        if cursor == kept || !is_at_rest(&state) {
             return Ok(());
         }
-        let data = Value::map([("cursor", cursor)]);
-        let rewind = Body::Command(Command { name: "poll.rewind".into(), data });
-        self.send(host, format!("refit:{}", state.seq), rewind, now).await
+        self.rewind(host, &state, cursor, now).await.map(drop)
     }
 
     /// Reports a call that takes longer than the source's class tolerates.
@@ -220,9 +280,25 @@ pub(crate) async fn send(
     body: Body,
     now: Timestamp,
 ) -> Result<(), DeliverError> {
+    deliver(host, entity, id, body, now).await.map(drop)
+}
+
+async fn deliver(
+    host: &Host,
+    entity: &EntityId,
+    id: String,
+    body: Body,
+    now: Timestamp,
+) -> Result<Reply, DeliverError> {
     let envelope = Envelope::from_schedule(entity.clone(), id, body, now);
     let envelope = Envelope { remember_ms: Some(REMEMBER_MS), ..envelope };
-    host.deliver(envelope, Priority::INSIDE).await.map(drop)
+    host.deliver(envelope, Priority::INSIDE).await
+}
+
+/// Returns true if no call of a polled source is under way.
+fn is_at_rest(state: &State) -> bool {
+    matches!(&*state.status, "idle" | "paused")
+        || (&*state.status == "failed" && state.field("trying") != Some(&Value::Bool(true)))
 }
 
 pub(crate) fn event(name: &str, data: Value) -> Body {

@@ -47,6 +47,38 @@ fn the_example_of_the_readme_is_a_whole_integration() {
 }
 
 #[test]
+fn a_hook_can_read_only_the_fields_that_its_settings_fetch() {
+    let home = tempfile::tempdir().unwrap();
+    let reads = [
+        ("hubspot", "centre", "raw.centre"),
+        ("salesforce", "Owner.Name", "raw.Owner.Name"),
+        ("vendure", "centre", "raw.customFields.centre"),
+        ("woocommerce", "_cost-centre", "raw.meta['_cost-centre']"),
+    ];
+    let write = |is_fetched: bool| {
+        let systems = reads.map(|(system, field, read)| {
+            let fields = if is_fetched { field } else { "other" };
+            format!("  {system}: {{settings: {{order_fields: [{fields}]}}, hooks: {{order_extra: {{centre?: \"{read}\"}}}}}}\n")
+        });
+        let rest =
+            "  xero:\nroles: {receivables: xero}\nuses: {order-to-cash: {extra: {order: {centre: text}}}}\n";
+        fs::write(
+            home.path().join("company.yaml"),
+            format!("since: 2027-01-31\nsystems:\n{}{rest}", systems.concat()),
+        )
+        .unwrap();
+    };
+    write(true);
+    run_in(home.path(), &["add", "--config-dir"]).assert_exit_code(0);
+    run_in(home.path(), &["lint", "--deny-warnings"]).assert_exit_code(0);
+    write(false);
+    let report = run_in(home.path(), &["lint"]).assert_exit_code(1).out;
+    for (system, ..) in reads {
+        assert!(report.contains(&format!("systems.{system}.hooks.order_extra")), "{system} in {report}");
+    }
+}
+
+#[test]
 fn the_example_of_two_companies_loads_with_a_shop_for_both() {
     let (home, examples) = (tempfile::tempdir().unwrap(), list_examples("docs/packages.md"));
     let company = format!("since: 2027-01-31\n{}  vendure:\n{}", examples[2], examples[3]);

@@ -10,11 +10,13 @@ settings:
     with: order-to-cash
     type: [text]
     default: []
+    members_of: hubspot_raw_order
   line_fields:
     about: The internal names of further properties of a line item, which the hook `line_extra` can then read.
     with: order-to-cash
     type: [text]
     default: []
+    members_of: hubspot_raw_line
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
@@ -27,13 +29,13 @@ hooks:
   order_extra:
     about: The extra fields of an order. `raw` has the deal's properties, such as `dealname` and those in `order_fields`.
     with: order-to-cash
-    takes: {raw: map}
+    takes: {raw: hubspot_raw_order}
     returns?: order_extra
     default: "null"
   line_extra:
     about: The extra fields of a line with a product. `raw` has the line item's properties, such as `hs_sku` and those in `line_fields`.
     with: order-to-cash
-    takes: {raw: map}
+    takes: {raw: hubspot_raw_line}
     returns?: line_extra
     default: "null"
 

@@ -9,17 +9,19 @@ settings:
     with: order-to-cash
     type: [text]
     default: []
+    members_of: salesforce_raw_order
   line_fields:
     about: The API names of further fields of an opportunity's product, which the hook `line_extra` can then read.
     with: order-to-cash
     type: [text]
     default: []
+    members_of: salesforce_raw_line
 
 hooks:
   order_extra:
     about: The extra fields of an order. `raw` is the opportunity, with fields such as `Name` and those in `order_fields`.
     with: order-to-cash
-    takes: {raw: map}
+    takes: {raw: salesforce_raw_order}
     returns?: order_extra
     default: "null"
   line_extra:
@@ -27,7 +29,7 @@ hooks:
       The extra fields of a line with a product. `raw` is the OpportunityLineItem, with fields such as `ProductCode` and those in
       `line_fields`.
     with: order-to-cash
-    takes: {raw: map}
+    takes: {raw: salesforce_raw_line}
     returns?: line_extra
     default: "null"
 

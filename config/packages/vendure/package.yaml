@@ -9,11 +9,13 @@ settings:
     with: order-to-cash
     type: [text]
     default: []
+    members_of: vendure_order_fields
   line_fields:
     about: The custom fields of an order's line that the hook `line_extra` can read.
     with: order-to-cash
     type: [text]
     default: []
+    members_of: vendure_line_fields
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

@@ -10,6 +10,7 @@ settings:
     with: order-to-cash
     type: [text]
     default: []
+    members_of: woocommerce_order_fields
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

@@ -7,7 +7,9 @@ use syncline_model::document::{
 };
 
 use super::company::CompanyFile;
-use super::given::{GivenFunctions, build_context, build_extra, build_hooks, build_settings};
+use super::given::{
+    GivenFunctions, add_named_members, build_context, build_extra, build_hooks, build_settings,
+};
 use super::lock::PackageSet;
 use super::manifest::Package;
 use super::names::{CompanyNames, InstanceDocuments, choose_names, choose_user_names, name_table};
@@ -16,7 +18,7 @@ use super::rename::{Renaming, collect_values};
 use super::senders::SendingSystem;
 use super::tree::{build_map, build_text, edit_entries, get_text, refuse_unknown, remove_key};
 use super::versions::{drop_needless_migrations, drop_repeated_versions};
-use crate::files::{COMPANY, EARLIER, Files, LOCK, OWN, PARTS, is_in_package, name_in};
+use crate::files::{COMPANY, EARLIER, Files, LOCK, OWN, PARTS, UNPACKED, is_in_package, name_in};
 
 /// The time that packages write for `since`.
 const FIRST_CURSOR: &str = "1999-12-31T00:00:00Z";
@@ -41,6 +43,8 @@ pub struct Expansion {
     pub missing: BTreeSet<String>,
     /// The systems that send to the processes of companies.
     pub senders: Vec<SendingSystem>,
+    /// The `since` of each source that begins to read then, by the source's name.
+    pub starts: BTreeMap<String, String>,
     /// The content of the generated files, with the places at which it was written.
     pub(crate) documents: BTreeMap<String, YamlNode>,
     /// The test files of the packages, by their names in problems.
@@ -114,7 +118,11 @@ impl Expansion {
                 ..problem
             }
         });
-        reworded.filter(|problem| seen.insert((problem.place.clone(), problem.message.clone()))).collect()
+        // Pinned files cannot be edited, so the cause of their problems lies elsewhere, and is the same at each place.
+        let find_place = |problem: &Problem| {
+            Some(problem.place.clone()).filter(|place| !place.file.split('/').any(|part| part == UNPACKED))
+        };
+        reworded.filter(|problem| seen.insert((find_place(problem), problem.message.clone()))).collect()
     }
 }
 
@@ -168,6 +176,9 @@ impl Expander<'_> {
                 &of_companies,
                 &file,
             );
+        }
+        for instance in &instances {
+            add_named_members(instance, &mut self.out.documents);
         }
         self.add_roles(&file, &of_companies);
         self.check_overlay(&file);
@@ -245,12 +256,7 @@ impl Expander<'_> {
             context.iter().map(|(name, _)| name).chain(manifest.settings.keys()).chain(manifest.hooks.keys());
         let for_user = choose_user_names(instance, given.cloned().collect(), self.files);
         let mut names = choose_names(instance, &documents, of_companies, &for_user);
-        self.out.senders.extend(of_companies.describe_sender(
-            instance,
-            &documents,
-            company_file,
-            self.reader,
-        ));
+        let sender = of_companies.describe_sender(instance, &documents, company_file, self.reader);
         let hooks = build_hooks(instance, &names, &for_user, self.reader);
         let settings = build_settings(instance, self.reader);
         for (kind, functions) in [("context", context), ("settings", settings), ("hooks", hooks)] {
@@ -265,7 +271,8 @@ impl Expander<'_> {
         }
         self.add_tables(instance, &names);
         for (file, mut node) in documents {
-            if let Some(since) = instance.find_since(file.part, company_file) {
+            let since = instance.find_since(file.part, company_file);
+            if let Some(since) = since {
                 names.phrases.insert(FIRST_CURSOR.to_owned(), since.to_owned());
             } else if file.text.contains(FIRST_CURSOR) {
                 let problem = Problem::error(company_file.place.clone(), "", "the key `since` is missing");
@@ -274,6 +281,11 @@ impl Expander<'_> {
             self.add_variables(instance, file, &node, &names);
             let (folder, rest) = file.inner.split_once('/').unwrap_or_default();
             names.rename_document(folder, &mut node);
+            if let Some((source, since)) = get_text(&node, "source").zip(since)
+                && file.text.contains(FIRST_CURSOR)
+            {
+                self.out.starts.insert(source.to_owned(), since.to_owned());
+            }
             if self.prune(instance, file, &mut node) {
                 let part = file.part.map(|part| format!("{part}.")).unwrap_or_default();
                 let name = format!("{folder}/@{}.{part}{}", instance.name, rest.replace('/', "."));
@@ -284,6 +296,13 @@ impl Expander<'_> {
             self.out.hook_paths.insert(format!("functions.{scope}{}.is", name.value), name.path.clone());
         }
         self.out.scopes.push(scope);
+        let variables = self
+            .out
+            .variables
+            .iter()
+            .filter(|one| one.instance == instance.name && one.file.contains("/connectors/"));
+        let variables = variables.map(|one| (one.written.clone(), one.name.clone())).collect();
+        self.out.senders.extend(sender.map(|sender| SendingSystem { variables, ..sender }));
     }
 
     /// Adds a document under `name`, or under a similar one if that is taken.

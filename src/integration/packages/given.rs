@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use syncline_actors::reading::to_value;
 use syncline_model::definitions::DataType;
-use syncline_model::document::{Item, Reader, Spanned, YamlKind, YamlNode};
+use syncline_model::document::{Item, Reader, Spanned, YamlKey, YamlKind, YamlNode};
 use syncline_model::money::MoneyAmount;
 
 use super::company::{Adaptation, CompanyFile, NamedNodes};
 use super::plan::PackageInstance;
 use super::rename::Renaming;
-use super::tree::{build_map, build_text, check_name, refuse_unknown};
+use super::tree::{build_map, build_text, check_name, edit_entries, refuse_unknown};
 
 /// The definitions of functions, by their plain names.
 pub(super) type GivenFunctions = Vec<(String, YamlNode)>;
@@ -123,6 +123,31 @@ pub(super) fn build_settings(instance: &PackageInstance<'_>, reader: &Reader) ->
         ))
     });
     functions.collect()
+}
+
+/// Adds the names in each setting with `members_of` to that type, so that `lint` finds a field that a hook reads and nothing fetches.
+pub(super) fn add_named_members(instance: &PackageInstance<'_>, documents: &mut BTreeMap<String, YamlNode>) {
+    for (name, setting) in &instance.package.manifest.settings {
+        let Some(target) = &setting.members_of else { continue };
+        let mut written = instance.adaptations.iter().flat_map(|adaptation| &adaptation.settings);
+        let value = written.find(|(key, _)| key.value == *name).map_or(&setting.default, |(_, node)| node);
+        let mut types = documents.values_mut().flat_map(|node| edit_entries(node, "types"));
+        let Some((_, YamlNode { kind: YamlKind::Map(members), .. })) =
+            types.find(|(key, _)| key.text == *target)
+        else {
+            continue;
+        };
+        for item in value.as_list().unwrap_or_default() {
+            // `Owner.Name` arrives within `Owner`.
+            let field = item.as_text().unwrap_or_default();
+            for field in [field, field.split('.').next().unwrap_or(field)] {
+                if members.iter().all(|(key, _)| key.text.trim_end_matches('?') != field) {
+                    let key = YamlKey { text: format!("{field}?"), place: item.place.clone() };
+                    members.push((key, build_text(&item.place, "any")));
+                }
+            }
+        }
+    }
 }
 
 /// Returns the value of a setting as an expression. Text is quoted, and so stays text.

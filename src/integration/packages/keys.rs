@@ -83,6 +83,7 @@ pub static MANIFEST: KeyTable = KeyTable {
             ABOUT,
             Key::mandatory("type", "`text`, `number`, `bool`, `date`, `money`, `duration`, or `[type]`"),
             Key::mandatory("default", "a value"),
+            Key::optional("members_of", "for a list of fields to fetch: the type that gets them as members"),
             WITH,
         ]),
         Key::optional("hooks", "by name").by_name().members(&[

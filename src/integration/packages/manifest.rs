@@ -83,6 +83,8 @@ pub struct PackageSetting {
     pub kind: YamlNode,
     /// Its value unless the user gives one.
     pub default: YamlNode,
+    /// The type to which the texts in its list are added as members.
+    pub members_of: Option<String>,
 }
 
 /// A function that users may write.
@@ -249,8 +251,9 @@ fn parse_setting(item: &Item<'_>) -> Option<PackageSetting> {
     let mut fields = item.fields()?;
     let (about, with) = (fields.text("about"), fields.optional_text("with").map(|with| with.value));
     let [kind, default] = ["type", "default"].map(|key| fields.require(key).map(|item| item.node().clone()));
+    let members_of = fields.optional_text("members_of").map(|name| name.value);
     fields.finish();
-    Some(PackageSetting { about: about?.value, with, kind: kind?, default: default? })
+    Some(PackageSetting { about: about?.value, with, kind: kind?, default: default?, members_of })
 }
 
 fn parse_hook(item: &Item<'_>) -> Option<PackageHook> {

@@ -1,6 +1,6 @@
 //! Chooses the names that an instance of a package gives to all that its files define.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use syncline_model::document::{Problem, Reader, YamlNode};
 
@@ -65,6 +65,7 @@ impl CompanyNames {
             company: instance.company.map(|one| if one.is_main { String::new() } else { one.name.clone() }),
             since: since.unwrap_or_default().to_owned(),
             receivers: of_all.collect(),
+            variables: BTreeMap::new(),
         })
     }
 }

@@ -1,11 +1,23 @@
 //! Refuses to rename a system, to move it to another company or to let it start later, once a store has booked for it.
 //!
-//! Its name and its company are in the ids of its orders. Under other ids, the next report of each would book it again.
+//! Its name and its company are in the ids of its orders. Under other ids, the next report of each would book it again. So would a
+//! second name for the same account.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::{SignedDuration, Timestamp};
+use syncline_connector::contract::Setting;
+
+use crate::Integration;
+
 /// The beginning of the keys of the store's notes. A note has the package's system, the company and the start.
 const NOTE_PREFIX: &str = "sender/";
+
+/// The same for the note on an earlier start. It has that start, and the time until which it can be undone.
+const EARLIER_PREFIX: &str = "sender-earlier/";
+
+/// How long an earlier start can be undone, so that a deployment which fails on another node can be rolled back.
+const UNDO_WITHIN: SignedDuration = SignedDuration::from_hours(1);
 
 /// A system that sends to processes which each company has for itself.
 #[derive(Debug, Clone)]
@@ -18,9 +30,11 @@ pub struct SendingSystem {
     pub(super) since: String,
     /// The processes of all companies that could have entities from it.
     pub(super) receivers: BTreeSet<String>,
+    /// The variables that its connectors read, by their names in the package.
+    pub(super) variables: BTreeMap<String, String>,
 }
 
-/// Returns the notes that a store must set before it runs `senders` at the time `now`.
+/// Returns the notes that a store must set before it runs `senders` at the time `now`. An empty one is to be removed.
 ///
 /// # Errors
 /// The change that would book something twice, and the fix.
@@ -35,7 +49,7 @@ pub fn compare_senders(
         Some((key.strip_prefix(NOTE_PREFIX)?, words))
     });
     let (stored, mut changes): (BTreeMap<_, _>, _) = (stored.collect(), BTreeMap::new());
-    for SendingSystem { name, kind, company, since, receivers } in senders {
+    for SendingSystem { name, kind, company, since, receivers, .. } in senders {
         let company = company.as_deref().unwrap_or("*");
         // The company that it has left may be gone from the files.
         let has_booked = |before: &str| {
@@ -54,12 +68,20 @@ pub fn compare_senders(
                         describe_company(company)
                     ));
                 }
-                if since > *began {
+                let key = format!("{EARLIER_PREFIX}{name}");
+                let earlier = notes.get(&key).and_then(|note| note.split_once(' '));
+                let began = earlier.filter(|(_, until)| now >= *until).map_or(*began, |(earlier, _)| earlier);
+                if since > began {
                     return Err(format!(
                         "system `{name}` has booked since {began}, and with a later `since` it would miss the shipments and refunds of those orders. Undo that in company.yaml"
                     ));
                 }
-                // An earlier one is not noted, so that a deployment can be undone.
+                if since == began {
+                    changes.extend(earlier.map(|_| (key, String::new())));
+                } else if earlier.is_none_or(|(earlier, _)| earlier != since) {
+                    let until = now.parse::<Timestamp>().unwrap_or_default() + UNDO_WITHIN;
+                    changes.insert(key, format!("{since} {until:.0}"));
+                }
                 since = began;
             }
             Some(_) => {}
@@ -82,6 +104,31 @@ pub fn compare_senders(
     }
     changes.retain(|key, note| notes.get(key) != Some(note));
     Ok(changes)
+}
+
+/// Describes two systems that are one account, with the fix. `lookup` returns the value of a reference such as `env:NAME`.
+pub fn find_twin_senders(
+    integration: &Integration,
+    lookup: &dyn Fn(&str) -> Option<String>,
+) -> Option<String> {
+    let mut seen = BTreeMap::new();
+    integration.senders.iter().find_map(|sender| {
+        // An address that has no default is the account's own. At a vendor's common address, the credentials tell accounts apart.
+        let (address, is_own) = match &integration.connectors.get(sender.name.as_str())?.base_url {
+            Setting::Ref { reference, default } => (lookup(reference).or_else(|| default.clone())?, default.is_none()),
+            Setting::Plain(address) => (address.clone(), false),
+        };
+        let variables = sender.variables.values().filter(|_| !is_own);
+        let values: Vec<_> = variables.map(|name| lookup(&format!("env:{name}"))).collect();
+        if !is_own && values.iter().all(Option::is_none) {
+            return None;
+        }
+        let (name, account) = (&sender.name, (&sender.kind, address.trim_end_matches('/').to_lowercase(), values));
+        let (other, what) = (seen.insert(account, name)?, if is_own { "address" } else { "address and credentials" });
+        Some(format!(
+            "the systems `{other}` and `{name}` have the same {what}, so everything would be booked twice. Give each its own, or remove one from company.yaml; a shop that sells for several companies needs only one name"
+        ))
+    })
 }
 
 fn describe_company(company: &str) -> String {

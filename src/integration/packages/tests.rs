@@ -2,7 +2,7 @@ use std::fmt::Write as _;
 
 use syncline_model::document::Reader;
 
-use super::{Package, PackageLock, compare_senders, expand};
+use super::{Package, PackageLock, compare_senders, expand, find_twin_senders};
 use crate::{Files, Integration, read, suite};
 
 const SALES: [(&str, &str); 5] = [
@@ -319,7 +319,58 @@ fn a_system_that_has_booked_keeps_its_name_its_company_and_its_start() {
     assert!(change(TWO, &renamed.replace("03-01", "06-01T10:30:00+02:00"), true).is_err());
     assert_eq!(change(TWO, &renamed.replace("03-01", "06-01T11:30:00+02:00"), true), Ok(2));
     assert!(change(TWO, &TWO.replace("03-01", "03-02"), true).unwrap_err().contains("a later `since`"));
-    assert_eq!(change(TWO, &TWO.replace("03-01", "02-01"), true), Ok(0));
+}
+
+#[test]
+fn an_earlier_start_can_be_undone_only_for_an_hour() {
+    let [first, earlier] =
+        [TWO, &TWO.replace("03-01", "02-01")].map(|company| expand(&build_folder(company), "").senders);
+    let mut notes = compare_senders(&first, &[].into(), |_| false, "2027-01-31T00:00:00Z").unwrap();
+    notes.extend(compare_senders(&earlier, &notes, |_| true, "2027-06-01T09:00:00Z").unwrap());
+    let undone = compare_senders(&first, &notes, |_| true, "2027-06-01T09:59:00Z").unwrap();
+    assert_eq!(undone, [("sender-earlier/far".to_owned(), String::new())].into());
+    let refusal = compare_senders(&first, &notes, |_| true, "2027-06-01T10:01:00Z").unwrap_err();
+    assert!(refusal.contains("`far` has booked since 2027-02-01"), "{refusal}");
+    notes.extend(compare_senders(&earlier, &notes, |_| true, "2027-06-02T09:00:00Z").unwrap());
+    assert!(compare_senders(&first, &notes, |_| true, "2027-06-02T09:01:00Z").is_err());
+}
+
+#[test]
+fn two_systems_with_one_account_are_found() {
+    let find = |company: &str, far: &'static str| {
+        let lookup =
+            |name: &str| Some(if name == "env:FAR_URL" { far } else { "http://127.0.0.1:1" }.to_owned());
+        find_twin_senders(&load(&build_folder(company)), &lookup).unwrap_or_default()
+    };
+    assert_eq!(find(TWO, "http://127.0.0.1:2"), "");
+    assert!(
+        find(TWO, "http://127.0.0.1:1/").starts_with("the systems `erp` and `far` have the same address,")
+    );
+    // As at a vendor's common address, only the variables tell them apart.
+    let common = format!(
+        "{TWO}connectors:\n  erp: {{base_url: https://erp.example}}\n  far: {{base_url: https://erp.example}}\n"
+    );
+    assert_eq!(find(&common, "another"), "");
+    assert!(find(&common, "http://127.0.0.1:1").contains("the same address and credentials"));
+}
+
+#[test]
+fn a_row_that_the_package_never_reads_is_named_with_its_line() {
+    for (row, fix) in [
+        ("account_USD", ""),
+        ("account_usd", "`account_USD`?"),
+        ("Acount", "`account`?"),
+        ("colour", "one of: account"),
+    ] {
+        let mut files = build_folder(ONE);
+        files.insert("tables/erp.csv".to_owned(), format!("Value;Name\r\n4000;account\r\n4001;{row}\r\n"));
+        files.insert("types/own.yaml".to_owned(), "tables:\n  erp: {name: text, value: code}\n".to_owned());
+        let shown = read(&files, "").problems.to_string();
+        assert!(
+            shown.contains(fix) && shown.contains("tables/erp.csv:3:") != fix.is_empty(),
+            "{row}: {shown}"
+        );
+    }
 }
 
 #[test]

@@ -42,7 +42,7 @@ impl Schedules {
         let sources = integration.sources.values();
         Self {
             plans: Reconciler::list_plans(integration.connectors.values()),
-            polled: PollScheduler::list(sources.clone()),
+            polled: PollScheduler::list(integration),
             synced: SyncedProcess::list(integration),
             owners: sources.map(|source| (source.name.to_string(), source.owner.team.to_string())).collect(),
         }

@@ -226,12 +226,12 @@ class Integration:
 
 
 class Node(base.Node):
-    """A node that runs an integration during a `with`. Settings are written as for `run --set`."""
+    """A node that runs an integration during a `with`. Settings are written as for `run --set`; a `name` keeps its store."""
 
-    def __init__(self, integration, *settings):
+    def __init__(self, integration, *settings, name=None):
         self.integration = integration
         settings = [f"node.config_dir={integration.folder}", *settings]
-        super().__init__(integration.folder.parent, settings, name=f"node-{uuid.uuid4().hex[:8]}", env=integration.env)
+        super().__init__(integration.folder.parent, settings, name=name or f"node-{uuid.uuid4().hex[:8]}", env=integration.env)
         self.env["SYNCLINE_CONNECT_URL"] = f"{self.url}/connect/callback"
 
     def request(self, method, path, body=None, headers=None):

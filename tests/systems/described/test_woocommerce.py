@@ -20,6 +20,9 @@ from order_sources import (
     wait_for_order,
 )
 
+from tests.kit.node import Failure
+from tests.systems.company import set_key
+
 CURSOR = {"since": to_text(START)}
 PLACED = to_text(NOW - timedelta(hours=1), "")
 # Members and parameters that the package lacks or types otherwise. They are from the REST API's controllers.
@@ -158,6 +161,25 @@ def test_a_node_takes_the_good_orders_and_keeps_a_bad_one_for_a_person(shop):
         assert [node.read_entity(f"order/woocommerce-{number}") for number in (1, 2, 3, 5)] == [None] * 4
     assert [line["net"] for line in booked["lines"]] == [money("100"), money("2"), money("5")]
     assert (booked["tax"], booked["total"]) == (money("19.95"), money("126.95"))
+
+
+def test_an_earlier_since_brings_the_orders_that_were_left_out(shop):
+    old = dict.fromkeys(["date_created_gmt", "date_modified_gmt"], to_text(BEFORE_START, ""))
+    shop.orders = [order(1, **old), order(2)]
+    with Node(shop.integration, name="shop") as node:
+        wait_for_order(node, "woocommerce-2")
+        assert node.read_entity("order/woocommerce-1") is None
+    set_key(shop.integration.folder, "since", BEFORE_START.date().isoformat())
+    with Node(shop.integration, name="shop") as node:
+        wait_for_order(node, "woocommerce-1")
+
+
+def test_a_node_refuses_one_shop_under_two_names(shop):
+    integration = shop.integration
+    integration.run_program("add", "woocommerce", "--as", "outlet", "--config-dir", integration.folder)
+    integration.env |= {name.replace("WOOCOMMERCE", "OUTLET"): value for name, value in integration.env.items()}
+    with pytest.raises(Failure, match="`woocommerce` and `outlet` have the same address"), Node(integration):
+        pass
 
 
 def test_hooks_read_the_note_and_the_metadata_that_a_setting_names(shop):

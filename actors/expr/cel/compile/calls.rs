@@ -369,7 +369,10 @@ impl Compiler<'_> {
             .filter(|_| !matches!(key.node, ExprNode::Map(_) | ExprNode::Data(Value::Map(_))))
         {
             let message = format!("table `{name}` has more than one row for `{twice}`");
-            self.report_lint(message, "name the columns that tell them apart: `{'partner': …, 'code': …}`");
+            let fix = format!(
+                "delete one in tables/{name}.csv, or name the columns that tell them apart: `{{'partner': …, 'code': …}}`"
+            );
+            self.report_lint(message, fix);
         }
         let mut named: Vec<&ExprNode> = column.iter().map(|column| &column.node).collect();
         if let ExprNode::Map(entries) = &key.node {

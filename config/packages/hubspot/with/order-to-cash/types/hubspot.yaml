@@ -15,3 +15,18 @@ types:
 
   # An associated record. It has no properties if it could not be read.
   hubspot_link: {id: text, types: [{category: text, typeId: number, label?: text}], properties?: map}
+
+  # The values that the hooks `order_extra` and `line_extra` can read. The settings `order_fields` and `line_fields` add more.
+  hubspot_raw_order:
+    dealname?: any
+    dealstage?: any
+    amount?: any
+    deal_currency_code?: any
+    closedate?: any
+
+  hubspot_raw_line:
+    name?: any
+    hs_sku?: any
+    quantity?: any
+    price?: any
+    amount?: any

@@ -5,11 +5,15 @@ types:
   vendure_raw_order:
     code: text
     channel: text              # the code of the channel in which it was placed
-    customFields: map          # those of the setting `order_fields`
+    customFields: vendure_order_fields
 
   vendure_raw_line:
     sku?: text
-    customFields: map          # those of the setting `line_fields`
+    customFields: vendure_line_fields
+
+  # The settings `order_fields` and `line_fields` name their members.
+  vendure_order_fields: {}
+  vendure_line_fields: {}
 
   # An order as `read_orders` asks for it.
   vendure_order:

@@ -6,7 +6,10 @@ types:
     number: text
     customer_note?: text
     payment_method?: text
-    meta: map                  # the keys of the setting `order_fields`
+    meta: woocommerce_order_fields
+
+  # The setting `order_fields` names its members.
+  woocommerce_order_fields: {}
 
   woocommerce_raw_line:
     sku?: text
