@@ -44,6 +44,7 @@ fn every_system_passes_with_a_simple_erp_or_is_one() {
 }
 
 #[test]
+#[ignore = "full: long"]
 fn every_other_template_passes_lint_and_its_tests() {
     let is_fixed = |row: &Value| !row["about"].as_str().unwrap().contains("--use");
     let templates = list_names(&["init", "--template"], "template", is_fixed);
@@ -57,21 +58,28 @@ fn every_other_template_passes_lint_and_its_tests() {
     }
 }
 
-#[test]
-fn all_systems_of_a_sync_pass_lint_and_the_tests_together() {
+/// Checks each sync with all of its systems but `left_out`, since `odoo` and `odoo16` have the same connector.
+fn check_syncs_without(left_out: &str) {
     for template in ["customer-sync", "item-sync"] {
         let is_usable = |row: &Value| row["sync"].as_array().unwrap().contains(&json!(template));
-        let systems = list_names(&["connectors", "add"], "system", is_usable);
+        let mut systems = list_names(&["connectors", "add"], "system", is_usable);
         assert!(systems.len() >= 10, "{systems:?}");
-        // Both have the connector `odoo`.
-        for left_out in ["odoo", "odoo16"] {
-            let chosen: Vec<&str> =
-                systems.iter().map(String::as_str).filter(|name| *name != left_out).collect();
-            let target = Target::new();
-            target.run(&["init", "--template", template, "--use", &chosen.join(",")]).assert_exit_code(0);
-            target.assert_valid();
-        }
+        systems.retain(|name| name != left_out);
+        let target = Target::new();
+        target.run(&["init", "--template", template, "--use", &systems.join(",")]).assert_exit_code(0);
+        target.assert_valid();
     }
+}
+
+#[test]
+fn all_systems_of_a_sync_pass_lint_and_the_tests_together() {
+    check_syncs_without("odoo16");
+}
+
+#[test]
+#[ignore = "full: long"]
+fn all_systems_of_a_sync_pass_with_the_older_odoo_too() {
+    check_syncs_without("odoo");
 }
 
 #[test]
