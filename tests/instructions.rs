@@ -3,7 +3,8 @@
 //!
 //! Signed webhooks of about 700 bytes pass through the whole node (HTTP, verification, schema, mapping, the
 //! entity's actor, the embedded journal), one at a time, under callgrind. This uses the test build, so the
-//! numbers show growth, not speed.
+//! numbers show growth, not speed. The node's clock stands still (`tests/instructions/clock.c`), because its periodic tasks would add
+//! instructions for every second that the machine takes.
 //! A whole order of the shipped integration is counted likewise, by `tests/instructions/order.py`.
 //!
 //! ```text
@@ -37,7 +38,12 @@ const MANY: u64 = 840;
 fn count_instructions(messages: u64) -> u64 {
     let program = std::env::current_exe().expect("a running program has a file");
     let directory = tempfile::tempdir().expect("a directory");
+    let clock = directory.path().join("clock.so");
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/instructions/clock.c");
+    let built = Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&clock, &source]).status();
+    assert!(built.expect("the C compiler starts").success());
     let output = Command::new("valgrind")
+        .env("LD_PRELOAD", clock)
         .args([
             "--tool=callgrind",
             &format!("--callgrind-out-file={}", directory.path().join("out").display()),
@@ -117,8 +123,10 @@ fn a_node_takes_messages_and_ends() {
         let node = start(directory.path()).await;
         let address = node.address();
         tokio::task::spawn_blocking(move || send(address, messages)).await.expect("all are taken");
-        assert!(node.stop().await);
+        // A graceful stop needs timers.
+        std::mem::forget(node);
     });
+    std::mem::forget(runtime);
 }
 
 async fn start(directory: &Path) -> Node {
