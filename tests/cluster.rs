@@ -273,7 +273,7 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
     let (stop, stopped) = watch::channel(false);
     let orders = orders(100_000);
     let client = Client::new(&world.balancer.url());
-    // A request that fails is not repeated: any status but 200 is a failure.
+    // A request that fails is not repeated: any status but 200, or the intake's 202, is a failure.
     let send = async |order: &Opportunity| {
         if *stopped.borrow() {
             return false;
@@ -282,7 +282,7 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
         for _ in 0..4 {
             let (status, text) = client.exchange(order, Message::Confirmed).await;
             assert!(
-                status == Some(200),
+                matches!(status, Some(200 | 202)),
                 "{}: {status:?} {text}\n{}",
                 order.order_number(),
                 world.log_tails()
