@@ -1,0 +1,17 @@
+# For the ERPs' operation `read_figures`.
+
+functions:
+  # The countries for which a tax is the right one, by the rows of a table of taxes. A row for `*` counts only for the company's own
+  # country: a foreign order that it has caught is what the tie-out must find.
+  list_tax_countries:
+    takes: {rows: list, code: text, home?: text}
+    returns: [text]
+    let:
+      named: "rows.filter(row, default(row.code, '') == code).map(row, row.country)"
+    is: >-
+      '*' in named && home == null ? []
+      : distinct(('*' in named || home in named ? [home] : []) + named.filter(country, country != '*'))
+    examples:
+      - {rows: [{country: AT, code: A}, {country: "*", code: A}, {country: FR, code: F}], code: A, home: DE, is: [DE, AT]}
+      - {rows: [{country: "*", code: A}, {country: FR, code: F}], code: F, home: DE, is: [FR]}
+      - {rows: [{country: "*", code: A}], code: B, home: DE, is: []}

@@ -1,0 +1,90 @@
+# What a system says for the tie-out, through its operation `read_figures` (docs/tie-out.md).
+#
+# These are the system's own totals, read without the functions that map its orders: a fault in those must show as a difference.
+# `at` is a time with its offset, or a day if the system has no time. `link` is a record's address in the browser, whole or relative to the
+# connector's `base_url`; `{path}` in it stands for the path of that address.
+
+types:
+  # The days are those of `zone`, and both count. `cursor` is the `next` of the page before.
+  figures_request: {from: date, until: date, zone: text, cursor?: any}
+
+  # A record may come twice; the later one counts.
+  figures_page:
+    next?: any                         # absent on the last page
+    limits?: [text]                    # what this system cannot show, in whole sentences
+    sales?: [stated_sale]              # of a shop or CRM: at least the orders placed or won since `from`
+    provider_lines?: [provider_line]   # of a payment provider: all since `from`, also after `until`
+    balances?: [money]                 # what the provider holds now, also what is not available yet
+    entries?: [ledger_entry]           # of an ERP: all from `from` to `until` that touch an account other than `other`
+    open_items?: [open_item]           # its customers' items from before `from` that are open now
+    clearing_before?: [money]          # the clearing account's balance before `from`; empty for zero
+    stock_moves?: [stock_move]         # to and from customers; an ERP without stock never has this member
+    services?: [text]                  # the SKUs of which the ERP keeps no stock
+
+  stated_party: {name?: text, email?: text}
+  stated_tax: {rate?: number, tax: money}
+
+  stated_sale:
+    id: text                           # the key of its order in Syncline, which is its reference in the ERP
+    number: text
+    link?: text
+    customer?: stated_party
+    country?: text                     # where the goods go
+    placed_at: text
+    shipped_at?: text                  # once nothing is left to ship; for a CRM, when it was won
+    cancelled_at?: text                # what `credits` leave of the total is then credited
+    total: money                       # before all credits
+    untaxed?: bool                     # the total lacks tax, which the ERP adds
+    taxes?: [stated_tax]               # absent if the system does not state them
+    rates?: [number]                   # without `taxes`: the rates that may occur
+    gift_cards?: money                 # the part of the total that is gift cards sold
+    credits?: [{id: text, at: text, amount: money, taxes?: [stated_tax], rates?: [number]}]    # what refunds take off the sale; positive
+    payments?: [stated_payment]
+    goods?: [{sku: text, quantity: number, at: text}]     # shipped; negative if they came back. Absent if the system does not know
+
+  stated_payment:
+    id: text                           # the provider's id if the shop has it
+    at: text
+    amount: money                      # negative if it went back
+    via: text                          # provider, bank or gift_card
+    provider?: text                    # its package, such as stripe, if the shop says so
+
+  provider_line:
+    id: text
+    link?: text
+    kind: text                         # charge, refund (also a chargeback), fee, payout or other
+    at: text                           # when it changed the provider's balance
+    amount: money                      # before `fee`; negative if it leaves the provider
+    fee?: money                        # in the currency of the balance; positive
+    converted?: bool                   # `amount` is in the customer's currency, and the balance is in another
+    references?: [text]                # its other ids, and the numbers of the order or invoice that it pays
+    payout?: text                      # the id of the line that has paid it out
+
+  ledger_entry:
+    id: text
+    number: text
+    link?: text
+    kind: text                         # invoice, credit_note, cancellation (it reverses `corrects`), exchange (a difference of rates) or other
+    day: date                          # on which it counts in the ledger
+    void?: bool                        # a draft, or cancelled without a reversal; its lines do not count
+    references?: [text]                # each of its fields for a reference or a memo, whole
+    journal?: text
+    customer?: stated_party
+    corrects?: text                    # the id of the entry that it credits or reverses
+    lines: [ledger_line]
+
+  ledger_line:
+    account: text                      # revenue, tax, receivable, clearing, fees, bank, gift_cards or other
+    amount: money                      # in the document's currency; positive for a debit
+    tax?: ledger_tax                   # of a line of tax, and if it is known, of a line of revenue
+    settles?: text                     # of a receivable: the id of the invoice or credit note that it is applied to
+    group?: text                       # or the id that it shares with the lines that it is reconciled with
+
+  # `countries` are those for which this tax is the right one, its own first; empty if that is not known.
+  ledger_tax: {name: text, rate?: number, countries: [text]}
+
+  # `id` is that of its entry.
+  open_item: {id: text, number: text, link?: text, day: date, references?: [text], journal?: text, customer?: stated_party, open: money}
+
+  # `quantity` is positive if the goods leave.
+  stock_move: {id: text, number: text, link?: text, day: date, references: [text], sku: text, quantity: number}
