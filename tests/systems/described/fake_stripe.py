@@ -72,6 +72,8 @@ def judge(request):
     flat = request.form if request.method == "POST" else request.query
     if kind == "account":
         service, action = client.accounts, "retrieve_current"
+    elif kind == "balance":
+        service, action = client.balance, "retrieve"
     else:
         service, action = (
             getattr(client, kind),
