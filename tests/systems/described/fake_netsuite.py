@@ -33,16 +33,22 @@ TYPES = {
 }
 COLUMNS = {
     "currency": "id symbol isinactive",
-    "account": "id acctnumber fullname isinactive",
-    "item": "id itemid isinactive",
+    "account": "id acctnumber fullname isinactive accttype",
+    "item": "id itemid isinactive itemtype",
     "salesTaxItem": "id name taxtype isinactive",
-    "customer": "id companyname email defaulttaxreg isinactive",
-    "trans": "id type tranid status entity currency foreigntotal foreignamountunpaid posting voided lastmodifieddate",
+    "customer": "id companyname email defaulttaxreg isinactive isperson firstname lastname",
+    "trans": "id type tranid status entity currency foreigntotal foreignamountunpaid posting voided lastmodifieddate "
+    "trandate memo otherrefnum externalid",
     "transactionLine": "trans id mainline taxline kitcomponent createdfrom itemtype fulfillable isclosed quantity "
-    "quantityshiprecv quantitybilled subsidiary",
+    "quantityshiprecv quantitybilled subsidiary item isinventoryaffecting debitforeignamount creditforeignamount "
+    "foreignamountunpaid foreignpaymentamountunused",
+    "transactionAccountingLine": "trans transactionline account accountingbook posting",
+    "transactionTaxDetail": "trans taxcode taxrate taxamount taxbasis",
+    "subsidiary": "id country",
     "customerSubsidiaryRelationship": "entity subsidiary",
-    "nextTransactionLineLink": "previousdoc nextdoc",
+    "nextTransactionLineLink": "previousdoc nextdoc linktype foreignamount",
 }
+ACCOUNT_TYPES = {"1": "Bank", "2": "Bank", "3": "Expense", "4": "AcctRec", "5": "Income", "6": "OthCurrLiab"}
 
 
 class Invalid(Exception):
@@ -70,10 +76,30 @@ def to_cents(amount):
     return Decimal(amount).quantize(Decimal("0.01"), ROUND_HALF_UP)
 
 
+class ExactSum:
+    """SQLite's own sum would show the errors of floating-point numbers."""
+
+    total = None
+
+    def step(self, value):
+        if value is not None:
+            self.total = (self.total or 0) + Decimal(str(value))
+
+    def finalize(self):
+        return None if self.total is None else float(self.total)
+
+
 class NetSuite:
     def __init__(self):
         self.currencies = {"1": "EUR", "2": "USD"}
-        self.accounts = {"1": "Checking", "2": "Payment Clearing", "3": "Bank Service Charges"}
+        self.accounts = {
+            "1": "Checking",
+            "2": "Payment Clearing",
+            "3": "Bank Service Charges",
+            "4": "Debtors",
+            "5": "Sales",
+            "6": "VAT",
+        }
         self.items = {"1": "Shipping", "2": "Other Charges", "3": "Credit", "4": "WIDGET", "5": "O'BRIEN"}
         self.stock = {"4": 100, "5": 100}  # other items cannot be fulfilled
         self.tax_codes = {"1": "No Tax", "2": "VAT DE Standard", "3": "VAT DE Reduced", "4": "US Sales Tax"}
@@ -243,8 +269,11 @@ class NetSuite:
 
     def list_rows(self):
         yield from (("currency", id_, code, "F") for id_, code in self.currencies.items())
-        yield from (("account", id_, f"{id_}000", name, "F") for id_, name in self.accounts.items())
-        yield from (("item", id_, name, "F") for id_, name in self.items.items())
+        yield from (("account", id_, f"{id_}000", name, "F", ACCOUNT_TYPES[id_]) for id_, name in self.accounts.items())
+        yield from (
+            ("item", id_, name, "F", "InvtPart" if id_ in self.stock else "OthCharge") for id_, name in self.items.items()
+        )
+        yield "subsidiary", 1, "DE"
         yield from (("salesTaxItem", id_, name, 1, "F") for id_, name in self.tax_codes.items())
         for one in self.list("customer"):
             tax_id = one["taxRegistration"]["items"][0]["taxRegistrationNumber"] if "taxRegistration" in one else None
@@ -253,8 +282,10 @@ class NetSuite:
         for one in (one for one in self.records.values() if one["type"] in TYPES):
             id_, status, source = one["id"], one["status"]["id"], one.get("createdFrom", {}).get("id")
             total = -one["total"] if one["type"] == "creditMemo" else one.get("total")
-            head = TYPES[one["type"]][0], one["tranId"], status, one.get("entity", {}).get("refName"), one["currency"]["id"]
-            yield "trans", id_, *head, total, one.get("amountRemaining"), "T", to_flag(status == "V"), f"{one['changed']:%F %T}"
+            head = TYPES[one["type"]][0], one["tranId"], status, one.get("entity", {}).get("id"), one["currency"]["id"]
+            state = one.get("amountRemaining"), "T", to_flag(status == "V"), f"{one['changed']:%F %T}"
+            yield "trans", id_, *head, total, *state, *map(one.get, ("tranDate", "memo", "otherRefNum", "externalId"))
+            yield from self.list_ledger_rows(one)
             yield "transactionLine", id_, 0, "T", "F", "F", source, None, "F", "F", None, None, None, get_subsidiary(one)
             for line in (line for line in one.get("item", {"items": []})["items"] if "line" in line):
                 goods = line["item"]["id"] in self.stock
@@ -272,7 +303,38 @@ class NetSuite:
                     get_subsidiary(one),
                 )
             for line in one.get("apply", {"items": []})["items"]:
-                yield "nextTransactionLineLink", line["doc"]["id"], id_
+                yield "nextTransactionLineLink", line["doc"]["id"], id_, "Payment", line.get("amount")
+
+    def list_debits(self, record):
+        """Returns the account and the debit of each line that a transaction posts."""
+        kind = record["type"]
+        if kind in ("invoice", "creditMemo"):
+            sign, total, tax = 1 if kind == "invoice" else -1, record["total"], record["taxTotal"]
+            return [("4", sign * total), ("5", sign * (tax - total)), ("6", -sign * tax)]
+        if kind in ("customerPayment", "customerRefund"):
+            amount = record["payment"] if kind == "customerPayment" else -record["total"]
+            return [(record.get("account", {"id": "1"})["id"], amount), ("4", -amount)]
+        lines = record["line"]["items"] if kind == "journalEntry" else []
+        return [(line["account"]["id"], line.get("debit", 0) - line.get("credit", 0)) for line in lines]
+
+    def list_ledger_rows(self, record):
+        id_, kind = record["id"], record["type"]
+        same = {"trans": id_, "createdfrom": record.get("createdFrom", {}).get("id"), "subsidiary": get_subsidiary(record)}
+
+        def to_line(**values):
+            return "transactionLine", *map((same | values).get, COLUMNS["transactionLine"].split())
+
+        rest = {"foreignamountunpaid": record.get("amountRemaining"), "foreignpaymentamountunused": record.get("unapplied")}
+        for number, (account, debit) in enumerate(self.list_debits(record), 10000):
+            amount = {"debitforeignamount" if debit > 0 else "creditforeignamount": abs(debit)}
+            yield to_line(id=number, taxline=to_flag(account == "6"), **amount, **(rest if account == "4" else {}))
+            yield "transactionAccountingLine", id_, number, account, 1, "T"
+        for line in record["item"]["items"] if kind in ("itemFulfillment", "itemReceipt") else []:
+            quantity = line["quantity"] if kind == "itemReceipt" else -line["quantity"]
+            yield to_line(item=line["item"]["id"], isinventoryaffecting="T", quantity=quantity)
+        for one in record.get("taxDetails", {"items": []})["items"]:
+            amounts = Decimal(one["taxRate"]) / 100, one["taxAmount"], one.get("taxBasis")
+            yield "transactionTaxDetail", id_, one["taxCode"]["id"], *amounts
 
     def query(self, sql, limit):
         database = sqlite3.connect(":memory:")
@@ -280,8 +342,13 @@ class NetSuite:
             database.execute(f"CREATE TABLE {table} ({', '.join(f'{name} NUMERIC' for name in columns.split())})")
         for table, *row in self.list_rows():
             values = [str(one) if isinstance(one, Decimal) else one for one in row]
-            database.execute(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", values)
-        for name in ("DF", "TO_CHAR", "TO_DATE", "SYS_EXTRACT_UTC"):
+            values += [None] * (len(COLUMNS[table].split()) - len(values))
+            database.execute(f"INSERT INTO {table} VALUES ({', '.join('?' * len(values))})", values)
+        customers = {int(one["id"]): one.get("companyName") for one in self.list("customer")}
+        database.create_function("DF", 1, lambda value: customers.get(value, value))
+        database.create_function("NVL", 2, lambda value, other: other if value is None else value)
+        database.create_aggregate("SUM", 1, ExactSum)
+        for name in ("TO_CHAR", "TO_DATE", "SYS_EXTRACT_UTC"):
             database.create_function(name, -1, lambda value, *_: value)
         database.create_function("REGEXP_REPLACE", 3, lambda text, pattern, other: text and re.sub(pattern, other, text))
         assert all(len(re.findall("', '", part)) < 1000 for part in sql.split(" IN (")), "a list has at most 1000 entries"

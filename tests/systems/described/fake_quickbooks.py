@@ -8,13 +8,15 @@ import re
 from collections import Counter, defaultdict
 from datetime import UTC, datetime, timedelta, timezone
 from decimal import ROUND_HALF_UP, Decimal
+from operator import ge, gt, le, lt
 
 from judge_quickbooks import judge_answer, judge_request
 
 KINDS = {kind.lower(): kind for kind in ("Customer", "Invoice", "CreditMemo", "Payment", "Purchase", "JournalEntry")}
 ACCOUNTS = {"Checking": "bank", "Payment provider": "clearing", "Bank Charges": "fees", "Debtors": "receivables"}
 TEXT = r"'(?:[^'\\]|\\.)*'"
-CONDITION = rf"([\w.]+) (=|>=|in) ({TEXT}|\({TEXT}(?:, {TEXT})*\))"
+CONDITION = rf"([\w.]+) (=|[<>]=?|in) ({TEXT}|\({TEXT}(?:, {TEXT})*\)|\(true, false\))"
+ORDERS = {"<": lt, "<=": le, ">": gt, ">=": ge}
 RATES = {"5": 20, "6": 5, "7": 0, "8": 7}
 CODES = {"20.0% S": ["5"], "5.0% R": ["6"], "0.0% Z": ["7"], "GST/PST": ["6", "8"]}
 
@@ -43,15 +45,18 @@ def read_field(row, path):
 
 
 def holds(row, path, operator, texts):
+    if texts == "(true, false)":
+        return True
     read = datetime.fromisoformat if path.endswith("Time") else Decimal if path == "Balance" else str.lower
     value, wanted = read(read_field(row, path)), [read(re.sub(r"\\(.)", r"\1", text[1:-1])) for text in re.findall(TEXT, texts)]
-    return value >= wanted[0] if operator == ">=" else value in wanted
+    return ORDERS[operator](value, wanted[0]) if operator in ORDERS else value in wanted
 
 
 class QuickBooks:
     def __init__(self, country="GB", currency="GBP"):
         self.rows, self.answers, self.count = defaultdict(list), {}, 100
         self.country, self.currency, self.allows_override = country, currency, True
+        self.trial_balance = []
         self.add("CompanyInfo", {"Country": country})
         self.add(
             "Item", {"FullyQualifiedName": "Services", "Type": "Service", "Taxable": True, "SalesTaxCodeRef": {"value": "1"}}
@@ -89,6 +94,8 @@ class QuickBooks:
     def answer(self, request):
         if request.path == "/query":
             return {"QueryResponse": self.query(request.query["query"])}
+        if request.path == "/reports/TrialBalance":
+            return {"Header": {"EndPeriod": request.query["end_date"]}, "Rows": {"Row": self.trial_balance}}
         if request.path == "/exchangerate":
             return {"ExchangeRate": {"Rate": Decimal("0.85")}}
         kind, record = KINDS[request.path[1:]], request.json
@@ -122,7 +129,8 @@ class QuickBooks:
 
     def add(self, kind, record):
         self.count += 1
-        self.rows[kind].append({"Id": str(self.count), "SyncToken": "0", "MetaData": {"LastUpdatedTime": stamp()}, **record})
+        times = {"CreateTime": stamp(), "LastUpdatedTime": stamp()}
+        self.rows[kind].append({"Id": str(self.count), "SyncToken": "0", "MetaData": times, **record})
         return self.rows[kind][-1]
 
     def find(self, kind, key):
@@ -131,7 +139,11 @@ class QuickBooks:
         return rows[0]
 
     def touch(self, row, **changes):
-        row |= {**changes, "SyncToken": str(int(row["SyncToken"]) + 1), "MetaData": {"LastUpdatedTime": stamp()}}
+        row |= {
+            **changes,
+            "SyncToken": str(int(row["SyncToken"]) + 1),
+            "MetaData": row["MetaData"] | {"LastUpdatedTime": stamp()},
+        }
         return row
 
     def delete(self, kind, key):
@@ -182,10 +194,8 @@ class QuickBooks:
             rate = line["TaxLineDetail"]["TaxRateRef"]["value"]
             require(line["TaxLineDetail"]["NetAmountTaxable"] == taxable[rate], "We encountered an error while calculating tax")
             taxes[rate] = line["Amount"]
-        lines = [
-            {"Amount": tax, "DetailType": "TaxLineDetail", "TaxLineDetail": {"TaxRateRef": {"value": rate}}}
-            for rate, tax in taxes.items()
-        ]
+        details = {rate: {"TaxRateRef": {"value": rate}, "NetAmountTaxable": taxable[rate]} for rate in taxes}
+        lines = [{"Amount": tax, "DetailType": "TaxLineDetail", "TaxLineDetail": details[rate]} for rate, tax in taxes.items()]
         net, tax = sum(line["Amount"] for line in record["Line"]), sum(taxes.values())
         record["Line"].append({"Amount": net, "DetailType": "SubTotalLineDetail"})
         record |= {"TxnTaxDetail": {**given, "TotalTax": tax, "TaxLine": lines}, "TotalAmt": net + tax, "Balance": net + tax}

@@ -41,12 +41,12 @@ def to_seconds(text):
 
 
 def holds(row, condition):
-    found = re.fullmatch(r'([\w.]+)(==|>=)(?:"([^"\\]*)"|guid\("([\w-]+)"\)|DateTime\((\d+),(\d+),(\d+)\)|([\d.]+))', condition)
+    found = re.fullmatch(r'([\w.]+)(==|>=|<)(?:"([^"\\]*)"|guid\("([\w-]+)"\)|DateTime\((\d+),(\d+),(\d+)\)|([\d.]+))', condition)
     require(found, "Syntax error")
     for name in found[1].split("."):
         row = row.get(name, "")
     if found[5]:
-        return to_seconds(row) >= to_seconds(to_time("-".join(found.groups()[4:7])))
+        return (to_seconds(row) >= to_seconds(to_time("-".join(found.groups()[4:7])))) == (found[2] == ">=")
     return row == Decimal(found[8]) if found[8] else row.lower() == (found[4] or found[3]).lower()
 
 
@@ -55,7 +55,7 @@ class Xero:
         self.rows, self.answers = defaultdict(list), {}
         for code, name in ACCOUNTS.items():
             kind, group = {"sales": ("REVENUE", "REVENUE"), "fees": ("OVERHEADS", "EXPENSE")}.get(name, ("BANK", "ASSET"))
-            self.rows["Accounts"].append({"Code": code, "Type": kind, "Class": group, "Status": "ACTIVE", "CurrencyCode": "GBP"})
+            self.add("Accounts", {"Code": code, "Type": kind, "Class": group, "Status": "ACTIVE", "CurrencyCode": "GBP"})
         for code, rate in RATES.items():
             row = {"Name": f"{rate} %", "TaxType": code, "EffectiveRate": rate, "Status": "ACTIVE", "CanApplyToRevenue": True}
             self.rows["TaxRates"].append(row)
@@ -77,8 +77,10 @@ class Xero:
         return answer
 
     def answer(self, request, kind, key=None, part=None):
+        if kind == "Organisation":
+            return {"Organisations": [{"BaseCurrency": "GBP", "CountryCode": "GB"}]}
         if request.method == "GET":
-            return {kind: [self.find(kind, key)] if key else self.search(kind, request)}
+            return {kind: [self.find(kind, key)]} if key else self.search(kind, request)
         [record] = request.json[part or kind]
         if part:
             return {part: [self.allocate(self.find(kind, key), record)]}
@@ -89,6 +91,7 @@ class Xero:
             "Contacts": self.prepare_contact,
             "Payments": self.prepare_payment,
             "BankTransactions": self.prepare_transaction,
+            "BankTransfers": self.prepare_transfer,
         }
         return {kind: [self.add(kind, prepare.get(kind, dict)(record))]}
 
@@ -113,11 +116,13 @@ class Xero:
             rows = [row for row in rows if to_seconds(row["UpdatedDateUTC"]) >= int(datetime.fromisoformat(since).timestamp())]
         if order := query.get("order"):
             rows = sorted(rows, key=lambda row: row[order.removesuffix(" ASC")])
+        pages = {}
         if "page" in query:
             size = int(query.get("pageSize", 100))
+            pages = {"pagination": {"pageCount": -(-len(rows) // size), "itemCount": len(rows)}}
             rows = rows[(int(query["page"]) - 1) * size :][:size]
         has_lines = "page" in query and "summaryOnly" not in query
-        return [{**row, "LineItems": []} if "LineItems" in row and not has_lines else row for row in rows]
+        return {kind: [{**row, "LineItems": []} if "LineItems" in row and not has_lines else row for row in rows], **pages}
 
     def prepare_contact(self, contact):
         require(
@@ -167,14 +172,23 @@ class Xero:
             {"PaymentID": key, "Amount": payment["Amount"], "Reference": payment["Reference"]}
         )
         kind = "ACCRECPAYMENT" if name == "Invoice" else "ARCREDITPAYMENT"
+        payment[name]["CurrencyCode"] = document["CurrencyCode"]
         return {**payment, "PaymentID": key, "Status": "AUTHORISED", "PaymentType": kind}
 
     def prepare_transaction(self, record):
         [line] = record["LineItems"]
+        total = line["LineAmount"] = line.get("LineAmount") or line["Quantity"] * round_to(line["UnitAmount"])
+        record |= {"Status": "AUTHORISED", "CurrencyCode": "GBP", "Total": total, "TotalTax": 0}
         if record["Type"].endswith("OVERPAYMENT"):
             record.pop("Reference", None)
-        total = line.get("LineAmount") or line["Quantity"] * round_to(line["UnitAmount"])
-        return {**record, "Status": "AUTHORISED", "CurrencyCode": "GBP", "Total": total, "TotalTax": 0}
+            same = {name: record[name] for name in ("Type", "Date", "Status", "CurrencyCode", "Total")}
+            record["OverpaymentID"] = self.add("Overpayments", {**same, "RemainingCredit": total})["OverpaymentID"]
+        return record
+
+    def prepare_transfer(self, transfer):
+        for account in (transfer["FromBankAccount"], transfer["ToBankAccount"]):
+            account["AccountID"] = next(row["AccountID"] for row in self.rows["Accounts"] if row["Code"] == account["Code"])
+        return transfer
 
     def allocate(self, note, allocation):
         invoice = self.find("Invoices", allocation["Invoice"]["InvoiceID"])

@@ -1,0 +1,269 @@
+# Xero's documents as entries of a ledger. `chart` is that of `read_chart`, and `sign` is 1 if a document's lines are debits.
+# The members and their values are those of XeroAPI/Xero-OpenAPI, xero_accounting.yaml. The links follow XeroAPI/xero-mcp-server,
+# src/consts/deeplinks.ts.
+
+functions:
+  # Manual journals are first, because the first page must say whether they may be read.
+  xero_figure_lists:
+    takes: {from: date, until: date}
+    returns: list
+    let:
+      start: "format_time(from, 'DateTime(%Y,%m,%d)')"
+      days: "'Date>=' + start + ' AND Date<' + format_time(add_days(until, 1), 'DateTime(%Y,%m,%d)')"
+      sales: "[['Invoices', 'Type==\"ACCREC\" AND '], ['CreditNotes', 'Type==\"ACCRECCREDIT\" AND ']]"
+      advances: "[['Overpayments', 'Type==\"RECEIVE-OVERPAYMENT\" AND '], ['Prepayments', 'Type==\"RECEIVE-PREPAYMENT\" AND ']]"
+    is: >-
+      ([['ManualJournals', '']] + sales + [['Payments', ''], ['BankTransactions', ''], ['BankTransfers', '']])
+      .map(one, {'kind': one[0], 'where': one[1] + days, 'open': false})
+      + (sales + advances).map(one, {'kind': one[0], 'where': one[1] + 'Status=="AUTHORISED" AND Date<' + start, 'open': true})
+
+  xero_figure_limits:
+    takes: {missing: [text], has_journals: bool, clearing: list, opening?: map}
+    returns: [text]
+    let:
+      always:
+        - "'Xero is read by its documents. Bills, expense claims, payroll, tracked inventory and differences of exchange rates are left out.'"
+        - "'A prepayment in Xero counts as money on the account of its customer, whatever account and tax its lines have.'"
+      accounts: "missing.map(name, 'Xero has no account for ' + name + ', so nothing counts as booked on it. Correct tables/xero.csv.')"
+      journals: >-
+        has_journals ? [] : ['Manual journals in Xero are left out, because the connection lacks the scope accounting.manualjournals.read.']
+      reason: >-
+        opening == null ? 'Xero reports it only in the currency of the books' : 'the connection lacks the scope accounting.reports.banksummary.read'
+      balance: >-
+        size(clearing) == 0 || default(opening.balances, null) != null ? []
+        : ['The earlier balance of the clearing account is not known, because ' + reason + '.']
+    is: "always + accounts + journals + balance"
+
+  xero_singular:
+    takes: {kind: text}
+    returns: text
+    is: "kind.substring(0, size(kind) - 1)"
+
+  # `named` are the rows of tables/xero.csv that name an account. Other income, such as interest, is revenue only if sales go there.
+  xero_account_use:
+    takes: {account: map, named: list}
+    returns: text
+    let:
+      code: "default(account.Code, '')"
+      names: "named.map(row, row.value == code, row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0])"
+      is_sales: "account.Type in ['REVENUE', 'SALES'] || code in ['sales', 'shipping'].map(name, default(lookup('xero', name, 'value'), null))"
+    is: >-
+      'clearing' in names ? 'clearing' : size(names) > 0 ? names[0] : is_sales ? 'revenue'
+      : default({'DEBTORS': 'receivable', 'GST': 'tax'}[default(account.SystemAccount, '')], 'other')
+
+  # A tax type that serves all rates has none of its own.
+  xero_ledger_tax:
+    takes: {rate: map, home: text}
+    returns: ledger_tax
+    is:
+      name: rate.Name
+      rate?: "table('xero_taxes').exists(row, row.code == rate.TaxType && row.rate == '*') ? null : rate.EffectiveRate"
+      countries: "list_tax_countries(table('xero_taxes'), rate.TaxType, home)"
+
+  xero_entries:
+    takes: {kind: text, row: map, chart: map, allocations: map}
+    returns: [ledger_entry]
+    is: >-
+      kind == 'Invoices' ? [xero_invoice_entry(row, chart)] : kind == 'Payments' ? [xero_payment_entry(row, chart)]
+      : kind == 'CreditNotes' ? [xero_credit_entry(row, chart)] : kind == 'BankTransactions' ? xero_bank_entries(row, chart, allocations)
+      : kind == 'BankTransfers' ? [xero_transfer_entry(row, chart)] : [xero_journal_entry(row, chart)]
+
+  xero_day:
+    takes: {row: map}
+    returns: date
+    is: "date(parse_time(row.Date, 'odata'))"
+
+  # A name without the reference that `ensure_customer` adds to that of a namesake.
+  xero_party:
+    takes: {name: text}
+    returns: stated_party
+    is: {name: "name.endsWith(')') ? regex.replace(name, r' \\([^ ()]*[-0-9@][^ ()]*\\)$', '') : name"}
+    examples:
+      - {name: Anna Berg (shop-77), is: {name: Anna Berg}}
+      - {name: Acme (UK), is: {name: Acme (UK)}}
+
+  # Other programs put the order's number into the document's number. Beside a reference, that is only Xero's own count.
+  xero_references:
+    takes: {row: map, number: text}
+    returns: [text]
+    is: "default(row.Reference, '') != '' ? [row.Reference] : number != '' ? [number] : []"
+
+  # The lines of a document, and their tax. Outside a sale, only the tax on revenue and gift cards is tax on sales.
+  xero_ledger_lines:
+    takes: {row: map, lines: list, chart: map, currency: text, sign: number, is_sale: bool}
+    returns: [ledger_line]
+    let:
+      included: "default(row.LineAmountTypes, '') == 'Inclusive' ? 1 : 0"
+    is: "flatten(lines.map(line, has(line.LineAmount), xero_ledger_line(line, chart, currency, sign, included, is_sale)))"
+
+  xero_ledger_line:
+    takes: {line: map, chart: map, currency: text, sign: number, included: number, is_sale: bool}
+    returns: [ledger_line]
+    let:
+      use: "default(chart.uses[default(line.AccountCode, '')], 'other')"
+      amount: "default(line.TaxAmount, 0)"
+      tax: "is_sale || use in ['revenue', 'gift_cards'] ? default(chart.taxes[default(line.TaxType, '')], null) : null"
+      net: "money(sign * (line.LineAmount - included * amount), currency)"
+    is: >-
+      [{'account': use, 'amount': net, 'tax': use == 'revenue' ? tax : null}] + (amount == 0 ? []
+      : [{'account': is_sale || use in ['revenue', 'gift_cards'] ? 'tax' : 'other', 'amount': money(sign * amount, currency), 'tax': tax}])
+
+  # The receivable of a credit note, overpayment or prepayment: a line for each invoice that it is allocated to, and one for the rest.
+  xero_credit_lines:
+    takes: {row: map, allocations: list}
+    returns: [ledger_line]
+    let:
+      applied: >-
+        allocations.map(one, !default(one.IsDeleted, false),
+        {'account': 'receivable', 'amount': money(-one.Amount, row.CurrencyCode), 'settles': one.Invoice.InvoiceID})
+      rest: "-row.Total - sum(applied.map(line, line.amount.amount))"
+    is: "applied + (rest == 0 ? [] : [{'account': 'receivable', 'amount': money(rest, row.CurrencyCode)}])"
+
+  xero_invoice_entry:
+    takes: {row: map, chart: map}
+    returns: ledger_entry
+    is:
+      id: row.InvoiceID
+      number: "coalesce(or_null(default(row.InvoiceNumber, null)), row.InvoiceID)"
+      link: "'https://go.xero.com/AccountsReceivable/View.aspx?InvoiceID=' + row.InvoiceID"
+      kind: "'invoice'"
+      day: xero_day(row)
+      void: "!(row.Status in ['AUTHORISED', 'PAID'])"
+      references: "xero_references(row, default(row.InvoiceNumber, ''))"
+      customer?: xero_party(row.Contact.Name)
+      lines: >-
+        [{'account': 'receivable', 'amount': money(row.Total, row.CurrencyCode)}]
+        + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, -1, true)
+
+  xero_credit_entry:
+    takes: {row: map, chart: map}
+    returns: ledger_entry
+    let:
+      credits: "xero_credit_lines(row, default(row.Allocations, []))"
+      invoices: "distinct(credits.map(line, has(line.settles), line.settles))"
+      corrected: "size(invoices) == 1 ? invoices[0] : null"
+    is:
+      id: row.CreditNoteID
+      number: "coalesce(or_null(default(row.CreditNoteNumber, null)), row.CreditNoteID)"
+      link: "'https://go.xero.com/AccountsReceivable/ViewCreditNote.aspx?creditNoteID=' + row.CreditNoteID"
+      kind: "'credit_note'"
+      day: xero_day(row)
+      void: "!(row.Status in ['AUTHORISED', 'PAID'])"
+      references: "xero_references(row, default(row.CreditNoteNumber, ''))"
+      customer?: xero_party(row.Contact.Name)
+      corrects?: corrected
+      lines: "credits + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, 1, true)"
+
+  # A list of payments has the refunded credit note under `Invoice` (the example of getPayments). `Amount` is in that document's currency.
+  xero_payment_entry:
+    takes: {row: map, chart: map}
+    returns: ledger_entry
+    let:
+      paid: "coalesce(row.CreditNote, row.Overpayment, row.Prepayment, row.Invoice)"
+      is_received: "row.PaymentType in ['ACCRECPAYMENT', 'APCREDITPAYMENT', 'APOVERPAYMENTPAYMENT', 'APPREPAYMENTPAYMENT']"
+      amount: "money(is_received ? row.Amount : -row.Amount, coalesce(paid.CurrencyCode, row.Invoice.CurrencyCode))"
+      is_customers: "row.PaymentType == 'ACCRECPAYMENT' || row.PaymentType.startsWith('AR')"
+      settled: "is_customers ? coalesce(paid.InvoiceID, paid.CreditNoteID, paid.OverpaymentID, paid.PrepaymentID) : null"
+    is:
+      id: row.PaymentID
+      number: "coalesce(or_null(default(row.Reference, null)), 'Payment for ' + coalesce(paid.InvoiceNumber, paid.CreditNoteNumber, row.PaymentID))"
+      link: "'https://go.xero.com/Bank/ViewTransaction.aspx?bankTransactionID=' + row.PaymentID"
+      kind: "'other'"
+      day: xero_day(row)
+      void: "row.Status != 'AUTHORISED'"
+      references: "xero_references(row, '')"
+      customer?: "is_customers ? xero_party(paid.Contact.Name) : null"
+      lines:
+        - {account: "default(chart.uses[default(row.Account.Code, '')], 'other')", amount: amount}
+        - account: "is_customers ? 'receivable' : 'other'"
+          amount: -amount
+          settles?: settled
+
+  # The two halves of a transfer are read as the transfer. An overpayment or prepayment has its own id, which its refund names.
+  xero_bank_entries:
+    takes: {row: map, chart: map, allocations: map}
+    returns: [ledger_entry]
+    is: "row.Type.endsWith('-TRANSFER') ? [] : xero_split_sale(xero_bank_entry(row, chart, allocations))"
+
+  xero_bank_entry:
+    takes: {row: map, chart: map, allocations: map}
+    returns: ledger_entry
+    let:
+      id: "coalesce(row.OverpaymentID, row.PrepaymentID, row.BankTransactionID)"
+      sign: "row.Type.startsWith('RECEIVE') ? -1 : 1"
+      bank: "{'account': default(chart.uses[default(row.BankAccount.Code, '')], 'other'), 'amount': money(-sign * row.Total, row.CurrencyCode)}"
+      texts: "row.LineItems.map(line, default(line.Description, '') != '', line.Description)"
+      marks: "texts.map(text, text.startsWith('[') && text.contains(']'), text.substring(1, text.indexOf(']')))"
+    is:
+      id: id
+      number: "coalesce(or_null(default(row.Reference, null)), marks[0], id)"
+      link: "'https://go.xero.com/Bank/ViewTransaction.aspx?bankTransactionID=' + row.BankTransactionID"
+      kind: "'other'"
+      day: xero_day(row)
+      void: "row.Status != 'AUTHORISED'"
+      references: "distinct(xero_references(row, '') + marks + texts)"
+      customer?: xero_party(row.Contact.Name)
+      lines: >-
+        [bank] + (row.Type.startsWith('RECEIVE-') ? xero_credit_lines(row, default(allocations[id][0].allocations, []))
+        : row.Type.startsWith('SPEND-') ? [{'account': 'other', 'amount': -bank.amount}]
+        : xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, sign, false))
+
+  # Money that is booked straight to revenue is a sale and its payment, or a credit and its refund.
+  xero_split_sale:
+    takes: {entry: ledger_entry}
+    returns: [ledger_entry]
+    let:
+      sold: "entry.lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
+      total: "sum(sold.map(line, line.amount))"
+      paid: "entry.lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
+    is: >-
+      sold.all(line, line.account == 'tax') ? [entry]
+      : [merge(entry, {'kind': total > 0 ? 'credit_note' : 'invoice', 'lines': [{'account': 'receivable', 'amount': -total}] + sold}),
+      merge(entry, {'id': entry.id + '-payment', 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': entry.id}]})]
+
+  # A list of transfers names accounts only by their ids. The amount is in the currency of the account that it leaves.
+  xero_transfer_entry:
+    takes: {row: map, chart: map}
+    returns: ledger_entry
+    let:
+      source: "chart.banks[row.FromBankAccount.AccountID]"
+      amount: "money(row.Amount, source.currency)"
+    is:
+      id: row.BankTransferID
+      number: "coalesce(or_null(default(row.Reference, null)), row.BankTransferID)"
+      link?: "'https://go.xero.com/Bank/ViewTransaction.aspx?bankTransactionID=' + row.FromBankTransactionID"
+      kind: "'other'"
+      day: xero_day(row)
+      void: "default(row.Status, '') == 'DELETED'"
+      references: "xero_references(row, '')"
+      lines: [{account: "chart.banks[row.ToBankAccount.AccountID].use", amount: amount}, {account: source.use, amount: -amount}]
+
+  xero_journal_entry:
+    takes: {row: map, chart: map}
+    returns: ledger_entry
+    is:
+      id: row.ManualJournalID
+      number: "row.Narration.substring(0, 60)"
+      link: "'https://go.xero.com/Journal/View.aspx?invoiceID=' + row.ManualJournalID"
+      kind: "'other'"
+      day: xero_day(row)
+      void: "row.Status != 'POSTED'"
+      references: "distinct([row.Narration] + row.JournalLines.map(line, default(line.Description, '') != '', line.Description))"
+      journal: "'Manual journal'"
+      lines: "xero_ledger_lines(row, row.JournalLines, chart, chart.currency, 1, false)"
+
+  xero_open_item:
+    takes: {kind: text, row: map}
+    returns: open_item
+    let:
+      id: "row[xero_singular(kind) + 'ID']"
+      number: "coalesce(row.InvoiceNumber, row.CreditNoteNumber, '')"
+      page: "default({'Invoices': 'View.aspx?InvoiceID=', 'CreditNotes': 'ViewCreditNote.aspx?creditNoteID='}[kind], null)"
+    is:
+      id: id
+      number: "number != '' ? number : xero_singular(kind) + ' ' + id"
+      link?: "'https://go.xero.com/AccountsReceivable/' + page + id"
+      day: xero_day(row)
+      references: "xero_references(row, number)"
+      customer?: xero_party(row.Contact.Name)
+      open: "money(kind == 'Invoices' ? row.AmountDue : -row.RemainingCredit, row.CurrencyCode)"
