@@ -7,6 +7,7 @@ import datetime
 import itertools
 import os
 import sys
+from collections import defaultdict
 from decimal import Decimal
 from pathlib import Path
 
@@ -67,6 +68,17 @@ class Books:
 
     def count_stock(self, sku):
         return self.erp.search("product.product", [["default_code", "=", sku]], "qty_available")[0]["qty_available"]
+
+    def read_figures(self, first="2020-01-01"):
+        """Returns the lists of all pages."""
+        figures, cursor = defaultdict(list), {}
+        while True:
+            page = self.call("read_figures", **{"from": first}, until=TODAY, zone="UTC", **cursor)
+            cursor = {"cursor": page.pop("next", None)}
+            for name, records in page.items():
+                figures[name] += records
+            if cursor["cursor"] is None:
+                return figures
 
 
 def make_reference():
@@ -395,6 +407,58 @@ def test_hooks_add_values_and_cannot_replace_a_price(books):
         assert books.erp.search(
             model, [["id", "=", int(id)], ["incoterm_location", "=", "Bonn"], [f"{lines}.sequence", "=", 77]], "id"
         )
+
+
+def list_lines(entry):
+    lines = [one for one in entry["lines"] if one["amount"]["amount"]]
+    return sorted((one["account"], float(one["amount"]["amount"]), one.get("settles", "")) for one in lines)
+
+
+@pytest.mark.parametrize("currency", ["EUR", "USD"])
+def test_the_figures_follow_an_order_through_the_ledger(books, currency):
+    order = make_order(("MUG", 2, "100.00", "19.00", 19), currency=currency)
+    sale = {"id": books.book(order), "reference": order["number"], "date": TODAY}
+    books.call("deliver_order", **sale)
+    invoice = books.invoice(order, sales_order_id=sale["id"])
+    payment = {"reference": make_reference(), "invoice_id": invoice["id"], "account": "clearing", "text": "Card"}
+    books.call("book_payment", customer_id=books.customer, date=TODAY, amount=money("114.00", currency), **payment)
+    part = {"tax_rate": 19, "net": money("10.00", currency), "tax": money("1.90", currency)}
+    amounts = {"parts": [part], "total": money("11.90", currency), "apply": money("5.00", currency)}
+    note = books.post("credit_invoice", invoice_id=invoice["id"], reason="Scratched", **amounts)
+    books.post("book_refund", credit_note_id=note["id"], account="bank", amount=money("6.90", currency))
+    books.call("return_order", **sale)
+    mistake, unpaid = (books.invoice(make_order(("MUG", 1, "10.00", "1.90", 19), currency=currency)) for _ in range(2))
+    books.erp.cancel(mistake["number"])
+
+    figures = books.read_figures()
+    billed, paid, credited, refunded, cancelled, _ = figures["entries"][-6:]
+    assert list_lines(billed) == [("receivable", 119, ""), ("revenue", -100, ""), ("tax", -19, "")]
+    assert list_lines(paid) == [("clearing", 114, ""), ("receivable", -114, invoice["id"])]
+    assert list_lines(credited) == [
+        ("receivable", -6.9, ""),
+        ("receivable", -5, invoice["id"]),
+        ("revenue", 10, ""),
+        ("tax", 1.9, ""),
+    ]
+    assert list_lines(refunded) == [("bank", -6.9, ""), ("receivable", 6.9, note["id"])]
+    assert (billed["kind"], credited["kind"], credited["corrects"], cancelled["void"]) == (
+        "invoice",
+        "credit_note",
+        invoice["id"],
+        True,
+    )
+    assert order["number"] in billed["references"] and paid["references"] == [payment["reference"], "Card"]
+    assert billed["customer"] == paid["customer"] == {"name": "Anna Berger", "email": "anna@example.com"}
+    assert [one["tax"] for one in billed["lines"] if "tax" in one] == [{"name": "19%", "rate": 19, "countries": ["DE"]}] * 2
+    moved = [(one["sku"], one["quantity"]) for one in figures["stock_moves"] if order["number"] in one["references"]]
+    assert moved == [("MUG", 2), ("MUG", -2)]
+    assert "COURSE" in figures["services"] and "MUG" not in figures["services"]
+
+    # From tomorrow on, all of today is in the opening figures.
+    later = books.read_figures(str(datetime.date.fromisoformat(TODAY) + datetime.timedelta(1)))
+    assert money(books.erp.read_books()["clearing"][currency], currency) in later["clearing_before"]
+    still_open = [(one["id"], one["open"]) for one in later["open_items"] if int(one["id"]) >= int(invoice["id"])]
+    assert still_open == [(unpaid["id"], unpaid["total"])]
 
 
 def test_two_companies_of_one_database_see_only_their_own_invoices(books):
