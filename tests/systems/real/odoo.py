@@ -18,6 +18,7 @@ from typing import Any
 
 from tests.systems.company import overlay
 
+from .odoo_saboteur import Saboteur
 from .odoo_server import DATABASE, Server
 
 USD_PER_EUR = 1.25
@@ -122,7 +123,7 @@ class Erp:
         invoice = self._find_invoice(invoice_number)
         context = {"active_model": "account.move", "active_ids": [invoice["id"]], "dont_redirect_to_payments": True}
         values = {
-            "journal_id": self._find_journal("BNK1")["id"],
+            "journal_id": self.find_journal("BNK1")["id"],
             "currency_id": invoice["currency_id"][0],
             "amount": float(amount),
         }
@@ -139,6 +140,10 @@ class Erp:
     def cancel(self, invoice_number: str) -> None:
         self.call("account.move", "button_cancel", [self._find_invoice(invoice_number)["id"]])
 
+    def sabotage(self, changes: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        """Makes each change, whose `kind` is a method of `Saboteur`, and returns the numbers of its `documents`."""
+        return [{"documents": getattr(Saboteur(self, change), change["kind"])()} for change in changes]
+
     def read_books(self) -> dict[str, Any]:
         posted = [["parent_state", "=", "posted"]]
         books: dict[str, Any] = {
@@ -147,7 +152,7 @@ class Erp:
             "tax": self._sum_items([*posted, ["tax_line_id", "!=", False]], -1),
         }
         for name, code in (("bank", "BNK1"), ("clearing", "CLR")):
-            books[name] = self._sum_items([*posted, ["account_id", "=", self._find_journal(code)["default_account_id"][0]]], 1)
+            books[name] = self._sum_items([*posted, ["account_id", "=", self.find_journal(code)["default_account_id"][0]]], 1)
         goods = self.search("product.product", [["is_storable", "=", True]], "default_code", "qty_available")
         fields = ("name", "ref", "state", "currency_id", "amount_total", "amount_tax", "amount_residual")
         invoices = self.search("account.move", [["move_type", "=", "out_invoice"], ["state", "!=", "draft"]], *fields)
@@ -189,12 +194,16 @@ class Erp:
         rows: list[dict[str, Any]] = self.call(model, "search_read", domain, fields=fields, order="id")
         return rows
 
+    def find_journal(self, code: str) -> dict[str, Any]:
+        [journal] = self.search("account.journal", [["code", "=", code]], "default_account_id")
+        return journal
+
     def _set_up_company(self) -> None:
         """Does what `connectors check` asks of a new database, and adds the dollar."""
         if self.call("account.move", "search_count", []):
             raise RuntimeError(f"The database {self.database} has journal entries. The run needs an empty test database.")
         self._ensure("account.journal", "code", {"code": "CLR", "name": "Payment provider", "type": "bank"})
-        for journal in map(self._find_journal, ("BNK1", "CLR")):
+        for journal in map(self.find_journal, ("BNK1", "CLR")):
             methods = self.call("account.payment.method.line", "search", [["journal_id", "=", journal["id"]]])
             self.call("account.payment.method.line", "write", methods, {"payment_account_id": journal["default_account_id"][0]})
         for code in ("SHIPPING", "OTHER"):
@@ -215,10 +224,6 @@ class Erp:
     def _find_invoice(self, number: str) -> dict[str, Any]:
         [invoice] = self.search("account.move", [["name", "=", number]], "currency_id", "journal_id")
         return invoice
-
-    def _find_journal(self, code: str) -> dict[str, Any]:
-        [journal] = self.search("account.journal", [["code", "=", code]], "default_account_id")
-        return journal
 
     def _sum_items(self, domain: list[Any], sign: int) -> dict[str, str]:
         """Adds up journal items in their own currencies, in which exchange differences are zero."""
