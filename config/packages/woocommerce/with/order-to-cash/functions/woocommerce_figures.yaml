@@ -126,7 +126,7 @@ functions:
     is:
       id: "system_name() + '-' + to_key(order.number)"
       number: order.number
-      link: "'{path}/../../../wp-admin/post.php?action=edit&post=' + string(order.id)"
+      link: "'../../../wp-admin/post.php?action=edit&post=' + string(order.id)"
       customer:
         name: "coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name), null)"
         email: or_null(order.billing.email)
