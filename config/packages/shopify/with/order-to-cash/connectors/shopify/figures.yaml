@@ -1,5 +1,5 @@
 # Shopify's own figures for the tie-out: the orders that have changed since the first day. The app needs the scope read_orders and access
-# to customers' names and addresses. For a period that began more than 60 days ago, it also needs read_all_orders.
+# to customers' names and addresses. It also needs read_all_orders, because the tie-out reads months that began more than 60 days ago.
 #
 # A page has 250 orders. Those with refunds, edits or gift cards are read again with their sales agreements, 33 in a query. Only an order
 # with more than 50 lines, or with many changes, takes a query of its own.
@@ -31,7 +31,7 @@ operations:
       orders:
         expect:
           - that: "steps.sees_all || timestamp(steps.since) > now - duration('60d')"
-            else: "'Shopify hides orders that are older than 60 days: give the app the scope read_all_orders, or choose a later period'"
+            else: "'Shopify hides orders that are older than 60 days from this app, and the tie-out reads further back: give it read_all_orders'"
         result: "steps.page.orders.nodes.filter(order, !order.test)"
       batches:
         each: "shopify_id_searches(steps.orders.map(order, shopify_needs_agreements(order), order.legacyResourceId))"
