@@ -60,7 +60,9 @@ operations:
           : steps.lines.map(line, line.type == 'payout' && date(timestamp(line.created), input.zone) <= input.until, line.source)
       payouts: {result: "steps.found.map(one, one.reconciliation_status == 'completed', one.id).reverse() + steps.place.payouts"}
       bounded:
-        expect: [{that: "size(steps.payouts) <= 600", else: "'Stripe has more than 600 payouts in the months that are read: lower the look_back of the tie-out'"}]
+        expect:
+          - that: "size(steps.payouts) <= 600"
+            else: "'Stripe has more than 600 payouts in the months that are read: lower the look_back of the tie-out'"
     result:
       provider_lines: "steps.lines.map(line, stripe_stated_line(line, steps.payout))"
       balances: "steps.balance == null ? null : stripe_stated_balances(steps.balance.parts)"
