@@ -1,0 +1,262 @@
+//! Compares the provider's charges, refunds, fees, payouts and balance with the clearing account.
+//!
+//! A provider's own figure replaces the shop's. Where no provider is read, the shop's word counts for charges and refunds.
+
+use std::collections::{BTreeMap, HashMap};
+
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::value::SmolStr;
+
+use super::MonthInputs;
+use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, RowPost};
+use super::links::{EntryLinks, simplify};
+use super::matching::StatedMoney;
+use super::money::{MoneyAccount, list_booked, list_payments};
+use super::sheet::TieOutSheet;
+use crate::facts::{AccountKind, ProviderLine, ProviderLineKind, Tender};
+use crate::month::BookMonth;
+use crate::plan::SystemPart;
+use crate::report::{FindingCause, FindingSubject, write_amount};
+
+const NO_PROVIDER: &str = "They may be payouts or fees of a payment provider that is not read.";
+
+/// What a fee is booked with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum FeeBatch {
+    /// Its own line, or its payout.
+    Line(usize),
+    /// All fees of a month that are booked with nothing else.
+    Month(BookMonth),
+    /// Nothing yet, since it is not paid out; true if it should be by now.
+    Waiting(BookMonth, bool),
+}
+
+pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
+    let MonthInputs { facts, month, .. } = links.inputs;
+    let (stated, kind) = (list_stated(links), AccountKind::Clearing);
+    let from_shops = || stated.iter().filter(|one| matches!(one.record, RecordKey::Payment(..)));
+    let is_complete = facts.balances.is_some()
+        && from_shops().next().is_none()
+        && links.inputs.list_unread(|part| part == SystemPart::Provider).next().is_none();
+    let has_balance = is_complete
+        && facts.clearing_before.is_some()
+        && !facts.provider_lines.iter().any(|line| line.is_converted);
+    match from_shops().filter(|one| month.has(one.time.day)).count() {
+        0 if has_balance || stated.is_empty() => {}
+        0 => drop(sheet.limits.insert("The clearing account's balance is not compared: the ERP does not state it, a provider converts currencies, or not all providers are read.".to_owned())),
+        count => drop(sheet.limits.insert(format!(
+            "Only the shop vouches for {count} of the month's charges and refunds, because their provider is not read. Its fees, payouts and balance are not compared."
+        ))),
+    }
+    let account = MoneyAccount { links, kind, stated, booked: list_booked(links, kind) };
+    let mut lines_of_entries: HashMap<usize, usize> = HashMap::new();
+    for found in account.list_matches() {
+        let first = found.booked.first().map(|place| &facts.entries[account.booked[*place].entry]);
+        let is_payout = first.is_some_and(|entry| entry.has(AccountKind::Bank));
+        let mut group =
+            account.build_group(&found, if is_payout { RowKind::Payouts } else { RowKind::Charges });
+        if let Some(&RecordKey::Provider(line)) = group.records.first() {
+            lines_of_entries.extend(found.booked.iter().map(|place| (account.booked[*place].entry, line)));
+        }
+        if found.stated.is_empty() && first.is_some_and(|entry| !entry.has(AccountKind::Receivable)) {
+            group.subject = if is_payout { FindingSubject::Payout } else { FindingSubject::Entry };
+            excuse_unknown(&mut group, is_complete);
+        }
+        sheet.add(with_balance(group, has_balance));
+    }
+    for mut group in list_fee_groups(links, &lines_of_entries) {
+        if group.sum_main(false).is_none() {
+            excuse_unknown(&mut group, is_complete);
+        }
+        sheet.add(with_balance(group, has_balance));
+    }
+    if has_balance {
+        compare_openings(links.inputs, sheet);
+    }
+}
+
+fn excuse_unknown(group: &mut RecordGroup, is_complete: bool) {
+    if !is_complete && !matches!(group.excuse, GroupExcuse::OtherBusiness(_)) {
+        group.excuse = GroupExcuse::NotChecked(FindingCause::NoSource, NO_PROVIDER.to_owned());
+    }
+}
+
+/// Adds a group's amounts to the balance too.
+fn with_balance(mut group: RecordGroup, has_balance: bool) -> RecordGroup {
+    let sign = if group.main == RowKind::Charges { Decimal::ONE } else { Decimal::NEGATIVE_ONE };
+    let to_balance = |post: &RowPost| RowPost {
+        row: (post.row.0.clone(), RowKind::Clearing),
+        amount: post.amount * sign,
+        ..*post
+    };
+    let posts: Vec<RowPost> =
+        group.posts.iter().filter(|post| has_balance && post.row.1 == group.main).map(to_balance).collect();
+    group.posts.extend(posts);
+    group
+}
+
+/// Returns the providers' lines, and the shops' payments that none of them stands for.
+fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
+    let MonthInputs { facts, plan, .. } = links.inputs;
+    let mut of_shops: Vec<Option<StatedMoney>> =
+        list_payments(links, Tender::Provider, &RowKind::Charges).into_iter().map(Some).collect();
+    let (mut by_id, mut by_sale) = (HashMap::new(), HashMap::<usize, Vec<usize>>::new());
+    for (place, one) in of_shops.iter().flatten().enumerate().filter(|_| !facts.provider_lines.is_empty()) {
+        by_id.insert(one.ids[0].clone(), (place, one.sale));
+        one.sale.into_iter().for_each(|sale| by_sale.entry(sale).or_default().push(place));
+    }
+    let get_provider = |one: &StatedMoney| match one.record {
+        RecordKey::Payment(sale, place) => &*facts.sales[sale].payments[place].provider,
+        _ => "",
+    };
+    let mut all = Vec::new();
+    for (place, line) in facts
+        .provider_lines
+        .iter()
+        .enumerate()
+        .filter(|(_, line)| line.kind != ProviderLineKind::Fee && !line.amount.amount.is_zero())
+    {
+        let mut ids: Vec<SmolStr> =
+            [&line.origin.id].into_iter().chain(&line.labels.references).cloned().collect();
+        let known: Vec<(usize, Option<usize>)> = ids.iter().filter_map(|id| by_id.get(id).copied()).collect();
+        let by_invoice = || ids.iter().find_map(|id| links.sales_by_invoice.get(&simplify(id)).copied());
+        let sale = known
+            .iter()
+            .find_map(|(_, sale)| *sale)
+            .or_else(by_invoice)
+            .or_else(|| links.find_sale(&line.origin.id, &line.labels));
+        let is_same_way =
+            |one: &StatedMoney| one.amount.amount.is_sign_negative() == line.amount.amount.is_sign_negative();
+        let is_own =
+            |one: &StatedMoney| ["", &*plan.systems[line.origin.system].kind].contains(&get_provider(one));
+        let of_sale = || sale.and_then(|sale| by_sale.get(&sale)).into_iter().flatten().copied();
+        let fits = |place: &usize, is_wanted: &dyn Fn(&StatedMoney) -> bool| {
+            of_shops[*place].as_ref().is_some_and(|one| is_same_way(one) && is_wanted(one))
+        };
+        let same = known.iter().map(|(place, _)| *place).find(|place| fits(place, &|_| true));
+        let same = same
+            .or_else(|| of_sale().find(|place| fits(place, &|one| is_own(one) && one.amount == line.amount)));
+        let same = same.or_else(|| of_sale().find(|place| fits(place, &is_own)));
+        ids.extend(same.and_then(|place| of_shops[place].take()).into_iter().flat_map(|one| one.ids));
+        all.push(StatedMoney {
+            record: RecordKey::Provider(place),
+            row: if line.kind == ProviderLineKind::Payout { RowKind::Payouts } else { RowKind::Charges },
+            time: line.time,
+            amount: line.amount.clone(),
+            sale,
+            named: Vec::new(),
+            ids,
+            other_business: plan.rules.find_other_business(&line.origin.id, &line.labels).map(str::to_owned),
+        });
+    }
+    // A payment that its provider does not know was never made.
+    let providers =
+        || plan.systems.iter().enumerate().filter(|(_, system)| system.part == SystemPart::Provider);
+    let is_denied = |one: &StatedMoney| {
+        let mut own = providers().filter(|(_, system)| system.kind == get_provider(one)).peekable();
+        own.peek().is_some() && own.all(|(place, _)| !facts.unread.contains_key(&place))
+    };
+    all.extend(
+        of_shops.into_iter().flatten().filter(|one| !is_denied(one) && links.inputs.is_read(one.time.day)),
+    );
+    all
+}
+
+fn find_fee(line: &ProviderLine) -> Option<MoneyAmount> {
+    let own = line.fee.as_ref().map_or(Decimal::ZERO, |fee| fee.amount);
+    let fee = if line.kind == ProviderLineKind::Fee {
+        line.amount.with_amount(own - line.amount.amount)
+    } else {
+        line.fee.clone()?
+    };
+    (!fee.amount.is_zero()).then_some(fee)
+}
+
+/// Compares the fees in the batches in which the ledger has them. `lines_of_entries` has the provider's line that each entry books.
+fn list_fee_groups(links: &EntryLinks<'_>, lines_of_entries: &HashMap<usize, usize>) -> Vec<RecordGroup> {
+    let MonthInputs { facts, plan, period, .. } = links.inputs;
+    let (mut groups, lines) = (BTreeMap::<FeeBatch, RecordGroup>::new(), &facts.provider_lines);
+    let create = || RecordGroup::new(FindingSubject::Fee, RowKind::Fees);
+    for (place, entry) in links
+        .list_others()
+        .filter(|(_, entry)| entry.has(AccountKind::Clearing) && entry.has(AccountKind::Fees))
+    {
+        let line = lines_of_entries.get(&place).copied();
+        let group = groups
+            .entry(line.map_or_else(|| FeeBatch::Month(BookMonth::of(entry.day)), FeeBatch::Line))
+            .or_insert_with(create);
+        group.records.push(RecordKey::Entry(place));
+        entry
+            .list_lines(AccountKind::Fees)
+            .for_each(|line| group.book_money(RowKind::Fees, entry.day, &line.amount));
+        // The fees of a payout arose before it.
+        if line.is_some_and(|line| lines[line].kind == ProviderLineKind::Payout) {
+            group.excuse = GroupExcuse::Transit;
+        }
+    }
+    let payouts = lines.iter().enumerate().filter(|(_, line)| line.kind == ProviderLineKind::Payout);
+    let payouts: HashMap<&str, usize> = payouts.map(|(place, line)| (&*line.origin.id, place)).collect();
+    for (place, line, fee) in
+        lines.iter().enumerate().filter_map(|(place, line)| Some((place, line, find_fee(line)?)))
+    {
+        let (payout, month) = (payouts.get(&*line.payout).copied(), BookMonth::of(line.time.day));
+        let due = payout.map_or(line.time, |payout| lines[payout].time).at.plus(plan.rules.in_transit);
+        let batches = [Some(FeeBatch::Line(place)), payout.map(FeeBatch::Line), Some(FeeBatch::Month(month))];
+        let waiting = FeeBatch::Waiting(month, due <= period.began_at);
+        let unbooked = payout.map_or(waiting, FeeBatch::Line);
+        let batch =
+            batches.into_iter().flatten().find(|batch| groups.contains_key(batch)).unwrap_or(unbooked);
+        let group = groups
+            .entry(batch)
+            .or_insert_with(|| RecordGroup { excuse: GroupExcuse::Until(due), ..create() });
+        let record = RecordKey::Provider(if let FeeBatch::Line(line) = batch { line } else { place });
+        if group.records.last() != Some(&record) {
+            group.records.push(record);
+        }
+        group.state(RowKind::Fees, line.time.day, fee.amount, fee.currency());
+    }
+    let mut groups: Vec<RecordGroup> = groups.into_values().collect();
+    for group in &mut groups {
+        group.records.sort_by_key(|record| matches!(record, RecordKey::Entry(_)));
+    }
+    groups
+}
+
+/// Compares the balances at the month's beginning. The provider's is its present one, less all that it has stated.
+fn compare_openings(inputs: MonthInputs<'_>, sheet: &mut TieOutSheet<'_>) {
+    let mut openings: BTreeMap<SmolStr, [Decimal; 2]> = sheet
+        .stated_clearing
+        .iter()
+        .map(|(currency, sum)| (currency.clone(), [-*sum, Decimal::ZERO]))
+        .collect();
+    for (side, balances) in [&inputs.facts.balances, &inputs.facts.clearing_before].into_iter().enumerate() {
+        for balance in balances.iter().flatten() {
+            openings.entry(balance.currency().into()).or_default()[side] += balance.amount;
+        }
+    }
+    for currency in sheet.brought_forward.keys() {
+        openings.entry(currency.clone()).or_default();
+    }
+    for (currency, [stated, booked]) in openings {
+        let row = (currency.clone(), RowKind::Clearing);
+        sheet.add_to_row(&row, false, stated);
+        sheet.add_to_row(&row, true, booked);
+        let difference = stated - booked + sheet.brought_forward.get(&currency).copied().unwrap_or_default();
+        if !difference.is_zero() {
+            let (amount, way) = (
+                write_amount(difference.abs(), &currency),
+                if difference.is_sign_positive() { "more" } else { "less" },
+            );
+            let summary = format!(
+                "When the month began, the provider held {amount} {currency} {way} than the clearing account. Tie out the months before it."
+            );
+            sheet.add_general(
+                FindingCause::Earlier,
+                summary,
+                Some((difference, &currency)),
+                [(row, difference)].into(),
+            );
+        }
+    }
+}

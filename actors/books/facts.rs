@@ -1,0 +1,272 @@
+//! The records that the systems have stated. `config/packages/commerce/types/figures.yaml` explains their members.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::time::Timestamp;
+use syncline_model::value::SmolStr;
+
+use crate::labels::{CustomerKeys, EntryLabels};
+use crate::plan::{READ_FIGURES, TieOutPlan};
+
+/// All that one run has read.
+#[derive(Debug, Default)]
+pub struct TieOutFacts {
+    pub(crate) sales: Vec<StatedSale>,
+    pub(crate) provider_lines: Vec<ProviderLine>,
+    pub(crate) balances: Option<Vec<MoneyAmount>>,
+    pub(crate) entries: Vec<BookedEntry>,
+    pub(crate) open_items: Vec<OlderItem>,
+    pub(crate) clearing_before: Option<Vec<MoneyAmount>>,
+    /// `None` if the ERP keeps no stock.
+    pub(crate) stock_moves: Option<Vec<StockMove>>,
+    pub(crate) services: HashSet<SmolStr>,
+    pub(crate) bank_lines: Vec<StatementLine>,
+    /// The last day of which the statements are known.
+    pub(crate) statements_until: Option<Date>,
+    pub(crate) limits: BTreeSet<String>,
+    /// The reason why a system was not read, by its place in the plan.
+    pub(crate) unread: BTreeMap<usize, String>,
+    /// The address of each system, by its place in the plan.
+    pub(crate) addresses: BTreeMap<usize, String>,
+}
+
+/// The time of a fact, and its day in the company's zone. A fact without a time counts at the end of its day.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FactTime {
+    pub(crate) at: Timestamp,
+    pub(crate) day: Date,
+}
+
+/// The place of a record in its system.
+#[derive(Debug, Clone)]
+pub(crate) struct RecordOrigin {
+    /// The system's place in the plan.
+    pub(crate) system: usize,
+    pub(crate) id: SmolStr,
+    pub(crate) number: SmolStr,
+    pub(crate) link: SmolStr,
+}
+
+/// An amount with what its source says of its tax.
+#[derive(Debug, Clone)]
+pub(crate) struct TaxedAmount {
+    pub(crate) total: MoneyAmount,
+    /// The rates and their tax; `None` if they are not stated.
+    pub(crate) taxes: Option<Vec<(Option<Decimal>, Decimal)>>,
+    /// The rates that may occur.
+    pub(crate) rates: Vec<Decimal>,
+}
+
+#[derive(Debug)]
+pub(crate) struct StatedSale {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) customer: CustomerKeys,
+    pub(crate) country: SmolStr,
+    pub(crate) placed: FactTime,
+    pub(crate) shipped: Option<FactTime>,
+    pub(crate) cancelled: Option<FactTime>,
+    pub(crate) amount: TaxedAmount,
+    pub(crate) is_untaxed: bool,
+    pub(crate) gift_cards: Decimal,
+    pub(crate) credits: Vec<StatedCredit>,
+    pub(crate) payments: Vec<StatedPayment>,
+    pub(crate) goods: Option<Vec<StatedGoods>>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct StatedCredit {
+    pub(crate) time: FactTime,
+    pub(crate) amount: TaxedAmount,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Tender {
+    Provider,
+    Bank,
+    GiftCard,
+}
+
+#[derive(Debug)]
+pub(crate) struct StatedPayment {
+    pub(crate) id: SmolStr,
+    pub(crate) time: FactTime,
+    pub(crate) amount: MoneyAmount,
+    pub(crate) via: Tender,
+    pub(crate) provider: SmolStr,
+}
+
+#[derive(Debug)]
+pub(crate) struct StatedGoods {
+    pub(crate) sku: SmolStr,
+    pub(crate) quantity: Decimal,
+    pub(crate) time: FactTime,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ProviderLineKind {
+    Charge,
+    Refund,
+    Fee,
+    Payout,
+    Other,
+}
+
+#[derive(Debug)]
+pub(crate) struct ProviderLine {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) kind: ProviderLineKind,
+    pub(crate) time: FactTime,
+    pub(crate) amount: MoneyAmount,
+    pub(crate) fee: Option<MoneyAmount>,
+    pub(crate) is_converted: bool,
+    pub(crate) labels: EntryLabels,
+    pub(crate) payout: SmolStr,
+}
+
+/// A receipt on a bank statement, or the return of one.
+#[derive(Debug)]
+pub(crate) struct StatementLine {
+    pub(crate) id: SmolStr,
+    pub(crate) time: FactTime,
+    pub(crate) amount: MoneyAmount,
+    /// Its text as the only reference, and its payer as the customer.
+    pub(crate) labels: EntryLabels,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EntryKind {
+    Invoice,
+    CreditNote,
+    Cancellation,
+    Exchange,
+    Other,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AccountKind {
+    Revenue,
+    Tax,
+    Receivable,
+    Clearing,
+    Fees,
+    Bank,
+    GiftCards,
+    Other,
+}
+
+#[derive(Debug)]
+pub(crate) struct BookedEntry {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) kind: EntryKind,
+    pub(crate) day: Date,
+    /// A void entry has no lines.
+    pub(crate) is_void: bool,
+    pub(crate) labels: EntryLabels,
+    pub(crate) corrects: SmolStr,
+    pub(crate) lines: Vec<BookedLine>,
+}
+
+#[derive(Debug)]
+pub(crate) struct BookedLine {
+    pub(crate) account: AccountKind,
+    pub(crate) amount: MoneyAmount,
+    pub(crate) tax: Option<Box<BookedTax>>,
+    pub(crate) settles: SmolStr,
+    pub(crate) group: SmolStr,
+}
+
+#[derive(Debug)]
+pub(crate) struct BookedTax {
+    pub(crate) name: SmolStr,
+    pub(crate) rate: Option<Decimal>,
+    pub(crate) countries: Vec<SmolStr>,
+}
+
+/// An item on a customer's account from before the days that were read.
+#[derive(Debug)]
+pub(crate) struct OlderItem {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) day: Date,
+    pub(crate) labels: EntryLabels,
+    pub(crate) open: MoneyAmount,
+}
+
+#[derive(Debug)]
+pub(crate) struct StockMove {
+    pub(crate) origin: RecordOrigin,
+    pub(crate) day: Date,
+    pub(crate) labels: EntryLabels,
+    pub(crate) sku: SmolStr,
+    pub(crate) quantity: Decimal,
+}
+
+impl BookedEntry {
+    pub(crate) fn list_lines(&self, account: AccountKind) -> impl Iterator<Item = &BookedLine> {
+        self.lines.iter().filter(move |line| line.account == account)
+    }
+
+    pub(crate) fn has(&self, account: AccountKind) -> bool {
+        self.list_lines(account).next().is_some()
+    }
+
+    /// Returns the debits less the credits on an account.
+    pub(crate) fn sum(&self, account: AccountKind) -> Decimal {
+        self.list_lines(account).map(|line| line.amount.amount).sum()
+    }
+}
+
+impl BookedTax {
+    /// Returns false if it is known to be another country's.
+    pub(crate) fn is_for(&self, country: &SmolStr) -> bool {
+        self.countries.is_empty() || country.is_empty() || self.countries.contains(country)
+    }
+}
+
+impl TieOutFacts {
+    /// Returns the facts before the first page. A system that cannot state its figures counts as not read.
+    pub fn new(plan: &TieOutPlan) -> Self {
+        let mute = plan.systems.iter().enumerate().filter(|(_, system)| !system.is_readable);
+        let unread =
+            mute.map(|(place, _)| (place, format!("its connector has no operation `{READ_FIGURES}`")));
+        Self { unread: unread.collect(), ..Self::default() }
+    }
+
+    /// Notes that a system could not be read, and drops what it has given so far.
+    pub fn set_unread(&mut self, system: usize, why: String) {
+        self.sales.retain(|sale| sale.origin.system != system);
+        self.provider_lines.retain(|line| line.origin.system != system);
+        self.unread.insert(system, why);
+    }
+
+    /// Sets the address against which the links of a system's records are resolved.
+    pub fn set_address(&mut self, system: usize, address: String) {
+        self.addresses.insert(system, address);
+    }
+
+    /// Adds a sentence on what was not seen.
+    pub fn add_limit(&mut self, limit: &str) {
+        self.limits.insert(limit.to_owned());
+    }
+
+    /// Keeps the later of two records with the same id. Call it once all pages are added.
+    pub fn drop_repeats(&mut self) {
+        fn keep_last<T>(records: &mut Vec<T>, identify: impl Fn(&T) -> (usize, SmolStr)) {
+            let mut seen = HashSet::with_capacity(records.len());
+            records.reverse();
+            records.retain(|record| seen.insert(identify(record)));
+            records.reverse();
+        }
+        let identify = |origin: &RecordOrigin| (origin.system, origin.id.clone());
+        keep_last(&mut self.sales, |sale| identify(&sale.origin));
+        keep_last(&mut self.provider_lines, |line| identify(&line.origin));
+        keep_last(&mut self.entries, |entry| identify(&entry.origin));
+        keep_last(&mut self.open_items, |item| (0, format!("{} {}", item.origin.id, item.open).into()));
+        keep_last(&mut self.bank_lines, |line| (0, line.id.clone()));
+        if let Some(moves) = &mut self.stock_moves {
+            keep_last(moves, |one| identify(&one.origin));
+        }
+    }
+}

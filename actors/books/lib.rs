@@ -1,0 +1,29 @@
+//! The tie-out: compares what shops, payment providers and bank statements say with an ERP's ledger. It has no I/O, and knows no vendor.
+//!
+//! ```text
+//! pages of `read_figures` ─► TieOutFacts ─► compare ─► TieOutReport
+//! ```
+//! Records of both sides are gathered in small groups, such as an order with its invoice. Each group adds its amounts to the report's
+//! rows, and becomes a finding if its sides differ. So the findings of a row add up to its difference, and two of them never cancel out.
+
+mod compare;
+mod facts;
+mod keys;
+mod labels;
+mod month;
+mod page;
+mod plan;
+mod report;
+mod rules;
+
+pub use compare::{BookedByHand, compare};
+pub use facts::TieOutFacts;
+pub use keys::RULE_KEYS;
+pub use month::BookMonth;
+pub use page::conceal_customers;
+pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
+pub use report::{
+    FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding, FindingSubject, RowStatus,
+    TieOutFinding, TieOutReport, TieOutRow,
+};
+pub use rules::TieOutRules;

@@ -1,0 +1,391 @@
+//! Reads the pages of `read_figures`, and the lines of bank statements, into facts.
+
+use jiff::civil::{Date, Time};
+use jiff::tz::TimeZone;
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::time::Timestamp;
+use syncline_model::value::{SmolStr, Value};
+
+use crate::facts::{
+    AccountKind, BookedEntry, BookedLine, BookedTax, EntryKind, FactTime, OlderItem, ProviderLine,
+    ProviderLineKind, RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine,
+    StockMove, TaxedAmount, Tender, TieOutFacts,
+};
+use crate::labels::{CustomerKeys, EntryLabels};
+use crate::plan::{SystemPart, TieOutPlan};
+
+/// No amount or quantity is as large as this, so no sum of them overflows.
+const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
+
+const TENDERS: [(&str, Tender); 3] =
+    [("provider", Tender::Provider), ("bank", Tender::Bank), ("gift_card", Tender::GiftCard)];
+
+const PROVIDER_KINDS: [(&str, ProviderLineKind); 5] = [
+    ("charge", ProviderLineKind::Charge),
+    ("refund", ProviderLineKind::Refund),
+    ("fee", ProviderLineKind::Fee),
+    ("payout", ProviderLineKind::Payout),
+    ("other", ProviderLineKind::Other),
+];
+
+const ENTRY_KINDS: [(&str, EntryKind); 5] = [
+    ("invoice", EntryKind::Invoice),
+    ("credit_note", EntryKind::CreditNote),
+    ("cancellation", EntryKind::Cancellation),
+    ("exchange", EntryKind::Exchange),
+    ("other", EntryKind::Other),
+];
+
+const ACCOUNTS: [(&str, AccountKind); 8] = [
+    ("revenue", AccountKind::Revenue),
+    ("tax", AccountKind::Tax),
+    ("receivable", AccountKind::Receivable),
+    ("clearing", AccountKind::Clearing),
+    ("fees", AccountKind::Fees),
+    ("bank", AccountKind::Bank),
+    ("gift_cards", AccountKind::GiftCards),
+    ("other", AccountKind::Other),
+];
+
+/// Returns a page with hashes in the place of its customers' names and email addresses. It is read like the original.
+pub fn conceal_customers(page: &Value) -> Value {
+    let conceal = |record: &Value| {
+        let mut record = record.clone();
+        if let Some(customer) = record.get("customer") {
+            let keys = Value::list(read_customer(customer).0.into_iter().map(Value::from));
+            record.set_path("customer", Value::map([("keys", keys)]));
+        }
+        record
+    };
+    let members = page.as_map().into_iter().flatten();
+    Value::map(members.map(|(name, value)| {
+        (
+            name.clone(),
+            value.as_list().map_or_else(|| value.clone(), |list| Value::list(list.iter().map(conceal))),
+        )
+    }))
+}
+
+fn read_customer(customer: &Value) -> CustomerKeys {
+    let text = |name| customer.get(name).and_then(Value::as_text).unwrap_or_default();
+    match customer.get("keys").and_then(Value::as_list) {
+        Some(keys) => CustomerKeys(keys.iter().filter_map(Value::as_text).map(SmolStr::from).collect()),
+        None => CustomerKeys::new(text("name"), text("email")),
+    }
+}
+
+impl TieOutFacts {
+    /// Adds a page of the system at this place of the plan. Members that are not for the system's part are not read.
+    ///
+    /// # Errors
+    /// The member that cannot be read, with its record. The facts may then have a part of the page.
+    pub fn add_page(&mut self, plan: &TieOutPlan, system: usize, page: &Value) -> Result<(), String> {
+        let page = PageRecord { value: page, system, zone: &plan.zone };
+        self.limits.extend(page.read_texts("limits").iter().map(SmolStr::to_string));
+        match plan.systems[system].part {
+            SystemPart::Shop | SystemPart::SharedShop => {
+                self.sales.extend(page.read_all("sales", PageRecord::to_sale)?);
+            }
+            SystemPart::Provider => {
+                self.provider_lines.extend(page.read_all("provider_lines", PageRecord::to_provider_line)?);
+                page.extend_known("balances", &mut self.balances, PageRecord::to_money)?;
+            }
+            SystemPart::Ledger => {
+                self.entries.extend(page.read_all("entries", PageRecord::to_entry)?);
+                self.open_items.extend(page.read_all("open_items", PageRecord::to_older_item)?);
+                self.services.extend(page.read_texts("services"));
+                page.extend_known("clearing_before", &mut self.clearing_before, PageRecord::to_money)?;
+                page.extend_known("stock_moves", &mut self.stock_moves, PageRecord::to_stock_move)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a receipt of a bank statement, or the return of one. `line` has `date`, `amount`, `payer` and `text`.
+    ///
+    /// # Errors
+    /// The member that cannot be read.
+    pub fn add_bank_line(&mut self, plan: &TieOutPlan, id: &str, line: &Value) -> Result<(), String> {
+        let line = PageRecord { value: line, system: 0, zone: &plan.zone };
+        let (time, amount) = (line.read_time("date")?, line.read_money("amount")?);
+        let customer = CustomerKeys::new(&line.read_text("payer"), "");
+        let labels =
+            EntryLabels { references: vec![line.read_text("text")], customer, ..EntryLabels::default() };
+        self.statements_until = self.statements_until.max(Some(time.day));
+        self.bank_lines.push(StatementLine { id: id.into(), time, amount, labels });
+        Ok(())
+    }
+
+    /// Notes that the statements are known up to this day, such as `2026-11-30`. Returns false if the text is no day.
+    pub fn extend_statements(&mut self, until: &str) -> bool {
+        let day = until.parse().ok();
+        self.statements_until = self.statements_until.max(day);
+        day.is_some()
+    }
+}
+
+/// A map within a page.
+struct PageRecord<'p> {
+    value: &'p Value,
+    system: usize,
+    zone: &'p TimeZone,
+}
+
+impl PageRecord<'_> {
+    fn get(&self, name: &str) -> Option<&Value> {
+        self.value.get(name).filter(|value| !value.is_null())
+    }
+
+    fn read_text(&self, name: &str) -> SmolStr {
+        self.get(name).map(to_text).unwrap_or_default()
+    }
+
+    fn read_texts(&self, name: &str) -> Vec<SmolStr> {
+        let all = self.get(name).and_then(Value::as_list).unwrap_or_default().iter();
+        all.filter(|value| !value.is_null()).map(to_text).filter(|text| !text.is_empty()).collect()
+    }
+
+    fn is_set(&self, name: &str) -> bool {
+        self.get(name).and_then(Value::as_bool).unwrap_or(false)
+    }
+
+    fn read_word<T: Copy>(&self, name: &str, words: &[(&str, T)]) -> Result<T, String> {
+        let text = self.read_text(name);
+        let found = words.iter().find(|(word, _)| *word == text).map(|(_, meaning)| *meaning);
+        found.ok_or_else(|| {
+            let known: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
+            format!("`{name}` is `{text}`, and must be one of {}", known.join(", "))
+        })
+    }
+
+    fn read_number(&self, name: &str) -> Result<Decimal, String> {
+        self.get(name)
+            .and_then(to_number)
+            .ok_or_else(|| format!("`{name}` must be a number of at most 15 digits"))
+    }
+
+    fn read_money(&self, name: &str) -> Result<MoneyAmount, String> {
+        let inner = PageRecord { value: self.get(name).unwrap_or(&Value::Null), ..*self };
+        inner.to_money().map_err(|why| format!("`{name}`: {why}"))
+    }
+
+    fn read_day(&self, name: &str) -> Result<Date, String> {
+        self.read_text(name).parse().map_err(|_why| format!("`{name}` must be a day, such as 2027-01-31"))
+    }
+
+    fn read_time(&self, name: &str) -> Result<FactTime, String> {
+        let text = self.read_text(name);
+        let end_of_day = || {
+            let day: Date = Some(&text).filter(|text| text.len() == 10)?.parse().ok()?;
+            self.zone.to_timestamp(day.to_datetime(Time::MAX)).ok()
+        };
+        let at: jiff::Timestamp = text
+            .parse()
+            .ok()
+            .or_else(end_of_day)
+            .ok_or_else(|| format!("`{name}` must be a day, or a time with its offset"))?;
+        Ok(FactTime { at: Timestamp(at.as_millisecond()), day: self.zone.to_datetime(at).date() })
+    }
+
+    fn read_optional<T>(
+        &self,
+        name: &str,
+        read: fn(&Self, &str) -> Result<T, String>,
+    ) -> Result<Option<T>, String> {
+        self.get(name).map(|_| read(self, name)).transpose()
+    }
+
+    fn read_all<T>(&self, name: &str, read: impl Fn(&Self) -> Result<T, String>) -> Result<Vec<T>, String> {
+        let list = self.value.get(name).and_then(Value::as_list).unwrap_or_default();
+        let mut all = Vec::with_capacity(list.len());
+        for value in list {
+            let record = Self { value, ..*self };
+            all.push(
+                read(&record)
+                    .map_err(|why| format!("{name} {}: {why}", record.read_text("id")).replace(" :", ":"))?,
+            );
+        }
+        Ok(all)
+    }
+
+    /// Extends a list whose absence means that the system does not know it.
+    fn extend_known<T>(
+        &self,
+        name: &str,
+        known: &mut Option<Vec<T>>,
+        read: impl Fn(&Self) -> Result<T, String>,
+    ) -> Result<(), String> {
+        if self.get(name).is_some() {
+            let all = self.read_all(name, read)?;
+            match known {
+                Some(known) => known.extend(all),
+                None => *known = Some(all),
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads an amount that must be in the currency of another.
+    fn read_part(&self, name: &str, whole: &MoneyAmount) -> Result<MoneyAmount, String> {
+        let part = self.read_money(name)?;
+        whole.require_same(&part).map(|_| part).map_err(|error| format!("`{name}`: {error}"))
+    }
+
+    fn to_money(&self) -> Result<MoneyAmount, String> {
+        let money = MoneyAmount::from_value(self.value)
+            .filter(|money| money.amount.abs() < Decimal::from(AMOUNT_MAX));
+        money.ok_or_else(|| "it must be money of at most 15 digits".to_owned())
+    }
+
+    fn to_origin(&self) -> Result<RecordOrigin, String> {
+        let id = Some(self.read_text("id")).filter(|id| !id.is_empty()).ok_or("`id` is missing")?;
+        let number =
+            Some(self.read_text("number")).filter(|number| !number.is_empty()).unwrap_or_else(|| id.clone());
+        Ok(RecordOrigin { system: self.system, id, number, link: self.read_text("link") })
+    }
+
+    fn to_labels(&self) -> EntryLabels {
+        let customer = self.get("customer").map(read_customer).unwrap_or_default();
+        EntryLabels {
+            references: self.read_texts("references"),
+            journal: self.read_text("journal"),
+            customer,
+        }
+    }
+
+    fn to_taxed(&self, total: MoneyAmount) -> Result<TaxedAmount, String> {
+        let mut taxes = None;
+        self.extend_known("taxes", &mut taxes, |tax| {
+            Ok((
+                tax.read_optional("rate", Self::read_number)?.map(|rate| rate.normalize()),
+                tax.read_part("tax", &total)?.amount,
+            ))
+        })?;
+        let mut rates = self.read_all("rates", |rate| {
+            to_number(rate.value).ok_or_else(|| "it must be a number".to_owned())
+        })?;
+        rates.extend(taxes.iter().flatten().filter_map(|(rate, _)| *rate));
+        Ok(TaxedAmount { total, taxes, rates })
+    }
+
+    fn to_sale(&self) -> Result<StatedSale, String> {
+        let (total, mut goods) = (self.read_money("total")?, None);
+        self.extend_known("goods", &mut goods, |one| {
+            Ok(StatedGoods {
+                sku: one.read_text("sku"),
+                quantity: one.read_number("quantity")?,
+                time: one.read_time("at")?,
+            })
+        })?;
+        let to_credit = |credit: &Self| {
+            let amount = credit.to_taxed(credit.read_part("amount", &total)?)?;
+            Ok(StatedCredit { time: credit.read_time("at")?, amount })
+        };
+        Ok(StatedSale {
+            origin: self.to_origin()?,
+            customer: self.to_labels().customer,
+            country: self.read_text("country").to_uppercase().into(),
+            placed: self.read_time("placed_at")?,
+            shipped: self.read_optional("shipped_at", Self::read_time)?,
+            cancelled: self.read_optional("cancelled_at", Self::read_time)?,
+            is_untaxed: self.is_set("untaxed"),
+            gift_cards: self
+                .get("gift_cards")
+                .map(|_| self.read_part("gift_cards", &total))
+                .transpose()?
+                .map_or(Decimal::ZERO, |part| part.amount),
+            credits: self.read_all("credits", to_credit)?,
+            payments: self.read_all("payments", Self::to_payment)?,
+            amount: self.to_taxed(total)?,
+            goods,
+        })
+    }
+
+    fn to_payment(&self) -> Result<StatedPayment, String> {
+        Ok(StatedPayment {
+            id: self.read_text("id"),
+            time: self.read_time("at")?,
+            amount: self.read_money("amount")?,
+            via: self.read_word("via", &TENDERS)?,
+            provider: self.read_text("provider"),
+        })
+    }
+
+    fn to_provider_line(&self) -> Result<ProviderLine, String> {
+        Ok(ProviderLine {
+            origin: self.to_origin()?,
+            kind: self.read_word("kind", &PROVIDER_KINDS)?,
+            time: self.read_time("at")?,
+            amount: self.read_money("amount")?,
+            fee: self.read_optional("fee", Self::read_money)?,
+            is_converted: self.is_set("converted"),
+            labels: self.to_labels(),
+            payout: self.read_text("payout"),
+        })
+    }
+
+    fn to_entry(&self) -> Result<BookedEntry, String> {
+        let (kind, is_void) = (self.read_word("kind", &ENTRY_KINDS)?, self.is_set("void"));
+        let mut lines = self.read_all("lines", Self::to_line)?;
+        // A payout of nothing but fees leaves the clearing account as it is.
+        let counts =
+            |line: &BookedLine| !line.amount.amount.is_zero() || line.account == AccountKind::Clearing;
+        lines.retain(|line| !is_void && kind != EntryKind::Exchange && counts(line));
+        Ok(BookedEntry {
+            origin: self.to_origin()?,
+            kind,
+            day: self.read_day("day")?,
+            is_void,
+            labels: self.to_labels(),
+            corrects: self.read_text("corrects"),
+            lines,
+        })
+    }
+
+    fn to_line(&self) -> Result<BookedLine, String> {
+        let to_tax = |value| {
+            let tax = PageRecord { value, ..*self };
+            let rate = tax.read_optional("rate", PageRecord::read_number)?.map(|rate| rate.normalize());
+            Ok::<_, String>(Box::new(BookedTax {
+                name: tax.read_text("name"),
+                rate,
+                countries: tax.read_texts("countries"),
+            }))
+        };
+        Ok(BookedLine {
+            account: self.read_word("account", &ACCOUNTS)?,
+            amount: self.read_money("amount")?,
+            tax: self.get("tax").map(to_tax).transpose()?,
+            settles: self.read_text("settles"),
+            group: self.read_text("group"),
+        })
+    }
+
+    fn to_older_item(&self) -> Result<OlderItem, String> {
+        Ok(OlderItem {
+            origin: self.to_origin()?,
+            day: self.read_day("day")?,
+            labels: self.to_labels(),
+            open: self.read_money("open")?,
+        })
+    }
+
+    fn to_stock_move(&self) -> Result<StockMove, String> {
+        Ok(StockMove {
+            origin: self.to_origin()?,
+            day: self.read_day("day")?,
+            labels: self.to_labels(),
+            sku: self.read_text("sku"),
+            quantity: self.read_number("quantity")?,
+        })
+    }
+}
+
+fn to_text(value: &Value) -> SmolStr {
+    value.as_text().map_or_else(|| value.to_plain_text().into(), |text| text.trim().into())
+}
+
+fn to_number(value: &Value) -> Option<Decimal> {
+    value.as_decimal().filter(|number| number.abs() < Decimal::from(AMOUNT_MAX))
+}
