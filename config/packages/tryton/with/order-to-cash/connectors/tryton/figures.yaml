@@ -1,0 +1,154 @@
+# Tryton's own figures for the tie-out. It only reads: the group Accounting is enough, with Sales and Stock for the stock moves.
+#
+# The lists are read one after the other, each by id. The first page finds the accounts and taxes, and the cursor carries them on.
+# Draft moves count, as they do in Tryton's balances. Run against Tryton 8.2 (scripts/real-tie-out).
+
+extends: tryton
+
+operations:
+  read_figures:
+    input: figures_request
+    returns: figures_page
+    steps:
+      list: {result: "default(input.cursor.list, '')"}
+      chart: {when: "steps.list == ''", call: read_chart, with: input}
+      entries: {when: "steps.list == 'entries'", call: list_entries, with: input}
+      stock: {when: "steps.list == 'stock'", call: list_stock_moves, with: input}
+      rest: {when: "steps.list in ['services', 'invoices', 'lines']", call: list_older, with: input}
+    result: "coalesce(steps.chart, steps.entries, steps.stock, steps.rest)"
+
+  read_chart:
+    steps:
+      company:
+        call: read
+        with: {model: "'company.company'", id: tryton_company(), fields: "'currency.code party.addresses.country.code'"}
+        result: {currency: result.currency.code, homes: "result.party.addresses.filter(one, one.country != null).map(one, one.country.code)"}
+      settings:
+        call: read
+        with: {model: "'account.configuration'", id: "1", fields: "'currency_exchange_journal currency_exchange_credit_account currency_exchange_debit_account'"}
+      taxes:
+        call: find
+        with:
+          model: "'account.tax'"
+          domain: "[['company', '=', tryton_company()], ['OR', ['group', '=', null], ['group.kind', 'in', ['sale', 'both']]]]"
+          context: {active_test: "false"}
+          fields: "'name rate parent.name invoice_account credit_note_account'"
+      named: {result: tryton_named_accounts()}
+      accounts:
+        call: find
+        with:
+          model: "'account.account'"
+          domain: >-
+            [['company', '=', tryton_company()], ['type', '!=', null],
+             ['OR', ['code', 'in', keys(steps.named)], ['type.revenue', '=', true], ['type.receivable', '=', true]]]
+          context: {active_test: "false"}
+          fields: "'code type.receivable'"
+        expect:
+          - that: "keys(steps.named).all(code, result.rows.exists(row, row.code == code))"
+            else: "'tables/tryton.csv names accounts that Tryton lacks: ' + keys(steps.named).filter(code, !result.rows.exists(row, row.code == code)).join(', ')"
+      kinds: {result: "tryton_account_kinds(steps.accounts.rows, steps.taxes.rows, steps.named, steps.settings)"}
+      clearing: {result: "keys(steps.kinds).filter(id, steps.kinds[id] == 'clearing').map(id, int(id))"}
+      foreign:
+        call: find
+        with:
+          model: "'account.move.line'"
+          domain: "[['account', 'in', steps.clearing], ['second_currency', '!=', null], ['move.date', '<', tryton_date(input.from)]]"
+          limit: "1"
+          fields: "'id'"
+      balances:
+        when: "size(steps.foreign.rows) == 0"
+        call: find
+        with:
+          model: "'account.account'"
+          domain: "[['id', 'in', steps.clearing]]"
+          context: {date: "tryton_date(date(add_days(input.from, -1)))", cumulate: "true"}
+          fields: "'balance'"
+        result: "result.rows.map(row, tryton_money(row.balance, steps.company.currency))"
+    result:
+      clearing_before?: steps.balances
+      limits: "['Tryton\\'s exchange differences, and its amounts in the company\\'s currency for documents in another one, are not compared.']"
+      next:
+        list: "'entries'"
+        after: "0"
+        kinds: steps.kinds
+        currency: steps.company.currency
+        exchange: "default(steps.settings.currency_exchange_journal, 0)"
+        taxes: "tryton_taxes_by_id(steps.taxes.rows, size(distinct(steps.company.homes)) == 1 ? steps.company.homes[0] : null)"
+
+  list_entries:
+    steps:
+      moves:
+        call: find
+        with:
+          model: "'account.move'"
+          domain: >-
+            [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['period.type', '=', 'standard'],
+             ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)]]
+          limit: "400"
+          fields: >-
+            'number date description origin journal.code ' + tryton_fields('lines.', 'account debit credit amount_second_currency '
+            + 'second_currency.code reconciliation invoice_payment.move tax_lines.tax')
+        result: result.rows
+      invoices:
+        when: "size(steps.moves) > 0"
+        call: find
+        with:
+          model: "'account.invoice'"
+          domain: "[['move', '>=', steps.moves[0].id], ['move', '<=', last(steps.moves).id], ['company', '=', tryton_company()]]"
+          fields: "'move type number reference description party.name party.email origin_invoices.move sales.reference'"
+        result: "index_by(result.rows, 'move')"
+    result:
+      entries: >-
+        steps.moves.map(move, default(steps.invoices[string(move.id)][0].type, 'out') == 'out'
+        && move.lines.exists(line, string(line.account) in input.cursor.kinds),
+        tryton_entry(move, default(steps.invoices[string(move.id)][0], null), input.cursor))
+      next: "size(steps.moves) == 400 ? merge(input.cursor, {'after': last(steps.moves).id}) : merge(input.cursor, {'list': 'stock', 'after': 0, 'taxes': {}})"
+
+  list_stock_moves:
+    steps:
+      moves:
+        call: find
+        with:
+          model: "'stock.move'"
+          domain: >-
+            [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['state', '=', 'done'],
+             ['OR', ['to_location.type', '=', 'customer'], ['from_location.type', '=', 'customer']],
+             ['effective_date', '>=', tryton_date(input.from)], ['effective_date', '<=', tryton_date(input.until)]]
+          limit: "1000"
+          fields: "'effective_date quantity product.code to_location.type shipment sale.reference sale.description'"
+        result: result.rows
+      shipments:
+        each: >-
+          ['stock.shipment.out', 'stock.shipment.out.return'].map(model, {'model': model, 'ids':
+          steps.moves.map(move, default(move.shipment, '').startsWith(model + ','), int(move.shipment.split(',')[1]))})
+        when: "size(item.ids) > 0"
+        call: search_read
+        with: {model: item.model, domain: "[['id', 'in', item.ids]]", fields: "'number reference'"}
+        result: "result.rows.map(row, merge(row, {'key': item.model + ',' + string(row.id)}))"
+      by_key: {result: "index_by(flatten(steps.shipments), 'key')"}
+    result:
+      stock_moves: "steps.moves.map(move, tryton_stock_move(move, default(steps.by_key[default(move.shipment, '')][0], {})))"
+      next: "merge(input.cursor, size(steps.moves) == 1000 ? {'after': last(steps.moves).id} : {'list': 'services', 'after': 0})"
+
+  # The products without stock; the open invoices from before `from`; and the other open lines from then.
+  list_older:
+    steps:
+      list: {result: input.cursor.list}
+      found:
+        call: find
+        with:
+          model: "{'services': 'product.product', 'invoices': 'account.invoice', 'lines': 'account.move.line'}[steps.list]"
+          domain: "[['id', '>', input.cursor.after]] + tryton_older_domain(steps.list, input.from, input.cursor.kinds)"
+          context: {active_test: "false"}
+          limit: "1000"
+          fields: >-
+            {'services': 'code', 'invoices': 'number reference description move.date journal.code party.name party.email currency.code amount_to_pay',
+             'lines': 'move.number move.date move.description move.journal.code party.name debit credit amount_second_currency second_currency.code'}[steps.list]
+        result: result.rows
+      following: {result: "{'services': 'invoices', 'invoices': 'lines', 'lines': ''}[steps.list]"}
+    result:
+      services: "steps.list == 'services' ? steps.found.map(row, row.code) : []"
+      open_items: "steps.list == 'services' ? [] : steps.found.map(row, tryton_open_item(row, input.cursor.currency))"
+      next: >-
+        size(steps.found) == 1000 ? merge(input.cursor, {'after': last(steps.found).id})
+        : steps.following == '' ? null : merge(input.cursor, {'list': steps.following, 'after': 0})

@@ -1,0 +1,107 @@
+# Tryton's moves, stock moves and open items as the tie-out reads them.
+
+functions:
+  # The kind of each account in tables/tryton.csv, by its code.
+  tryton_named_accounts:
+    returns: map
+    let:
+      kinds: "{'bank': 'bank', 'clearing': 'clearing', 'fees': 'fees', 'gift_card': 'gift_cards'}"
+      rows: "index_by(table('tryton').filter(row, has(row.value) && row.name.split('_account')[0] in kinds), 'value')"
+    is: "rows.transformMap(code, same, kinds[same[0].name.split('_account')[0]])"
+
+  # The kind of each account that the tie-out compares, by its id. The accounts for exchange differences are no revenue.
+  tryton_account_kinds:
+    takes: {accounts: list, taxes: list, named: map, settings: map}
+    returns: map
+    let:
+      exchange: "[settings.currency_exchange_credit_account, settings.currency_exchange_debit_account]"
+      of_taxes: "flatten(taxes.map(tax, [tax.invoice_account, tax.credit_note_account])).map(id, id != null, {'id': id, 'kind': 'tax'})"
+      others: >-
+        accounts.map(row, !(row.id in exchange), {'id': row.id,
+        'kind': default(named[default(row.code, '')], tryton_is_set(row.type.receivable) ? 'receivable' : 'revenue')})
+    is: "index_by(of_taxes + others, 'id').transformMap(id, same, same[0].kind)"
+
+  # A part of a tax has the countries of the whole.
+  tryton_taxes_by_id:
+    takes: {taxes: list, home?: text}
+    returns: map
+    is: >-
+      index_by(taxes, 'id').transformMap(id, same, {'name': same[0].name, 'rate': same[0].rate == null ? null : tryton_number(same[0].rate) * 100,
+      'countries': list_tax_countries(table('tryton_taxes'), default(same[0].parent.name, same[0].name), home)})
+
+  # In the web client, which is served beside the API.
+  tryton_link:
+    takes: {model: text, id: any}
+    returns: text
+    is: "'/#{path}/model/' + model + '/' + string(id)"
+
+  tryton_stated_amount:
+    takes: {line: map, currency: text}
+    returns: money
+    is: >-
+      line.second_currency == null ? money(tryton_number(line.debit) - tryton_number(line.credit), currency)
+      : money(tryton_number(line.amount_second_currency), line.second_currency.code)
+
+  # A move that cancels another has that one as its origin (Move.cancel).
+  tryton_entry:
+    takes: {move: map, invoice?: map, chart: map}
+    returns: ledger_entry
+    let:
+      lines: >-
+        move.lines.map(line, {'account': default(chart.kinds[string(line.account)], 'other'), 'amount': tryton_stated_amount(line, chart.currency),
+        'tax': size(line.tax_lines) == 0 ? null : default(chart.taxes[string(line.tax_lines[0].tax)], null),
+        'settles': default(line.invoice_payment.move, null), 'group': line.reconciliation})
+      cancelled: "default(move.origin, '').startsWith('account.move,') ? move.origin.split(',')[1] : null"
+      is_credit: "invoice != null && sum(lines.map(line, line.account == 'receivable', line.amount.amount)) < 0"
+    is:
+      id: string(move.id)
+      number: "coalesce(invoice.number, move.number, 'draft ' + string(move.id))"
+      link: "invoice == null ? tryton_link('account.move', move.id) : tryton_link('account.invoice', invoice.id)"
+      kind: >-
+        is_credit ? 'credit_note' : invoice != null ? 'invoice' : move.journal.id == chart.exchange ? 'exchange' : cancelled != null ? 'cancellation' : 'other'
+      day: tryton_to_date(move.date)
+      references: >-
+        (invoice == null ? [move.description] : [invoice.reference, invoice.description] + default(invoice.sales, []).map(sale, sale.reference))
+        .filter(text, text != null)
+      journal?: move.journal.code
+      customer: "invoice == null ? null : {'name': invoice.party.name, 'email': invoice.party.email}"
+      corrects: "is_credit && size(invoice.origin_invoices) > 0 ? string(invoice.origin_invoices[0].move) : cancelled"
+      lines: lines
+
+  tryton_stock_move:
+    takes: {move: map, shipment: map}
+    returns: stock_move
+    is:
+      id: string(move.id)
+      number: "default(shipment.number, 'move ' + string(move.id))"
+      link: "has(shipment.key) ? tryton_link(shipment.key.split(',')[0], shipment.id) : tryton_link('stock.move', move.id)"
+      day: tryton_to_date(move.effective_date)
+      references: "[default(move.sale.reference, null), default(move.sale.description, null), default(shipment.reference, null)].filter(text, text != null)"
+      sku: "default(move.product.code, 'without a code')"
+      quantity: "move.to_location.type == 'customer' ? move.quantity : -move.quantity"
+
+  # Invoices are in journals for revenue, and their open amounts are read from them.
+  tryton_older_domain:
+    takes: {list: text, from: date, kinds: map}
+    returns: list
+    is: >-
+      list == 'services' ? [['type', '=', 'service'], ['code', '!=', null]]
+      : [['move.date', '<', tryton_date(from)], ['move.company', '=', tryton_company()]] + (list == 'invoices' ? [['type', '=', 'out'], ['state', '=', 'posted']]
+      : [['account', 'in', keys(kinds).map(id, kinds[id] == 'receivable', int(id))], ['reconciliation', '=', null], ['invoice_payments', '=', null],
+         ['move.journal.type', '!=', 'revenue']])
+
+  # `row` is an invoice or a line.
+  tryton_open_item:
+    takes: {row: map, currency: text}
+    returns: open_item
+    let:
+      is_invoice: "'amount_to_pay' in row"
+    is:
+      id: string(row.move.id)
+      number: "coalesce(row.number, row.move.number, 'draft ' + string(row.move.id))"
+      link: "is_invoice ? tryton_link('account.invoice', row.id) : tryton_link('account.move', row.move.id)"
+      day: tryton_to_date(row.move.date)
+      references: "(is_invoice ? [row.reference, row.description] : [row.move.description]).filter(text, text != null)"
+      journal: "coalesce(row.journal.code, row.move.journal.code, null)"
+      customer: {name?: row.party.name, email?: row.party.email}
+      open: "is_invoice ? tryton_money(row.amount_to_pay, row.currency.code) : tryton_stated_amount(row, currency)"
