@@ -60,6 +60,7 @@ mod source;
 mod store;
 mod sync;
 mod test;
+mod tie_out;
 mod top;
 mod triage;
 mod trial;
@@ -200,8 +201,10 @@ enum CliCommand {
     ///
     /// With --month or --week, it shows the figures against the period before.
     Processes(figures::ProcessesArgs),
-    /// Show or sign off a month's close; exit code 1 if items are open.
+    /// Show or sign off a month's close; exit code 1 if anything is open.
     Close(close::Args),
+    /// Compare shop, provider and bank with the ledger, without a node.
+    TieOut(tie_out::Args),
     /// Show the remaining error budgets; exit code 1 if one is spent.
     Slo(ask::BoardArgs),
     /// Watch the messages, latency, calls and queues of a node.
@@ -227,6 +230,7 @@ impl CliCommand {
         match self {
             Self::Activity(_)
             | Self::Close(_)
+            | Self::TieOut(_)
             | Self::Search(_)
             | Self::Entity(ask::EntityCommand::List { .. }) => true,
             Self::Processes(command) => command.has_csv(),
@@ -291,7 +295,7 @@ fn report_failure(failure: &CliError, as_json: bool) -> ExitCode {
 pub async fn run(cli: Cli) -> ExitCode {
     let as_json = cli.is_json();
     if cli.output == OutputFormat::Csv && !cli.command.has_csv() {
-        let only = "this command has no CSV output; `activity`, `close`, `entity list`, `exceptions list`, `exceptions causes`, `processes --month`, `reconcile --differences`, `search` and `sync review` have";
+        let only = "this command has no CSV output; `activity`, `close`, `entity list`, `exceptions list`, `exceptions causes`, `processes --month`, `reconcile --differences`, `search`, `sync review` and `tie-out` have";
         return report_failure(&CliError::input(only).fix("leave out `-o csv`, or write `-o json`"), as_json);
     }
     let out = Printer::new(as_json).with_csv(cli.output == OutputFormat::Csv);
@@ -336,6 +340,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Connect(args) => Box::pin(connect::run(args, out)).await,
         CliCommand::Processes(command) => command.run(out).await,
         CliCommand::Close(args) => close::run(args, out).await,
+        CliCommand::TieOut(args) => Box::pin(tie_out::run(args, out)).await,
         CliCommand::May(args) => may::run(args, out).await,
         CliCommand::Mcp(args) => mcp::run(args).await,
         CliCommand::Slo(command) => command.print_slos(out).await,

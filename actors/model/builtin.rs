@@ -10,7 +10,7 @@ use crate::builtin::blob::BLOB;
 use crate::builtin::letter::XREF;
 
 /// The processes that are part of the program. Their events come from the program itself, never from a caller.
-pub const BUILTIN: [&str; 20] = [
+pub const BUILTIN: [&str; 23] = [
     CLOSE_SIGN_OFF,
     "quarantine",
     "poll",
@@ -31,7 +31,19 @@ pub const BUILTIN: [&str; 20] = [
     RECORD_SYNC,
     RECORD_LIST,
     RECORD_BRAKE,
+    TIE_OUT_RUN,
+    TIE_OUT_MONTH,
+    TIE_OUT_CAUSE,
 ];
+
+/// The kind of the entities that read a company's systems for its tie-out.
+pub const TIE_OUT_RUN: &str = "tie_out_run";
+
+/// The kind of the entities that keep the tie-out of a month: `tie_out_month/<month>`.
+pub const TIE_OUT_MONTH: &str = "tie_out_month";
+
+/// The kind of the entities that report the open findings of a tie-out that have one cause.
+pub const TIE_OUT_CAUSE: &str = "tie_out_cause";
 
 /// The kind of the entities that keep the plan and the progress of a first sync: `record_sync/<process>`.
 pub const RECORD_SYNC: &str = "record_sync";

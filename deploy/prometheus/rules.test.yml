@@ -335,6 +335,21 @@ tests:
               summary: Records of customer differ or are missing in erp
               runbook: docs/runbooks.md#synclinesystemsdisagree
 
+  - name: a difference in the books that stays for a day raises a ticket
+    interval: 1m
+    input_series:
+      - {series: 'syncline_tie_out_findings{company="de", standing="open"}', values: '2x1500'}
+      - {series: 'syncline_tie_out_findings{company="us", standing="not_checked"}', values: '1x1500'}
+    alert_rule_test:
+      - {eval_time: 23h, alertname: SynclineBooksDiffer, exp_alerts: []}
+      - eval_time: 25h
+        alertname: SynclineBooksDiffer
+        exp_alerts:
+          - exp_labels: {severity: ticket, company: de}
+            exp_annotations:
+              summary: The ledger differs from shop, provider or bank
+              runbook: docs/runbooks.md#synclinebooksdiffer
+
   - name: a sign-in that has ended raises a ticket
     interval: 1m
     input_series:

@@ -193,6 +193,13 @@ groups:
         annotations:
           summary: Records of {{ $labels.process }} differ or are missing in {{ $labels.system }}
           runbook: docs/runbooks.md#synclinesystemsdisagree
+      - alert: SynclineBooksDiffer
+        expr: sum by (company) (syncline_tie_out_findings{standing="open"}) > 0
+        for: 1d
+        labels: {severity: ticket}
+        annotations:
+          summary: The ledger differs from shop, provider or bank
+          runbook: docs/runbooks.md#synclinebooksdiffer
       - alert: SynclineSignInNeeded
         expr: max(syncline_exceptions_open{process="connection"}) > 0
         for: 5m

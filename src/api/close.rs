@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{BacklogInfo, DayRange, Money};
+use super::{BacklogInfo, DayRange, Money, RowStatus, TieOutReport, TieOutStatus};
 
 mod sign_off;
 
@@ -13,6 +13,8 @@ pub use sign_off::{CloseChange, SignOff, SignOffRequest, SignedFigures};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct CloseChecklist {
+    /// Each company's sources against its ledger. Empty if the integration cannot read a ledger: all other figures are Syncline's own.
+    pub tie_outs: Vec<TieOutStatus>,
     /// The month.
     pub period: DayRange,
     /// The company; empty for all together.
@@ -203,6 +205,9 @@ impl CloseTotal {
 }
 
 impl CloseChecklist {
+    /// What a close without a tie-out says.
+    pub const UNREAD: &str = "This close has not read the ledger: it adds up only Syncline's own records. What somebody has changed in the ERP, or what never reached Syncline, does not show.";
+
     /// The head of the table of totals.
     pub const TOTAL_HEAD: [&str; 6] = ["process", "company", "currency", "records", "part", "amount"];
 
@@ -233,10 +238,24 @@ impl CloseChecklist {
         name.split_once(':').unwrap_or((name, ""))
     }
 
+    /// Returns the reports of its tie-outs.
+    pub fn list_reports(&self) -> impl Iterator<Item = &TieOutReport> {
+        self.tie_outs.iter().filter_map(|one| one.report.as_ref())
+    }
+
+    /// Returns the worst status of its tie-outs; `None` if it has none.
+    pub fn find_tie_out_status(&self) -> Option<RowStatus> {
+        self.tie_outs.iter().map(TieOutStatus::find_status).max()
+    }
+
     /// Returns what the note of a sign-off must explain; `None` if it needs no note.
     pub fn find_note_topic(&self) -> Option<&'static str> {
         if self.sign_off.is_some() {
             Some("the changes")
+        } else if self.find_tie_out_status() == Some(RowStatus::Different) {
+            Some("the open differences")
+        } else if self.find_tie_out_status() == Some(RowStatus::NotChecked) {
+            Some("what is not checked")
         } else if self.items.is_empty() {
             self.month_after.is_none().then_some("signing before the month is over")
         } else {

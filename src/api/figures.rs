@@ -211,6 +211,22 @@ pub trait OperateFigures: Debug + Send + Sync + 'static {
     async fn sign_off(&self, _who: &Principal, _ask: SignOffRequest) -> Result<SignOff, Refusal> {
         Err(Refusal::NotFound("months cannot be signed off here".to_owned()))
     }
+    /// Asks for a run of the tie-out of each company in a close, and returns how they stand.
+    async fn start_tie_out(
+        &self,
+        _who: &Principal,
+        _ask: crate::TieOutRequest,
+    ) -> Result<Vec<crate::TieOutStatus>, Refusal> {
+        Err(Refusal::NotFound("no ledger can be read here".to_owned()))
+    }
+    /// Stores what `who` says about findings of a tie-out, and returns how the close's tie-outs then stand.
+    async fn accept_findings(
+        &self,
+        _who: &Principal,
+        _ask: crate::AcceptFindingsRequest,
+    ) -> Result<Vec<crate::TieOutStatus>, Refusal> {
+        Err(Refusal::NotFound("no ledger can be read here".to_owned()))
+    }
     /// Returns name and title of each process with `as`, whose name is no word for people.
     fn list_aliased_titles(&self) -> Vec<(String, String)> {
         Vec::new()

@@ -39,6 +39,7 @@ mod sheet;
 mod source;
 mod store;
 mod sync;
+mod tie_out;
 mod undo;
 mod waiting;
 mod watch;
@@ -125,6 +126,11 @@ pub use store::{ClockConfirmation, DamageInfo, RestoreConfirmation, RestoreInfo,
 pub use sync::{
     DifferingField, FirstSync, IdComparison, OperateSync, PlannedSystem, SYNC_COUNT_MAX, SyncDecisions,
     SyncPlan, SyncRow, SyncRowRecord, SyncStep, render_sync_csv,
+};
+pub use tie_out::{
+    AcceptFindingsRequest, FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding,
+    FindingSubject, RowStatus, TieOutFinding, TieOutProgress, TieOutReport, TieOutRequest, TieOutRow,
+    TieOutStatus, write_tie_out_tables,
 };
 pub use undo::{UndoRequest, UndoneValue};
 pub use waiting::WaitExplanation;

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use syncline_model::money::MoneyAmount;
 
-use super::Money;
+use super::{Money, TieOutStatus};
 
 /// The answer to `GET /v1/watch`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -32,6 +32,9 @@ pub struct WatchedSystem {
     pub groups: Vec<WatchGroup>,
     /// The operations that have no probe, so that the report cannot see them. If that holds only for some steps, these follow in brackets.
     pub unwatchable: Vec<String>,
+    /// For an ERP: the tie-outs of this month and the last. They stand for the writes of order to cash, which the other members leave out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tie_outs: Vec<TieOutStatus>,
 }
 
 /// Records that Syncline writes from a time on.
@@ -124,6 +127,7 @@ impl WatchedSystem {
         let count = |verdict: &str| self.writes.get(verdict).copied().unwrap_or_default();
         let judged: u64 = ["agreed", "missing", "differs", "unclear"].map(count).iter().sum();
         let mut remarks = vec![match judged {
+            0 if !self.tie_outs.is_empty() => "Orders and money are compared by the tie-out.".to_owned(),
             0 => "No write has been compared yet.".to_owned(),
             _ => format!("Done as Syncline would have: {} of {judged} writes.", count("agreed")),
         }];

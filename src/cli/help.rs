@@ -26,7 +26,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Work with records",
         &["search", "entity", "command", "exceptions", "approvals", "batch", "sync", "reconcile", "mcp"],
     ),
-    ("Report and audit", &["processes", "close", "activity", "audit", "may", "person", "erase"]),
+    ("Report and audit", &["processes", "close", "tie-out", "activity", "audit", "may", "person", "erase"]),
     ("Operate", &["top", "slo", "source", "drift", "cluster", "store", "load"]),
     ("Set up your shell", &["completions", "man"]),
 ];

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue};
@@ -10,7 +10,7 @@ use serde_json::json;
 use serde_json::value::RawValue;
 use syncline_actors::value::Value;
 use syncline_base::clock::SystemClock;
-use syncline_connector::contract::Setting;
+use syncline_connector::contract::{ConnectorDef, Setting};
 use syncline_connector::http::wire::SystemWire;
 use syncline_connector::read_reference;
 use syncline_connector::step_run::StepCall;
@@ -57,30 +57,27 @@ pub(super) struct Args {
 pub(super) struct TrialTarget {
     /// The connector's name.
     pub(super) name: String,
+    #[command(flatten)]
+    sign_in: SignInOptions,
+    /// The integration's directory.
+    #[arg(long, value_name = "DIR", default_value_os_t = config_dir())]
+    config_dir: PathBuf,
+}
+
+/// The ways to sign in without a node.
+#[derive(Debug, clap::Args)]
+pub(super) struct SignInOptions {
     /// Sign in with your browser for this command, if the system needs a person.
     #[arg(long, conflicts_with = "access_token")]
     sign_in: bool,
     /// An access token to use instead of signing in, by reference: `env:NAME` or `file:/path`.
     #[arg(long, value_name = "REF")]
     access_token: Option<String>,
-    /// The integration's directory.
-    #[arg(long, value_name = "DIR", default_value_os_t = config_dir())]
-    config_dir: PathBuf,
 }
 
-impl TrialTarget {
-    /// Loads the integration, which has the connector, and signs a person in if that is asked for.
-    pub(super) async fn load(&self, wire: &SystemWire) -> Result<Integration, CliError> {
-        let read = integration::load(&self.config_dir).map_err(|error| CliError::input(error.to_string()))?;
-        let Some(mut integration) = read.integration else {
-            let rendered = read.problems.render(&read.texts);
-            return Err(CliError::input(format!("the integration has mistakes:\n\n{rendered}")));
-        };
-        let known = integration.connectors.keys().map(|name| &**name).collect::<Vec<_>>().join(", ");
-        let contract = integration.connectors.get_mut(&*self.name).ok_or_else(|| {
-            CliError::input(format!("there is no connector `{}`", self.name))
-                .fix(format!("name one of {known}"))
-        })?;
+impl SignInOptions {
+    /// Signs a person in to a connector's system, if that is asked for.
+    pub(super) async fn apply(&self, contract: &mut ConnectorDef, wire: &SystemWire) -> Result<(), CliError> {
         let token = match &self.access_token {
             Some(reference) => {
                 let unset = || {
@@ -99,6 +96,28 @@ impl TrialTarget {
         if let Some(token) = token {
             use_access_token(contract, token).map_err(|error| to_failure(&error))?;
         }
+        Ok(())
+    }
+}
+
+/// Loads an integration that has no mistakes.
+pub(super) fn load_checked(folder: &Path) -> Result<Integration, CliError> {
+    let read = integration::load(folder).map_err(|error| CliError::input(error.to_string()))?;
+    let refuse =
+        || CliError::input(format!("the integration has mistakes:\n\n{}", read.problems.render(&read.texts)));
+    read.integration.ok_or_else(refuse)
+}
+
+impl TrialTarget {
+    /// Loads the integration, which has the connector, and signs a person in if that is asked for.
+    pub(super) async fn load(&self, wire: &SystemWire) -> Result<Integration, CliError> {
+        let mut integration = load_checked(&self.config_dir)?;
+        let known = integration.connectors.keys().map(|name| &**name).collect::<Vec<_>>().join(", ");
+        let contract = integration.connectors.get_mut(&*self.name).ok_or_else(|| {
+            CliError::input(format!("there is no connector `{}`", self.name))
+                .fix(format!("name one of {known}"))
+        })?;
+        self.sign_in.apply(contract, wire).await?;
         Ok(integration)
     }
 }

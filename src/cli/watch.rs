@@ -6,6 +6,7 @@ use super::CliError;
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
 use super::paint::Style;
+use super::tie_out::text::{group_digits, render_tie_out};
 
 /// Width of the text, which is also meant for mails.
 const COLUMNS: usize = 80;
@@ -50,6 +51,7 @@ fn render_system(system: &WatchedSystem, out: Printer) -> String {
     let mut lines = vec![out.paint(Style::Bold, &system.title)];
     lines.extend(system.list_remarks().iter().map(|remark| wrap(remark, 2)));
     lines.extend(system.groups.iter().map(|group| format!("\n{}", render_group(group, out))));
+    lines.extend(system.tie_outs.iter().map(|status| format!("\n{}", render_tie_out(status, out))));
     lines.join("\n")
 }
 
@@ -73,14 +75,7 @@ fn render_group(group: &WatchGroup, out: Printer) -> String {
 
 /// Writes `31,000.00` for each word such as `31000.00`.
 fn group_thousands(text: &str) -> String {
-    let group = |word: &str| {
-        let (whole, rest) = word.split_at(word.find('.').unwrap_or(word.len()));
-        if !word.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
-            return word.to_owned();
-        }
-        let groups: Vec<_> = whole.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
-        groups.join(",") + rest
-    };
+    let is_number = |word: &str| word.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     let words: Vec<_> = text.split(' ').collect();
     let is_amount = |at: usize| {
         words
@@ -90,7 +85,11 @@ fn group_thousands(text: &str) -> String {
     words
         .iter()
         .enumerate()
-        .map(|(at, word)| if is_amount(at) { group(word) } else { (*word).to_owned() })
+        .map(
+            |(at, word)| {
+                if is_amount(at) && is_number(word) { group_digits(word) } else { (*word).to_owned() }
+            },
+        )
         .collect::<Vec<_>>()
         .join(" ")
 }

@@ -29,4 +29,4 @@ pub use connectors::{ConnectorClients, ConnectorDeps};
 pub use error::Error;
 pub use openid::OpenIdProvider;
 pub use openid::key_set::OpenIdKeySet;
-pub use resolve::read_reference;
+pub use resolve::{find_address, read_reference};

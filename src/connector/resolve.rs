@@ -74,6 +74,11 @@ pub(crate) fn resolve_address(
     resolution.resolve_base().ok_or(resolution.problems)
 }
 
+/// Returns a connector's base URL; `None` if it is not set or not valid.
+pub fn find_address(connector: &ConnectorDef, lookup: &dyn Fn(&str) -> Option<String>) -> Option<String> {
+    resolve_address(connector, lookup).ok()
+}
+
 struct Resolution<'a> {
     connector: &'a ConnectorDef,
     lookup: &'a dyn Fn(&str) -> Option<String>,

@@ -3,8 +3,8 @@
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use syncline_api::{
-    CloseBreakdown, CloseChecklist, CloseFigure, FigureQuery, FigureReport, ProcessMap, SignOff,
-    SignOffRequest,
+    AcceptFindingsRequest, CloseBreakdown, CloseChecklist, CloseFigure, FigureQuery, FigureReport, Page,
+    ProcessMap, SignOff, SignOffRequest, TieOutRequest, TieOutStatus,
 };
 use syncline_base::problem::HttpProblem;
 
@@ -19,6 +19,8 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/v1/close", get(show_checklist))
         .route("/v1/close/records", get(break_down))
         .route("/v1/close/sign", post(sign_off))
+        .route("/v1/close/tie-out", post(start_tie_out))
+        .route("/v1/close/accept", post(accept_findings))
 }
 
 /// Takes the period and the process, which the API and the pages share.
@@ -109,4 +111,22 @@ async fn sign_off(
     JsonBody(ask): JsonBody<SignOffRequest>,
 ) -> Result<Json<SignOff>, HttpProblem> {
     backend.operate.sign_off(&who, ask).await.map(Json).map_err(to_problem)
+}
+
+async fn start_tie_out(
+    OperatorCaller(who): OperatorCaller,
+    backend: Backend,
+    JsonBody(ask): JsonBody<TieOutRequest>,
+) -> Result<Json<Page<TieOutStatus>>, HttpProblem> {
+    let items = backend.operate.start_tie_out(&who, ask).await.map_err(to_problem)?;
+    Ok(Json(Page { items, next: None }))
+}
+
+async fn accept_findings(
+    OperatorCaller(who): OperatorCaller,
+    backend: Backend,
+    JsonBody(ask): JsonBody<AcceptFindingsRequest>,
+) -> Result<Json<Page<TieOutStatus>>, HttpProblem> {
+    let items = backend.operate.accept_findings(&who, ask).await.map_err(to_problem)?;
+    Ok(Json(Page { items, next: None }))
 }

@@ -33,7 +33,8 @@ use syncline_base::telemetry::exemplars::{OPEN_METRICS, is_open_metrics_accepted
 
 use backend::{Backend, ConsoleState};
 use extractors::ViewerAccess;
-pub use pages::evidence::report::render_evidence_report;
+pub use pages::close::report::render_tie_out_file;
+pub use pages::evidence::report::{render_evidence_part, render_evidence_report};
 
 /// Maximum size of a request body, in bytes. The largest is an intervention with the fields it sets.
 const BODY_MAX: usize = 256 * 1024;

@@ -8,7 +8,7 @@ mod approvals;
 mod backlogs;
 mod board;
 mod changes;
-mod close;
+pub(crate) mod close;
 mod columns;
 mod contracts;
 mod decide;
@@ -137,7 +137,14 @@ async fn download_file(_: Visitor, backend: Backend, path: FilePath) -> Result<i
 
 async fn serve_style() -> impl IntoResponse {
     let headers = [(header::CONTENT_TYPE, "text/css; charset=utf-8"), (header::CACHE_CONTROL, "max-age=300")];
-    (headers, concat!(include_str!("console.css"), include_str!("finance.css")))
+    (
+        headers,
+        concat!(
+            include_str!("console.css"),
+            include_str!("finance.css"),
+            include_str!("pages/close/report.css")
+        ),
+    )
 }
 
 /// Serves the script of every page: they work without it.

@@ -33,7 +33,7 @@ pub const DEPLOYMENT: &str = "deployment";
 pub const DEPLOYMENT_REVIEW: &str = "deployment_review";
 
 /// The files of the built-in processes. No other process may use their names.
-const FILES: [(&str, &str); 21] = [
+const FILES: [(&str, &str); 24] = [
     // Instances stay on the version that they began with. Stores keep the text of each version used, but this one is older than that
     // feature.
     ("builtin/quarantine.v1.yaml", include_str!("processes/quarantine.v1.yaml")),
@@ -57,6 +57,9 @@ const FILES: [(&str, &str); 21] = [
     ("builtin/record_sync.yaml", include_str!("processes/record_sync.yaml")),
     ("builtin/record_brake.yaml", include_str!("processes/record_brake.yaml")),
     ("builtin/record_list.yaml", include_str!("processes/record_list.yaml")),
+    ("builtin/tie_out_run.yaml", include_str!("processes/tie_out_run.yaml")),
+    ("builtin/tie_out_month.yaml", include_str!("processes/tie_out_month.yaml")),
+    ("builtin/tie_out_cause.yaml", include_str!("processes/tie_out_cause.yaml")),
 ];
 
 /// The version of the cross-reference for integrations with `match` rules. Others keep the one that nodes of earlier releases know.

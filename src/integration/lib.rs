@@ -98,6 +98,8 @@ pub struct Integration {
     pub senders: Vec<packages::SendingSystem>,
     /// The `since` of each source of a package that begins to read then, by the source's name.
     pub starts: BTreeMap<String, String>,
+    /// The tie-out of each company whose ledger can be read.
+    pub tie_outs: Vec<syncline_books::TieOutPlan>,
     /// The protocols with which it was read.
     pub protocols: ProtocolList,
     /// The environment for which it was read, if any.
@@ -198,6 +200,7 @@ fn load_expansion(
         packages: std::mem::take(&mut expansion.packages),
         senders: expansion.senders.clone(),
         starts: expansion.starts.clone(),
+        tie_outs: packages::complete_plans(std::mem::take(&mut expansion.tie_outs), &loaded.connectors),
         ..loaded
     };
     ((!problems.is_fatal()).then_some(loaded), expansion.reword(problems))

@@ -137,6 +137,7 @@ impl<'l> Loader<'l> {
             packages: Vec::new(),
             senders: Vec::new(),
             starts: BTreeMap::new(),
+            tie_outs: Vec::new(),
             protocols: self.protocols,
             environment: environment.map(str::to_owned),
             environments,

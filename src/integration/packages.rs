@@ -23,6 +23,7 @@ mod plan;
 mod rename;
 mod rows;
 mod senders;
+mod tie_out;
 mod tree;
 pub mod undo;
 mod versions;
@@ -35,6 +36,7 @@ pub use manifest::{
 };
 pub(crate) use rows::check_rows;
 pub use senders::{SendingSystem, compare_senders, find_twin_senders};
+pub(crate) use tie_out::complete_plans;
 
 pub use crate::files::{COMPANY, EARLIER, LOCK, OWN, UNPACKED, is_packaged};
 

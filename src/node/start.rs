@@ -99,7 +99,8 @@ pub(crate) async fn assemble(
     let NodeDeps { integration, journal, clock, wire, seed, lookup, directory } = deps;
     let (tasks, is_same_process) = (TaskSet::default(), port.is_some());
     let startup = Startup { settings, journal, clock, wire, seed, lookup, directory, tasks, is_same_process };
-    let (schedules, notice_plan) = (Schedules::new(&integration), NoticePlan::of(&integration));
+    let (schedules, notice_plan) =
+        (Schedules::new(&integration, &*startup.lookup.0), NoticePlan::of(&integration));
     let mask = integration.catalog.mask();
     let deployments = DeploymentContext::new(&integration);
     let entrance = startup.open_entrance(port, &integration)?;
@@ -399,6 +400,7 @@ impl Startup<'_> {
             ingress: edges.ingress,
             reconciler: background.reconciler.clone(),
             syncer: background.syncer.clone(),
+            tie_outs: background.tie_outs.clone(),
             balance: background.balance.clone(),
             rights: edges.rights,
             approvals: edges.approvals,

@@ -25,6 +25,7 @@ use super::{OperationsService, store_refusal, to_refusal};
 
 mod scope;
 mod sign_off;
+mod tie_out;
 mod view;
 
 use scope::CloseScope;
@@ -108,7 +109,9 @@ impl OperationsService {
             (Reverse(record.amount.as_ref().map(|(amount, _)| amount.abs())), record.entity.clone())
         });
         let named = sheet.unsettled.iter().flat_map(|record| &record.between);
+        let tie_outs = Box::pin(self.list_tie_outs(&scope)).await?;
         let mut list = CloseChecklist {
+            tie_outs,
             period: DayRange { first: month.whole.first(), last: month.whole.last() },
             company: scope.company.to_owned(),
             companies: self.list_companies().into_iter().map(str::to_owned).collect(),

@@ -25,6 +25,7 @@ use syncline_api::{
 use syncline_audit::FORMAT;
 use syncline_host::POLL;
 use syncline_journal::JournalHead;
+use syncline_model::builtin::TIE_OUT_RUN;
 
 use super::activity::read_time;
 use super::trail::{TrailEntry, TrailReader};
@@ -39,7 +40,7 @@ const ENTRIES_MAX: u64 = 1_000_000;
 const STORY_MAX: u64 = 500;
 
 /// The built-in processes that hold only cursors, copies and routing.
-const TECHNICAL: [&str; 5] = [BLOB, POLL, RECORD_LIST, XREF, "notice"];
+const TECHNICAL: [&str; 6] = [BLOB, POLL, RECORD_LIST, TIE_OUT_RUN, XREF, "notice"];
 
 /// Number of heads or actions read at once.
 const PAGE: usize = 1_000;
@@ -176,6 +177,9 @@ impl OperationsService {
         process: Option<&str>,
         times: Range<i64>,
     ) -> Result<(), Refusal> {
+        if process.is_none() {
+            parts.add_tie_outs(Box::pin(self.list_reports(&times)).await?).await?;
+        }
         self.add_records(parts, self.select_period(process, &times).await?, times.clone()).await?;
         for month in self.read_visible_heads(CLOSE_SIGN_OFF, None, PAGE).await? {
             let start = Timestamp::parse_date(&format!("{:.7}-01", month.entity.key()));

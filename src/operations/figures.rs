@@ -11,9 +11,10 @@ use syncline_actors::figures::{
 };
 use syncline_actors::process::{BUILTIN, Milestone, Process};
 use syncline_api::{
-    CloseBreakdown, CloseChecklist, CloseFigure, DayCount, DayRange, FigureQuery, FigureReport, FigureUnit,
-    MapState, NOW, Operate as _, OperateFigures, Principal, ProcessFigure, ProcessFigures, ProcessMap,
-    ProcessMapStep, Refusal, SignOff, SignOffRequest, StateCountInfo,
+    AcceptFindingsRequest, CloseBreakdown, CloseChecklist, CloseFigure, DayCount, DayRange, FigureQuery,
+    FigureReport, FigureUnit, MapState, NOW, Operate as _, OperateFigures, Principal, ProcessFigure,
+    ProcessFigures, ProcessMap, ProcessMapStep, Refusal, SignOff, SignOffRequest, StateCountInfo,
+    TieOutRequest, TieOutStatus,
 };
 
 use super::{OperationsService, query_checks, store_refusal};
@@ -81,6 +82,18 @@ impl OperateFigures for OperationsService {
     async fn sign_off(&self, who: &Principal, ask: SignOffRequest) -> Result<SignOff, Refusal> {
         let list = self.close_checklist(Some(ask.month.clone())).await?;
         self.store_sign_off(who, &ask, &list).await
+    }
+
+    async fn start_tie_out(&self, who: &Principal, ask: TieOutRequest) -> Result<Vec<TieOutStatus>, Refusal> {
+        self.start_tie_outs(who, &ask.month).await
+    }
+
+    async fn accept_findings(
+        &self,
+        who: &Principal,
+        ask: AcceptFindingsRequest,
+    ) -> Result<Vec<TieOutStatus>, Refusal> {
+        self.store_acceptance(who, &ask).await
     }
 
     fn list_aliased_titles(&self) -> Vec<(String, String)> {

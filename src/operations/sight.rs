@@ -18,6 +18,7 @@ use syncline_actors::value::Value;
 use syncline_api::{Principal, Refusal};
 use syncline_host::{BALANCE, DEPLOYMENT, POLL, QUARANTINE, RECONCILE, UPKEEP};
 use syncline_journal::{ExceptionFilter, JournalHead, next_page_start};
+use syncline_model::builtin::TIE_OUT_CAUSE;
 
 use super::rights::Intent;
 use super::{OperationsService, not_found, store_refusal, to_refusal};
@@ -42,7 +43,7 @@ fn find_widest_sight(process: &str) -> Sight {
     match process {
         BALANCE | DEPLOYMENT | UPKEEP | "connection" | "statement_chain" => Sight::Everything,
         APPROVAL | OPERATION | POLL | QUARANTINE | RECONCILE | RECORD_BRAKE | RECORD_LIST | RECORD_SYNC
-        | XREF => Sight::PerRecord,
+        | TIE_OUT_CAUSE | XREF => Sight::PerRecord,
         _ if BUILTIN.contains(&process) => Sight::Nothing,
         _ => Sight::Everything,
     }
@@ -171,6 +172,7 @@ impl OperationsService {
         let sees_origin = match id.kind() {
             QUARANTINE => self.sees_source(text("source")),
             POLL => self.sees_source(id.key()),
+            TIE_OUT_CAUSE => self.sees_process(text("process")),
             RECONCILE => self.sees_process(text("kind")),
             RECORD_BRAKE | RECORD_LIST | RECORD_SYNC => {
                 self.sees_process(id.key().split(':').next().unwrap_or_default())

@@ -72,6 +72,13 @@ impl OperationsService {
         findings: FindingsByGroup,
         limit: usize,
     ) -> Result<WatchedSystem, Refusal> {
+        // The probes of order to cash look for Syncline's own references, which another integration does not write.
+        let plan = self.tie_outs.plans.iter().find(|plan| *plan.systems[0].name == *contract.name);
+        let is_tied_out = |process: &str| {
+            let process = self.host().catalog().newest(process);
+            plan.is_some()
+                && process.is_some_and(|process| process.effects.values().any(|def| def.role.is_some()))
+        };
         let shares = contract.watch.iter().flat_map(|mode| &mode.write);
         let mut system = WatchedSystem {
             name: contract.name.to_string(),
@@ -84,10 +91,21 @@ impl OperationsService {
                     when: share.when.as_ref().map(|when| when.source().to_owned()),
                 })
                 .collect(),
-            unwatchable: self.list_unwatchable(contract),
+            unwatchable: self.list_unwatchable(contract, is_tied_out),
             ..WatchedSystem::default()
         };
+        if let Some(plan) =
+            plan.filter(|plan| system.is_watching && self.list_companies().contains(&*plan.company))
+        {
+            let month = plan.find_month(self.clock.now());
+            for month in [month, month.plus(-1)] {
+                system.tie_outs.push(Box::pin(self.load_tie_out(plan, month)).await?);
+            }
+        }
         for ((verdict, process, operation), (count, ids)) in findings {
+            if verdict != "written" && is_tied_out(&process) {
+                continue;
+            }
             *system.writes.entry(verdict.clone()).or_default() += count;
             if !ids.is_empty() {
                 let mut group = WatchGroup { verdict, process, operation, ..WatchGroup::default() };
@@ -101,11 +119,12 @@ impl OperationsService {
     }
 
     /// Lists the writes that processes and subscriptions call, and that nothing can show.
-    fn list_unwatchable(&self, contract: &ConnectorDef) -> Vec<String> {
+    fn list_unwatchable(&self, contract: &ConnectorDef, is_left_out: impl Fn(&str) -> bool) -> Vec<String> {
         let catalog = self.host().catalog();
         let calls = catalog
             .names()
             .into_iter()
+            .filter(|name| !is_left_out(name))
             .filter_map(|name| catalog.newest(name))
             .flat_map(|process| list_calls(process).into_keys());
         let mut names: BTreeSet<Arc<str>> =

@@ -8,6 +8,10 @@ use syncline_model::hash::Hash;
 use syncline_model::value::Value;
 
 use super::{CloseChecklist, CloseCoverage, CloseTotal};
+use crate::{FindingStanding, TieOutReport};
+
+/// Maximum number of findings that a sign-off lists for one company, and of documents of each.
+const FINDINGS_MAX: usize = 200;
 
 /// The body of `POST /v1/close/sign`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -40,6 +44,9 @@ pub struct SignOff {
 /// The figures of a month at one time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct SignedFigures {
+    /// The tie-out of each company that was read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tie_outs: Vec<TieOutReport>,
     /// The processes that were covered or left out.
     pub coverage: Vec<CloseCoverage>,
     /// The month's totals.
@@ -68,6 +75,9 @@ pub struct CloseChange {
 impl CloseChange {
     /// The `part` for a record of the month that has changed in any way; `now` is the time. A rebooking can leave every total as it was.
     pub const UPDATED: &str = "last change";
+
+    /// The `of` for a figure of the sources, for one of the ledger, and for the number of open differences. `part` is the title.
+    pub const TIE_OUT: [&str; 3] = ["source says", "ledger says", "tie-out"];
 }
 
 impl SignedFigures {
@@ -75,7 +85,16 @@ impl SignedFigures {
     pub fn of(list: &CloseChecklist) -> Self {
         let items =
             list.items.iter().map(|item| [&item.entity, &item.amount, &item.currency].map(String::clone));
-        Self { coverage: list.coverage.clone(), totals: list.totals.clone(), items: items.collect() }
+        let mut tie_outs: Vec<TieOutReport> = list.list_reports().cloned().collect();
+        for report in &mut tie_outs {
+            report.shorten(FINDINGS_MAX);
+        }
+        Self {
+            tie_outs,
+            coverage: list.coverage.clone(),
+            totals: list.totals.clone(),
+            items: items.collect(),
+        }
     }
 
     /// Returns a short text that changes with any figure, and with the number of earlier sign-offs.
@@ -102,7 +121,17 @@ impl SignedFigures {
 
     /// Returns each figure by whether it is an item, and by the names of a [`CloseChange`].
     fn flatten(&self) -> BTreeMap<(bool, [&str; 4]), String> {
-        let mut all = BTreeMap::new();
+        let (mut all, [stated, booked, whole]) = (BTreeMap::new(), CloseChange::TIE_OUT);
+        for report in &self.tie_outs {
+            all.insert(
+                (false, [whole, &*report.company, "", "open differences"]),
+                report.count(FindingStanding::Open).to_string(),
+            );
+            for row in &report.rows {
+                let key = |side| (false, [side, &*report.company, &*row.currency, &*row.title]);
+                all.extend([(key(stated), row.stated.clone()), (key(booked), row.booked.clone())]);
+            }
+        }
         for total in &self.totals {
             let key = |part| (false, [&*total.process, &*total.company, &*total.currency, part]);
             all.insert(key(CloseTotal::RECORDS), total.records.to_string());
@@ -128,7 +157,7 @@ mod tests {
             ..CloseTotal::default()
         };
         let items = items.iter().map(|item| item.map(str::to_owned)).collect();
-        SignedFigures { coverage: Vec::new(), totals: totals.iter().map(total).collect(), items }
+        SignedFigures { totals: totals.iter().map(total).collect(), items, ..SignedFigures::default() }
     }
 
     #[test]

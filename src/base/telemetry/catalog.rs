@@ -207,6 +207,11 @@ pub(super) const RECONCILED: Metric = Metric::counter(
     &["system", "process", "class"],
     "Records compared with their entities, by result: equal, differs, missing, stale, unknown",
 );
+pub(super) const TIE_OUT: Metric = Metric::gauge(
+    "syncline_tie_out_findings",
+    &["company", "standing"],
+    "Findings of the tie-outs of this month and the last that nothing explains: open, not_checked",
+);
 pub(super) const QUEUE_PATIENT: Metric = Metric::gauge(
     "syncline_queue_patient",
     &["connector"],
@@ -389,6 +394,7 @@ pub(super) const METRICS: &[Metric] = &[
     BALANCE,
     MISSING,
     RECONCILED,
+    TIE_OUT,
     MILESTONES,
     STEP_DURATION,
     STEP_OLDEST,

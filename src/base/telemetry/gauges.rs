@@ -8,7 +8,8 @@ use super::catalog::{
     FILES, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT,
     INTAKE_OLDEST, INTAKE_REQUESTS, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING, MOVING, NAMESAKES,
     PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS, SHARDS,
-    SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT, UNAUTHENTIC,
+    SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT, TIE_OUT,
+    UNAUTHENTIC,
 };
 use super::metric::Metric;
 
@@ -134,6 +135,8 @@ pub struct GaugeSnapshot {
     pub balance: BTreeMap<String, BalanceGauges>,
     /// Shards served by this node.
     pub shards: u64,
+    /// The open and the unchecked findings of the tie-outs that this node holds, by company.
+    pub tie_outs: BTreeMap<String, [u64; 2]>,
     /// The gauges of the cluster, if the node belongs to one.
     pub cluster: Option<ClusterGauges>,
     /// Time since the oldest renewal among its leases.
@@ -219,6 +222,10 @@ impl GaugeSnapshot {
         }
         for (name, late) in &self.polls {
             put(LATE, &["source", name], f64::from(u8::from(*late)));
+        }
+        for (company, [open, not_checked]) in &self.tie_outs {
+            put(TIE_OUT, &[company, "open"], to_float(*open));
+            put(TIE_OUT, &[company, "not_checked"], to_float(*not_checked));
         }
         for (source, waiting) in &self.files {
             put(FILES, &[source], to_float(*waiting));

@@ -15,6 +15,7 @@ fn snapshot() -> GaugeSnapshot {
         ..Default::default()
     };
     GaugeSnapshot {
+        tie_outs: [("de".to_owned(), [2, 1])].into(),
         instances: BTreeMap::from([(("order".to_owned(), "taxing".to_owned()), 7)]),
         exceptions: BTreeMap::from([(("order".to_owned(), "hold".to_owned()), 1)]),
         exception_ages: BTreeMap::from([(("order".to_owned(), "hold".to_owned()), Duration::from_hours(1))]),

@@ -19,7 +19,9 @@ use crate::extractors::QueryParams;
 use crate::figures::load_checklist;
 use crate::{Backend, ConsoleState};
 
+pub(crate) mod report;
 mod sign_off;
+mod tie_out;
 mod totals;
 
 /// Maximum number of items under one heading on the page. The file has all.
@@ -35,6 +37,10 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/close/totals.csv", get(export_totals))
         .route("/close/records", get(totals::show_records))
         .route("/close/records.csv", get(totals::export_records))
+        .route("/close/tie-out", post(tie_out::start))
+        .route("/close/accept", post(tie_out::accept))
+        .route("/close/tie-out.csv", get(tie_out::export_rows))
+        .route("/close/differences.csv", get(tie_out::export_findings))
         .route("/close/sign", post(sign_off::sign))
         .route("/close/signed", get(sign_off::show_signed))
 }
@@ -133,6 +139,8 @@ async fn render_page(
             (render_head(list))
             @if let Some(problem) = refused.1 { p.said role="alert" { (capitalize(problem)) "." } }
             @if let Some(why) = list.describe_backlogs() { p.notice { (capitalize(&why)) ". " a href=(INTAKE_PATH) { "See what is waiting" } } }
+            (tie_out::render_tie_outs(visitor, backend, list))
+            @if !list.tie_outs.is_empty() { h2 { "Syncline's own records" } }
             (render_tiles(list))
             (totals::render_coverage(&list.coverage))
             div.split {
@@ -148,6 +156,9 @@ async fn render_page(
                 @let until = list.month_after.as_ref().map(|after| format!("&until={after}-01")).unwrap_or_default();
                 a href=(format!("/evidence.zip?since={}{until}", list.period.first)) { "Signed evidence of the month" }
                 span.quiet { "Download as CSV:" }
+                @if list.list_reports().next().is_some() { @for (path, name) in [("/close/tie-out.csv", "Tie-out"), ("/close/differences.csv", "Differences")] {
+                    a href=(format!("{path}?month={}", list.to_name())) { (name) }
+                } }
                 @for (path, name) in [("/close/totals.csv", "Totals"), ("/close/sums.csv", "Sums by day and source"), ("/close.csv", "Open items")] {
                     a href=(format!("{path}?month={}", list.to_name())) { (name) }
                 }
@@ -166,6 +177,7 @@ fn render_head(list: &CloseChecklist) -> Markup {
                 (name_month(&list.to_name())) " "
                 @if list.sign_off.is_none() { span.pill.warn { "Not signed off" } }
                 @else if !list.backlogs.is_empty() { span.pill.warn { "Signed off, but incomplete" } }
+                @else if list.changes.is_empty() && list.find_tie_out_status().is_some_and(|status| !status.is_good()) { span.pill.warn { "Signed off, but not tied out" } }
                 @else if list.changes.is_empty() { span.pill.good { "Signed off" } }
                 @else { span.pill.warn { "Changed since sign-off" } }
             }
@@ -192,11 +204,11 @@ fn render_tiles(list: &CloseChecklist) -> Markup {
     html! {
         ul.figures {
             li {
-                small { "Totals" }
+                small { "Totals of these records" }
                 @match count_differences(list) {
                     0 if !list.backlogs.is_empty() => strong { "Incomplete" },
                     _ if list.totals.is_empty() => strong { "None" },
-                    0 => strong.agrees { "All add up" },
+                    0 => strong { "Consistent" },
                     count => strong { a.nobody href="#totals" { (format_count(count, "difference")) } },
                 }
                 small { (Vec::from_iter(currencies).join(", ")) }

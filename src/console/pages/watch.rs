@@ -1,8 +1,9 @@
 //! The report of watch mode.
 
 use maud::{Markup, html};
-use syncline_api::{Money, WatchGroup, WatchReport};
+use syncline_api::{CloseChecklist, Money, WatchGroup, WatchReport};
 
+use super::close::report::render_for_file;
 use super::layout::{ErrorPage, HtmlPage};
 use super::locale::{Locale, localize};
 use super::records::group_digits;
@@ -36,6 +37,12 @@ fn render_page(report: &WatchReport) -> Markup {
                 h2 { (system.title) }
                 p { (system.list_remarks().join(" ")) }
                 @for group in &system.groups { (render_group(group)) }
+                @for one in &system.tie_outs {
+                    @if let Some(report) = &one.report { (render_for_file(report)) }
+                    p { a href=(format!("/close?month={}", CloseChecklist::join_name(&one.month, &one.company))) {
+                        @if one.report.is_some() { "Open the close of " } @else { "Read the systems for " } (one.month)
+                    } }
+                }
             }
         }
     }

@@ -274,6 +274,20 @@ fn add_reports(api: &mut ApiBuilder) {
     api.post("/v1/close/sign", "sign_off_close", "Sign off a month.")
         .body::<types::SignOffRequest>()
         .answer::<types::SignOff>();
+    api.post(
+        "/v1/close/tie-out",
+        "start_tie_out",
+        "Read the systems again, and compare them with the ledger.",
+    )
+    .body::<types::TieOutRequest>()
+    .answer::<types::Page<types::TieOutStatus>>();
+    api.post(
+        "/v1/close/accept",
+        "accept_findings",
+        "Accept findings of a tie-out, or say as which document one is booked.",
+    )
+    .body::<types::AcceptFindingsRequest>()
+    .answer::<types::Page<types::TieOutStatus>>();
 }
 
 fn add_audit(api: &mut ApiBuilder) {

@@ -1,4 +1,4 @@
-//! Reads a file as a node would, and returns the messages that it becomes. For tests of sources; nothing is stored or sent.
+//! Reads a file as a node would, and returns the messages that it becomes. For tests of sources and for the tie-out; nothing is stored or sent.
 
 use std::fmt;
 use std::sync::Arc;
@@ -135,8 +135,16 @@ impl Rehearsal {
     /// # Errors
     /// Why none of it can be read.
     pub async fn read_file(&self, name: &str, text: &str) -> Result<Vec<RehearsedMessage>, String> {
+        self.read_bytes(name, text.as_bytes()).await
+    }
+
+    /// Reads a whole file in any encoding.
+    ///
+    /// # Errors
+    /// Why none of it can be read.
+    pub async fn read_bytes(&self, name: &str, content: &[u8]) -> Result<Vec<RehearsedMessage>, String> {
         let file = FileVersion { name: name.to_owned(), id: "test".to_owned(), ..FileVersion::default() };
-        let data = STANDARD.encode(text);
+        let data = STANDARD.encode(content);
         let part = FolderPart { file: Some(file), data, is_last: true, ..FolderPart::default() };
         let part = serde_json::to_value(part).map_err(|error| error.to_string())?;
         let receiver = self.ingress.receivers.get(&self.source).ok_or("the source is not served")?;

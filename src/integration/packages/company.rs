@@ -1,5 +1,6 @@
 //! Parses `company.yaml`: the companies, their systems, and how each package is adapted.
 
+use syncline_books::TieOutRules;
 use syncline_model::document::{Fields, Item, Place, Spanned, YamlNode};
 use syncline_model::money::find_decimals;
 
@@ -7,7 +8,7 @@ use super::tree::check_name;
 use crate::environment::Overlay;
 
 /// The keys that describe one company.
-const COMPANY_KEYS: [&str; 3] = ["zone", "currency", "roles"];
+const COMPANY_KEYS: [&str; 4] = ["zone", "currency", "roles", "tie_out"];
 
 /// Values by names that are checked once the packages are known.
 pub(super) type NamedNodes = Vec<(Spanned<String>, YamlNode)>;
@@ -32,6 +33,7 @@ pub(super) struct LegalEntity {
     pub(super) currency: Option<String>,
     pub(super) roles: Vec<(Spanned<String>, Spanned<String>)>,
     pub(super) uses: Vec<(Spanned<String>, Adaptation)>,
+    pub(super) tie_out: TieOutRules,
 }
 
 /// An entry of `systems`.
@@ -158,7 +160,8 @@ fn parse_company(fields: &mut Fields<'_>) -> LegalEntity {
     let roles =
         list_entries(fields, "roles").into_iter().filter_map(|(role, item)| Some((role, item.text()?)));
     let (zone, roles) = (zone.unwrap_or_else(|| "UTC".to_owned()), roles.collect());
-    LegalEntity { name: String::new(), is_main: true, zone, currency, roles, uses: Vec::new() }
+    let tie_out = fields.optional("tie_out").map(|item| TieOutRules::parse(&item)).unwrap_or_default();
+    LegalEntity { name: String::new(), is_main: true, zone, currency, roles, uses: Vec::new(), tie_out }
 }
 
 fn parse_companies(top: &mut Fields<'_>) -> Vec<LegalEntity> {

@@ -16,6 +16,7 @@ use super::names::{CompanyNames, InstanceDocuments, choose_names, choose_user_na
 use super::plan::{InstanceFile, PackageInstance, SHARED, plan_instances};
 use super::rename::{Renaming, collect_values};
 use super::senders::SendingSystem;
+use super::tie_out::plan_tie_outs;
 use super::tree::{build_map, build_text, edit_entries, get_text, refuse_unknown, remove_key};
 use super::versions::{drop_needless_migrations, drop_repeated_versions};
 use crate::files::{COMPANY, EARLIER, Files, LOCK, OWN, PARTS, UNPACKED, is_in_package, name_in};
@@ -45,6 +46,8 @@ pub struct Expansion {
     pub senders: Vec<SendingSystem>,
     /// The `since` of each source that begins to read then, by the source's name.
     pub starts: BTreeMap<String, String>,
+    /// The tie-out of each company with an ERP, without what its connectors say.
+    pub(crate) tie_outs: Vec<syncline_books::TieOutPlan>,
     /// The content of the generated files, with the places at which it was written.
     pub(crate) documents: BTreeMap<String, YamlNode>,
     /// The test files of the packages, by their names in problems.
@@ -180,6 +183,7 @@ impl Expander<'_> {
         for instance in &instances {
             add_named_members(instance, &mut self.out.documents);
         }
+        self.out.tie_outs = plan_tie_outs(&file, &instances, &self.out.documents);
         self.add_roles(&file, &of_companies);
         self.check_overlay(&file);
         self.check_company_tables(&file);

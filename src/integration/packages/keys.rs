@@ -6,6 +6,8 @@ const ZONE: Key = Key::optional("zone", "the time zone of its days and months; U
 const CURRENCY: Key = Key::optional("currency", "the currency of its books");
 const ROLES: Key =
     Key::optional("roles", "by role: the system or connector that fills it, or `none`, the default");
+const TIE_OUT: Key =
+    Key::optional("tie_out", "the rules of its [tie-out](#tie-out)").table(&syncline_books::RULE_KEYS);
 const SETTINGS: Key = Key::optional("settings", "by name: a value");
 const HOOKS: Key = Key::optional("hooks", "by name: an expression, or a map of expressions");
 const SINCE: Key = Key::optional("since", "its own start");
@@ -22,6 +24,7 @@ pub static COMPANY: KeyTable = KeyTable {
         ZONE,
         CURRENCY,
         ROLES,
+        TIE_OUT,
         Key::optional("systems", "by a name of your choice").by_name().or_type("null").members(&[
             Key::optional("is", "its package, if that has another name"),
             Key::optional("company", "the company that it belongs to"),
@@ -36,11 +39,12 @@ pub static COMPANY: KeyTable = KeyTable {
             SETTINGS,
             HOOKS,
         ]),
-        Key::optional("companies", "by name, in place of `zone`, `currency` and `roles` at the top").by_name().members(&[
+        Key::optional("companies", "by name, in place of `zone`, `currency`, `roles` and `tie_out` at the top").by_name().members(&[
             Key::optional("main", "`true` for exactly one, whose processes and sources keep their plain names"),
             ZONE,
             CURRENCY,
             ROLES,
+            TIE_OUT,
             Key::optional("uses", "by package, what differs for this company").by_name().members(&[SETTINGS, HOOKS]),
         ]),
         Key::optional("connectors", "by name, the keys that differ from the package's, as in an [environment](#environments)"),

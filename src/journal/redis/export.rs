@@ -24,7 +24,7 @@ use crate::rows::{self, StoredEffect, StoredHead};
 use crate::{EntityStore as _, Error, OperationsStore as _, keys};
 
 /// The kinds whose entities hand messages to others and then move on, in the order in which they are read.
-const FIRST: [&str; 5] = ["poll", "reconcile", "record_sync", "record_list", "quarantine"];
+const FIRST: [&str; 6] = ["poll", "reconcile", "record_sync", "record_list", "tie_out_run", "quarantine"];
 
 /// The kind that is read last, because messages refer to files that were stored before them. Its records are large.
 const LAST: &str = "blob";

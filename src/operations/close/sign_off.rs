@@ -64,6 +64,10 @@ impl OperationsService {
     /// Removes the signed figures that the caller may not see. `visible` are the caller's figures of today.
     pub(super) fn hide_unseen(&self, mut signed: SignOff, visible: &SignedFigures) -> SignOff {
         let listed: HashSet<&String> = visible.items.iter().map(|[entity, ..]| entity).collect();
+        signed
+            .figures
+            .tie_outs
+            .retain(|report| self.list_companies().contains(&*report.company) || self.viewer.is_none());
         signed.figures.totals.retain(|total| self.sees_process(&total.process));
         signed.figures.items.retain(|[entity, ..]| {
             listed.contains(entity) || self.sees_process(entity.split('/').next().unwrap_or_default())

@@ -4,10 +4,11 @@ use std::mem::take;
 use std::sync::Arc;
 
 use syncline_api::{
-    EvidenceFile, EvidenceManifest, EvidenceRecord, Refusal, activity_csv_head, activity_csv_line, csv,
+    EvidenceFile, EvidenceManifest, EvidenceRecord, Refusal, TieOutReport, activity_csv_head,
+    activity_csv_line, csv, write_tie_out_tables,
 };
 use syncline_audit::{ChainHead, Error, EvidenceWriter, name_part};
-use syncline_console::render_evidence_report;
+use syncline_console::render_evidence_part;
 
 use super::Notary;
 
@@ -27,6 +28,8 @@ pub(super) struct EvidenceParts {
     writer: EvidenceWriter,
     /// Number of parts that are written.
     written: usize,
+    /// They come first in the report's first part.
+    tie_outs: Vec<TieOutReport>,
     records: Vec<EvidenceRecord>,
     heads: Vec<ChainHead>,
     rows: usize,
@@ -43,6 +46,7 @@ impl EvidenceParts {
             notary,
             writer,
             written: 0,
+            tie_outs: Vec::new(),
             records: Vec::new(),
             heads: Vec::new(),
             rows: 0,
@@ -52,7 +56,20 @@ impl EvidenceParts {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.written == 0 && self.heads.is_empty() && self.records.is_empty()
+        self.written == 0 && self.heads.is_empty() && self.records.is_empty() && self.tie_outs.is_empty()
+    }
+
+    pub(super) async fn add_tie_outs(&mut self, reports: Vec<TieOutReport>) -> Result<(), Refusal> {
+        if reports.is_empty() {
+            return Ok(());
+        }
+        let [rows, findings] =
+            write_tie_out_tables(&reports).map(|table| format!("{BYTE_ORDER_MARK}{table}"));
+        self.tie_outs = reports;
+        self.write(move |writer| {
+            writer.add("tie-out.csv", &rows).and_then(|()| writer.add("differences.csv", &findings))
+        })
+        .await
     }
 
     pub(super) async fn add_record(&mut self, record: EvidenceRecord) -> Result<(), Refusal> {
@@ -104,12 +121,13 @@ impl EvidenceParts {
 
     async fn write_report(&mut self, has_more: bool) -> Result<(), Refusal> {
         let (records, manifest, part) = (take(&mut self.records), self.manifest.clone(), self.written + 1);
+        let tie_outs = take(&mut self.tie_outs);
         (self.rows, self.bytes) = (0, 0);
         let write = move |writer: &mut EvidenceWriter| {
             let next = has_more.then(|| name_part("report.html", part + 1));
             writer.add(
                 &name_part("report.html", part),
-                &render_evidence_report(&manifest, &records, next.as_deref()),
+                &render_evidence_part(&manifest, &tie_outs, &records, next.as_deref()),
             )?;
             writer.add(&name_part("entries.csv", part), &render_csv(&records))?;
             writer.add_entries(

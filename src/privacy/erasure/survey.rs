@@ -24,8 +24,15 @@ use super::walk::{DataPart, PartWalker};
 const PAGE: usize = 1_000;
 
 /// The built-in processes whose data are not copies: books, the integration's files, and sign-ins.
-const ORIGINALS: [&str; 6] =
-    ["statement_day", "statement_chain", "close_sign_off", "deployment", "deployment_review", "connection"];
+const ORIGINALS: [&str; 7] = [
+    "statement_day",
+    "statement_chain",
+    "close_sign_off",
+    "tie_out_month",
+    "deployment",
+    "deployment_review",
+    "connection",
+];
 
 /// The entities that belong to a person or name them.
 #[derive(Debug, Default)]

@@ -13,7 +13,7 @@ use crate::Backend;
 use crate::extractors::QueryParams;
 use crate::figures::load_checklist;
 use crate::operations::to_problem;
-use crate::pages::inbox::format::{format_count, format_number};
+use crate::pages::inbox::format::{capitalize, format_count, format_number};
 use crate::pages::layout::{ErrorPage, HtmlPage};
 use crate::pages::visitor::{Decider, Visitor};
 use crate::pages::words::{encode, entity_path, render_entity_link, render_minute};
@@ -52,6 +52,8 @@ pub(super) async fn show_signed(
             h1 { (month) ", as signed" }
             (render_signature(signed))
             @if signed.number > 1 { p { a href=(entity_path(&format!("{CLOSE_SIGN_OFF}/{}", list.to_name()))) { "Earlier sign-offs" } } }
+            @if signed.figures.tie_outs.is_empty() { p.notice { "The ledger had not been read." } }
+            @for report in &signed.figures.tie_outs { (super::report::render_for_file(report)) }
             (render_coverage(&signed.figures.coverage))
             h2 { "Totals by company and currency" }
             (render_totals(&signed.figures.totals, None))
@@ -108,8 +110,9 @@ pub(super) fn render_panel(
 fn render_checks(list: &CloseChecklist) -> Markup {
     html! {
         ul.checks {
+            (super::tie_out::render_checks(list))
             @match count_differences(list) {
-                0 => li.good { "All totals add up" },
+                0 => li.good { "Syncline's own totals add up" },
                 count => li.warn { (format_count(count, "difference")) " in the totals" },
             }
             @for open in &list.open {
@@ -160,6 +163,13 @@ fn render_change(month: &str, change: &CloseChange) -> Markup {
     if part == CloseChange::UPDATED {
         let at = render_minute(now.as_deref().unwrap_or_default());
         return html! { tr { td { (render_entity_link(of)) } td {} td.num { "Updated " (at) } } };
+    }
+    if CloseChange::TIE_OUT.contains(&&**of) {
+        let name =
+            [&**part, company, of].into_iter().filter(|word| !word.is_empty()).collect::<Vec<_>>().join(", ");
+        let format =
+            |value: &Option<String>| format_item_amount(value.as_deref().unwrap_or_default(), currency);
+        return html! { tr { td { (capitalize(&name)) } td.num { (format(signed)) } td.num { (format(now)) } } };
     }
     let is_count = part == CloseTotal::RECORDS;
     let (unit, linked) = if is_count { ("", "total") } else { (&**currency, &**part) };

@@ -1,14 +1,25 @@
 //! The readable report within signed evidence: one HTML file, without scripts or links to a server.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use syncline_api::{EvidenceEntry, EvidenceManifest, EvidenceRecord, PersonActivity};
+use syncline_api::{EvidenceEntry, EvidenceManifest, EvidenceRecord, PersonActivity, TieOutReport};
 
 use crate::pages::changes::{render_action, render_amount};
+use crate::pages::close::report::{STYLES, render_for_file};
 use crate::pages::words::{render_second, render_value, to_words};
 
 /// Renders the report of some records. `next` is the name of the file in which it continues.
 pub fn render_evidence_report(
     manifest: &EvidenceManifest,
+    records: &[EvidenceRecord],
+    next: Option<&str>,
+) -> String {
+    render_evidence_part(manifest, &[], records, next)
+}
+
+/// Renders the same with tie-outs at its beginning.
+pub fn render_evidence_part(
+    manifest: &EvidenceManifest,
+    tie_outs: &[TieOutReport],
     records: &[EvidenceRecord],
     next: Option<&str>,
 ) -> String {
@@ -23,7 +34,7 @@ pub fn render_evidence_report(
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { (manifest.title) }
-                style { (PreEscaped(include_str!("report.css"))) }
+                style { (PreEscaped(STYLES)) }
             }
             body { main {
                 h1 { (manifest.title) }
@@ -37,6 +48,7 @@ pub fn render_evidence_report(
                 }
                 @if let Some(next) = next { p { "This is one part of the report. It continues in " a href=(next) { (next) } "." } }
                 p.quiet { "Each entry has the time at which it arrived, which can be later than the date on its document." }
+                @for report in tie_outs { (render_for_file(report)) }
                 @if !actions.is_empty() { (render_actions(&actions)) }
                 @for record in records { (render_record(record)) }
             } }
