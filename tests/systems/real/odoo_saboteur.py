@@ -112,10 +112,10 @@ class Saboteur:
         return self._credit_account(self._find_account(REVENUE))
 
     def clearing_entry(self) -> list[str]:
-        return self._credit_account(self.erp.find_journal("CLR")["default_account_id"][0])
+        return self._credit_account(self.erp.find_journal("CLR")["default_account_id"][0], sign=-1)
 
     def bank_entry(self) -> list[str]:
-        return self._credit_account(self.erp.find_journal("BNK1")["default_account_id"][0])
+        return self._credit_account(self.erp.find_journal("BNK1")["default_account_id"][0], sign=-1)
 
     def extra_delivery(self) -> list[str]:
         """Sends the invoice's customer one unit of the first stocked product, without a sales order."""
@@ -164,8 +164,8 @@ class Saboteur:
             values = {"amount_currency": round(tax["amount_currency"] + excess, 2)}
             self.call("account.move", "write", [draft], {"line_ids": [[1, tax["id"], values]]})
 
-    def _credit_account(self, account: int) -> list[str]:
-        amounts = {"balance": float(self.change["amount"])}
+    def _credit_account(self, account: int, sign: int = 1) -> list[str]:
+        amounts = {"balance": sign * float(self.change["amount"])}
         return [self._post(self._create_entry("Correction", self._find_account(EXPENSES), account, amounts, {}))]
 
     def _create_entry(self, label: str, debit: int, credit: int, amounts: dict[str, float], shared: Row) -> int:
