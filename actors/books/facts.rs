@@ -1,6 +1,7 @@
 //! The records that the systems have stated. `config/packages/commerce/types/figures.yaml` explains their members.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
@@ -18,6 +19,7 @@ pub struct TieOutFacts {
     pub(crate) provider_lines: Vec<ProviderLine>,
     pub(crate) balances: Option<Vec<MoneyAmount>>,
     pub(crate) entries: Vec<BookedEntry>,
+    pub(crate) taxes: HashSet<Arc<BookedTax>>,
     pub(crate) open_items: Vec<OlderItem>,
     pub(crate) clearing_before: Option<Vec<MoneyAmount>>,
     /// `None` if the ERP keeps no stock.
@@ -134,6 +136,7 @@ pub(crate) struct StatementLine {
     pub(crate) amount: MoneyAmount,
     /// Its text as the only reference, and its payer as the customer.
     pub(crate) labels: EntryLabels,
+    pub(crate) payer: SmolStr,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -173,12 +176,12 @@ pub(crate) struct BookedEntry {
 pub(crate) struct BookedLine {
     pub(crate) account: AccountKind,
     pub(crate) amount: MoneyAmount,
-    pub(crate) tax: Option<Box<BookedTax>>,
+    pub(crate) tax: Option<Arc<BookedTax>>,
     pub(crate) settles: SmolStr,
     pub(crate) group: SmolStr,
 }
 
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq, Hash)]
 pub(crate) struct BookedTax {
     pub(crate) name: SmolStr,
     pub(crate) rate: Option<Decimal>,
@@ -235,7 +238,16 @@ impl TieOutFacts {
     }
 
     /// Notes that a system could not be read, and drops what it has given so far.
-    pub fn set_unread(&mut self, system: usize, why: String) {
+    pub fn set_unread(&mut self, system: usize, mut why: String) {
+        // A web page in an answer says nothing that its status does not.
+        why.truncate(
+            ["<!doctype", "<html"]
+                .iter()
+                .filter_map(|tag| why.to_ascii_lowercase().find(tag))
+                .min()
+                .unwrap_or(why.len()),
+        );
+        why.truncate(why.trim_end_matches([' ', ':']).len());
         self.sales.retain(|sale| sale.origin.system != system);
         self.provider_lines.retain(|line| line.origin.system != system);
         self.unread.insert(system, why);

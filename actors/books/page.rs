@@ -1,5 +1,7 @@
 //! Reads the pages of `read_figures`, and the lines of bank statements, into facts.
 
+use std::sync::Arc;
+
 use jiff::civil::{Date, Time};
 use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
@@ -53,7 +55,7 @@ pub fn conceal_customers(page: &Value) -> Value {
     let conceal = |record: &Value| {
         let mut record = record.clone();
         if let Some(customer) = record.get("customer") {
-            let keys = Value::list(read_customer(customer).0.into_iter().map(Value::from));
+            let keys = Value::list(read_customer(customer).0.iter().copied().map(Value::from));
             record.set_path("customer", Value::map([("keys", keys)]));
         }
         record
@@ -70,7 +72,7 @@ pub fn conceal_customers(page: &Value) -> Value {
 fn read_customer(customer: &Value) -> CustomerKeys {
     let text = |name| customer.get(name).and_then(Value::as_text).unwrap_or_default();
     match customer.get("keys").and_then(Value::as_list) {
-        Some(keys) => CustomerKeys(keys.iter().filter_map(Value::as_text).map(SmolStr::from).collect()),
+        Some(keys) => CustomerKeys(keys.iter().filter_map(Value::as_int).collect()),
         None => CustomerKeys::new(text("name"), text("email")),
     }
 }
@@ -92,7 +94,9 @@ impl TieOutFacts {
                 page.extend_known("balances", &mut self.balances, PageRecord::to_money)?;
             }
             SystemPart::Ledger => {
-                self.entries.extend(page.read_all("entries", PageRecord::to_entry)?);
+                let mut entries = page.read_all("entries", PageRecord::to_entry)?;
+                self.share_taxes(&mut entries);
+                self.entries.extend(entries);
                 self.open_items.extend(page.read_all("open_items", PageRecord::to_older_item)?);
                 self.services.extend(page.read_texts("services"));
                 page.extend_known("clearing_before", &mut self.clearing_before, PageRecord::to_money)?;
@@ -102,6 +106,17 @@ impl TieOutFacts {
         Ok(())
     }
 
+    /// Lets all lines with the same tax hold one copy of it.
+    fn share_taxes(&mut self, entries: &mut [BookedEntry]) {
+        for tax in entries.iter_mut().flat_map(|entry| &mut entry.lines).filter_map(|line| line.tax.as_mut())
+        {
+            match self.taxes.get(tax) {
+                Some(known) => *tax = known.clone(),
+                None => drop(self.taxes.insert(tax.clone())),
+            }
+        }
+    }
+
     /// Adds a receipt of a bank statement, or the return of one. `line` has `date`, `amount`, `payer` and `text`.
     ///
     /// # Errors
@@ -109,11 +124,12 @@ impl TieOutFacts {
     pub fn add_bank_line(&mut self, plan: &TieOutPlan, id: &str, line: &Value) -> Result<(), String> {
         let line = PageRecord { value: line, system: 0, zone: &plan.zone };
         let (time, amount) = (line.read_time("date")?, line.read_money("amount")?);
-        let customer = CustomerKeys::new(&line.read_text("payer"), "");
+        let payer = line.read_text("payer");
+        let customer = CustomerKeys::new(&payer, "");
         let labels =
             EntryLabels { references: vec![line.read_text("text")], customer, ..EntryLabels::default() };
         self.statements_until = self.statements_until.max(Some(time.day));
-        self.bank_lines.push(StatementLine { id: id.into(), time, amount, labels });
+        self.bank_lines.push(StatementLine { id: id.into(), time, amount, labels, payer });
         Ok(())
     }
 
@@ -143,7 +159,11 @@ impl PageRecord<'_> {
 
     fn read_texts(&self, name: &str) -> Vec<SmolStr> {
         let all = self.get(name).and_then(Value::as_list).unwrap_or_default().iter();
-        all.filter(|value| !value.is_null()).map(to_text).filter(|text| !text.is_empty()).collect()
+        let mut texts: Vec<SmolStr> =
+            all.filter(|value| !value.is_null()).map(to_text).filter(|text| !text.is_empty()).collect();
+        texts.dedup();
+        // A copy has no spare room, which would add up over a month's records.
+        texts.as_slice().to_vec()
     }
 
     fn is_set(&self, name: &str) -> bool {
@@ -263,8 +283,9 @@ impl PageRecord<'_> {
             ))
         })?;
         let mut rates = self.read_all("rates", |rate| {
-            to_number(rate.value).ok_or_else(|| "it must be a number".to_owned())
+            to_number(rate.value).map(|rate| rate.normalize()).ok_or_else(|| "it must be a number".to_owned())
         })?;
+        rates.reserve_exact(taxes.as_ref().map_or(0, Vec::len));
         rates.extend(taxes.iter().flatten().filter_map(|(rate, _)| *rate));
         Ok(TaxedAmount { total, taxes, rates })
     }
@@ -347,7 +368,7 @@ impl PageRecord<'_> {
         let to_tax = |value| {
             let tax = PageRecord { value, ..*self };
             let rate = tax.read_optional("rate", PageRecord::read_number)?.map(|rate| rate.normalize());
-            Ok::<_, String>(Box::new(BookedTax {
+            Ok::<_, String>(Arc::new(BookedTax {
                 name: tax.read_text("name"),
                 rate,
                 countries: tax.read_texts("countries"),

@@ -183,6 +183,9 @@ pub struct FindingDocument {
     pub currency: String,
     /// Its address in the browser; empty if it has none.
     pub link: String,
+    /// Its references, or the text of a transfer. A node does not keep them, since they may name people.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub text: String,
 }
 
 /// A finding's share in the difference of a row.
@@ -377,9 +380,9 @@ impl TieOutReport {
     ];
 
     /// The head of the table of findings, which has a row for each of their documents.
-    pub const FINDING_HEAD: [&str; 15] = [
+    pub const FINDING_HEAD: [&str; 16] = [
         "month", "company", "finding", "standing", "cause", "summary", "at stake", "currency", "note",
-        "system", "kind", "number", "day", "amount", "link",
+        "system", "kind", "number", "day", "amount", "link", "text",
     ];
 
     /// Returns the worst standing of its findings.
@@ -469,6 +472,14 @@ impl TieOutReport {
         self.arrange();
     }
 
+    /// Removes the texts of its documents, so that it can be stored.
+    pub fn drop_texts(&mut self) {
+        self.findings
+            .iter_mut()
+            .flat_map(|finding| &mut finding.documents)
+            .for_each(|document| document.text.clear());
+    }
+
     /// Returns the findings in groups, the open and the large first.
     pub fn group_findings(&self) -> Vec<FindingGroup<'_>> {
         let (mut groups, mut places) = (Vec::new(), HashMap::new());
@@ -505,11 +516,11 @@ impl TieOutReport {
     }
 
     /// Returns the table of findings; see [`Self::FINDING_HEAD`]. Only a finding's first row has the amount at stake, so it can be summed.
-    pub fn list_finding_rows(&self) -> impl Iterator<Item = [String; 15]> {
+    pub fn list_finding_rows(&self) -> impl Iterator<Item = [String; 16]> {
         self.findings.iter().flat_map(move |one| {
             (0..one.documents.len().max(1)).map(move |place| {
-                let [system, kind, number, day, amount, link] =
-                    one.documents.get(place).map_or([""; 6], |document| {
+                let [system, kind, number, day, amount, link, text] =
+                    one.documents.get(place).map_or([""; 7], |document| {
                         [
                             &*document.system,
                             &document.kind,
@@ -517,6 +528,7 @@ impl TieOutReport {
                             &document.day,
                             &document.amount,
                             &document.link,
+                            &document.text,
                         ]
                     });
                 let at_stake = if place == 0 { &one.amount } else { "" };
@@ -536,6 +548,7 @@ impl TieOutReport {
                     day,
                     amount,
                     link,
+                    text,
                 ]
                 .map(str::to_owned)
             })

@@ -162,7 +162,7 @@ fn render_view(args: &Args, list: &CloseChecklist, out: Printer) -> String {
     } else if args.differences {
         let rows = list.list_reports().flat_map(TieOutReport::list_finding_rows);
         let rows = rows.map(
-            |[_, _, id, standing, cause, summary, _, currency, _, _, kind, number, _, amount, _]| {
+            |[_, _, id, standing, cause, summary, _, currency, _, _, kind, number, _, amount, ..]| {
                 let document = if number.is_empty() { summary } else { format!("{kind} {number}") };
                 [id, standing, cause, document, format!("{amount} {currency}").trim().to_owned()]
             },

@@ -219,6 +219,7 @@ impl TieOutRunner {
             let work = tokio::task::spawn_blocking(move || {
                 let mut report = compare(&own, &facts, &period, month, &by_hand);
                 report.shorten(FINDINGS_MAX);
+                report.drop_texts();
                 serde_json::to_vec(&report).map_err(|error| error.to_string())
             });
             let json =

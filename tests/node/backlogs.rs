@@ -80,7 +80,7 @@ async fn a_month_cannot_be_signed_while_a_request_from_before_its_end_may_wait()
         let printed = run(&node, &format!("close --month {month}"), i32::from(!is_complete)).await;
         assert_eq!(printed.contains("all in step"), is_complete, "{printed}");
         let page = get(&node, &format!("/close?month={month}")).await;
-        assert_eq!(page.contains("All totals add up"), is_complete, "{page}");
+        assert_eq!(page.contains("own totals add up"), is_complete, "{page}");
         assert_eq!(page.contains("/close/sign"), is_complete, "{page}");
         let digest = node.operate().close_checklist(Some(month.into())).await.unwrap().digest;
         let ask = SignOffRequest { month: month.into(), digest, note: "anyway".into() };

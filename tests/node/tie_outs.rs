@@ -25,7 +25,7 @@ use super::polls::until;
 
 const MONTH: &str = "2026-11";
 
-const COMPANY: &str = "{zone: Europe/Berlin, roles: {receivables: erp}, uses: {books: }}";
+const COMPANY: &str = "zone: Europe/Berlin\nroles: {receivables: erp}\nuses: {books: }\n";
 
 const ROLE: &str = "{role: receivables, operations: {ping: {optional: true, input: {}, returns: {}}}}";
 

@@ -1,6 +1,6 @@
 //! Compares the receipts and returns on the statements with the bank account, and the transfers that shops call paid with the ledger.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use jiff::ToSpan as _;
 use jiff::civil::{Date, Weekday};
@@ -8,7 +8,7 @@ use rust_decimal::Decimal;
 
 use super::MonthInputs;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind};
-use super::links::{DebtOwner, EntryLinks, simplify};
+use super::links::{DebtOwner, EntryLinks, simplify, take_only};
 use super::matching::{BookedMoney, StatedMoney};
 use super::money::{MoneyAccount, find_money_account, list_booked, list_payments, state_applied};
 use super::sheet::TieOutSheet;
@@ -66,7 +66,13 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         }
         sheet.add(group);
     }
-    for ((sale, _), (stated, applied)) in &claims {
+    // Where a statement has a sale's money, the shop's word is not needed.
+    let on_statements: HashSet<(usize, bool)> = account
+        .stated
+        .iter()
+        .flat_map(|one| one.named.iter().map(|sale| (*sale, one.amount.amount.is_sign_negative())))
+        .collect();
+    for ((sale, _), (stated, applied)) in claims.iter().filter(|(key, _)| !on_statements.contains(key)) {
         let (Some(last), lacking) = (stated.iter().max_by_key(|one| one.time), sum(stated) + applied) else {
             continue;
         };
@@ -76,6 +82,9 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         {
             let mut group = RecordGroup {
                 sale: Some(*sale),
+                hint: Some(
+                    "Only the shop says that it was transferred; no statement that was read names the order.",
+                ),
                 ..RecordGroup::new(FindingSubject::Payment, RowKind::Receivables)
             };
             group.records.extend(stated.iter().map(|one| one.record));
@@ -103,14 +112,23 @@ fn to_stated(links: &EntryLinks<'_>, place: usize, line: &StatementLine) -> Stat
         .references
         .iter()
         .flat_map(|text| text.split(|c: char| c.is_whitespace() || ",;:+()".contains(c)));
-    let words = words.map(|word| word.trim_end_matches('.')).filter(|word| word.len() >= NUMBER_LENGTH_MIN);
+    // The number of an order counts only if the payer or the amount is that order's.
+    let find_named = |word: &str| {
+        let (key, is_long) = (simplify(word), word.len() >= NUMBER_LENGTH_MIN);
+        let fits = |sale: &usize| {
+            let sale = &links.inputs.facts.sales[*sale];
+            sale.amount.total == line.amount || sale.customer.is_same(&line.labels.customer)
+        };
+        let by_order = || take_only(links.sales_by_number.get(&key)?.iter().copied().filter(fits));
+        links.sales_by_invoice.get(&key).copied().filter(|_| is_long).or_else(by_order)
+    };
     StatedMoney {
         record: RecordKey::Bank(place),
         row: RowKind::Bank,
         time: line.time,
         amount: line.amount.clone(),
         sale: None,
-        named: words.filter_map(|word| links.sales_by_invoice.get(&simplify(word)).copied()).collect(),
+        named: words.filter_map(|word| find_named(word.trim_end_matches('.'))).collect(),
         ids: vec![line.id.clone()],
         other_business: links
             .inputs

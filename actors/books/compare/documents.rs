@@ -144,10 +144,10 @@ impl<'f> SaleDocuments<'f> {
         let Some(billed) = billed else {
             let mut group = self.build_group(FindingSubject::Order, &[], &posted);
             group.records.insert(0, RecordKey::Sale(self.place));
-            group.hint = sale
-                .cancelled
-                .is_none()
-                .then_some("The order is not due for its invoice yet; `invoiced_when` says when it is.");
+            group.hint = Some(match sale.cancelled {
+                Some(_) => "The order was cancelled.",
+                None => "The order is not due for its invoice yet; `invoiced_when` says when it is.",
+            });
             return vec![group];
         };
         let mut credits = self.list_credits(billed);
@@ -251,6 +251,10 @@ impl<'f> SaleDocuments<'f> {
             .flat_map(|entry| entry.list_lines(AccountKind::Tax))
             .map(|line| (line.tax.as_deref(), -line.amount.amount * sign));
         let taxes = state_taxes(&amount, &sale.country, &booked.collect());
+        if documents.is_empty() && amount.taxes.is_none() && taxes.iter().any(|((_, rate), _)| rate.is_none())
+        {
+            group.hint = Some("Its tax is not stated, so the least that its rates allow is counted.");
+        }
         let tax: Decimal = taxes.iter().map(|(_, tax)| tax).sum();
         let gross = amount.total.amount + if sale.is_untaxed { tax } else { Decimal::ZERO };
         // A source does not say how much of a refund is for gift cards.

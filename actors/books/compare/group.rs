@@ -85,6 +85,12 @@ pub(super) struct RecordGroup {
     pub(super) records: Vec<RecordKey>,
     /// The sale that it is a part of.
     pub(super) sale: Option<usize>,
+    /// The sale that its money is for, by the source's word.
+    pub(super) stated_sale: Option<usize>,
+    /// Another sale, to which the ledger has applied that money.
+    pub(super) paid_instead: Option<usize>,
+    /// The part of its money that the ledger has not applied as it should; zero if all counts.
+    pub(super) misapplied: Decimal,
     /// The cause if its main amounts differ, where that is known.
     pub(super) cause: Option<FindingCause>,
     /// A fault that leaves all amounts right.
@@ -101,7 +107,20 @@ pub(super) fn to_tax_key(tax: Option<&BookedTax>) -> TaxKey {
 impl RecordGroup {
     pub(super) fn new(subject: FindingSubject, main: RowKind) -> Self {
         let (posts, records, excuse) = (Vec::new(), Vec::new(), GroupExcuse::None);
-        Self { subject, main, posts, records, sale: None, cause: None, flaw: None, excuse, hint: None }
+        Self {
+            subject,
+            main,
+            posts,
+            records,
+            sale: None,
+            stated_sale: None,
+            paid_instead: None,
+            misapplied: Decimal::ZERO,
+            cause: None,
+            flaw: None,
+            excuse,
+            hint: None,
+        }
     }
 
     /// Adds what a source says.
@@ -170,7 +189,8 @@ impl RecordGroup {
         let whole = || {
             let first = || self.posts.first().map(|post| (post.amount, &post.row.0));
             let found = self.sum_main(false).or_else(|| self.sum_main(true)).or_else(first);
-            found.map(|(amount, currency)| (amount.abs(), currency.clone())).unwrap_or_default()
+            let part = |amount: Decimal| if self.misapplied.is_zero() { amount } else { self.misapplied };
+            found.map(|(amount, currency)| (part(amount).abs(), currency.clone())).unwrap_or_default()
         };
         let causes = [
             (self.cause.unwrap_or(of_amounts), find(&|kind| *kind == self.main)),

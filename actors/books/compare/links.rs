@@ -38,7 +38,7 @@ pub(super) struct EntryLinks<'f> {
     /// True for each other entry that is reversed within its month, and for its reversal.
     is_undone: Vec<bool>,
     sales_by_id: HashMap<SmolStr, usize>,
-    sales_by_number: HashMap<SmolStr, Vec<usize>>,
+    pub(super) sales_by_number: HashMap<SmolStr, Vec<usize>>,
     /// The sale of each invoice, by the invoice's number.
     pub(super) sales_by_invoice: HashMap<SmolStr, usize>,
 }
@@ -223,6 +223,7 @@ impl<'f> EntryLinks<'f> {
         for (place, entry) in
             facts.entries.iter().enumerate().filter(|(place, _)| self.owners[*place].is_none())
         {
+            shares[place].reserve_exact(entry.list_lines(AccountKind::Receivable).count());
             for (at, line) in
                 entry.lines.iter().enumerate().filter(|(_, line)| line.account == AccountKind::Receivable)
             {

@@ -24,11 +24,18 @@ pub(super) struct StatedMoney {
     pub(super) amount: MoneyAmount,
     /// The sale that it pays, if the source knows it.
     pub(super) sale: Option<usize>,
-    /// The sales whose invoices its text names.
+    /// The sales whose invoices or orders its text names.
     pub(super) named: Vec<usize>,
     /// Its ids, of which the first is the one in findings.
     pub(super) ids: Vec<SmolStr>,
     pub(super) other_business: Option<String>,
+}
+
+impl StatedMoney {
+    /// Returns the sale that it pays, or the only one that it names.
+    pub(super) fn find_sale(&self) -> Option<usize> {
+        self.sale.or_else(|| take_only(self.named.iter().copied()))
+    }
 }
 
 /// An entry's amount on the account.
@@ -191,7 +198,7 @@ impl MoneyMatcher<'_> {
     fn match_rests(&mut self, by_sale: &HashMap<usize, Vec<usize>>) {
         let mut first: HashMap<(usize, bool), usize> = HashMap::new();
         for (place, one) in self.stated.iter().enumerate() {
-            let Some(sale) = one.sale.filter(|_| self.is_open(place)) else { continue };
+            let Some(sale) = one.find_sale().filter(|_| self.is_open(place)) else { continue };
             let key = (sale, one.amount.amount.is_sign_negative());
             if let Some(first) = first.get(&key) {
                 self.matches[place].stated.clear();

@@ -207,6 +207,10 @@ impl MoneyAccount<'_> {
     fn state_debts(&self, group: &mut RecordGroup, stated: &[&StatedMoney], entries: &[usize]) {
         let (links, inputs) = (self.links, self.links.inputs);
         let Some(first) = stated.first() else { return };
+        let paid = || entries.iter().flat_map(|entry| links.list_sales(*entry));
+        group.stated_sale = first.find_sale();
+        group.paid_instead =
+            take_only(paid()).filter(|sale| group.stated_sale.is_some_and(|own| own != *sale));
         let is_misapplied = if let Some(sale) = first.sale {
             for one in stated.iter().filter(|_| inputs.is_whole(sale)) {
                 group.state(RowKind::Receivables, one.time.day, -one.amount.amount, one.amount.currency());
@@ -215,16 +219,23 @@ impl MoneyAccount<'_> {
             let is_elsewhere = |owner: Option<DebtOwner>| {
                 owner != Some(DebtOwner::Sale(sale)) && (inputs.is_whole(sale) || owner.is_none())
             };
-            has_invoice && !sum_shares(links, entries, is_elsewhere).is_zero()
+            let is_wrong = |owner: Option<DebtOwner>| is_elsewhere(owner) && (has_invoice || owner.is_some());
+            !sum_shares(links, entries, is_wrong).is_zero()
         } else {
             // The source does not know the sale, so the ledger's choice counts.
             state_applied(links, group, entries, first.time.day, &first.amount);
-            let paid = || entries.iter().flat_map(|entry| links.list_sales(*entry));
             let is_other = !first.named.is_empty()
                 && paid().next().is_some()
                 && !paid().any(|sale| first.named.contains(&sale));
             is_other || !sum_shares(links, entries, |owner| owner.is_none()).is_zero()
         };
+        let shares = || entries.iter().flat_map(|entry| &links.shares[*entry]);
+        if is_misapplied
+            && group.paid_instead.is_none()
+            && shares().all(|(_, share)| share.currency() == first.amount.currency())
+        {
+            group.misapplied = sum_shares(links, entries, |owner| owner.is_none());
+        }
         group.flaw = is_misapplied.then_some(FindingCause::Unapplied);
     }
 }

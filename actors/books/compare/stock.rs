@@ -12,6 +12,15 @@ use crate::report::{FindingCause, FindingSubject};
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     let MonthInputs { facts, plan, .. } = links.inputs;
     let Some(moves) = &facts.stock_moves else { return };
+    if moves.is_empty() {
+        if facts.sales.iter().any(|sale| sale.goods.as_ref().is_some_and(|goods| !goods.is_empty())) {
+            sheet.limits.insert(format!(
+                "{} has no stock move at all for the days that were read, so goods are not compared.",
+                plan.systems[0].title
+            ));
+        }
+        return;
+    }
     let create = || RecordGroup::new(FindingSubject::Shipment, RowKind::Goods);
     // Goods belong to other business if they have the reference of one of its invoices.
     let mut declared: HashMap<&str, String> = HashMap::new();

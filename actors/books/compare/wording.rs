@@ -7,7 +7,7 @@ use syncline_model::time::Timestamp;
 
 use super::group::{RecordGroup, RecordKey, RowKey, RowKind};
 use super::{MonthInputs, is_shop};
-use crate::facts::{AccountKind, BookedEntry, EntryKind, ProviderLineKind, RecordOrigin};
+use crate::facts::{AccountKind, BookedEntry, EntryKind, ProviderLineKind, RecordOrigin, Tender};
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingDocument, FindingSubject, write_amount};
 
@@ -40,8 +40,8 @@ pub(super) fn identify_row((currency, kind): &RowKey) -> String {
 pub(super) fn name_row(kind: &RowKind) -> String {
     let name = match kind {
         RowKind::Tax((country, rate)) => {
-            let rate = rate.map(|rate| format!("{rate} %")).unwrap_or_default();
-            return format!("Tax, {}", format!("{country} {rate}").trim()).trim_end_matches(", ").to_owned();
+            let rate = rate.map_or_else(|| "rate unknown".to_owned(), |rate| format!("{rate} %"));
+            return format!("Tax, {}", format!("{country} {rate}").trim());
         }
         RowKind::Orders => "Sales less credits",
         RowKind::Revenue => "Revenue",
@@ -115,6 +115,20 @@ fn describe_entry(entry: &BookedEntry) -> (&'static str, Option<MoneyAmount>) {
     (kind, first.map(|line| line.amount.with_amount(entry.sum(line.account))))
 }
 
+/// Returns the texts by which people can tell what a record is for.
+fn list_texts(inputs: MonthInputs<'_>, key: RecordKey) -> Vec<&str> {
+    let facts = inputs.facts;
+    let (payer, labels) = match key {
+        RecordKey::Bank(place) => (&*facts.bank_lines[place].payer, &facts.bank_lines[place].labels),
+        RecordKey::Entry(place) => ("", &facts.entries[place].labels),
+        RecordKey::OlderItem(place) => ("", &facts.open_items[place].labels),
+        RecordKey::Provider(place) => ("", &facts.provider_lines[place].labels),
+        _ => return Vec::new(),
+    };
+    let texts = labels.references.iter().map(|text| &**text);
+    [payer].into_iter().chain(texts).filter(|text| !text.is_empty()).collect()
+}
+
 pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDocument {
     let facts = inputs.facts;
     let build = |origin: &RecordOrigin, kind: &str, day: Date, money: Option<&MoneyAmount>| FindingDocument {
@@ -127,6 +141,7 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         amount: money.map(|money| write_amount(money.amount, money.currency())).unwrap_or_default(),
         currency: money.map(|money| money.currency().to_owned()).unwrap_or_default(),
         link: resolve_link(facts.addresses.get(&origin.system).map_or("", String::as_str), &origin.link),
+        text: list_texts(inputs, key).join(" · "),
     };
     let count = |document: FindingDocument, quantity: Decimal| FindingDocument {
         amount: write_amount(quantity, ""),
@@ -154,6 +169,8 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
             let (sale, payment) = (&facts.sales[sale], &facts.sales[sale].payments[place]);
             let kind = if payment.amount.amount.is_sign_negative() {
                 "repayment for order"
+            } else if payment.via == Tender::GiftCard {
+                "gift card spent on order"
             } else {
                 "payment for order"
             };
@@ -165,8 +182,9 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         RecordKey::Goods(sale, place) => {
             let sale = &facts.sales[sale];
             let goods = &sale.goods.as_deref().unwrap_or_default()[place];
+            let kind = if goods.quantity.is_sign_negative() { "returned item" } else { "item" };
             count(
-                build(&sale.origin, &format!("item {} of order", goods.sku), goods.time.day, None),
+                build(&sale.origin, &format!("{kind} {} of order", goods.sku), goods.time.day, None),
                 goods.quantity,
             )
         }
@@ -241,6 +259,12 @@ pub(super) fn summarize(
     documents: &[FindingDocument],
 ) -> String {
     let (mut stated, booked) = (name_documents(documents, false), name_documents(documents, true));
+    let name_order = |sale: usize| format!("order {}", inputs.facts.sales[sale].origin.number);
+    if let (Some(sale), Some(RecordKey::Provider(_) | RecordKey::Bank(_))) =
+        (group.stated_sale, group.records.first())
+    {
+        stated = format!("{stated} for {}", name_order(sale));
+    }
     if group.subject == FindingSubject::Fee {
         stated = format!("the fee for {stated}");
     }
@@ -287,10 +311,19 @@ pub(super) fn summarize(
             list_taxes(group, true)
         ),
         FindingCause::OtherAccount => {
-            format!("a part of {stated} is on the wrong kind of account in {booked}")
+            let uneven = group.subtract(|_| true).into_iter().filter(|(_, amount)| !amount.is_zero());
+            let rows: Vec<String> = uneven.map(|(row, _)| name_row(&row.1).to_lowercase()).collect();
+            format!(
+                "a part of {stated} is on the wrong kind of account in {booked}, so {} differ",
+                rows.join(" and ")
+            )
         }
         FindingCause::OtherCustomer => format!("{booked} is for another customer than {stated}"),
-        FindingCause::Unapplied => format!("{booked} is not applied to the invoice that it pays"),
+        FindingCause::Unapplied => match group.paid_instead {
+            Some(other) => format!("{booked} pays {}, but its money is {stated}", name_order(other)),
+            None if stated.is_empty() => format!("{booked} is not applied to the invoice that it pays"),
+            None => format!("{booked} is {stated}, but is not applied to the invoice that this pays"),
+        },
         FindingCause::WrittenOff if stated.is_empty() => {
             format!("{booked} changes a customer's debt without a payment or credit note")
         }
@@ -298,7 +331,9 @@ pub(super) fn summarize(
             format!("{booked} changes what is owed for {stated}, without a payment or credit note")
         }
         FindingCause::WrittenOff => {
-            format!("{booked} does not change the customer's debt by the amount of {stated}")
+            format!(
+                "{booked} changes the customer's debt by another amount than {stated}, as a cash discount does"
+            )
         }
         _ if stated.is_empty() => format!("{booked} has no source"),
         _ => format!("{booked} has no counterpart in {stated}"),

@@ -132,6 +132,8 @@ fn no_label_can_take_the_value_of_an_id() {
         "milestone",
         "step",
         "slo",
+        "company",
+        "standing",
     ];
     for metric in METRICS {
         for label in metric.labels {

@@ -39,9 +39,10 @@ pub(super) async fn read_files(
         .map_err(|why| refuse(first, &why))?;
     for path in tables {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        for message in
-            rehearsal.read_bytes(&name, &read_file(path)?).await.map_err(|why| refuse(path, &why))?
-        {
+        for message in rehearsal.read_bytes(&name, &read_file(path)?).await.map_err(|why| {
+            // The rest is advice for a node's folder.
+            refuse(path, why.split(". The file was left").next().unwrap_or(&why))
+        })? {
             let added = match message {
                 RehearsedMessage::Sent { to, data, .. } => {
                     facts.add_bank_line(plan, to.split_once('/').map_or(&*to, |(_, key)| key), &data)

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use syncline_api::{FindingStanding, RowStatus, TieOutReport, TieOutRow, TieOutStatus};
+use syncline_api::{FindingStanding, RowStatus, TieOutFinding, TieOutReport, TieOutRow, TieOutStatus};
 
 use crate::cli::output::Printer;
 use crate::cli::paint::Style;
@@ -76,6 +76,14 @@ fn render_rows(rows: &[TieOutRow], out: Printer) -> String {
     text
 }
 
+/// Returns what a finding's only document says of itself.
+fn quote_lone(finding: &TieOutFinding) -> String {
+    match &finding.documents[..] {
+        [only] if !only.text.is_empty() => format!("It says \"{:.120}\".", only.text),
+        _ => String::new(),
+    }
+}
+
 /// Renders the newest result that a node has, and what its run is doing.
 pub(in crate::cli) fn render_tie_out(status: &TieOutStatus, out: Printer) -> String {
     let TieOutStatus { month, ledger, report, run, .. } = status;
@@ -118,7 +126,13 @@ pub(super) fn render_report(report: &TieOutReport, out: Printer) -> String {
             } else {
                 String::new()
             };
-            let sentence = format!("{} {} {}", stake.replace(" :", ":"), finding.summary, finding.note);
+            let sentence = format!(
+                "{} {} {} {}",
+                stake.replace(" :", ":"),
+                finding.summary,
+                quote_lone(finding),
+                finding.note
+            );
             let _ = write!(text, "\n{}", wrap(&format!("  {:<10.10}  ", finding.id), &sentence));
         }
         let listed: u64 = group.findings.iter().take(LISTED_MAX).map(|finding| finding.count).sum();
@@ -134,6 +148,7 @@ pub(super) fn render_report(report: &TieOutReport, out: Printer) -> String {
     let verdict = match (report.find_status(), report.count(FindingStanding::Open)) {
         (RowStatus::Different, 1) => "1 difference is open.".to_owned(),
         (RowStatus::Different, count) => format!("{count} differences are open."),
+        (RowStatus::NotChecked, _) if report.rows.is_empty() => "Nothing could be checked.".to_owned(),
         (RowStatus::NotChecked, _) => {
             "No difference was found, but not everything could be checked.".to_owned()
         }

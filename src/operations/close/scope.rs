@@ -70,7 +70,7 @@ impl OperationsService {
     }
 
     /// Returns the companies whose close the caller may read; the empty name stands for all together.
-    pub(super) fn list_companies(&self) -> BTreeSet<&str> {
+    pub(crate) fn list_companies(&self) -> BTreeSet<&str> {
         let covered = self.list_covered();
         let mut names: BTreeSet<&str> =
             covered.values().filter_map(|rules| rules.sole_company()).chain([""]).collect();

@@ -235,7 +235,7 @@ fn one_transfer_may_pay_two_invoices_by_reference_by_its_text_or_in_one_reconcil
     let split =
         [payment("P-1", "INV-007", DAY, "bank", 11_900), payment("P-2", "INV-008", DAY, "bank", 23_800)];
     let company = Company::new(&sales, &[invoices.clone(), split.clone()].concat());
-    assert_eq!(company.clone().receive("B1", DAY, 35_700, "inv-007, INV-008.").list_findings(), NONE);
+    assert_eq!(company.receive("B1", DAY, 35_700, "inv-007, INV-008.").list_findings(), NONE);
     let ours = split.map(|one| with(one, &json!({"references": ["B1-2"]})));
     assert_eq!(
         Company::new(&sales, &[invoices.clone(), ours].concat())
@@ -263,6 +263,64 @@ fn a_transfer_on_another_invoice_than_it_names_is_found() {
     let company = Company::new(&[order("7", DAY, 10_000), order("8", DAY, 10_000)], &entries)
         .receive("B1", DAY, 11_900, "INV-007");
     assert_eq!(company.list_findings(), ["open unapplied 119.00: B1 P-1"]);
+    let by_order =
+        Company { statement: Vec::new(), ..company }.receive("B1", DAY, 11_900, "Order #7, thanks");
+    let found = &by_order.tie_out("2026-11").findings[0];
+    assert_eq!(found.summary, "Entry P-1 pays order 8, but its money is transfer B1 for order 7.");
+    assert_eq!(found.documents[0].text, "Order #7, thanks");
+}
+
+#[test]
+fn one_slip_with_a_transfer_is_one_finding() {
+    let paid = json!({"payments": [{"id": "1", "at": DAY, "amount": euros(11_900), "via": "bank"}]});
+    let book = |payments: &[Json]| {
+        let entries = [&[invoice("INV-7", "7", DAY, 10_000)], payments].concat();
+        Company::new(&[with(order("7", DAY, 10_000), &paid)], &entries)
+            .receive("B1", DAY, 11_900, "Order 7")
+            .list_findings()
+    };
+    assert_eq!(book(&[]), ["open missing 119.00: B1"]);
+    assert_eq!(book(&[payment("P-7", "INV-7", DAY, "bank", 19_100)]), ["open other_amount 72.00: B1 P-7"]);
+    assert_eq!(book(&[payment("P-7", "INV-7", "2026-11-25", "bank", 11_900)]), NONE);
+}
+
+#[test]
+fn only_the_part_of_a_payment_that_is_not_applied_is_at_stake() {
+    let lines = [
+        line("clearing", 11_900),
+        with(line("receivable", -11_000), &json!({"settles": "INV-7"})),
+        line("receivable", -900),
+    ];
+    let company = edit(build_paid(), |company| company.entries[1] = entry("P-7", DAY, &lines));
+    assert_eq!(company.list_findings(), ["open unapplied 9.00: 7 P-7"]);
+}
+
+#[test]
+fn a_name_may_be_spelt_otherwise_or_have_more_words() {
+    let differs = |(stated, booked): (&str, &str)| {
+        let company = edit(build_paid(), |company| {
+            company.sales[0]["customer"] = json!({"name": stated});
+            company.entries[0]["customer"] = json!({"name": booked});
+        });
+        !company.list_findings().is_empty()
+    };
+    let same = [
+        ("Hans Müller", "MUELLER, Hans"),
+        ("Jung Bau GmbH & Co. KG", "Jung Bau"),
+        ("Éva Roß", "Dr. Eva Ross"),
+    ];
+    assert_eq!(same.map(differs), [false; 3]);
+    let other =
+        [("Hans Müller", "Hans Meier"), ("Hans Peter Müller", "Hans Peter Meier"), ("Jung Bau", "Jung")];
+    assert_eq!(other.map(differs), [true; 3]);
+}
+
+#[test]
+fn a_rate_with_trailing_zeros_is_in_the_row_of_that_rate() {
+    let refunded = json!({"credits": [{"id": "1", "at": DAY, "amount": euros(1_190), "rates": ["19.0000"]}]});
+    let company =
+        Company::new(&[with(order("7", DAY, 10_000), &refunded)], &[invoice("INV-7", "7", DAY, 10_000)]);
+    assert_eq!(show_row(&company.tie_out("2026-11"), "tax:DE:19:EUR"), "17.10 19.00 different");
 }
 
 #[test]
@@ -380,7 +438,7 @@ fn a_payout_on_its_way_explains_itself_and_expires() {
 #[test]
 fn without_a_provider_a_payout_is_not_checked() {
     let company = edit(build_paid(), |company| {
-        company.entries.push(entry("M-1", DAY, &[line("bank", 11_900), line("clearing", -11_900)]))
+        company.entries.push(entry("M-1", DAY, &[line("bank", 11_900), line("clearing", -11_900)]));
     });
     assert_eq!(company.receive("B1", DAY, 11_900, "").list_findings(), ["not checked no_source 119.00: M-1"]);
 }
@@ -394,6 +452,7 @@ fn goods_are_compared_by_order_and_sku_without_services() {
         Company { ledger: json!({"stock_moves": moves, "services": ["COURSE"]}), ..company }.list_findings()
     };
     assert_eq!(ship(&[moved("MUG", 2)]), NONE);
+    assert_eq!(ship(&[]), NONE, "an ERP without any move keeps no stock");
     assert_eq!(ship(&[moved("MUG", 1), moved("CUP", 1)]).len(), 2);
 }
 

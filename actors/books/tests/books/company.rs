@@ -73,9 +73,10 @@ pub(crate) fn parse_rules(text: &str) -> (TieOutRules, Problems) {
     (rules, reader.into_problems())
 }
 
-/// Converts JSON whose amounts are texts.
+/// Converts JSON whose amounts, and rates with four decimals, are texts.
 pub(crate) fn to_value(json: &Json) -> Value {
     match json {
+        Json::String(text) if text.ends_with(".0000") => Value::Decimal(text.parse().expect("a number")),
         Json::Array(items) => Value::list(items.iter().map(to_value)),
         Json::Object(members) => Value::map(members.iter().map(|(name, member)| {
             match member.as_str().and_then(Value::parse_decimal) {

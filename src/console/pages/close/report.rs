@@ -186,6 +186,7 @@ fn render_document(document: &FindingDocument) -> Markup {
             span.quiet {
                 " · " (Locale::current().format_day(&document.day))
                 @if !document.amount.is_empty() { " · " (format_stake(&document.amount, &document.currency)) }
+                @if !document.text.is_empty() { " · " q { (document.text) } }
             }
         }
     }

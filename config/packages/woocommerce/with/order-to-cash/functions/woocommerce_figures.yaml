@@ -86,7 +86,8 @@ functions:
       via: "route == 'bank' ? 'bank' : 'provider'"
       provider: "route == 'stripe' ? 'stripe' : route == 'bank' ? null : method"
 
-  # Before version 10.9, Stripe's plugin kept only the id of the latest refund, in the order.
+  # Before version 10.9, Stripe's plugin kept only the id of the latest refund, in the order. Completing an unpaid order
+  # gives it a day of payment (WC_Order::maybe_set_date_paid), which says nothing about a transfer.
   woocommerce_stated_payments:
     takes: {order: map, refunds: list}
     returns: [stated_payment]
@@ -96,7 +97,8 @@ functions:
       refunded: >-
         refunds.map(one, woocommerce_stated_payment({'id': one.id, 'meta_data': one.meta_data + (size(refunds) == 1 ? order.meta_data : [])},
         route, order.payment_method, one.date_created_gmt, money(-dec(one.amount), order.currency)))
-    is: "([paid] + refunded).filter(one, one.amount != 0)"
+      on_account: "route == 'bank' && order.date_paid_gmt == order.date_completed_gmt"
+    is: "((on_account ? [] : [paid]) + refunded).filter(one, one.amount != 0)"
 
   # What was refunded before the order was completed has never left.
   woocommerce_stated_goods:
