@@ -76,6 +76,12 @@ GROUPS = {
         ("python", "node"),
         {"real packages": "scripts/real-packages"},
     ),
+    "real-tie-out": Group(
+        "a saboteur in a real Tryton, and the tie-out",
+        9,
+        ("python", "node"),
+        {"real tie-out": "scripts/real-tie-out --orders 1 --changes 21"},
+    ),
     "tryton": Group(
         "the connector for Tryton, on the real one",
         5,

@@ -58,11 +58,11 @@ class Order:
     placed: dict[str, Any] = field(default_factory=dict)
 
 
-def plan_orders(count: int, chance: random.Random) -> list[Order]:
+def plan_orders(count: int, chance: random.Random, forms: list[Form] = FORMS) -> list[Order]:
     regulars = [make_buyer(f"regular{n}", chance, registered=True) for n in range(1 + count // 40)]
     markets = [(channel, currency) for channel in (RETAIL, TRADE) for currency in CURRENCIES]
     orders: list[Order] = []
-    for n, form in zip(range(count), cycle(FORMS)):
+    for n, form in zip(range(count), cycle(forms)):
         channel, currency = markets[n % len(markets)]
         buyer = chance.choice(regulars) if n % 3 == 0 else make_buyer(f"guest{n}", chance)
         if form.name == "amount refunded":

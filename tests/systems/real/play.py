@@ -20,6 +20,8 @@ from .waiting import Waiter
 REFUND, CREDIT = 238, 595
 # A surcharge is a change to a placed order, for which a person is asked if the order is booked already.
 BEFORE_THE_NODE = ("surcharge", "cancelled unseen")
+# What people do in the ERP or the console, and the shop and the bank do not know.
+BY_PEOPLE = ("credit note", "clerk pays", "clerk credits", "clerk cancels")
 # The status of an invoice of which nothing is open, unless that is `paid`.
 STATUS = dict.fromkeys(("cancelled", "returned", "cancelled unseen", "returned unpaid", "clerk credits"), "credited")
 STATUS["clerk cancels"] = "cancelled"

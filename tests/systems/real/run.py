@@ -27,11 +27,11 @@ from typing import Any
 from tests.kit.node import Failure
 from tests.systems.company import overlay
 
-from . import books
+from . import books, tie_out
 from .common import find_ports, from_cents, say
-from .forms import FORMS, KNOWN_BUYER, plan_orders
+from .forms import FORMS, KNOWN_BUYER, Order, plan_orders
 from .node import Node
-from .play import Play
+from .play import BY_PEOPLE, Play
 from .proxy import Proxy
 from .vendure import Shop
 from .vendure_catalog import VARIANTS
@@ -152,6 +152,7 @@ class Run:
         node.run("lint", folder)
         node.run("test", folder)
         self.erp.configure(folder)
+        tie_out.write_rules(folder)
         # After a kill, a write that was under way is repeated only when its timeout has passed.
         overlay(folder, "connectors", self.connector, timeout="20s")
         for source in ("vendure", "erp"):
@@ -161,18 +162,24 @@ class Run:
         say("syncline connectors check; connectors verify")
         for connector in ("vendure", self.connector):
             node.run("connectors", "check", connector, "--config-dir", folder)
-        node.run("connectors", "verify", self.connector, "--yes", "--set", "sku=MUG", "--config-dir", folder)
+        self.verify_connector()
+
+    def verify_connector(self) -> None:
+        self.node.run("connectors", "verify", self.connector, "--yes", "--set", "sku=MUG", "--config-dir", self.node.integration)
 
     def plant_fault(self) -> None:
         say("planting a fault: the source maps no shipping")
         self.node.run("eject", "vendure", "--config-dir", self.node.integration)
         self.node.edit("packages/vendure/with/order-to-cash/sources/vendure.yaml", r" \+ vendure_shipping\(body\)", "")
 
+    def plan(self) -> list[Order]:
+        return plan_orders(self.arguments.orders, self.chance)
+
     def play(self) -> bool:
         """Returns true if all is equal."""
         self.before = self.erp.read_books()
         self.proxy.share = CUT_SHARE
-        self.game = Play(self.shop, self.erp, self.node, self.proxy, plan_orders(self.arguments.orders, self.chance), self.chance)
+        self.game = Play(self.shop, self.erp, self.node, self.proxy, self.plan(), self.chance)
         problems = []
         try:
             self.game.run()
@@ -183,7 +190,7 @@ class Run:
         say("reading the books")
         rows, invoices, after = self.compare()
         problems += invoices
-        problems += [] if problems else self.game.compare_records(after)
+        problems += [] if problems else self.game.compare_records(after) + self.check_tie_out()
         print(f"\n{books.render(rows, self.erp.system)}\n")
         for problem in problems[:12]:
             print(textwrap.fill(problem, 80, subsequent_indent="  "))
@@ -201,6 +208,15 @@ class Run:
         rows += books.compare_documents(orders, outside, self.before, after)
         placed = {order.placed["code"]: order.placed for order in self.game.orders if order.placed}
         return rows, books.compare_invoices(orders, placed, outside, after), after
+
+    def check_tie_out(self) -> list[str]:
+        """Returns a sentence for each fault of the tie-out, which must find just what people have done without the shop and the bank."""
+        findings = tie_out.run_alone(self.node)[1]["findings"]
+        changed = {order.placed["code"] for order in self.game.select(*BY_PEOPLE)}
+        found = set().union(*map(tie_out.list_numbers, findings))
+        strays = [one for one in findings if not tie_out.list_numbers(one) & changed and one["standing"] != "other_business"]
+        problems = [f"the tie-out finds what nobody has done: {tie_out.describe(one)}" for one in strays]
+        return problems + [f"the tie-out misses what was done to order {code}" for code in changed - found]
 
     def is_fault_noticed(self) -> bool:
         """Plays one more order with the planted fault. Returns true if the node holds it and the comparison fails."""

@@ -20,6 +20,7 @@ REQUIREMENTS = HERE / "tryton_requirements.txt"
 CLERK = HERE / "tryton_clerk.py"
 COMPANY = HERE / "tryton_company.py"
 BRANCH = HERE / "tryton_branch.py"
+SABOTEUR = HERE / "tryton_saboteur.py"
 DATABASE = "erp"
 NOWHERE = "127.0.0.1:1"
 
@@ -125,6 +126,11 @@ class Erp:
 
     def cancel(self, invoice_number: str) -> None:
         self._ask_clerk("cancel", invoice_number)
+
+    def sabotage(self, changes: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        """Makes the changes of tryton_saboteur.py, and returns the numbers of the `documents` of each."""
+        done: list[dict[str, Any]] = self._ask_clerk("sabotage", changes, script=SABOTEUR)
+        return done
 
     def read_books(self) -> dict[str, Any]:
         books: dict[str, Any] = self._ask_clerk("read_books")

@@ -1,0 +1,49 @@
+"""Runs the tie-out as a user would, and reads its findings."""
+
+import json
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from tests.kit.node import Failure
+from tests.systems.company import set_key
+
+from .node import Node
+
+Json = dict[str, Any]
+
+
+def write_rules(folder: Path) -> None:
+    """Lets nothing explain itself by being new: all that a test does is. Declares what `connectors verify` books."""
+    set_key(folder, "tie_out", {"booked_within": "0s", "at": "never", "other_business": {"Trials": {"reference": "^TEST-"}}})
+
+
+def run_command(node: Node, *arguments: str | Path) -> tuple[int, Any]:
+    """Returns the exit code and the JSON of a command that may find something."""
+    command = [node.program, *map(str, arguments), "--json"]
+    done = subprocess.run(
+        command, env=node.env, cwd=node.work, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=1800
+    )
+    if not done.stdout or done.returncode not in (0, 1):
+        raise Failure(f"`syncline {' '.join(command[1:])}` failed:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+    return done.returncode, json.loads(done.stdout)
+
+
+def run_alone(node: Node) -> tuple[int, Json]:
+    """Runs `syncline tie-out`, which needs no node, with the statement that was imported."""
+    statement = node.work / "statement.csv"
+    more = ["--statement", statement] if statement.exists() else []
+    code, (report,) = run_command(node, "tie-out", "--config-dir", node.integration, *more)
+    return code, report
+
+
+def ask_close(node: Node, *arguments: str) -> tuple[int, Json]:
+    return run_command(node, "close", *arguments, "--node", node.url, "--token", f"file:{node.token_file}")
+
+
+def list_numbers(finding: Json) -> set[str]:
+    return {document["number"] for document in finding["documents"]}
+
+
+def describe(finding: Json) -> str:
+    return f"{finding['standing']}, {finding['cause']}, {finding['amount']} {finding['currency']}: {finding['summary']}"
