@@ -9,6 +9,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::SmolStr;
 
 use crate::facts::{AccountKind, BookedEntry, BookedTax};
+use crate::month::BookMonth;
 use crate::report::{FindingCause, FindingSubject};
 
 /// A tax's country, which may be empty, and its rate.
@@ -16,6 +17,9 @@ pub(super) type TaxKey = (SmolStr, Option<Decimal>);
 
 /// A row and its currency.
 pub(super) type RowKey = (SmolStr, RowKind);
+
+/// A cause, with the amount at stake and its currency.
+pub(super) type GroupFault = (FindingCause, Decimal, SmolStr);
 
 /// The figures of a report, in their order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -167,8 +171,25 @@ impl RecordGroup {
         Some((posts().filter(|post| post.row.0 == *currency).map(|post| post.amount).sum(), currency))
     }
 
-    /// Returns why its sides differ, with the amount at stake and its currency.
-    pub(super) fn judge(&self) -> (FindingCause, Decimal, SmolStr) {
+    /// Returns what else is wrong with a sale's documents, so that a cent's difference does not hide a wrong month or customer.
+    pub(super) fn list_other_faults(&self, first: FindingCause) -> Vec<GroupFault> {
+        let (RowKind::Orders, Some((whole, currency)), Some(_)) =
+            (&self.main, self.sum_main(false), self.sum_main(true))
+        else {
+            return Vec::new();
+        };
+        let months = |is_booked: bool| {
+            let posts =
+                self.posts.iter().filter(move |post| post.is_booked == is_booked && post.row.1 == self.main);
+            posts.map(|post| BookMonth::of(post.day))
+        };
+        let is_moved = !months(true).any(|month| months(false).any(|own| own == month));
+        let causes = self.flaw.into_iter().chain(is_moved.then_some(FindingCause::OtherMonth));
+        causes.filter(|cause| *cause != first).map(|cause| (cause, whole.abs(), currency.clone())).collect()
+    }
+
+    /// Returns why its sides differ.
+    pub(super) fn judge(&self) -> GroupFault {
         let mut totals = self.subtract(|_| true);
         totals.retain(|_, amount| !amount.is_zero());
         let find = |is_wanted: &dyn Fn(&RowKind) -> bool| {

@@ -6,7 +6,7 @@ use rust_decimal::Decimal;
 use syncline_model::hash::Hash;
 use syncline_model::value::SmolStr;
 
-use super::group::{GroupExcuse, RecordGroup, RowKey, RowKind, RowPost};
+use super::group::{GroupExcuse, GroupFault, RecordGroup, RowKey, RowKind, RowPost};
 use super::{MonthInputs, is_shop, wording};
 use crate::plan::SystemPart;
 use crate::report::{
@@ -93,7 +93,7 @@ impl<'f> TieOutSheet<'f> {
             {
                 self.earlier.entry(sale).or_default().push((group, effects));
             }
-            _ => self.add_finding(&group, effects),
+            _ => self.add_findings(&group, effects),
         }
     }
 
@@ -116,8 +116,21 @@ impl<'f> TieOutSheet<'f> {
             .collect()
     }
 
-    fn add_finding(&mut self, group: &RecordGroup, effects: BTreeMap<RowKey, Decimal>) {
-        let (cause, amount, currency) = group.judge();
+    /// Adds a finding for each fault of a group. The first has its share in the rows.
+    fn add_findings(&mut self, group: &RecordGroup, effects: BTreeMap<RowKey, Decimal>) {
+        let first = group.judge();
+        for fault in group.list_other_faults(first.0) {
+            self.add_finding(group, fault, effects.keys().map(|row| (row.clone(), Decimal::ZERO)).collect());
+        }
+        self.add_finding(group, first, effects);
+    }
+
+    fn add_finding(
+        &mut self,
+        group: &RecordGroup,
+        (cause, amount, currency): GroupFault,
+        effects: BTreeMap<RowKey, Decimal>,
+    ) {
         let documents: Vec<_> =
             group.records.iter().map(|key| wording::to_document(self.inputs, *key)).collect();
         let known_by: Vec<_> =
@@ -258,7 +271,7 @@ impl<'f> TieOutSheet<'f> {
                 .for_each(|(row, amount)| *debts.entry(row).or_default() += amount);
             if debts.values().any(|debt| !debt.is_zero()) {
                 for (group, effects) in groups {
-                    self.add_finding(&group, effects);
+                    self.add_findings(&group, effects);
                 }
             }
         }

@@ -296,6 +296,18 @@ fn only_the_part_of_a_payment_that_is_not_applied_is_at_stake() {
 }
 
 #[test]
+fn a_cent_does_not_hide_a_wrong_month_or_customer() {
+    let wrong = with(invoice("INV-7", "7", "2026-12-01", 10_001), &json!({"customer": {"name": "Somebody"}}));
+    let mut found = build_unpaid(&[wrong]).list_findings();
+    found.sort();
+    assert_eq!(
+        found,
+        ["other_amount 0.01", "other_customer 119.00", "other_month 119.00"]
+            .map(|one| format!("open {one}: 7 INV-7"))
+    );
+}
+
+#[test]
 fn a_name_may_be_spelt_otherwise_or_have_more_words() {
     let differs = |(stated, booked): (&str, &str)| {
         let company = edit(build_paid(), |company| {
