@@ -1,4 +1,5 @@
 // Takes the pictures of the README and the manual. Run it as office.mjs describes, with LOCALES=en-US and PICTURES=REPOSITORY/docs/pictures.
+// The picture of the tie-out is of `scripts/real-tie-out --keep`.
 import { join } from 'node:path';
 import { play, until } from './office.mjs';
 
@@ -22,7 +23,6 @@ await play({
       await page.screenshot({ path: join(process.env.PICTURES, `${name}.png`) });
     };
     await take('inbox', `exceptions?open=${encodeURIComponent(held.exceptions[0].id)}`);
-    await take('close', 'close');
     await take('record', `entities/${paid.order}`);
     await take('processes', 'processes/order');
     await office.api('connectors/warehouse/pause', { reason: 'stocktaking', until: '2h' });

@@ -78,7 +78,7 @@ GROUPS = {
     ),
     "real-tie-out": Group(
         "a saboteur in a real Tryton, and the tie-out",
-        9,
+        13,
         ("python", "node"),
         {"real tie-out": "scripts/real-tie-out --orders 1 --changes 21"},
     ),

@@ -267,6 +267,13 @@ def test_woocommerce_states_refunds_and_gift_cards(woocommerce_shop):
         read_figures(woocommerce_shop.integration, "woocommerce")
 
 
+def test_woocommerce_does_not_call_an_order_paid_that_was_shipped_on_account(woocommerce_shop):
+    shipped_later = woocommerce_order(2, payment_method="bacs", date_completed_gmt=to_text(NOW, ""))
+    woocommerce_shop.orders = [woocommerce_order(1, payment_method="bacs"), shipped_later]
+    sales = read_figures(woocommerce_shop.integration, "woocommerce")["sales"]
+    assert [list_amounts(sale["payments"], "via") for sale in sales] == [[], [("bank", Decimal("126.95"))]]
+
+
 def test_woocommerce_skips_no_order_when_others_are_deleted(woocommerce_shop):
     def read_and_delete(count):
         def delete():
