@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Measures `syncline tie-out` on months of 1,000, 10,000 and 100,000 orders: CPU, memory and requests.
 
-The program runs with the shipped connectors of Vendure and Tryton, against a server that answers as they do. Each order is paid by card and
-has two shipped products, so it has an invoice, a payment and two stock moves. One invoice in a thousand is a euro short, and must be found.
+The program runs with the shipped connectors of Vendure and Tryton, against a server that answers as they do.
+Each order is paid by card and has two shipped products, so it has an invoice, a payment and two stock moves.
+One invoice in a thousand is a euro short, and must be found.
 """
 
 import argparse

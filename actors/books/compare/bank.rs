@@ -62,6 +62,8 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
                     "They are on the bank account in the ledger, on days for which no statement was read."
                         .to_owned(),
                 );
+            } else {
+                group.records.extend(group.sale.map(RecordKey::Sale));
             }
         }
         sheet.add(group);

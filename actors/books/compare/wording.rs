@@ -336,6 +336,7 @@ pub(super) fn summarize(
             )
         }
         _ if stated.is_empty() => format!("{booked} has no source"),
+        _ if group.main == RowKind::Bank => format!("{booked} pays {stated}, but no statement has it"),
         _ => format!("{booked} has no counterpart in {stated}"),
     };
     capitalize(&sentence) + "."

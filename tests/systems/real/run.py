@@ -210,7 +210,7 @@ class Run:
         return rows, books.compare_invoices(orders, placed, outside, after), after
 
     def check_tie_out(self) -> list[str]:
-        """Returns a sentence for each fault of the tie-out, which must find just what people have done without the shop and the bank."""
+        """Returns a sentence for each fault of the tie-out, which must find just what people have done."""
         findings = tie_out.run_alone(self.node)[1]["findings"]
         changed = {order.placed["code"] for order in self.game.select(*BY_PEOPLE)}
         found = set().union(*map(tie_out.list_numbers, findings))

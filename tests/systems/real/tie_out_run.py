@@ -1,4 +1,4 @@
-"""Books orders of a real Vendure in a real ERP, changes the books behind Syncline's back, and checks that the tie-out finds just that.
+"""Books orders of a real Vendure in a real ERP, changes the books by hand, and checks that the tie-out finds just that.
 
   1. The undisturbed orders have no finding, and tests/systems/real/books.py agrees.
   2. Seven differences are planted. The close names each with its document and amount, and cannot be signed without a note.

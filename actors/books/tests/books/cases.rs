@@ -358,7 +358,7 @@ fn the_bank_is_compared_in_both_directions_and_only_as_far_as_the_statements_go(
         payment("P-7", "INV-7", "2026-11-28", "bank", 11_900),
     ])
     .receive("B1", DAY, 500, "");
-    assert_eq!(company.list_findings(), ["open no_source 119.00: P-7", "open missing 5.00: B1"]);
+    assert_eq!(company.list_findings(), ["open no_source 119.00: P-7 7", "open missing 5.00: B1"]);
     let behind =
         Company { statements_until: "2026-11-27", statement: Vec::new(), ..company }.tie_out("2026-11");
     assert_eq!(
