@@ -53,7 +53,7 @@ pub(crate) struct RecordedRequest {
 
 impl RecordedRequest {
     pub(crate) fn is_acked(&self) -> bool {
-        self.status == Some(200)
+        matches!(self.status, Some(200 | 202))
     }
 }
 
@@ -127,7 +127,7 @@ impl Client {
     }
 
     async fn send_until_acked(&self, order: &Opportunity, what: OrderMessage) {
-        while self.send(order, what).await != Some(200) {
+        while !matches!(self.send(order, what).await, Some(200 | 202)) {
             tokio::time::sleep(PAUSE).await;
         }
     }
