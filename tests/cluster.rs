@@ -388,7 +388,7 @@ async fn every_node_shows_the_same_inbox_whoever_holds_the_orders_and_whoever_di
     let client = Client::new(&world.balancer.url());
     for number in 1..=24 {
         let order = Opportunity::new(number, OpportunityVariant::MissingAccount);
-        while client.send(&order, Message::Confirmed).await != Some(200) {}
+        while !matches!(client.send(&order, Message::Confirmed).await, Some(200 | 202)) {}
     }
     // Reads from one node the number of exceptions, and how many of them are assigned.
     let look = async |node: &NodeProcess| {
@@ -439,7 +439,7 @@ async fn every_node_reports_the_same_figures_whichever_node_counted_or_dies() {
     let orders: Vec<_> = orders.collect();
     // Each order is sent twice and may reach any node.
     for order in orders.iter().chain(&orders) {
-        while client.send(order, Message::Confirmed).await != Some(200) {}
+        while !matches!(client.send(order, Message::Confirmed).await, Some(200 | 202)) {}
     }
     let look = async |node: &NodeProcess| {
         let report = node.ask("/v1/figures?process=order").await?;

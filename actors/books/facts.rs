@@ -28,6 +28,8 @@ pub struct TieOutFacts {
     pub(crate) bank_lines: Vec<StatementLine>,
     /// The last day of which the statements are known.
     pub(crate) statements_until: Option<Date>,
+    /// The reason why a line of a statement was not read.
+    pub(crate) unread_line: Option<String>,
     pub(crate) limits: BTreeSet<String>,
     /// The reason why a system was not read, by its place in the plan.
     pub(crate) unread: BTreeMap<usize, String>,
@@ -251,6 +253,11 @@ impl TieOutFacts {
         self.sales.retain(|sale| sale.origin.system != system);
         self.provider_lines.retain(|line| line.origin.system != system);
         self.unread.insert(system, why);
+    }
+
+    /// Notes that a line of a statement could not be read, so that the bank is not checked.
+    pub fn set_line_unread(&mut self, why: String) {
+        self.unread_line.get_or_insert(why);
     }
 
     /// Sets the address against which the links of a system's records are resolved.

@@ -24,7 +24,7 @@ pub struct TieOutReport {
     pub rows: Vec<TieOutRow>,
     /// All that makes the two sides differ, the open and the large first.
     pub findings: Vec<TieOutFinding>,
-    /// What the systems cannot show.
+    /// The gaps in what the systems can show, as sentences.
     pub limits: Vec<String>,
 }
 
@@ -70,9 +70,9 @@ pub struct TieOutFinding {
     pub id: String,
     /// The kind of difference.
     pub cause: FindingCause,
-    /// What it is about.
+    /// The kind of its record.
     pub subject: FindingSubject,
-    /// Whether somebody must look at it.
+    /// Its need for attention.
     pub standing: FindingStanding,
     /// The difference in one sentence.
     pub summary: String,
@@ -124,7 +124,7 @@ pub enum FindingCause {
     Unread,
 }
 
-/// What a finding is about.
+/// The kind of record that a finding is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FindingSubject {
@@ -146,7 +146,7 @@ pub enum FindingSubject {
     System,
 }
 
-/// Whether somebody must look at a finding.
+/// A finding's need for attention.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FindingStanding {

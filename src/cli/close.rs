@@ -11,7 +11,7 @@ use super::CliError;
 use super::client::{Client, NodeOptions};
 use super::output::{Printer, note};
 use super::progress::ProgressLine;
-use super::tie_out::text::{render_tie_out, wrap};
+use super::tie_out::text::render_tie_out;
 
 /// Time between two looks at a run.
 const LOOK: Duration = Duration::from_secs(1);
@@ -147,7 +147,7 @@ fn render_tie_outs(list: &CloseChecklist, out: Printer) -> String {
 "
     };
     if list.tie_outs.is_empty() {
-        wrap("", CloseChecklist::UNREAD) + "\n\n"
+        super::output::wrap(CloseChecklist::UNREAD, 0) + "\n\n"
     } else {
         list.tie_outs.iter().map(render).collect()
     }

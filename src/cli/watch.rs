@@ -4,12 +4,9 @@ use syncline_api::{Money, WatchGroup, WatchReport, WatchedSystem};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};
-use super::output::Printer;
+use super::output::{Printer, wrap};
 use super::paint::Style;
 use super::tie_out::text::{group_digits, render_tie_out};
-
-/// Width of the text, which is also meant for mails.
-const COLUMNS: usize = 80;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -92,22 +89,4 @@ fn group_thousands(text: &str) -> String {
         )
         .collect::<Vec<_>>()
         .join(" ")
-}
-
-/// Breaks a text into lines of at most [`COLUMNS`] characters, between words where it can.
-fn wrap(text: &str, indent: usize) -> String {
-    let mut lines = vec![" ".repeat(indent)];
-    let words = text.split(' ').map(|word| word.chars().collect::<Vec<_>>());
-    for word in
-        words.flat_map(|word| word.chunks(COLUMNS - indent).map(String::from_iter).collect::<Vec<_>>())
-    {
-        match lines.last_mut() {
-            Some(line) if line.trim().is_empty() => line.push_str(&word),
-            Some(line) if line.chars().count() + word.chars().count() < COLUMNS => {
-                *line = format!("{line} {word}");
-            }
-            _ => lines.push(format!("{}{word}", " ".repeat(indent))),
-        }
-    }
-    lines.join("\n")
 }

@@ -173,8 +173,13 @@ fn find_needed_day(inputs: MonthInputs<'_>) -> Date {
     }
 }
 
-/// Says that the bank is not checked if the statements end too early, unless there is no sign that anybody pays by transfer.
+/// Says that the bank is not checked if a line is unreadable, or if the statements end too early and somebody may pay by transfer.
 fn check_coverage(inputs: MonthInputs<'_>, sheet: &mut TieOutSheet<'_>) {
+    if let Some(why) = &inputs.facts.unread_line {
+        let rows = sheet.list_rows(|kind, _| matches!(kind, RowKind::Bank | RowKind::Receivables));
+        let summary = format!("A line of a bank statement could not be read: {why}.");
+        sheet.add_general(FindingCause::Unread, summary, None, rows);
+    }
     let until = inputs.facts.statements_until;
     if until.is_some_and(|until| until >= find_needed_day(inputs)) {
         return;

@@ -21,7 +21,7 @@ use crate::report::{FindingCause, FindingSubject, write_amount};
 
 const NO_PROVIDER: &str = "They may be payouts or fees of a payment provider that is not read.";
 
-/// What a fee is booked with.
+/// The booking that a fee is part of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum FeeBatch {
     /// Its own line, or its payout.

@@ -14,7 +14,7 @@ use crate::month::BookMonth;
 /// The endings that Syncline gives a reference, besides a number.
 const ENDINGS: [&str; 2] = ["-reversed", "-return"];
 
-/// Whose debt a document or a receivable line concerns.
+/// The sale or document whose debt an entry or a receivable line concerns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DebtOwner {
     Sale(usize),

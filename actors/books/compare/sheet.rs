@@ -19,14 +19,14 @@ type UnevenGroup = (RecordGroup, BTreeMap<RowKey, Decimal>);
 
 pub(super) struct TieOutSheet<'f> {
     inputs: MonthInputs<'f>,
-    /// What the sources say, and what the ledger says.
+    /// The sums of the sources and of the ledger.
     rows: BTreeMap<RowKey, [Decimal; 2]>,
     findings: Vec<TieOutFinding>,
     /// The place of each finding that stands for many, by its summary and currency.
     merged: HashMap<(String, SmolStr), usize>,
     /// The groups of earlier months that leave a sale's debt different. They are findings only if the debt as a whole differs.
     earlier: BTreeMap<usize, Vec<UnevenGroup>>,
-    /// What earlier months leave different on the clearing account.
+    /// The difference that earlier months leave on the clearing account.
     pub(super) brought_forward: BTreeMap<SmolStr, Decimal>,
     /// All that the sources have put on the clearing account, on any day.
     pub(super) stated_clearing: BTreeMap<SmolStr, Decimal>,

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use syncline_api::{FindingStanding, RowStatus, TieOutFinding, TieOutReport, TieOutRow, TieOutStatus};
 
-use crate::cli::output::Printer;
+use crate::cli::output::{Printer, wrap};
 use crate::cli::paint::Style;
 
 /// Maximum number of findings under one heading.
@@ -12,8 +12,6 @@ const LISTED_MAX: usize = 5;
 
 /// Maximum number of findings that are prepared for printing.
 const PREPARED_MAX: usize = 5_000;
-
-const COLUMNS: usize = 80;
 
 /// Drops what is not printed anyway, so that a report with many findings is not copied as a whole.
 pub(super) fn cut_for_terminal(report: &mut TieOutReport) {
@@ -23,18 +21,8 @@ pub(super) fn cut_for_terminal(report: &mut TieOutReport) {
 }
 
 /// Wraps a text. Its first line begins with `first`, and the others with as many blanks.
-pub(in crate::cli) fn wrap(first: &str, text: &str) -> String {
-    let (mut lines, indent) = (vec![first.to_owned()], first.chars().count());
-    for word in text.split_whitespace() {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() == indent => line.push_str(word),
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= COLUMNS => {
-                line.extend([" ", word]);
-            }
-            _ => lines.push(" ".repeat(indent) + word),
-        }
-    }
-    lines.join("\n")
+fn wrap_after(first: &str, text: &str) -> String {
+    first.to_owned() + wrap(text, first.chars().count()).trim_start()
 }
 
 /// Puts commas between the thousands of an amount.
@@ -88,7 +76,7 @@ fn quote_lone(finding: &TieOutFinding) -> String {
 pub(in crate::cli) fn render_tie_out(status: &TieOutStatus, out: Printer) -> String {
     let TieOutStatus { month, ledger, report, run, .. } = status;
     let unread = || {
-        wrap(
+        wrap_after(
             "",
             &format!(
                 "{month}: not checked, since {ledger} has not been read for it. Run `syncline close --month {month} --run`."
@@ -133,7 +121,7 @@ pub(super) fn render_report(report: &TieOutReport, out: Printer) -> String {
                 quote_lone(finding),
                 finding.note
             );
-            let _ = write!(text, "\n{}", wrap(&format!("  {:<10.10}  ", finding.id), &sentence));
+            let _ = write!(text, "\n{}", wrap_after(&format!("  {:<10.10}  ", finding.id), &sentence));
         }
         let listed: u64 = group.findings.iter().take(LISTED_MAX).map(|finding| finding.count).sum();
         if group.count > listed {
@@ -142,7 +130,7 @@ pub(super) fn render_report(report: &TieOutReport, out: Printer) -> String {
         parts.push(text);
     }
     if !report.limits.is_empty() {
-        let limits: Vec<String> = report.limits.iter().map(|limit| wrap("  - ", limit)).collect();
+        let limits: Vec<String> = report.limits.iter().map(|limit| wrap_after("  - ", limit)).collect();
         parts.push(format!("{}\n{}", out.paint(Style::Bold, "What this cannot show"), limits.join("\n")));
     }
     let verdict = match (report.find_status(), report.count(FindingStanding::Open)) {
@@ -168,7 +156,7 @@ mod tests {
             ["-1234567.50", "-123.00", "1000", "0.125"].map(group_digits),
             ["-1,234,567.50", "-123.00", "1,000", "0.125"]
         );
-        let wrapped = wrap("  - ", &"word ".repeat(20));
+        let wrapped = wrap_after("  - ", &"word ".repeat(20));
         assert_eq!(wrapped.lines().map(str::len).collect::<Vec<_>>(), [78, 28]);
     }
 }

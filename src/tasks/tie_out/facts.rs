@@ -82,18 +82,14 @@ impl TieOutRunner {
         period: &ReadingPeriod,
         facts: &mut TieOutFacts,
     ) -> Result<(), TieOutError> {
-        let mut mistake = None;
         let add = |head: &JournalHead, state: &State| {
             if state.field("channel").and_then(Value::as_text) == Some("transfer")
                 && let Err(why) = facts.add_bank_line(plan, head.entity.key(), &state.fields)
             {
-                mistake = Some(format!("{}: {why}", head.entity));
+                facts.set_line_unread(format!("{}: {why}", head.entity));
             }
         };
         self.visit_states(&plan.payments, |head| head.updated_at >= period.find_earliest(), add).await?;
-        if let Some(why) = mistake {
-            facts.add_limit(&format!("A line of a bank statement could not be read: {why}."));
-        }
         // A balance shows that days without receipts are known too. It does not say whose account it is.
         if self.plans.len() == 1 {
             let mut ends = Vec::new();

@@ -369,6 +369,14 @@ fn the_bank_is_compared_in_both_directions_and_only_as_far_as_the_statements_go(
 }
 
 #[test]
+fn an_unreadable_line_of_a_statement_is_never_green() {
+    let report =
+        Company { unread_line: Some("payment/B1: it has no day"), ..build_paid() }.tie_out("2026-11");
+    assert_eq!(list_findings(&report), ["not checked unread :"]);
+    assert!(!report.find_status().is_good());
+}
+
+#[test]
 fn a_transfer_that_only_the_shop_calls_paid_is_missing_after_a_week() {
     let paid = json!({"payments": [{"id": "1", "at": DAY, "amount": euros(11_900), "via": "bank"}]});
     let company =

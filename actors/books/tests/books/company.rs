@@ -102,6 +102,7 @@ pub(crate) struct Company {
     pub(crate) statement: Vec<(String, String, i64, String)>,
     pub(crate) statements_until: &'static str,
     pub(crate) unread: Option<usize>,
+    pub(crate) unread_line: Option<&'static str>,
     pub(crate) by_hand: Vec<BookedByHand>,
 }
 
@@ -117,6 +118,7 @@ impl Company {
             statement: Vec::new(),
             statements_until: "2026-12-19",
             unread: None,
+            unread_line: None,
             by_hand: Vec::new(),
         }
     }
@@ -180,6 +182,9 @@ impl Company {
                 .expect("the line is read");
         }
         facts.extend_statements(self.statements_until);
+        if let Some(why) = self.unread_line {
+            facts.set_line_unread(why.to_owned());
+        }
         if let Some(system) = self.unread {
             facts.set_unread(system, "it answered 503".to_owned());
         }
