@@ -1,4 +1,7 @@
-//! The tie-out: compares what shops, payment providers and bank statements say with an ERP's ledger. It has no I/O, and knows no vendor.
+//! Computes what the books should show. It has no I/O, and knows no vendor.
+//!
+//! The planner ([`plan_sale`]) says what is still to be posted for one sale. The tie-out compares what shops, payment providers and bank
+//! statements say with an ERP's ledger, and shares no rule with the planner:
 //!
 //! ```text
 //! pages of `read_figures` ─► TieOutFacts ─► compare ─► TieOutReport
@@ -13,6 +16,8 @@ mod labels;
 mod month;
 mod page;
 mod plan;
+mod planner;
+mod record;
 mod report;
 mod rules;
 
@@ -22,6 +27,7 @@ pub use keys::RULE_KEYS;
 pub use month::BookMonth;
 pub use page::conceal_customers;
 pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
+pub use planner::plan_sale;
 pub use report::{
     FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding, FindingSubject, RowStatus,
     TieOutFinding, TieOutReport, TieOutRow,

@@ -2,23 +2,18 @@
 
 use std::sync::Arc;
 
-use jiff::civil::{Date, Time};
-use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
-use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::facts::{
-    AccountKind, BookedEntry, BookedLine, BookedTax, EntryKind, FactTime, OlderItem, ProviderLine,
-    ProviderLineKind, RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine,
-    StockMove, TaxedAmount, Tender, TieOutFacts,
+    AccountKind, BookedEntry, BookedLine, BookedTax, EntryKind, OlderItem, ProviderLine, ProviderLineKind,
+    RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine, StockMove,
+    TaxedAmount, Tender, TieOutFacts,
 };
 use crate::labels::{CustomerKeys, EntryLabels};
 use crate::plan::{SystemPart, TieOutPlan};
-
-/// No amount or quantity is as large as this, so no sum of them overflows.
-const AMOUNT_MAX: i64 = 1_000_000_000_000_000;
+use crate::record::{PageRecord, to_number};
 
 const TENDERS: [(&str, Tender); 3] =
     [("provider", Tender::Provider), ("bank", Tender::Bank), ("gift_card", Tender::GiftCard)];
@@ -141,94 +136,7 @@ impl TieOutFacts {
     }
 }
 
-/// A map within a page.
-struct PageRecord<'p> {
-    value: &'p Value,
-    system: usize,
-    zone: &'p TimeZone,
-}
-
 impl PageRecord<'_> {
-    fn get(&self, name: &str) -> Option<&Value> {
-        self.value.get(name).filter(|value| !value.is_null())
-    }
-
-    fn read_text(&self, name: &str) -> SmolStr {
-        self.get(name).map(to_text).unwrap_or_default()
-    }
-
-    fn read_texts(&self, name: &str) -> Vec<SmolStr> {
-        let all = self.get(name).and_then(Value::as_list).unwrap_or_default().iter();
-        let mut texts: Vec<SmolStr> =
-            all.filter(|value| !value.is_null()).map(to_text).filter(|text| !text.is_empty()).collect();
-        texts.dedup();
-        // A copy has no spare room, which would add up over a month's records.
-        texts.as_slice().to_vec()
-    }
-
-    fn is_set(&self, name: &str) -> bool {
-        self.get(name).and_then(Value::as_bool).unwrap_or(false)
-    }
-
-    fn read_word<T: Copy>(&self, name: &str, words: &[(&str, T)]) -> Result<T, String> {
-        let text = self.read_text(name);
-        let found = words.iter().find(|(word, _)| *word == text).map(|(_, meaning)| *meaning);
-        found.ok_or_else(|| {
-            let known: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
-            format!("`{name}` is `{text}`, and must be one of {}", known.join(", "))
-        })
-    }
-
-    fn read_number(&self, name: &str) -> Result<Decimal, String> {
-        self.get(name)
-            .and_then(to_number)
-            .ok_or_else(|| format!("`{name}` must be a number of at most 15 digits"))
-    }
-
-    fn read_money(&self, name: &str) -> Result<MoneyAmount, String> {
-        let inner = PageRecord { value: self.get(name).unwrap_or(&Value::Null), ..*self };
-        inner.to_money().map_err(|why| format!("`{name}`: {why}"))
-    }
-
-    fn read_day(&self, name: &str) -> Result<Date, String> {
-        self.read_text(name).parse().map_err(|_why| format!("`{name}` must be a day, such as 2027-01-31"))
-    }
-
-    fn read_time(&self, name: &str) -> Result<FactTime, String> {
-        let text = self.read_text(name);
-        let end_of_day = || {
-            let day: Date = Some(&text).filter(|text| text.len() == 10)?.parse().ok()?;
-            self.zone.to_timestamp(day.to_datetime(Time::MAX)).ok()
-        };
-        let at: jiff::Timestamp = text
-            .parse()
-            .ok()
-            .or_else(end_of_day)
-            .ok_or_else(|| format!("`{name}` must be a day, or a time with its offset"))?;
-        Ok(FactTime { at: Timestamp(at.as_millisecond()), day: self.zone.to_datetime(at).date() })
-    }
-
-    fn read_optional<T>(
-        &self,
-        name: &str,
-        read: fn(&Self, &str) -> Result<T, String>,
-    ) -> Result<Option<T>, String> {
-        self.get(name).map(|_| read(self, name)).transpose()
-    }
-
-    fn read_all<T>(&self, name: &str, read: impl Fn(&Self) -> Result<T, String>) -> Result<Vec<T>, String> {
-        let list = self.value.get(name).and_then(Value::as_list).unwrap_or_default();
-        let mut all = Vec::with_capacity(list.len());
-        for value in list {
-            let record = Self { value, ..*self };
-            all.push(
-                read(&record)
-                    .map_err(|why| format!("{name} {}: {why}", record.read_text("id")).replace(" :", ":"))?,
-            );
-        }
-        Ok(all)
-    }
-
     /// Extends a list whose absence means that the system does not know it.
     fn extend_known<T>(
         &self,
@@ -244,18 +152,6 @@ impl PageRecord<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Reads an amount that must be in the currency of another.
-    fn read_part(&self, name: &str, whole: &MoneyAmount) -> Result<MoneyAmount, String> {
-        let part = self.read_money(name)?;
-        whole.require_same(&part).map(|_| part).map_err(|error| format!("`{name}`: {error}"))
-    }
-
-    fn to_money(&self) -> Result<MoneyAmount, String> {
-        let money = MoneyAmount::from_value(self.value)
-            .filter(|money| money.amount.abs() < Decimal::from(AMOUNT_MAX));
-        money.ok_or_else(|| "it must be money of at most 15 digits".to_owned())
     }
 
     fn to_origin(&self) -> Result<RecordOrigin, String> {
@@ -401,12 +297,4 @@ impl PageRecord<'_> {
             quantity: self.read_number("quantity")?,
         })
     }
-}
-
-fn to_text(value: &Value) -> SmolStr {
-    value.as_text().map_or_else(|| value.to_plain_text().into(), |text| text.trim().into())
-}
-
-fn to_number(value: &Value) -> Option<Decimal> {
-    value.as_decimal().filter(|number| number.abs() < Decimal::from(AMOUNT_MAX))
 }

@@ -87,6 +87,10 @@ impl<'f> EntryLinks<'f> {
 
     /// Returns the forms of a reference that Syncline may have made of an id: as it is, and without prefix and endings.
     pub(super) fn list_forms(&self, reference: &str) -> impl Iterator<Item = SmolStr> + use<> {
+        // The later documents of a sale have its reference with `/2`, `/3` and so on.
+        let sale = reference.split_once('/').filter(|(id, _)| id.contains('-')).map(|(id, _)| simplify(id));
+        let sale =
+            sale.map(|id| id.strip_prefix(&*self.inputs.plan.prefix).map_or_else(|| id.clone(), Into::into));
         let whole = simplify(reference);
         let bare = whole.strip_prefix(&*self.inputs.plan.prefix).unwrap_or(&whole);
         let plain = ENDINGS.iter().find_map(|ending| bare.strip_suffix(ending)).unwrap_or(bare);
@@ -94,7 +98,7 @@ impl<'f> EntryLinks<'f> {
             .rsplit_once('-')
             .filter(|(_, count)| count.len() <= 3 && count.parse::<u16>().is_ok())
             .map(|(id, _)| id.into());
-        [Some(whole.clone()), Some(plain.into()), uncounted].into_iter().flatten()
+        [sale, Some(whole.clone()), Some(plain.into()), uncounted].into_iter().flatten()
     }
 
     /// Returns the sale that a record names: by Syncline's reference, else by a declared rule, else by a reference that is its number.
@@ -184,10 +188,10 @@ impl<'f> EntryLinks<'f> {
         }
     }
 
-    /// Returns the sale of the invoice that a credit note names. Syncline's reference for one is that number with `-C1`, `-C2` and so on.
+    /// Returns the sale of the invoice that a credit note names. Syncline's reference for one is that number with `-C` and hexadecimal digits.
     fn find_credited(&self, note: &BookedEntry) -> Option<usize> {
         note.labels.references.iter().flat_map(|text| self.list_forms(text)).find_map(|form| {
-            let uncounted = form.rsplit_once("-c").filter(|(_, count)| count.parse::<u16>().is_ok());
+            let uncounted = form.rsplit_once("-c").filter(|(_, mark)| u64::from_str_radix(mark, 16).is_ok());
             self.sales_by_invoice.get(uncounted.map_or(&*form, |(number, _)| number)).copied()
         })
     }

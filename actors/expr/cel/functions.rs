@@ -16,6 +16,7 @@ use super::types::{ParameterType, ValueType};
 use super::val::{Elements, EvalResult, Val};
 
 mod amounts;
+mod books;
 mod codes;
 mod collections;
 mod format;
@@ -68,6 +69,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Function> + Clone {
         markup::FUNCTIONS,
         times::FUNCTIONS,
         amounts::FUNCTIONS,
+        books::FUNCTIONS,
         collections::FUNCTIONS,
         patterns::FUNCTIONS,
     ]

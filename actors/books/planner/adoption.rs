@@ -1,0 +1,193 @@
+//! Takes over the documents that the ERP has for a sale and the books do not know: a clerk's, or our own after a restore.
+
+use jiff::ToSpan as _;
+use jiff::civil::Date;
+
+use super::books::{PostingKind, SalePosting};
+use super::difference::{OrderDifference, find_difference};
+use super::lines::{SaleLine, add_up};
+use super::sale::FoundDocument;
+use super::{Planner, QuestionTopic, SalePlan};
+
+/// The note of a person who has released a sale from before the go-live.
+const RELEASED: &str = "released";
+
+impl FoundDocument {
+    /// Returns the fact of the note that says that it is to be passed over.
+    fn to_fact(&self) -> String {
+        format!("{}/{}", if self.is_invoice { "invoice" } else { "sales_order" }, self.id)
+    }
+
+    fn to_kind(&self) -> PostingKind {
+        if self.is_invoice { PostingKind::Invoice } else { PostingKind::SalesOrder }
+    }
+}
+
+impl<'p> Planner<'p> {
+    /// Returns true if a fact of this day was booked before Syncline took over.
+    pub(super) fn is_before_go_live(self, day: Date) -> bool {
+        self.sale.since.is_some_and(|since| day < since) && !self.books.has_note(RELEASED)
+    }
+
+    /// Returns true for a sale from before the go-live to which nothing has happened since.
+    pub(super) fn is_dormant(self) -> bool {
+        let sale = self.sale;
+        let money = sale.payments.iter().map(|one| one.day).chain(sale.refunds.iter().map(|one| one.day));
+        let mut days = money.chain(sale.shipped).chain(sale.cancelled).chain([sale.placed]);
+        self.books.0.is_empty() && days.all(|day| self.is_before_go_live(day))
+    }
+
+    /// Asks before a sale from before the go-live gets an invoice that it may have already.
+    pub(super) fn ask_about_go_live(self) -> Option<SalePlan> {
+        let (since, billed) = (self.sale.since?, self.sale.find_billing_day()?);
+        let why = if self.is_before_go_live(billed) {
+            "was paid or shipped"
+        } else if self.erp.can_search || self.books.has_note(RELEASED) {
+            return None;
+        } else {
+            "was placed"
+        };
+        let found = if self.erp.can_search {
+            "has no invoice with its number"
+        } else {
+            "cannot be searched for its invoice"
+        };
+        let reason =
+            format!("{why} before the go-live on {since} and has changed since, but the ERP {found}");
+        let note = self.draft(PostingKind::Note, "", billed).for_fact(RELEASED);
+        Some(SalePlan::ask(QuestionTopic::GoLive, "Order from before the go-live", reason, vec![note]))
+    }
+
+    /// Returns true if a reference is one that Syncline has made for this sale. Earlier versions wrote `-2` for `/2`.
+    fn is_own(self, reference: &str) -> bool {
+        reference.strip_prefix(&*self.sale.reference).is_some_and(|ending| {
+            ending.is_empty()
+                || ending.strip_prefix(['/', '-']).is_some_and(|count| count.parse::<u32>().is_ok())
+        })
+    }
+
+    fn list_unknown(self) -> Vec<&'p FoundDocument> {
+        // A clerk cannot have booked an order before it was placed; a day is allowed for time zones.
+        let earliest = self.sale.placed.saturating_sub(1.days());
+        let is_known = |found: &FoundDocument| {
+            let is_same = |one: &SalePosting| {
+                one.id == found.id || !found.is_invoice && one.reference == found.reference
+            };
+            self.books.list(found.to_kind()).any(is_same) || self.books.has_note(&found.to_fact())
+        };
+        let may_be_ours = |found: &FoundDocument| {
+            let is_alike = found.customer == self.erp.customer || found.total == self.sale.total;
+            self.is_own(&found.reference)
+                || !found.is_cancelled && found.day >= earliest && (is_alike || self.erp.customer.is_empty())
+        };
+        self.erp.found.iter().flatten().filter(|found| !is_known(found) && may_be_ours(found)).collect()
+    }
+
+    pub(super) fn adopt(self) -> Option<SalePlan> {
+        let unknown = self.list_unknown();
+        let to_note = |found: &&FoundDocument| {
+            self.draft(PostingKind::Note, &found.reference, found.day).for_fact(&found.to_fact())
+        };
+        let closed: Vec<SalePosting> =
+            unknown.iter().filter(|one| one.is_cancelled && !one.is_invoice).map(to_note).collect();
+        if !closed.is_empty() {
+            return Some(SalePlan::Record(closed));
+        }
+        if unknown.is_empty() {
+            return self.adopt_old_money();
+        }
+        if self.erp.customer.is_empty() {
+            return Some(SalePlan::Identify);
+        }
+        let (invoices, orders): (Vec<&FoundDocument>, Vec<&FoundDocument>) =
+            unknown.iter().partition(|one| one.is_invoice);
+        let (lines, goods) = self.list_unbilled_lines();
+        let wanted = add_up(&lines);
+        let fits = |found: &FoundDocument| {
+            let has_tax = !found.is_invoice || !self.sale.is_taxed || found.total.amount == wanted.gross();
+            found.net == self.sale.to_money(wanted.net) && has_tax && !lines.is_empty()
+        };
+        let answer = self.draft_adoption(&orders, &invoices, lines.clone(), goods);
+        let is_customers = unknown.iter().all(|found| found.customer == self.erp.customer);
+        match (&orders[..], &invoices[..]) {
+            // Our own sales order is finished by posting it again, or is closed like any other that an edit has outdated.
+            ([order], []) if is_customers && self.is_own(&order.reference) => {
+                let edition = if fits(order) { &*self.sale.edition } else { "" };
+                let posting = answer.into_iter().next()?.for_fact(edition);
+                Some(if fits(order) { SalePlan::post(posting) } else { SalePlan::Record(vec![posting]) })
+            }
+            ([] | [_], [] | [_]) if is_customers && unknown.iter().all(|found| fits(found)) => {
+                Some(SalePlan::Record(answer))
+            }
+            _ => {
+                let describe = |found: &&FoundDocument| {
+                    let kind = if found.is_invoice { "invoice" } else { "sales order" };
+                    let whose =
+                        if found.customer == self.erp.customer { "" } else { " for another customer" };
+                    format!("{kind} {} of {}{whose}", found.number, found.total)
+                };
+                let reason = format!(
+                    "has {} to invoice, and the ERP has {} with its number",
+                    self.sale.to_money(wanted.gross()),
+                    unknown.iter().map(describe).collect::<Vec<_>>().join(" and ")
+                );
+                Some(SalePlan::ask(QuestionTopic::Documents, "Documents found in the ERP", reason, answer))
+            }
+        }
+    }
+
+    /// Returns the lines that the next invoice would have, and the goods that it would set off.
+    fn list_unbilled_lines(self) -> (Vec<SaleLine>, Vec<SaleLine>) {
+        if !self.books.is_invoiced() {
+            return (self.sale.lines.clone(), Vec::new());
+        }
+        match find_difference(&self.sale.lines, &self.books.list_invoiced(), &self.sale.total) {
+            Some(OrderDifference::More { lines, set_off }) => (lines, set_off),
+            _ => (Vec::new(), Vec::new()),
+        }
+    }
+
+    /// Returns the postings by which documents stand for the lines that are not invoiced yet. The first of each kind gets all of them.
+    fn draft_adoption(
+        self,
+        orders: &[&FoundDocument],
+        invoices: &[&FoundDocument],
+        lines: Vec<SaleLine>,
+        goods: Vec<SaleLine>,
+    ) -> Vec<SalePosting> {
+        // An invoice has the reference of its sales order.
+        let own = orders.iter().chain(invoices).map(|found| &*found.reference).find(|one| self.is_own(one));
+        let unbilled =
+            self.books.find_unbilled().filter(|_| orders.is_empty()).map(|order| &*order.reference);
+        let reference = unbilled.or(own).map_or_else(|| self.choose_reference(), str::to_owned);
+        let to_posting = |(place, found): (usize, &&FoundDocument)| {
+            let posting = SalePosting::new(found.to_kind(), &reference, found.day, found.total.clone());
+            SalePosting {
+                id: found.id.clone(),
+                number: found.number.clone(),
+                key: found.reference.clone(),
+                lines: if place == 0 { lines.clone() } else { Vec::new() },
+                goods: if place == 0 && found.is_invoice { goods.clone() } else { Vec::new() },
+                ..posting.for_fact(&self.sale.edition)
+            }
+        };
+        orders.iter().enumerate().chain(invoices.iter().enumerate()).map(to_posting).collect()
+    }
+
+    /// Records the payments and refunds from before the go-live, which the ERP has already.
+    fn adopt_old_money(self) -> Option<SalePlan> {
+        let invoice = self.books.list(PostingKind::Invoice).next()?;
+        let payments =
+            self.sale.payments.iter().map(|one| (PostingKind::Payment, &one.id, one.day, one.amount));
+        let refunds = self.sale.refunds.iter().map(|one| (PostingKind::Refund, &one.id, one.day, one.amount));
+        let old: Vec<SalePosting> = (payments.chain(refunds))
+            .filter(|(kind, id, day, _)| {
+                self.is_before_go_live(*day) && self.books.list(*kind).all(|one| one.fact != **id)
+            })
+            .map(|(kind, id, day, amount)| {
+                SalePosting::new(kind, "", day, self.sale.to_money(amount)).concerning(invoice).for_fact(id)
+            })
+            .collect();
+        (!old.is_empty()).then_some(SalePlan::Record(old))
+    }
+}

@@ -1,0 +1,165 @@
+//! The postings of one sale, in the order in which they were made.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::value::SmolStr;
+
+use super::lines::{GoodsCount, SaleLine, add_up, count_goods, subtract};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum PostingKind {
+    SalesOrder,
+    /// Ends a sales order that is not delivered.
+    Closing,
+    /// Takes goods off a sales order before its delivery.
+    Reduction,
+    Delivery,
+    /// Takes all goods of a sales order back into stock.
+    Return,
+    /// Takes some of them back.
+    PartReturn,
+    Invoice,
+    /// A credit note for an edit.
+    Credit,
+    /// A credit note for a refund, and the money that went back.
+    Refund,
+    /// A credit note for what is open of an invoice when its sale is cancelled.
+    Rest,
+    Payment,
+    /// A change of the invoiced lines for which the ERP needs nothing from us.
+    Edit,
+    /// Goods that stay with the customer, or whose return a person has booked.
+    Waiver,
+    /// A person's word that goods are back.
+    GoodsBack,
+    /// Goods that a person has taken out of stock without a sales order of ours.
+    OwnDelivery,
+    /// Anything else that must be remembered: a decision, or a reference that is used up.
+    Note,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct SalePosting {
+    pub(super) kind: PostingKind,
+    /// Its own, or that of the sales order or invoice that it concerns.
+    pub(super) reference: SmolStr,
+    /// The ERP's id of that document.
+    pub(super) id: SmolStr,
+    pub(super) number: SmolStr,
+    /// The id of its payment or refund, or the edition of the order.
+    pub(super) fact: SmolStr,
+    /// Tells it from other postings for the same fact or invoice.
+    pub(super) key: SmolStr,
+    pub(super) day: Date,
+    pub(super) amount: MoneyAmount,
+    pub(super) lines: Vec<SaleLine>,
+    /// Of a credit note, the goods at their invoiced prices. Of an invoice, the goods that it sets off. Of a reduction, what is left of
+    /// its goods; of a return, all that has come back of them.
+    pub(super) goods: Vec<SaleLine>,
+}
+
+impl SalePosting {
+    pub(super) fn new(kind: PostingKind, reference: &str, day: Date, amount: MoneyAmount) -> Self {
+        let none = SmolStr::default;
+        let (id, number, fact, key) = (none(), none(), none(), none());
+        Self {
+            kind,
+            reference: reference.into(),
+            id,
+            number,
+            fact,
+            key,
+            day,
+            amount,
+            lines: vec![],
+            goods: vec![],
+        }
+    }
+
+    /// Gives it lines, and their sum as its amount.
+    pub(super) fn with_lines(self, lines: Vec<SaleLine>) -> Self {
+        Self { amount: self.amount.with_amount(add_up(&lines).gross()), lines, ..self }
+    }
+
+    /// Makes it concern a sales order or an invoice.
+    pub(super) fn concerning(self, document: &Self) -> Self {
+        let (reference, id) = (document.reference.clone(), document.id.clone());
+        Self { reference, id, number: document.number.clone(), ..self }
+    }
+
+    pub(super) fn for_fact(self, fact: &str) -> Self {
+        Self { fact: fact.into(), ..self }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct SaleBooks(pub(super) Vec<SalePosting>);
+
+impl SaleBooks {
+    pub(super) fn list(&self, kind: PostingKind) -> impl DoubleEndedIterator<Item = &SalePosting> {
+        self.0.iter().filter(move |posting| posting.kind == kind)
+    }
+
+    /// Returns the postings of a kind that concern a sales order or an invoice.
+    pub(super) fn list_for<'b>(
+        &'b self,
+        kind: PostingKind,
+        document: &'b SalePosting,
+    ) -> impl Iterator<Item = &'b SalePosting> {
+        self.list(kind)
+            .filter(|posting| (&posting.id, &posting.reference) == (&document.id, &document.reference))
+    }
+
+    pub(super) fn has_for(&self, kind: PostingKind, document: &SalePosting) -> bool {
+        self.list_for(kind, document).next().is_some()
+    }
+
+    pub(super) fn has_note(&self, fact: &str) -> bool {
+        self.list(PostingKind::Note).any(|note| note.fact == fact)
+    }
+
+    pub(super) fn is_invoiced(&self) -> bool {
+        self.list(PostingKind::Invoice).next().is_some()
+    }
+
+    /// Returns what is booked of a payment or refund.
+    pub(super) fn sum_for_fact(&self, kind: PostingKind, id: &str) -> Decimal {
+        self.list(kind).filter(|posting| posting.fact == id).map(|posting| posting.amount.amount).sum()
+    }
+
+    /// Returns the sales orders that are not closed.
+    pub(super) fn list_sales_orders(&self) -> impl DoubleEndedIterator<Item = &SalePosting> {
+        self.list(PostingKind::SalesOrder).filter(|order| !self.has_for(PostingKind::Closing, order))
+    }
+
+    /// Returns the sales order that waits for its invoice.
+    pub(super) fn find_unbilled(&self) -> Option<&SalePosting> {
+        let is_billed = |order: &SalePosting| {
+            self.list(PostingKind::Invoice).any(|invoice| invoice.reference == order.reference)
+        };
+        self.list_sales_orders().find(|order| !is_billed(order))
+    }
+
+    /// Returns the goods that a sales order delivers.
+    pub(super) fn count_ordered(&self, order: &SalePosting) -> GoodsCount {
+        let taken_off = self.list_for(PostingKind::Reduction, order).flat_map(|one| &one.lines);
+        subtract(&count_goods(&order.lines), &count_goods(taken_off))
+    }
+
+    /// Returns lines that add up to the order as it is invoiced, after all edits and before all refunds.
+    pub(super) fn list_invoiced(&self) -> Vec<SaleLine> {
+        let only_quantity =
+            |line: &SaleLine| SaleLine::of_goods((line.sku.clone(), Decimal::ZERO - line.quantity));
+        let mut lines = Vec::new();
+        for posting in &self.0 {
+            match posting.kind {
+                PostingKind::Invoice | PostingKind::Edit => lines.extend(posting.lines.iter().cloned()),
+                PostingKind::Credit => lines.extend(posting.lines.iter().map(SaleLine::negate)),
+                _ => continue,
+            }
+            lines.extend(posting.goods.iter().map(only_quantity));
+        }
+        lines
+    }
+}

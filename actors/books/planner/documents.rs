@@ -1,0 +1,116 @@
+//! Plans the sales orders and invoices of a sale, and the credit notes for its edits.
+
+use jiff::civil::Date;
+
+use super::books::{PostingKind, SalePosting};
+use super::difference::{OrderDifference, find_difference};
+use super::lines::{SaleLine, add_up, count_goods};
+use super::{Planner, QuestionTopic, SalePlan};
+
+pub(super) const CHANGED: &str = "Order changed after booking";
+
+impl Planner<'_> {
+    pub(super) fn plan_documents(self) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        let is_stale = |order: &&SalePosting| order.fact != sale.edition || sale.is_withdrawn();
+        if let Some(order) = books.find_unbilled().filter(is_stale) {
+            return Some(SalePlan::post(
+                self.draft(PostingKind::Closing, "", sale.changed).concerning(order),
+            ));
+        }
+        if sale.is_withdrawn() {
+            return None;
+        }
+        if books.is_invoiced() {
+            return self.plan_edit();
+        }
+        self.ask_about_go_live()
+            .or_else(|| self.plan_sales_order(&sale.lines, sale.placed))
+            .or_else(|| Some(self.plan_invoice(sale.lines.clone(), Vec::new(), sale.find_billing_day()?)))
+    }
+
+    /// Returns the reference for a new document: the sale's own, and then that with `/2`, `/3` and so on.
+    pub(super) fn choose_reference(self) -> String {
+        let own = &*self.sale.reference;
+        let count = |reference: &str| match reference.strip_prefix(own)? {
+            "" => Some(1),
+            ending => ending.strip_prefix('/')?.parse::<u32>().ok(),
+        };
+        match self.books.0.iter().filter_map(|posting| count(&posting.reference)).max() {
+            Some(last) => format!("{own}/{}", last.saturating_add(1)),
+            None => own.to_owned(),
+        }
+    }
+
+    fn plan_sales_order(self, lines: &[SaleLine], day: Date) -> Option<SalePlan> {
+        (self.erp.has_sales_orders && self.books.find_unbilled().is_none()).then(|| {
+            let order = self.draft(PostingKind::SalesOrder, &self.choose_reference(), day);
+            SalePlan::post(order.for_fact(&self.sale.edition).with_lines(lines.to_vec()))
+        })
+    }
+
+    fn plan_invoice(self, lines: Vec<SaleLine>, goods: Vec<SaleLine>, day: Date) -> SalePlan {
+        let invoice = self.draft(PostingKind::Invoice, &self.choose_reference(), day);
+        let invoice = SalePosting { goods, ..invoice.for_fact(&self.sale.edition).with_lines(lines) };
+        SalePlan::post(match self.books.find_unbilled() {
+            Some(order) => invoice.concerning(order),
+            None => invoice,
+        })
+    }
+
+    /// Returns a day that is not before any invoice.
+    pub(super) fn follow_invoices(self, day: Date) -> Date {
+        self.books.list(PostingKind::Invoice).map(|invoice| invoice.day).fold(day, Date::max)
+    }
+
+    fn plan_edit(self) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(sale.changed));
+        let by_hand = |why: &str| {
+            let lines = sale.lines.iter().cloned().chain(invoiced.iter().map(SaleLine::negate)).collect();
+            let reason =
+                format!("was edited, and has {} now; {why}: book the difference in the ERP", sale.total);
+            let edit = self.draft(PostingKind::Edit, "", day).for_fact(&sale.edition).with_lines(lines);
+            Some(SalePlan::ask(QuestionTopic::Change, CHANGED, reason, vec![edit]))
+        };
+        let last =
+            books.0.iter().rfind(|one| matches!(one.kind, PostingKind::Invoice | PostingKind::Edit))?;
+        if last.amount.currency() != sale.total.currency() {
+            return by_hand(&format!("it is invoiced in {}", last.amount.currency()));
+        }
+        if !sale.is_taxed {
+            let is_same = add_up(&invoiced).net == sale.total.amount
+                && count_goods(&invoiced)
+                    .into_iter()
+                    .filter(|(_, has)| !has.is_zero())
+                    .eq(count_goods(&sale.lines));
+            return if is_same { None } else { by_hand("its system states no tax") };
+        }
+        match find_difference(&sale.lines, &invoiced, &sale.total)? {
+            OrderDifference::More { .. } if self.owes_money() => {
+                by_hand("an earlier credit note is not paid back yet")
+            }
+            OrderDifference::More { lines, set_off } => {
+                let has_goods = lines.iter().any(|line| !line.sku.is_empty());
+                let order = has_goods.then(|| self.plan_sales_order(&lines, day)).flatten();
+                order.or_else(|| Some(self.plan_invoice(lines, set_off, day)))
+            }
+            OrderDifference::Less { lines, goods } if lines.is_empty() => {
+                Some(SalePlan::Record(vec![SalePosting { goods, ..self.draft(PostingKind::Edit, "", day) }]))
+            }
+            OrderDifference::Less { .. } if books.list(PostingKind::Refund).next().is_some() => {
+                by_hand("a refund is credited already, which may be for the same goods")
+            }
+            OrderDifference::Less { lines, goods } => {
+                let credit =
+                    self.draft(PostingKind::Credit, "", day).for_fact(&sale.edition).with_lines(lines);
+                // An order can return to an earlier edition, whose credit note must not stand for this one.
+                let key = format!("{}/{}", sale.edition, books.list(PostingKind::Invoice).count()).into();
+                let credits = self.divide_credit(&SalePosting { key, goods, ..credit }, false);
+                credits
+                    .map(SalePlan::Post)
+                    .or_else(|| by_hand("its invoices have too little left at these tax rates"))
+            }
+        }
+    }
+}

@@ -1,0 +1,212 @@
+//! Plans the stock of a sale: what leaves its sales orders, what is delivered, and what comes back.
+
+use jiff::civil::Date;
+
+use super::books::{PostingKind, SalePosting};
+use super::lines::{GoodsCount, SaleLine, count_goods, describe_goods, intersect, subtract, to_lines};
+use super::sale::GoodsFate;
+use super::{Planner, QuestionTopic, SalePlan};
+
+const STOCK: &str = "Stock to correct";
+
+impl<'p> Planner<'p> {
+    pub(super) fn plan_goods(self) -> Option<SalePlan> {
+        let Self { sale, books, erp } = self;
+        if !erp.has_sales_orders || !books.is_invoiced() {
+            return None;
+        }
+        if let (Some(day), None) = (sale.cancelled, sale.shipped)
+            && let Some(order) = self.list_undelivered().next()
+        {
+            return Some(SalePlan::post(self.draft(PostingKind::Closing, "", day).concerning(order)));
+        }
+        if sale.withdrawals.is_none() {
+            return self.ask_about_unnamed_goods(sale.shipped?);
+        }
+        (self.plan_reduction())
+            .or_else(|| self.plan_delivery(sale.shipped?))
+            .or_else(|| self.plan_return())
+            .or_else(|| self.ask_about_return())
+    }
+
+    fn list_undelivered(self) -> impl DoubleEndedIterator<Item = &'p SalePosting> {
+        self.books.list_sales_orders().filter(|order| !self.books.has_for(PostingKind::Delivery, order))
+    }
+
+    fn count_posted(self, kinds: &[PostingKind]) -> GoodsCount {
+        count_goods(self.books.0.iter().filter(|one| kinds.contains(&one.kind)).flat_map(|one| &one.lines))
+    }
+
+    fn list_withdrawn(self, fates: &[GoodsFate]) -> impl Iterator<Item = &'p SaleLine> {
+        let all = self.sale.withdrawals.iter().flatten();
+        all.filter(move |one| fates.contains(&one.fate)).map(|one| &one.line)
+    }
+
+    /// Returns the goods that are to leave, or have left and are not known to be back, by our postings.
+    fn count_booked_out(self, ended: &[PostingKind]) -> GoodsCount {
+        let ordered =
+            self.books.list_sales_orders().flat_map(|order| to_lines(self.books.count_ordered(order)));
+        let all: Vec<SaleLine> =
+            ordered.chain(to_lines(self.count_posted(&[PostingKind::OwnDelivery]))).collect();
+        subtract(&count_goods(&all), &self.count_posted(ended))
+    }
+
+    /// Returns the goods of the order without those that have these fates.
+    fn count_wanted(self, fates: &[GoodsFate]) -> GoodsCount {
+        subtract(&count_goods(&self.sale.lines), &count_goods(self.list_withdrawn(fates)))
+    }
+
+    /// Returns the goods that are booked as leaving for good, and that the customer does not keep.
+    fn count_surplus(self, fates: &[GoodsFate]) -> GoodsCount {
+        use PostingKind::{PartReturn, Return, Waiver};
+        subtract(&self.count_booked_out(&[Return, PartReturn, Waiver]), &self.count_wanted(fates))
+    }
+
+    fn plan_reduction(self) -> Option<SalePlan> {
+        // Goods that the source has taken back have left first.
+        let surplus = self.count_surplus(&[GoodsFate::Unsent]);
+        self.list_undelivered().rev().find_map(|order| {
+            let ordered = self.books.count_ordered(order);
+            let taken = intersect(&ordered, &surplus);
+            let left = taken.iter().map(|(sku, quantity)| (sku.clone(), ordered[sku] - quantity)).collect();
+            let reason = format!(
+                "does not ship {}: take that off sales order {} in the ERP",
+                describe_goods(&taken),
+                order.number
+            );
+            let reduction = self.draft(PostingKind::Reduction, "", self.sale.changed).concerning(order);
+            let reduction = SalePosting { goods: to_lines(left), ..reduction.with_lines(to_lines(taken)) };
+            (!reduction.lines.is_empty()).then(|| {
+                if self.erp.can_reduce {
+                    SalePlan::post(reduction)
+                } else {
+                    SalePlan::ask(QuestionTopic::Stock, STOCK, reason, vec![reduction])
+                }
+            })
+        })
+    }
+
+    fn plan_delivery(self, day: Date) -> Option<SalePlan> {
+        if let Some(order) = self.list_undelivered().next() {
+            let delivery = self.draft(PostingKind::Delivery, "", day.max(order.day)).concerning(order);
+            return Some(if self.is_before_go_live(day) {
+                SalePlan::Record(vec![delivery])
+            } else {
+                SalePlan::post(delivery)
+            });
+        }
+        // Its sales order was closed before it shipped, or a clerk has invoiced it without one.
+        let missing = subtract(&self.count_wanted(&[GoodsFate::Unsent]), &self.count_booked_out(&[]));
+        let reason = format!(
+            "has shipped {} without a sales order: take that out of stock in the ERP",
+            describe_goods(&missing)
+        );
+        let answer = vec![self.draft(PostingKind::OwnDelivery, "", day).with_lines(to_lines(missing))];
+        (!answer[0].lines.is_empty()).then(|| {
+            if self.is_before_go_live(day) {
+                SalePlan::Record(answer)
+            } else {
+                SalePlan::ask(QuestionTopic::Stock, STOCK, reason, answer)
+            }
+        })
+    }
+
+    fn plan_return(self) -> Option<SalePlan> {
+        use PostingKind::{Delivery, GoodsBack, PartReturn, Return, Waiver};
+        let (said, stated) =
+            (self.count_posted(&[GoodsBack]), count_goods(self.list_withdrawn(&[GoodsFate::Returned])));
+        // A person and the source may speak of the same goods.
+        let back = count_goods(&[to_lines(subtract(&said, &stated)), to_lines(stated)].concat());
+        let by_hand = count_goods(
+            self.books.list(Waiver).filter(|one| one.fact == "returned").flat_map(|one| &one.lines),
+        );
+        let due = subtract(&subtract(&back, &self.count_posted(&[Return, PartReturn])), &by_hand);
+        let days = self
+            .sale
+            .withdrawals
+            .iter()
+            .flatten()
+            .filter(|one| one.fate == GoodsFate::Returned && due.contains_key(&one.line.sku));
+        let day = days.map(|one| one.day).chain(self.books.list(GoodsBack).map(|one| one.day)).max()?;
+        let delivered = self.books.list_sales_orders().filter(|order| self.books.has_for(Delivery, order));
+        let planned = delivered.rev().find_map(|order| {
+            let returns = || self.books.list_for(Return, order).chain(self.books.list_for(PartReturn, order));
+            let (ordered, returned) =
+                (self.books.count_ordered(order), count_goods(returns().flat_map(|one| &one.lines)));
+            let taken = intersect(&subtract(&ordered, &returned), &due);
+            let so_far = taken
+                .iter()
+                .map(|(sku, now)| (sku.clone(), now + returned.get(sku).copied().unwrap_or_default()));
+            let kind = if self.erp.can_return_some { PartReturn } else { Return };
+            let posting = SalePosting {
+                goods: to_lines(so_far.collect()),
+                ..self.draft(kind, "", day).concerning(order).with_lines(to_lines(taken.clone()))
+            };
+            let is_possible = self.erp.can_return_some || self.erp.can_return_all && taken == ordered;
+            (is_possible && !taken.is_empty()).then_some(posting)
+        });
+        let left = intersect(&due, &self.count_out_for_good());
+        let reason = format!("got back {}: put that into stock in the ERP", describe_goods(&left));
+        let answer = vec![self.draft(Waiver, "", day).for_fact("returned").with_lines(to_lines(left))];
+        match planned {
+            _ if answer[0].lines.is_empty() => None,
+            _ if self.is_before_go_live(day) => Some(SalePlan::Record(answer)),
+            Some(posting) => Some(SalePlan::post(posting)),
+            None => Some(SalePlan::ask(QuestionTopic::Stock, STOCK, reason, answer)),
+        }
+    }
+
+    /// Returns the goods that are delivered and not back in stock.
+    fn count_out_for_good(self) -> GoodsCount {
+        let waiting: Vec<SaleLine> =
+            self.list_undelivered().flat_map(|order| to_lines(self.books.count_ordered(order))).collect();
+        subtract(
+            &self.count_booked_out(&[PostingKind::Return, PostingKind::PartReturn]),
+            &count_goods(&waiting),
+        )
+    }
+
+    fn ask_about_return(self) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        let (cause, what, doubtful) = if sale.cancelled.is_some() {
+            let out =
+                self.count_booked_out(&[PostingKind::Return, PostingKind::PartReturn, PostingKind::Waiver]);
+            let kept = count_goods(self.list_withdrawn(&[GoodsFate::Kept]));
+            ("Cancelled after shipping", "was cancelled after it was shipped", subtract(&out, &kept))
+        } else {
+            let gone = self.count_surplus(&[GoodsFate::Unsent, GoodsFate::Returned, GoodsFate::Unknown]);
+            (
+                "Goods that may come back",
+                "has goods that were refunded or removed after they were shipped",
+                gone,
+            )
+        };
+        let doubtful = intersect(&doubtful, &self.count_out_for_good());
+        let days = sale.withdrawals.iter().flatten().map(|one| one.day);
+        let is_old = books.list(PostingKind::Edit).chain(books.list(PostingKind::Credit)).next().is_none()
+            && days.chain(sale.cancelled).max().is_some_and(|day| self.is_before_go_live(day));
+        let reason = format!("{what}: do {} come back?", describe_goods(&doubtful));
+        let answer = vec![self.draft(PostingKind::Waiver, "", sale.changed).with_lines(to_lines(doubtful))];
+        (!answer[0].lines.is_empty()).then(|| {
+            if is_old {
+                SalePlan::Record(answer)
+            } else {
+                SalePlan::ask(QuestionTopic::Return, cause, reason, answer)
+            }
+        })
+    }
+
+    /// A source that does not name the goods leaves all stock to a person, who is asked again after each further refund.
+    fn ask_about_unnamed_goods(self, day: Date) -> Option<SalePlan> {
+        let fact = format!("stock/{}", self.sale.refunds.len());
+        let order = self.books.list_sales_orders().next().filter(|_| !self.books.has_note(&fact))?;
+        let deliveries =
+            self.list_undelivered().map(|order| self.draft(PostingKind::Delivery, "", day).concerning(order));
+        let answer = deliveries.chain([self.draft(PostingKind::Note, "", day).for_fact(&fact)]).collect();
+        let reason = format!(
+            "has goods that were left out, cancelled or sent back: book the stock for sales order {} in the ERP",
+            order.number
+        );
+        Some(SalePlan::ask(QuestionTopic::Stock, STOCK, reason, answer))
+    }
+}

@@ -1,0 +1,114 @@
+//! The facts of a sale as its shop or CRM states them, and what is known of the ERP.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::value::SmolStr;
+
+use super::lines::SaleLine;
+
+#[derive(Debug)]
+pub(super) struct SaleFacts {
+    /// The reference of its first document.
+    pub(super) reference: SmolStr,
+    /// Differs after each edit of its goods, total or addresses.
+    pub(super) edition: SmolStr,
+    pub(super) total: MoneyAmount,
+    /// False if the ERP computes the tax, which then comes on top of the total.
+    pub(super) is_taxed: bool,
+    pub(super) lines: Vec<SaleLine>,
+    pub(super) placed: Date,
+    pub(super) changed: Date,
+    pub(super) shipped: Option<Date>,
+    pub(super) cancelled: Option<Date>,
+    pub(super) payments: Vec<SalePayment>,
+    pub(super) refunds: Vec<SaleRefund>,
+    /// `None` if the source says only that some goods are off the order, and not which.
+    pub(super) withdrawals: Option<Vec<GoodsWithdrawal>>,
+    /// The go-live, if the sale was placed before it.
+    pub(super) since: Option<Date>,
+}
+
+/// Money that the shop has taken itself.
+#[derive(Debug)]
+pub(super) struct SalePayment {
+    pub(super) id: SmolStr,
+    pub(super) day: Date,
+    pub(super) amount: Decimal,
+    /// The source has no amount of its own, and states the order's present total.
+    pub(super) is_assumed: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct SaleRefund {
+    pub(super) id: SmolStr,
+    pub(super) day: Date,
+    pub(super) amount: Decimal,
+    /// Its amounts by tax rate; empty if they are not known.
+    pub(super) parts: Vec<SaleLine>,
+    pub(super) goods: Vec<SaleLine>,
+    pub(super) is_by_bank: bool,
+}
+
+/// Goods that were refunded or cancelled, and are still among the order's lines.
+#[derive(Debug)]
+pub(super) struct GoodsWithdrawal {
+    pub(super) line: SaleLine,
+    pub(super) day: Date,
+    pub(super) fate: GoodsFate,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum GoodsFate {
+    Unsent,
+    Returned,
+    /// They have left, and do not come back into stock.
+    Kept,
+    /// They have left, and the source does not say whether they are back.
+    Unknown,
+}
+
+#[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an operation that a connector may lack")]
+pub(super) struct ErpView {
+    pub(super) can_search: bool,
+    pub(super) has_sales_orders: bool,
+    pub(super) can_reduce: bool,
+    pub(super) can_return_all: bool,
+    pub(super) can_return_some: bool,
+    /// `None` until it has been searched since the last report.
+    pub(super) found: Option<Vec<FoundDocument>>,
+    pub(super) customer: SmolStr,
+    /// A person's word that earlier periods are locked.
+    pub(super) not_before: Option<Date>,
+}
+
+/// A sales order or a posted invoice that has the sale's reference or its number.
+#[derive(Debug)]
+pub(super) struct FoundDocument {
+    pub(super) is_invoice: bool,
+    pub(super) id: SmolStr,
+    pub(super) number: SmolStr,
+    pub(super) reference: SmolStr,
+    pub(super) customer: SmolStr,
+    pub(super) day: Date,
+    pub(super) net: MoneyAmount,
+    pub(super) total: MoneyAmount,
+    pub(super) is_cancelled: bool,
+}
+
+impl SaleFacts {
+    pub(super) fn to_money(&self, amount: Decimal) -> MoneyAmount {
+        self.total.with_amount(amount)
+    }
+
+    /// Returns the day of its invoice: that of its first payment or of its shipment.
+    pub(super) fn find_billing_day(&self) -> Option<Date> {
+        self.payments.iter().map(|payment| payment.day).chain(self.shipped).min()
+    }
+
+    /// Returns true if it was cancelled before money or goods moved.
+    pub(super) fn is_withdrawn(&self) -> bool {
+        self.cancelled.is_some() && self.find_billing_day().is_none()
+    }
+}

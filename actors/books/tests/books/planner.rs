@@ -1,0 +1,80 @@
+//! Seeded histories of one sale, planned into a double-entry ledger that knows nothing of the planner.
+
+mod cases;
+mod ledger;
+mod process;
+mod shop;
+
+use std::collections::BTreeMap;
+
+use rand::rngs::StdRng;
+use rand::{RngExt as _, SeedableRng as _};
+
+use self::process::{Bug, Process};
+use self::shop::Shop;
+
+const HISTORIES: u64 = 10_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Ending {
+    Right,
+    /// A person was asked, after a restore or about an edit or refund that fits no invoice.
+    Asked,
+}
+
+/// Plays one history. The error says how the books are wrong.
+fn play(seed: u64, bug: Option<Bug>) -> Result<(Ending, bool), String> {
+    let mut chance = StdRng::seed_from_u64(seed);
+    let (mut shop, mut process) = (Shop::open(&mut chance), Process::new(bug));
+    if chance.random_bool(0.1) {
+        process.ledger.book_as_clerk(&shop);
+        shop.is_unseen_news_unsafe = true;
+    }
+    let (may_restore, mut backups, mut was_restored) =
+        (chance.random_bool(0.3), vec![process.memory.clone()], false);
+    let steps = chance.random_range(1..10);
+    for step in 0..=steps {
+        if may_restore && chance.random_bool(0.25) {
+            process.memory = backups[chance.random_range(0..backups.len())].clone();
+            was_restored = true;
+        }
+        if step == steps || shop.is_unseen_news_unsafe || chance.random_bool(0.6) {
+            shop.is_unseen_news_unsafe = false;
+            if let Err(question) = process.take(&shop, &mut chance, &mut backups) {
+                process.ledger.check_nothing_is_doubled(&shop)?;
+                return if was_restored || shop.has_mixed_changes() {
+                    Ok((Ending::Asked, was_restored))
+                } else {
+                    Err(question)
+                };
+            }
+        }
+        if step < steps {
+            shop.act(&mut chance);
+        }
+    }
+    let entries = process.ledger.count_entries();
+    process.take(&shop, &mut chance, &mut backups)?;
+    if process.ledger.count_entries() != entries {
+        return Err("the same report has posted again".to_owned());
+    }
+    process.ledger.compare(&shop).map(|()| (Ending::Right, was_restored))
+}
+
+#[test]
+fn every_history_ends_in_the_shops_own_balances_or_with_a_question() {
+    let mut endings: BTreeMap<(Ending, bool), u64> = BTreeMap::new();
+    for seed in 0..HISTORIES {
+        *endings.entry(play(seed, None).unwrap_or_else(|why| panic!("seed {seed}: {why}"))).or_default() += 1;
+    }
+    let count = |ending, was_restored| endings.get(&(ending, was_restored)).copied().unwrap_or_default();
+    assert!(count(Ending::Asked, false) * 50 < count(Ending::Right, false), "{endings:?}");
+    assert!(count(Ending::Asked, true) * 4 < count(Ending::Right, true), "{endings:?}");
+}
+
+#[test]
+fn the_ledger_notices_each_planted_bug() {
+    for bug in [Bug::NoSearch, Bug::TotalAsPayment, Bug::DayOfReading, Bug::GoodsForgotten] {
+        assert!((0..HISTORIES).any(|seed| play(seed, Some(bug)).is_err()), "{bug:?} is not noticed");
+    }
+}
