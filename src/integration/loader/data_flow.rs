@@ -24,6 +24,17 @@ struct DataReader {
     root: &'static str,
 }
 
+/// Returns true if a type has a date of this name, at any depth.
+fn has_day(kind: &DataType, name: &str) -> bool {
+    match kind {
+        DataType::List(item) => has_day(item, name),
+        DataType::Shape(members) => members
+            .iter()
+            .any(|(own, member)| own == name && member.kind == DataType::Date || has_day(&member.kind, name)),
+        _ => false,
+    }
+}
+
 impl Loader<'_> {
     /// Checks the data of a message against what its receiver reads.
     pub(super) fn check_message_data(
@@ -89,12 +100,24 @@ impl Loader<'_> {
         }
     }
 
-    /// Reports the parts of a mapping that can never fit a declared type.
+    /// Reports the parts of a mapping that can never fit a declared type, and business dates that are the day of processing.
     fn check_type(&self, (place, path): DataLocation<'_>, map: &Mapping, kind: &DataType, what: &str) {
         for misfit in kind.find_misfits(&map.outline()) {
             let problem =
                 Problem::error(place.clone(), path, format!("{what} does not fit its type: {misfit}"));
             self.reader.note(problem.fix("give it what its type describes"));
+        }
+        for (name, expr) in map.leaves("") {
+            if has_day(kind, name)
+                && expr.references().iter().any(|path| path.first().is_some_and(|root| root == "now"))
+            {
+                let message = format!(
+                    "`{name}` in {what} is made from `now`, so a delay moves it to another day or month"
+                );
+                let fix =
+                    "give the day of the fact; if that is a decision or a timer, keep its day in a field";
+                self.reader.note(Problem::warning(place.clone(), path, message).fix(fix));
+            }
         }
     }
 

@@ -10,9 +10,29 @@ use crate::files::name_in;
 /// The beginning of a sample whose rows are all that its package reads, apart from those such as `bank_USD`.
 const HEAD: &str = "name,value";
 
-/// Warns of each row that the table's package never reads.
+/// The beginning of a sample that gives tax codes.
+const TAX_HEAD: &str = "country,rate,supply";
+
+/// Warns of each table of taxes that has a code for any country.
+fn check_wildcards(expansion: &Expansion, tables: &Tables, prefix: &str) -> Vec<Problem> {
+    let has_wildcard = |path: &&String| {
+        let table = super::names::name_table(path).and_then(|name| tables.get(name));
+        table.is_some_and(|table| {
+            (0..).take(table.iter_rows().count()).any(|row| table.get_cell(row, "country") == Some("*"))
+        })
+    };
+    let warn = |path: &String| {
+        let message = "a row with the country `*` books another country's tax, reverse charge and exports as if they were at home";
+        let fix = "name each country, and add the column `supply` with home, reverse_charge and export (docs/order-to-cash.md#tax)";
+        Problem::warning(Place::start_of(&name_in(prefix, path)), "country", message).fix(fix)
+    };
+    let samples = expansion.samples.iter().filter(|(_, sample)| sample.starts_with(TAX_HEAD));
+    samples.map(|(path, _)| path).filter(has_wildcard).map(warn).collect()
+}
+
+/// Warns of each row that the table's package never reads, or that guesses a tax.
 pub(crate) fn check_rows(expansion: &Expansion, tables: &Tables, prefix: &str) -> Vec<Problem> {
-    let mut problems = Vec::new();
+    let mut problems = check_wildcards(expansion, tables, prefix);
     for (path, sample) in expansion.samples.iter().filter(|(_, sample)| sample.starts_with(HEAD)) {
         let table = super::names::name_table(path).and_then(|name| tables.get(name));
         let Some((table, text)) = table.zip(expansion.files.get(path)) else { continue };

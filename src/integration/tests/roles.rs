@@ -81,6 +81,21 @@ fn load(files: &Files) -> Integration {
 }
 
 #[test]
+fn a_business_date_that_is_made_from_now_is_a_warning() {
+    let dated = |day: &str| {
+        let with = format!("{{sale: {{day: \"{day}\", total: deal.sale.total}}}}");
+        read(&change("processes/deal.yaml", "{sale: deal.sale}", &with), "").problems.to_string()
+    };
+    assert!(
+        dated("date(now)")
+            .contains("warning: effects.book.with: `day` in the input of `books.book` is made from `now`"),
+        "{}",
+        dated("date(now)")
+    );
+    assert_eq!(dated("deal.sale.day"), "");
+}
+
+#[test]
 fn lint_checks_both_sides_of_a_role() {
     let (process, books) = ("processes/deal.yaml", "connectors/erp/books.yaml");
     for (file, from, to, expected) in [
