@@ -318,22 +318,23 @@ class LaterReleaseTests(ReleaseTests):
     def test_a_folder_is_updated_while_its_node_is_stopped_and_orders_end_on_their_versions(self) -> None:
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
-        self.assertEqual({name: tally["groups"] for name, tally in report["effect"].items() if tally["different"]}, {})
-        self.assertEqual(report["effect"]["order 2"]["same"], len(orders.QUANTITIES))
+        # Running orders stay on their version, so only the other processes must have done the same.
+        self.assertEqual({name for name, tally in report["effect"].items() if tally["different"]} - {"order 2"}, set())
         site.start_node(*self.list_upgrade_settings())
         self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
         self.check_orders_end(site, recorded)
 
-    def test_a_folder_is_updated_on_a_running_node_and_its_orders_are_migrated(self) -> None:
+    def test_a_folder_is_updated_on_a_running_node_and_all_but_its_orders_are_migrated(self) -> None:
         site, recorded = self.open_orders()
         site.start_node(*self.list_upgrade_settings())
         before = orders.read_entities(site)
+        steps = {name: int(not name.startswith("order/")) for name in before}
         for is_first in (True, False):
             report = site.require("update", "--yes", "--node", site.url, "--json").parse()
             moved = sum(sum(each["moved"].values()) for each in report["migrations"])
-            self.assertEqual((report["deployed"], moved), (True, len(before) if is_first else 0))
+            self.assertEqual((report["deployed"], moved), (True, sum(steps.values()) if is_first else 0))
         for name, entity in orders.read_entities(site).items():
-            self.assertEqual((entity["version"], entity["status"]), (before[name]["version"] + 1, before[name]["status"]))
+            self.assertEqual((entity["version"], entity["status"]), (before[name]["version"] + steps[name], before[name]["status"]))
         self.assertEqual(list_writes(site.systems.calls), [])
         self.check_orders_end(site, recorded)
 

@@ -94,6 +94,12 @@ GROUPS = {
         ("python", "postgres"),
         {"odoo": "scripts/systems tests/systems/real/odoo_test.py tests/systems/real/adapted_test.py"},
     ),
+    "real-plans": Group(
+        "edits, returns, restores and a go-live, in Tryton and Odoo",
+        10,
+        ("python", "postgres"),
+        {"real plans": "scripts/systems tests/systems/real/plan_test.py"},
+    ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
     "servers": Group(

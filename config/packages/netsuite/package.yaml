@@ -34,3 +34,7 @@ changes:
     note: >-
       Hooks add values to sales orders, invoices and their lines. With several companies, each sees only the customers and invoices of its
       subsidiary.
+  - version: 2
+    note: >-
+      The table of taxes has the column `supply`. Replace its rows with the country `*`, which book foreign tax, reverse charge and exports
+      as sales at home.

@@ -14,3 +14,7 @@ changes:
     note: >-
       Hooks add values to sales orders, invoices and their lines. The setting `company_id` chooses a company of the database. The user of
       the key no longer becomes a follower of the documents that it creates, and Odoo sends no notice of their assignment.
+  - version: 2
+    note: >-
+      The table of taxes has the column `supply`. Replace its rows with the country `*`, which book foreign tax, reverse charge and exports
+      as sales at home. Existing documents are taken over, a locked period is refused, and credit notes and returns name their goods.

@@ -73,7 +73,12 @@ changes:
   - version: 2
     note: >-
       Adds settings, hooks, extra fields and companies. Days follow the company's zone.
-      Running orders, invoices and payments move to the new versions without a booking.
+      Running invoices and payments move to the new versions without a booking, and running orders finish under their own.
       An overdue invoice begins the wait for its next reminder anew.
   - version: 2
     note: Exporting or erasing a person now also reaches the payments of their invoices.
+  - version: 2
+    fixes: money
+    note: >-
+      Documents have the day of their fact instead of the day of processing, and their references survive a restore. Edits after the invoice
+      are booked, and a partial refund has the shop's own sales tax.

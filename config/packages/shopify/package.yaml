@@ -31,3 +31,8 @@ changes:
     note: >-
       Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
       company.yaml.
+  - version: 2
+    fixes: money
+    note: >-
+      Exchanges, partial payments and fees on free shipping are read rightly, and only a pending transfer is asked for. Gift cards are a
+      liability, which needs its account in the ERP's table; a running order that one has paid in part is asked about once.

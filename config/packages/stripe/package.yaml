@@ -8,3 +8,6 @@ copy_only: [subscribes]
 changes:
   - version: 2
     note: It can be used twice, with two accounts. Order to cash and a sync can use it together.
+  - version: 2
+    note: >-
+      Links switch Managed Payments off, and payments have the day in the company's zone.

@@ -51,3 +51,7 @@ changes:
       could take over that customer's sales order and invoice.
   - version: 2
     note: Hooks add values to sales, invoices and their lines. It can be used twice, also for two companies of one database.
+  - version: 2
+    note: >-
+      The table of taxes has the column `supply`. Replace its rows with the country `*`, which book foreign tax, reverse charge and exports
+      as sales at home. Existing documents are taken over, a locked period is refused, and credit notes and returns name their goods.

@@ -43,3 +43,6 @@ changes:
     note: >-
       Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
       company.yaml.
+  - version: 2
+    note: >-
+      Orders have the days of their shipment and cancellation, and name the goods that were cancelled or came back.

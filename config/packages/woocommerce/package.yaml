@@ -11,6 +11,18 @@ settings:
     type: [text]
     default: []
     members_of: woocommerce_order_fields
+  vat_number_fields:
+    about: The keys of an order's metadata that may have the customer's VAT number. These are those of the extension EU VAT Number.
+    with: order-to-cash
+    type: [text]
+    default: [_billing_vat_number, _vat_number]
+  gift_cards:
+    about: >-
+      Whether a plugin takes gift cards or store credit off the total of an order, and leaves its lines. The gap then counts as paid by gift
+      card. Otherwise such an order waits for a person.
+    with: order-to-cash
+    type: bool
+    default: false
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first
@@ -40,3 +52,8 @@ changes:
     note: >-
       Hooks fill the extra fields of orders and lines. It can be used twice, because the keys of its orders begin with its name in
       company.yaml.
+  - version: 2
+    fixes: money
+    note: >-
+      An edit no longer raises the payment, and a payment that fails later is asked about. Orders have their VAT number, and older ones are
+      booked when they change.

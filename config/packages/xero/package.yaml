@@ -33,3 +33,7 @@ changes:
     note: >-
       Hooks add values to invoices and their lines. A credit note that has Syncline's reference but another contact is refused. It can be
       used twice, under different names.
+  - version: 2
+    note: >-
+      The table of taxes has the column `supply`. Replace its rows with the country `*`, which book foreign tax, reverse charge and exports
+      as sales at home. An order without tax for another country no longer gets home tax.

@@ -1,5 +1,5 @@
 process: order_us
-roles: {sales_orders_us: true}
+roles: {sales_orders_us: true, receivables_us.find_documents: false}
 
 data:
   order.reported:
@@ -83,7 +83,7 @@ cases:
       - when: order.reported
         data: {order: {number: 1, date: 2025-11-24, customer: {id: "7", name: Ada}, total: 200 USD, extra: {cost_centre: test},
                        lines: [{sku: MUG, description: Mug, quantity: 1, unit_price: 200 USD, net: 200 USD}]}}
-      - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: us-shop-1-2}}}}
+      - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: us-shop-1/2}}}}
 
   - name: a refused order is tried again with corrected extra fields, under its reference
     key: shop-1
@@ -107,8 +107,9 @@ cases:
       - {when: order.reported}
       - {run: true}
       - {wait: 10h}
-      - {when: order.reported, data: {shipped: true}}
-      - {when: deliver_order.ok, result: {}, then: {calls: {issue_invoice: {date: 2025-11-24}}}}
+      - when: order.reported
+        data: {shipped: true, shipped_on: {date: 2025-11-25, at: "2025-11-25T02:00:00Z"}}
+        then: {calls: {issue_invoice: {date: 2025-11-24}}}
 
   - name: an order waits for the customer and the item that the syncs bring
     key: vendure-1

@@ -100,7 +100,7 @@ class AccountingTests:
     def test_the_checks_name_what_is_missing(self, company):
         company.check()
         company.integration.edit(f"tables/{self.system}.csv", "\nclearing,", "\nclearing,No ")
-        company.integration.edit(f"tables/{self.system}_taxes.csv", "*,5,", "*,7,")
+        company.integration.edit(f"tables/{self.system}_taxes.csv", "GB,5,", "GB,7,")
         with pytest.raises(Refused, match=r"(?s)no bank account .* for clearing.* of 7 %"):
             company.check()
 
@@ -147,8 +147,17 @@ class AccountingTests:
         invoice = company.issue(build_order(build_line(3, "100.00")))
         assert (invoice["total"], invoice["tax"]) == (pounds(120), pounds(20))
 
+    def test_an_order_without_tax_for_another_country_gets_no_home_tax(self, company):
+        invoice = company.issue(build_order(build_line(1, "1000.00"), ship_to={"country": "US"}))
+        assert (invoice["total"], invoice["tax"]) == (pounds(1000), pounds(0))
+
+    def test_foreign_tax_at_the_home_rate_needs_a_row_of_its_own(self, company):
+        with pytest.raises(Refused, match='no row for 20 % in the country "FR"'):
+            company.issue(build_order(build_line(1, "100.00", "20.00", 20), ship_to={"country": "FR"}))
+        assert company.fake.read_books() == {}
+
     def test_a_rate_without_a_code_posts_nothing(self, company):
-        with pytest.raises(Refused, match="_taxes.csv .* for 19 % in the country GB"):
+        with pytest.raises(Refused, match='_taxes.csv has no row for 19 % in the country "GB"'):
             company.issue(build_order(build_line(1, "100.00", "19.00", 19)))
         assert company.fake.read_books() == {}
 

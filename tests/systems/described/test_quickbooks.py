@@ -41,7 +41,7 @@ class TestQuickBooks(AccountingTests):
         assert company.fake.read_books() == {}
 
     def test_a_code_of_two_rates_gets_a_tax_line_for_each(self, company):
-        company.integration.edit("tables/quickbooks_taxes.csv", "*,0,0.0% Z", "GB,12,GST/PST")
+        company.integration.edit("tables/quickbooks_taxes.csv", "GB,0,home,0.0% Z", "GB,12,home,GST/PST")
         invoice = company.issue(build_order(build_line(1, "100.00", "12.00", 12), build_line(1, "10.00", "0.50", 5)))
         lines = company.fake.find("Invoice", invoice["id"])["TxnTaxDetail"]["TaxLine"]
         assert sorted(line["Amount"] for line in lines) == [5.5, 7]

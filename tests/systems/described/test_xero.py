@@ -19,16 +19,16 @@ class TestXero(AccountingTests):
     }
 
     def test_a_wrong_tax_code_leaves_a_draft_that_a_retry_corrects(self, company):
-        company.integration.edit("tables/xero_taxes.csv", "20,OUTPUT2", "20,NONE")
+        company.integration.edit("tables/xero_taxes.csv", "home,OUTPUT2", "home,NONE")
         with pytest.raises(Refused, match=r"INV-0001 \(draft\) has 100.00 GBP"):
             company.issue(PLAIN)
         assert company.fake.read_books() == {}
-        company.integration.edit("tables/xero_taxes.csv", "20,NONE", "20,OUTPUT2")
+        company.integration.edit("tables/xero_taxes.csv", "home,NONE", "home,OUTPUT2")
         assert company.issue(PLAIN)["number"] == "INV-0001"
         assert company.fake.read_books() == to_books(receivables=120, sales=-100, tax=-20)
 
     def test_one_code_serves_all_rates_of_a_sales_tax(self, company):
-        company.integration.edit("tables/xero_taxes.csv", "*,5,", "US,*,")
+        company.integration.edit("tables/xero_taxes.csv", "GB,5,home,", "US,*,,")
         invoice = company.issue(build_order(build_line(20, "100.00", "8.88", "8.875", "USD"), ship_to={"country": "US"}))
         assert (invoice["total"], invoice["tax"]) == (money("108.88", "USD"), money("8.88", "USD"))
 

@@ -128,19 +128,16 @@ def test_a_cost_centre_a_hold_and_a_german_reminder_survive_an_update(tmp_path, 
         assert list_sales(erp) == [(119, "4711")]
         company, version = (node.integration / "company.yaml").read_text(), node.read("entities/order/shopify-1")["version"]
 
-        # The shipped migration begins at a version without holds, so the held order stays behind until it is released.
-        update = ("update", "--yes", "--config-dir", node.integration)
-        with pytest.raises(Failure, match="does not cover state `held` +order/shopify-2"):
-            node.tell(*update)
+        # Running orders finish under their version.
+        node.tell("update", "--yes", "--config-dir", node.integration)
         assert (node.integration / "company.yaml").read_text() == company
-        assert node.read("entities/order/shopify-1")["version"] == version + 1
+        assert node.read("entities/order/shopify-1")["version"] == version
         [hold] = (one for one in node.list_exceptions() if one["entity"] == "order/shopify-2")
         assert "Large order" in hold["summary"]
         node.tell("exceptions", "decide", hold["id"], "Release it", "--reason", "The customer is known")
         wait_for_state(node, 2, "awaiting_shipment")
-        node.tell(*update)
-        assert node.read("entities/order/shopify-2")["version"] == version + 1
         report(node, 3, 20_000, "4711", "held")
+        assert node.read("entities/order/shopify-3")["version"] == version + 1
         report(node, 4, 200, None, "awaiting_shipment")
         report(node, 1, 100, "4711", "awaiting_payment", is_shipped=True)
         assert list_sales(erp) == [(119, "4711"), (11_900, "0815"), (238, False)]

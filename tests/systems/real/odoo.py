@@ -94,9 +94,7 @@ class Erp:
         return {"ODOO_URL": url, "ODOO_DATABASE": self.database, "ODOO_USER_ID": str(user), "ODOO_KEY": key}
 
     def configure(self, integration: Path) -> None:
-        """Gives each rate its revenue account, and lifts the rate limit except on Odoo Online. The other codes fit SKR03."""
-        rows = ["country,rate,code,account", "*,19,19%,", "*,7,7%,8300", "*,0,0%,8200"]
-        (integration / "tables/odoo_taxes.csv").write_text("\n".join(rows) + "\n")
+        """Lifts the rate limit, except on Odoo Online. The shipped codes fit SKR03."""
         if not self.url.endswith(".odoo.com"):
             overlay(integration, "connectors", "odoo", limits={"rate": "1000/s"})
 

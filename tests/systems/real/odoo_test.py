@@ -133,7 +133,7 @@ def test_the_roles_own_steps_leave_the_books_as_they_were(books, currency):
 def test_checks_say_what_is_missing(books):
     books.integration.check("odoo")
     changes = [("tables/odoo.csv", old, "NONE") for old in ("BNK1", "CLR", "4970", "SHIPPING")]
-    for path, old, new in [*changes, ("tables/odoo_taxes.csv", "19%", "NONE"), ("tables/odoo_taxes.csv", "*,7,7%", "*,8,7%")]:
+    for path, old, new in [*changes, ("tables/odoo_taxes.csv", "19%", "NONE"), ("tables/odoo_taxes.csv", "DE,7,", "DE,8,")]:
         books.integration.edit(path, old, new)
         try:
             with pytest.raises(Refused, match="NONE|rate 8"):
@@ -198,7 +198,7 @@ def test_what_odoo_would_book_differently_is_not_posted(books):
 
 
 def test_the_rate_star_takes_the_tax_of_a_tax_engine(books):
-    books.integration.edit("tables/odoo_taxes.csv", "*,7,", "US,*,19%,\n*,7,")
+    books.integration.edit("tables/odoo_taxes.csv", "DE,7,", "US,*,,19%,\nDE,7,")
     order = make_order(
         ("MUG", 1, "100.00", "8.88", Decimal("8.875")), ship_to={"country": "US", "region": "NY", "city": "Albany"}
     )

@@ -99,8 +99,8 @@ class Erp:
     def configure(self, integration: Path) -> None:
         """Names this company's taxes, and lifts the rate limit. The shipped account codes fit Tryton's own chart."""
         with (integration / "tables/tryton_taxes.csv").open("w", newline="") as table:
-            rows = [("*", rate, f"USt {rate} %") for rate in ("19", "7", "0")]
-            csv.writer(table, lineterminator="\n").writerows([("country", "rate", "code"), *rows])
+            rows = [("DE", rate, "home", f"USt {rate} %") for rate in ("19", "7", "0")]
+            csv.writer(table, lineterminator="\n").writerows([("country", "rate", "supply", "code"), *rows])
         overlay(integration, "connectors", "tryton", limits={"rate": "1000/s"})
 
     def add_products(self, products: list[dict[str, Any]]) -> None:

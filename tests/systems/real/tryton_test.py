@@ -131,13 +131,13 @@ def test_the_roles_hold_with_lost_answers(books, currency):
 
 def test_checks_pass_and_name_what_is_missing(books):
     books.integration.check("tryton")
-    books.integration.edit("tables/tryton_taxes.csv", "*,7,", "*,8,")
+    books.integration.edit("tables/tryton_taxes.csv", "DE,7,", "DE,8,")
     books.integration.edit("tables/tryton.csv", "1.1.3", "9.9.9")
     try:
         with pytest.raises(Refused, match=r"(?s)code 9\.9\.9.*USt 7 % with the rate 8"):
             books.integration.check("tryton")
     finally:
-        books.integration.edit("tables/tryton_taxes.csv", "*,8,", "*,7,")
+        books.integration.edit("tables/tryton_taxes.csv", "DE,8,", "DE,7,")
         books.integration.edit("tables/tryton.csv", "9.9.9", "1.1.3")
 
 

@@ -66,3 +66,45 @@ functions:
       - lines: [{description: Lamp, quantity: 2, unit_price: 50 EUR, net: 100 EUR}]
         discount: 10 EUR
         is: [{description: Lamp, quantity: 2, unit_price: 45 EUR, net: 90 EUR, discount: 10 EUR}]
+
+  # Takes a quantity from rows that have so much each, the first rows first.
+  take_quantities:
+    takes: {rooms: [number], wanted: number}
+    returns: [number]
+    is: "rooms.transformList(i, room, math.greatest(0, math.least(room, wanted - sum(rooms.transformList(j, one, j < i, math.greatest(one, 0))))))"
+    examples:
+      - {rooms: [2, 0, 3], wanted: 4, is: [2, 0, 2]}
+
+  # The ways in which a clerk may have written an order's number.
+  spell_number:
+    takes: {number: text}
+    returns: [text]
+    is: "distinct([number, number.replace('#', '')])"
+
+  # True for a reference that Syncline has made for an order of another shop or company with the same number.
+  is_other_source:
+    takes: {found: text, reference: text, number: text}
+    returns: bool
+    let:
+      sale: "found.split('/')[0]"
+    is: "sale != reference && !sale.startsWith(reference + '-') && (sale + '-').contains('-' + to_key(number) + '-')"
+    examples:
+      - {found: shop_us-32/2, reference: shop-32, number: "#32", is: true}
+      - {found: shop-32-2, reference: shop-32, number: "32", is: false}
+      - {found: S00032, reference: shop-32, number: "32", is: false}
+
+  # For a connector that has no account for gift cards and tips.
+  refuse_liabilities:
+    takes: {order: order}
+    returns: text
+    is: "order.lines.exists(line, has(line.liability)) ? 'it has a gift card or a tip, which this connector cannot book as a liability' : ''"
+
+  # Lowers the prices of goods so that they fit into `net`, as when a part of their value was set off against an exchange.
+  fit_goods:
+    takes: {goods: [credited_goods], net: money}
+    returns: [credited_goods]
+    is: >-
+      net < 0 ? [] : sum(goods.map(one, one.net)) <= net ? goods
+      : cel.bind(shares, allocate(net, goods.map(one, one.net)), goods.transformList(i, one, merge(one, {'net': shares[i]})))
+    examples:
+      - {goods: [{sku: MUG, quantity: 2, net: 100 EUR}], net: 40 EUR, is: [{sku: MUG, quantity: 2, net: 40 EUR}]}

@@ -2,14 +2,14 @@
 
 functions:
   # The countries for which a tax is the right one, by the rows of a table of taxes. A row for `*` counts only for the company's own
-  # country: a foreign order that it has caught is what the tie-out must find.
+  # country: a foreign order that it has caught is what the tie-out must find. A code for exports or reverse charge has no list.
   list_tax_countries:
     takes: {rows: list, code: text, home?: text}
     returns: [text]
     let:
-      named: "rows.filter(row, default(row.code, '') == code).map(row, row.country)"
+      named: "rows.filter(row, default(row.code, '') == code).map(row, default(row.country, ''))"
     is: >-
-      '*' in named && home == null ? []
+      '' in named || '*' in named && home == null ? []
       : distinct(('*' in named || home in named ? [home] : []) + named.filter(country, country != '*'))
     examples:
       - {rows: [{country: AT, code: A}, {country: "*", code: A}, {country: FR, code: F}], code: A, home: DE, is: [DE, AT]}

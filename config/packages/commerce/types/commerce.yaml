@@ -22,6 +22,8 @@ types:
     sku?: text                 # absent for shipping, fees, tips and other lines without a product
     description: text
     shipping?: bool
+    stocked?: bool             # the shop keeps stock of it, so without a SKU a person books that
+    liability?: text           # gift_card or tip, if it is no revenue; such a line has no product and no tax
     quantity: number
     unit_price: price          # net / quantity
     discount?: money           # as the customer saw it; `net` has it deducted already
@@ -48,24 +50,43 @@ types:
     order: order
     changed_at: text           # sorts by time; an older report is ignored
     cancelled?: bool
+    cancelled_on?: moment      # without it, the day of the first report that says so; likewise `shipped_on`
     shipped?: bool             # true once nothing is left to ship; absent if the system does not track shipping
-    incomplete?: bool          # some goods were cancelled or came back, so the stock must be booked by hand
+    shipped_on?: moment        # of the last shipment
+    incomplete?: bool          # some goods were cancelled or came back; without `withdrawn`, a person books the stock
+    withdrawn?: [withdrawal]
+    collect?: bool             # false if the shop or the carrier collects what is open, so that we do not ask the customer
+    left_out?: text            # why it is not to be booked, such as a test
+    since?: text               # the time of the go-live, if it was placed before it
     payments?: [payment]       # what the shop has taken itself, without what arrives on the bank statement
     refunds?: [refund]         # what it has paid back of that
+
+  # `date` is the day in the system's own zone. If the company has a zone, the day is that of the time `at` there.
+  moment: {date: date, at?: text}
+
+  # Goods of the order's lines that were refunded or cancelled. `fate` is unsent, returned (into stock), kept, or unknown.
+  withdrawal: {sku: text, quantity: number, fate: text, date: date, at?: text}
 
   payment:
     id: text                   # the payment provider's id if the shop has it, so that both reports are one payment
     date: date
+    at?: text
     amount: money
+    assumed?: bool             # the shop records no amount, so this is the order's total, and only the first report of it counts
+    gift_card?: bool           # it is taken from a gift card, and no money moves
 
   refund:
     id: text
     date: date
+    at?: text
     amount: money              # with tax
+    goods?: [credited_goods]
     reason?: text
     parts?: [part]             # by tax rate, if the shop knows them
     payment?: text             # the id of the payment that it pays back
     by_bank?: bool             # the order was paid by transfer, so a person pays it back
+
+  credited_goods: {sku: text, quantity: number, net: money}
 
   # The share of a document that has one tax rate.
   part:
@@ -84,6 +105,7 @@ types:
     tax: money
     open: money                # what is still owed; zero if it is cancelled
     credited?: money           # by the credit notes that the ERP links to it
+    booked?: money             # on it under the `reference` that `read_invoice` was asked for
     cancelled: bool
     parts: [part]              # they add up to `total`
 
@@ -92,3 +114,9 @@ types:
     number: text
     customer?: text
     open: money
+
+  # A sales order or a posted invoice that has the reference or the number of an order. `kind` is sales_order or invoice.
+  found_document: {kind: text, id: text, number: text, reference: text, customer_id: text, date: date, net: money, total: money, cancelled: bool}
+
+  # What decides the tax of a sale, besides its rate. `country` is empty if the order has no address.
+  tax_place: {country: text, tax_id?: text}

@@ -7,7 +7,8 @@
 # On Odoo Online, the external API needs the Custom plan (Odoo's documentation, "External JSON-2 API"). For a server in your own network,
 # write `connectors: {odoo: {allow_private: true}}` in company.yaml, or add that key to your own copy of this file. Set `link` likewise.
 #
-# Run against Odoo 19.0 Community with the German chart of accounts. Not run: Odoo Online and its limits, the Enterprise edition, and what
+# Run against Odoo 19.0 Community with the German chart of accounts. From 19.3 on, a person books returns. Not run: later versions,
+# Odoo Online and its limits, the Enterprise edition, and what
 # other modules of your database require.
 
 connector: odoo

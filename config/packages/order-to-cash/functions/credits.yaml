@@ -33,15 +33,28 @@ functions:
         credited: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
         is: [{tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}]
 
-  # The parts of a credit note: all that is left, or the shop's own figures for each rate if they fit, or else a share of each part.
+  # The shop's own figures, on the parts of their rates. A sales tax with too many rates to list is on parts without one.
+  place_parts:
+    takes: {left: [part], wanted: [part]}
+    returns: [part]
+    let:
+      rates: "left.map(part, default(part.tax_rate, -1))"
+      homes: "wanted.map(part, default(part.tax_rate, -1) in rates ? default(part.tax_rate, -1) : -1)"
+    is: >-
+      flatten(distinct(homes).map(rate,
+      take_parts(left.transformList(i, part, rates[i] == rate, part), wanted.transformList(i, part, homes[i] == rate, part))))
+    examples:
+      - left: [{net: 100 USD, tax: 8 USD}, {tax_rate: 0, net: 100 USD, tax: 0 USD}]
+        wanted: [{tax_rate: 8, net: 100 USD, tax: 8 USD}]
+        is: [{net: 100 USD, tax: 8 USD}]
+
+  # The parts of a credit note: all that is left, or the shop's own figures, or without those a share of each part.
   credit_parts:
     takes: {left: [part], amount: money, wanted: [part]}
     returns: [part]
     let:
       is_all: "amount == gross(left)"
-      by_rate: >-
-        is_all ? [] : flatten(distinct(wanted.map(part, default(part.tax_rate, -1))).map(rate,
-        take_parts(left.filter(part, default(part.tax_rate, -1) == rate), wanted.filter(part, default(part.tax_rate, -1) == rate))))
+      by_rate: "is_all ? [] : place_parts(left, wanted)"
     is: "is_all ? left : (gross(by_rate) == amount ? by_rate : share_parts(left, amount)).filter(part, part.net != 0 || part.tax != 0)"
     examples:
       - left: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}]
@@ -108,22 +121,42 @@ functions:
       !has(invoice.wanted.keeps) ? default(invoice.wanted.amount, invoice.open)
       : math.greatest(paid_by(invoice.payments, invoice.wanted.payment) - invoice.wanted.keeps, invoice.open * 0)
 
-  # Says why `invoice.credit` cannot be booked; empty if it can. A refund of what the customer is owed needs no further credit note.
+  # True if the shop states the tax of a credit, and the invoice has too little left at those rates.
+  lacks_rates:
+    takes: {invoice: invoice_progress}
+    returns: bool
+    let:
+      left: "parts_left(invoice.erp.parts, invoice.credited)"
+      wanted: "default(invoice.wanted.parts, [])"
+    is: "gross(wanted) == invoice.credit && invoice.credit != gross(left) && gross(place_parts(left, wanted)) != invoice.credit"
+
+  # Says why a new credit note needs a person; empty if it does not.
+  find_doubt:
+    takes: {invoice: invoice_progress}
+    returns: text
+    let:
+      is_stated: "!default(invoice.wanted.by_person, false) && (has(invoice.wanted.amount) || has(invoice.wanted.keeps))"
+    is: >-
+      invoice.back != 0 || !is_stated || default(invoice.wanted.confirmed, false) ? ''
+      : default(invoice.erp.credited, 0) > gross(invoice.credited) ? 'somebody has written a credit note in the ERP, which may be for this refund'
+      : lacks_rates(invoice) ? 'the invoice has too little left at its tax rates' : ''
+
+  # Says why `invoice.credit` cannot be booked; empty if it can. A refund of what the customer is owed needs no further credit note, and one
+  # that the ERP has under its reference is only taken over.
   find_credit_trouble:
     takes: {invoice: invoice_progress}
     returns: text
     let:
       paid: "has(invoice.wanted.payment) ? paid_by(invoice.payments, invoice.wanted.payment) : paid_by_card(invoice.payments)"
+      left: "creditable(invoice.erp, invoice.credited)"
+      unfit: >-
+        invoice.credit.currency != invoice.open.currency ? 'the invoice is in ' + invoice.open.currency : invoice.credit < 0 ? 'the amount is negative'
+        : invoice.wanted.refunded && invoice.credit > paid ? 'only ' + money(paid, invoice.open.currency) + ' of the refunded payment are booked on it' : ''
     is: >-
-      invoice.credit.currency != invoice.open.currency ? 'the invoice is in ' + invoice.open.currency : invoice.credit < 0 ? 'the amount is negative'
-      : invoice.wanted.refunded && invoice.credit > paid ? 'only ' + money(paid, invoice.open.currency) + ' of the refunded payment are booked on it'
-      : invoice.credit - invoice.back > creditable(invoice.erp, invoice.credited)
-        ? 'only ' + creditable(invoice.erp, invoice.credited) + ' are left to credit'
-      : invoice.back == 0 && !default(invoice.wanted.by_person, false) && (has(invoice.wanted.amount) || has(invoice.wanted.keeps))
-        && !default(invoice.wanted.confirmed, false) && default(invoice.erp.credited, 0) > gross(invoice.credited)
-        ? 'somebody has written a credit note in the ERP, which may be for this refund' : ''
+      unfit != '' ? unfit : default(invoice.erp.booked, 0) == invoice.credit ? ''
+      : invoice.credit - invoice.back > left ? 'only ' + left + ' are left to credit' : find_doubt(invoice)
 
   less_wanted:
     takes: {wanted?: credit_request, amount: money}
     returns?: credit_request
-    is: "wanted != null && has(wanted.amount) ? merge(wanted, {'amount': wanted.amount - amount}) : wanted"
+    is: "wanted != null && has(wanted.amount) ? merge(wanted, {'amount': wanted.amount - amount, 'goods': []}) : wanted"

@@ -19,7 +19,7 @@ functions:
     let:
       cards: "payments.filter(one, one.channel != 'transfer')"
       from: "last(cards + cards.filter(one, one.amount == amount) + cards.filter(one, one.payment == named))"
-    is: "{'amount': math.least(amount, from.amount), 'account': 'clearing', 'payment': from.payment}"
+    is: "{'amount': math.least(amount, from.amount), 'account': default(from.account, 'clearing'), 'payment': from.payment}"
     examples:
       - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
         amount: 5 EUR
@@ -43,6 +43,21 @@ functions:
     takes: {payments: [booked_payment], shares: [payment_loss]}
     returns: [booked_payment]
     is: "payments.transformList(i, one, merge(one, {'amount': one.amount - shares[i].amount})).filter(one, one.amount > 0)"
+
+  mark_fact:
+    takes: {fact?: text, bookings: number}
+    returns?: {text: text, from: number}
+    is: "fact == null ? null : {'text': sha256(fact).substring(0, 8), 'from': bookings}"
+
+  # The end of the reference of a credit note or a refund. It is made of its fact, so that after a restore the same refund finds its booking,
+  # and a new one does not. Only orders of release 9902ab9d name no fact, and get a plain count.
+  booking_mark:
+    takes: {invoice: invoice_progress}
+    returns: text
+    is: "default(invoice.mark, null) != null ? invoice.mark.text + string(invoice.bookings - invoice.mark.from + 1) : string(invoice.bookings)"
+    examples:
+      - {invoice: {bookings: 3, mark: {text: 5d41402a, from: 3}}, is: 5d41402a1}
+      - {invoice: {bookings: 3}, is: "3"}
 
   owed_to_customer:
     takes: {invoice: invoice_progress}

@@ -31,6 +31,22 @@ functions:
     examples:
       - {order: {total: 119 EUR, lines: [{sku: MUG, quantity: 2}]}, is: 24e0a229d8aab32210795bdc261818b2ddfdd5583f41b9929093ac23611b62b9}
 
+  # The same, and the tax rates.
+  goods_digest:
+    takes: {order: order}
+    returns: text
+    let:
+      rates: "keys(index_by(order.lines.map(line, has(line.tax_rate), {'rate': '%.4f'.format([line.tax_rate])}), 'rate'))"
+    is: "sha256(order_digest(order) + string(rates)).substring(0, 16)"
+
+  # Differs if a sales order must be booked again: after an edit, or with another customer or address.
+  find_edition:
+    takes: {order: order}
+    returns: text
+    is: >-
+      sha256(goods_digest(order) + string(addresses(order)) + default(order.customer.email, '').lower()
+      + default(order.customer.tax_id, '')).substring(0, 16)
+
   # A release covers the goods, the total, the customer and the addresses.
   release_digest:
     takes: {order: order}
@@ -113,33 +129,6 @@ functions:
     examples:
       - {report: {changed_at: "2", order: {extra: {}, lines: [{extra: {}}]}}, known: {changed_at: "1", order: {lines: [{}]}}, is: false}
       - {report: {shipped: true, order: {lines: []}}, known: {shipped: false, order: {lines: []}}, is: true}
-
-  new_payments:
-    takes: {report: order_report, told: [text]}
-    returns: [payment]
-    is: "default(report.payments, []).filter(one, !(one.id + ' ' + one.amount in told))"
-    examples:
-      - {report: {payments: [{id: a, amount: 5 EUR}, {id: b, amount: 7 EUR}]}, told: [a 5.00 EUR], is: [{id: b, amount: 7 EUR}]}
-
-  refunds_by_id:
-    takes: {report: order_report}
-    returns: map
-    is: "index_by(default(report.refunds, []), 'id').transformMap(id, same, sum(same.map(one, one.amount)))"
-
-  # A refund grows if it is paid in parts. Only the growth is new, and its tax is not known.
-  new_refunds:
-    takes: {report: order_report, refunded: map}
-    returns: [refund]
-    let:
-      amounts: "refunds_by_id(report)"
-      by_id: "index_by(default(report.refunds, []), 'id')"
-    is: >-
-      distinct(default(report.refunds, []).map(one, one.id)).map(id, amounts[id] > default(refunded[id], 0),
-      merge(by_id[id][0], id in refunded || size(by_id[id]) > 1 ? {'amount': amounts[id] - default(refunded[id], 0), 'parts': []} : {}))
-    examples:
-      - report: {refunds: [{id: a, amount: 5 EUR}, {id: a, amount: 7 EUR}]}
-        refunded: {a: {amount: 5, currency: EUR}}
-        is: [{id: a, amount: 7 EUR, parts: []}]
 
   sample_line:
     takes: {sample: map, description: text, quantity: number, amount: number}

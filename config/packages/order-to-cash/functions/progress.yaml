@@ -1,16 +1,27 @@
-# How far an order has come, and what it needs next.
+# The facts of an order as the planner takes them, and what its process does with a plan.
 
 functions:
-  # If nobody tracks shipping, an order counts as shipped at once.
-  is_shipped:
-    takes: {order: order_progress}
-    returns: bool
+  # A company without a zone takes the days of its shop.
+  fact_day:
+    takes: {fact: map}
+    returns: date
+    is: "has(fact.at) && company_zone() != 'UTC' ? date(fact.at, company_zone()) : fact.date"
+
+  with_days:
+    takes: {facts: list}
+    returns: list
+    is: "company_zone() == 'UTC' ? facts : facts.map(fact, merge(fact, {'date': fact_day(fact)}))"
+
+  # `changed_at` need not be a time.
+  change_day:
+    takes: {report: order_report, today: date}
+    returns: date
     is: >-
-      order.delivered || order.left_warehouse || default(order.report.shipped, false)
-      || (is_called_off(order) ? default(order.report.incomplete, false) : !has(order.report.shipped) && order.shipment_id == null)
+      !report.changed_at.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}T') ? today
+      : math.greatest([report.changed_at, report.order.date].map(time, timestamp(time, company_zone()))).date(company_zone())
     examples:
-      - {order: {delivered: false, left_warehouse: false, report: {shipped: false}}, is: false}
-      - {order: {delivered: false, left_warehouse: true, report: {shipped: false}}, is: true}
+      - {report: {changed_at: "2027-01-31T23:00:00Z", order: {date: 2027-01-04}}, today: 2027-02-09, is: 2027-01-31}
+      - {report: {changed_at: "17", order: {date: 2027-01-04}}, today: 2027-02-09, is: 2027-02-09}
 
   is_called_off:
     takes: {order: order_progress}
@@ -19,59 +30,189 @@ functions:
     examples:
       - {order: {report: {}, cancel_reason: Ordered twice}, is: true}
 
+  has_goods:
+    takes: {order: order}
+    returns: bool
+    is: "order.lines.exists(line, has(line.sku))"
+
+  # True while nothing is left to ship. If neither its system nor a warehouse tracks that, an order counts as shipped at once.
+  has_left:
+    takes: {order: order_progress, has_warehouse: bool}
+    returns: bool
+    is: >-
+      order.left_warehouse || default(order.report.shipped, false) || (is_called_off(order) ? default(order.report.incomplete, false)
+      : !has(order.report.shipped) && !(has_warehouse && has_goods(order.sale)))
+    examples:
+      - {order: {left_warehouse: false, report: {shipped: false}}, has_warehouse: false, is: false}
+      - {order: {left_warehouse: true, report: {shipped: false}}, has_warehouse: true, is: true}
+
   # Cancelled before money or goods have moved.
   is_withdrawn:
     takes: {order: order_progress}
     returns: bool
-    is: "is_called_off(order) && size(default(order.report.payments, [])) == 0 && !is_shipped(order)"
+    is: "is_called_off(order) && size(default(order.report.payments, [])) == 0 && !has_left(order, true)"
     examples:
-      - {order: {delivered: false, left_warehouse: false, report: {cancelled: true}}, is: true}
+      - {order: {left_warehouse: false, report: {cancelled: true}}, is: true}
       - {order: {report: {cancelled: true, payments: [{id: a}]}}, is: false}
 
-  can_book_again:
-    takes: {order: order_progress}
-    returns: bool
-    is: "order.invoice == null && order.shipment_id == null && !order.delivered && !order.left_warehouse"
-
+  # The warehouse gets an order once the ERP has it, and before its invoice.
   needs_shipment:
     takes: {order: order_progress}
     returns: bool
     is: >-
-      can_book_again(order) && !order.called_off && !default(order.report.shipped, false) && order.sale.lines.exists(line, has(line.sku))
+      order.plan.next in ['invoice', 'nothing'] && order.shipment_id == null && !order.called_off && !has_left(order, true) && has_goods(order.sale)
 
-  needs_delivery:
+  shipping_day:
+    takes: {order: order_progress, today: date}
+    returns: date
+    is: >-
+      has(order.report.shipped_on) ? fact_day(order.report.shipped_on) : order.shipped_on != null ? order.shipped_on
+      : has(order.report.shipped) ? change_day(order.report, today) : order.sale.date
+
+  cancelling_day:
+    takes: {order: order_progress, today: date}
+    returns: date
+    is: "coalesce(order.cancelled_on, has(order.report.cancelled_on) ? fact_day(order.report.cancelled_on) : change_day(order.report, today))"
+
+  # A shop may restate the lines of an order that is cancelled unpaid. Once it is invoiced, a new address books nothing.
+  is_edited:
     takes: {order: order_progress}
     returns: bool
-    is: "order.sales_order_id != null && order.shipped && !order.delivered"
+    is: >-
+      !(is_called_off(order) && size(default(order.report.payments, [])) == 0)
+      && (order.invoice == null ? order.edition != find_edition(order.report.order) : order.digest != goods_digest(order.report.order))
 
-  lacks_refund:
-    takes: {report: order_report, refunded: map}
-    returns: bool
+  list_facts:
+    takes: {order: order_progress, key: text, is_shipped: bool, today: date}
+    returns: sale_facts
+    is:
+      reference: company_prefix() + key
+      edition: order.edition
+      order: order.sale
+      changed_on: "change_day(order.report, today)"
+      shipped_on: "is_shipped ? shipping_day(order, today) : null"
+      cancelled_on?: order.cancelled_on
+      payments: "with_days(default(order.report.payments, []))"
+      refunds: "with_days(default(order.report.refunds, []))"
+      withdrawn: "has(order.report.withdrawn) ? with_days(order.report.withdrawn) : null"
+      incomplete?: order.report.incomplete
+      since: "has(order.report.since) ? date(order.report.since, company_zone()) : null"
+
+  describe_erp:
+    takes: {order: order_progress, not_before?: date, can: [bool]}
+    returns: erp_view
+    is:
+      find_documents: "can[0]"
+      book_order: "can[1]"
+      reduce_order: "can[2]"
+      return_order: "can[3]"
+      return_goods: "can[4]"
+      found?: order.found
+      customer_id?: order.customer_id
+      not_before: not_before
+
+  list_postings:
+    takes: {postings: [posting], kind: text}
+    returns: [posting]
+    is: "postings.filter(one, one.kind == kind)"
+
+  # The first sales order that is not closed.
+  find_sales_order:
+    takes: {books: [posting]}
+    returns?: posting
     let:
-      amounts: "refunds_by_id(report)"
-    is: "refunded.exists(id, default(amounts[id], 0) < refunded[id])"
-    examples:
-      - {report: {refunds: [{id: a, amount: 3 EUR}]}, refunded: {a: {amount: 5, currency: EUR}}, is: true}
+      closed: "books.map(one, one.kind == 'closing', [one.id, one.reference])"
+    is: "(books.filter(one, one.kind == 'sales_order' && !([one.id, one.reference] in closed)) + [null])[0]"
 
-  # Says how the report contradicts what is booked; empty if it does not.
-  find_change:
+  # The order that the plan's sales order or invoice has: all of it, or what an edit has added.
+  planned_order:
     takes: {order: order_progress}
+    returns: order
+    is: "merge(order.sale, default(order.plan.order, {}))"
+
+  with_postings:
+    takes: {plan: plan, members: map}
+    returns: plan
+    is: "merge(plan, {'postings': plan.postings.map(one, merge(one, members))})"
+
+  # The goods without a SKU whose stock nobody has booked yet.
+  list_unnamed_goods:
+    takes: {order: order_progress}
+    returns: [text]
+    is: >-
+      order.books.exists(one, default(one.fact, '') == 'unnamed goods') ? []
+      : order.sale.lines.map(line, has(line.stocked) && !has(line.sku), string(line.quantity) + ' × ' + line.description)
+
+  ask_for_stock:
+    takes: {order: order_progress}
+    returns: plan
+    is:
+      next: "'ask'"
+      topic: "'stock'"
+      cause: "'Goods without a SKU'"
+      reason: "'has shipped ' + list_unnamed_goods(order).join(', ') + ' without a SKU: take that out of stock in the ERP, and give it one in the shop'"
+      postings: "[{'kind': 'note', 'fact': 'unnamed goods', 'date': order.sale.date, 'amount': order.sale.total * 0}]"
+
+  # Says how an invoice differs from its order; empty if it does not.
+  find_misbooking:
+    takes: {invoice: invoice, order: order}
     returns: text
     is: >-
-      size(order.refunded) > 0 && lacks_refund(order.report, order.refunded) ? 'has lost a refund that is booked, or a part of one'
-      : order.called_off ? '' : order.cancelled ? 'was reopened after its invoice was credited'
-      : order.digest != order_digest(order.report.order) ? 'was edited, and has ' + order.report.order.total + ' instead of ' + order.sale.total : ''
-    examples:
-      - {order: {refunded: {}, called_off: false, cancelled: true}, is: was reopened after its invoice was credited}
+      (has(order.tax) ? invoice.total == order.total && invoice.tax == order.tax : invoice.total - invoice.tax == order.total) ? ''
+      : 'differs from its invoice ' + invoice.number + ' in its total or tax: correct that to ' + order.total
 
-  # What may have moved goods besides the delivery; empty if nothing has. It differs after each further refund, which may be a return.
-  stock_news:
+  list_goods:
+    takes: {lines: [posted_line], currency: text}
+    returns: [credited_goods]
+    is: "lines.map(line, has(line.sku), {'sku': line.sku, 'quantity': line.quantity, 'net': money(default(line.net, 0), currency)})"
+
+  # The message to an invoice for a posting of the kind credit, refund or rest.
+  request_credit:
+    takes: {order: order_progress, posting: posting}
+    returns: credit_request
+    let:
+      currency: posting.amount.currency
+      refund: "(default(order.report.refunds, []).filter(one, posting.kind == 'refund' && one.id == posting.fact) + [null])[0]"
+      invoice: "order.books.filter(one, one.kind == 'invoice' && one.id == posting.id)[0]"
+      why: "{'refund': 'Refund of order %s', 'credit': 'Order %s was changed', 'rest': 'Order %s was cancelled'}[posting.kind]"
+    is:
+      fact: "posting.kind + '/' + posting.key"
+      date: posting.date
+      amount: "posting.kind == 'rest' ? null : posting.amount"
+      parts: >-
+        default(posting.lines, []).map(line, {'tax_rate': default(line.tax_rate, null),
+        'net': money(default(line.net, 0), currency), 'tax': money(default(line.tax, 0), currency)})
+      goods: "list_goods(posting.kind == 'rest' ? default(invoice.lines, []) : default(posting.goods, []), currency)"
+      reason: "coalesce(refund.reason, why.format([order.sale.number]))"
+      refunded: "refund != null && !default(refund.by_bank, false)"
+      payment: "default(refund.payment, null) != null && size(list_postings(order.books, 'invoice')) == 1 ? 'payment/' + to_key(refund.payment) : null"
+
+  # What the shop had taken and not paid back at the go-live. An invoice that is taken over has it already.
+  list_earlier_payments:
+    takes: {order: order_progress}
+    returns: [booked_payment]
+    let:
+      since: "has(order.report.since) ? date(order.report.since, company_zone()) : ''"
+      paid: "with_days(default(order.report.payments, [])).filter(one, one.date < since)"
+      back: "sum(with_days(default(order.report.refunds, [])).map(one, one.date < since, one.amount.amount))"
+      taken: "take_quantities(paid.map(one, one.amount.amount), back)"
+    is: >-
+      paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
+      'date': one.date, 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null})
+
+  with_status:
+    takes: {order: order_progress, sender?: text, status: text}
+    returns: map
+    is: "merge(order.statuses, {sender == null ? to_key(default(order.invoice, '')) : sender.split('/')[1]: status})"
+
+  # open if one of its invoices is, else credited if all that have an amount are credited or cancelled, else paid.
+  find_invoice_status:
     takes: {order: order_progress}
     returns: text
-    is: >-
-      order.sales_order == null || !order.shipped ? '' : order.sales_order_id == null ? 'shipped after its cancellation'
-      : default(order.report.incomplete, false) ? string(size(order.refunded)) + ' refunds'
-      : order.cancelled && order.sale.lines.exists(line, has(line.sku)) ? 'cancelled' : ''
+    let:
+      invoices: "list_postings(order.books, 'invoice')"
+      statuses: "invoices.map(one, size(invoices) == 1 || one.amount != 0, default(order.statuses[to_key(one.number)], 'open'))"
+    is: "'open' in statuses ? 'open' : 'paid' in statuses ? 'paid' : 'credited'"
 
   # True if the system that an order's key names and the ERP are both among the systems of a sync.
   joins_sync:
@@ -97,6 +238,28 @@ functions:
       joins_sync(key, systems_of('item-sync')) && (!has(order.items_since) || at < timestamp(order.items_since) + duration('30m'))
       && order.sale.lines.exists(line, has(line.sku) && refusal.contains(line.sku))
 
+  # The first half of the sentence about a refusal. It is also the cause under which the orders wait.
+  describe_step:
+    takes: {step: text}
+    returns: text
+    let:
+      steps:
+        identify: "'the ERP has refused its customer'"
+        calculate_tax: "'the tax engine has refused the order'"
+        ship_order: "'the warehouse has refused the order'"
+        search: "'the ERP could not be searched for its documents'"
+        sales_order: "'the ERP has refused the order'"
+        invoice: "'the ERP has refused the invoice'"
+        closing: "'the ERP has refused to close its sales order'"
+        reduction: "'the ERP has refused to take goods off its sales order'"
+        delivery: "'the ERP has refused the delivery'"
+    is: "default(steps[step], 'the ERP has refused the return')"
+
+  is_about_stock:
+    takes: {step: text}
+    returns: bool
+    is: "step in ['closing', 'reduction', 'delivery', 'return', 'part_return']"
+
   order_rests:
     takes: {state: text}
     returns: bool
@@ -107,4 +270,4 @@ functions:
   order_asks:
     takes: {state: text}
     returns: bool
-    is: "state in ['stopped_before', 'changed_late', 'undelivered', 'incomplete', 'returning']"
+    is: "state in ['stopped_before', 'asking', 'returning', 'documents_found', 'before_go_live']"

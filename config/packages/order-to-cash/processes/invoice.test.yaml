@@ -270,12 +270,12 @@ cases:
       - run: true
       - when: invoice.credit
       - when: read.ok
-      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R1, payment: pi_1, amount: 119 EUR}}}}
+      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-Rf398b5351, payment: pi_1, amount: 119 EUR}}}}
       - {when: pay_back.ok, then: {calls: {book_refund: {account: clearing, amount: 119 EUR}}}}
       - {run: true, then: {state: settled}}
       - when: invoice.credit
       - when: read.ok
-      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R3}}}}
+      - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R18f9b1bb1}}}}
       - {when: pay_back.failed, detail: it is too old}
       - {run: true, then: {exceptions: [{owner: treasury, summary: "the payment provider has refused: it is too old"}]}}
       - {decide: It is transferred, then: {calls: {book_refund: {account: bank, amount: 119 EUR}}}}

@@ -20,13 +20,15 @@ fields:
   told: text                   # the status that the order knows
   email: text
   collect: bool                # the customer is asked to pay it
+  remind: bool                 # false if somebody else collects it
   tax_document: text
   link: {type: {id: text, url: text, amount: money}}
   links: number
   reminders: number
-  offer: {type: {payment: text, reference: text, channel: text, date: date, amount: money, text: text}}
+  offer: {type: {payment: text, reference: text, channel: text, account?: text, date: date, amount: money, text: text}}
   taken: money                 # of that offer
   payments: [booked_payment]
+  earlier: [text]              # those of them from before the go-live, which have no record here
   offered_by: [text]           # all payments that have named it, also those that it did not take or has lost
   release: {type: {payment: text, amount: money, done: money}}      # a payment that a person unapplies
   wanted: credit_request
@@ -35,9 +37,11 @@ fields:
   applied: money               # of it, against the invoice
   credit_note_id: text
   credited: [part]             # by all our credit notes
-  bookings: number             # credit notes and refunds, for their references
+  bookings: number             # credit notes and refunds
+  mark: {type: {text: text, from: number}}     # of the fact that the newest of them are for; see `booking_mark`
   back: money                  # what the customer is still owed of the credit note
   refund: refund_booking
+  refunded_on: date
   on_account: money            # of credit notes, left on the customer's account
   losses: [payment_loss]       # what each payment loses by it
   foreseen: money              # refunds that were booked on the provider's word, and that the shop may still report
@@ -52,14 +56,18 @@ personal:
   keep_years: 10               # check the law of your country
 
 messages:
-  invoice.issued: {is: event, starts: true, data: {id: text, email?: text, collect: bool, tax_document?: text}, out_of_turn: hold}
+  invoice.issued:
+    is: event
+    starts: true
+    data: {id: text, email?: text, collect: bool, remind?: bool, tax_document?: text, earlier?: [booked_payment]}
+    out_of_turn: hold
   invoice.changed: {is: event, starts: true, data: {id: text}}
-  invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, date: date, amount: money, text: text}}
+  invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money}}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
   invoice.credit_due:
     is: event
-    data: {amount?: money, keeps?: money, payment?: text, parts?: [part], date: date, reason: text, refunded: bool}
+    data: credit_request
     out_of_turn: hold
   # Without an amount, all that is left. What was paid for it is paid back.
   invoice.credit: {is: command, data: {amount?: number, reason?: text}}
@@ -128,14 +136,20 @@ actions:
       text: "describe_credit(system, amount, invoice)"
 
 effects:
-  read: {call: receivables.read_invoice, with: {id: invoice.id}}
+  read:
+    call: receivables.read_invoice
+    with:
+      id: invoice.id
+      reference: >-
+        invoice.offer != null ? invoice.offer.reference : invoice.wanted != null ? company_prefix() + entity.key + '-C' + booking_mark(invoice) : null
+      amount?: invoice.offer.amount
   book_payment:
     call: receivables.book_payment
     with:
       reference: invoice.offer.reference
       customer_id: invoice.erp.customer_id
       invoice_id: invoice.id
-      account: "invoice.offer.channel == 'transfer' ? 'bank' : 'clearing'"
+      account: "default(invoice.offer.account, invoice.offer.channel == 'transfer' ? 'bank' : 'clearing')"
       date: invoice.offer.date
       amount: invoice.taken
       text: invoice.offer.text
@@ -158,7 +172,7 @@ effects:
   write_credit:
     call: receivables.credit_invoice
     with:
-      reference: "company_prefix() + entity.key + '-C' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-C' + booking_mark(invoice)"
       invoice_id: invoice.id
       customer_id: invoice.erp.customer_id
       date: invoice.wanted.date
@@ -166,12 +180,13 @@ effects:
       parts: invoice.credit_parts
       total: invoice.credit
       apply: invoice.applied
+      goods: "default(invoice.wanted.amount, invoice.erp.total) == invoice.credit ? default(invoice.wanted.goods, null) : null"
     keep: {credit_note_id: result.id, credited: "invoice.credited + invoice.credit_parts"}
   refund_tax:
     when: "has_role('tax') && default(invoice.tax_document, '') != ''"
     call: tax.refund_tax
     with:
-      reference: "company_prefix() + entity.key + '-C' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-C' + booking_mark(invoice)"
       document: invoice.tax_document
       date: invoice.wanted.date
       amount: invoice.credit
@@ -179,20 +194,20 @@ effects:
     failure: exception
   pay_back:
     call: payments.pay_back
-    with: {reference: "company_prefix() + entity.key + '-R' + string(invoice.bookings)", payment: "invoice.refund.payment.split('/')[1]", amount: invoice.refund.amount}
+    with: {reference: "company_prefix() + entity.key + '-R' + booking_mark(invoice)", payment: "invoice.refund.payment.split('/')[1]", amount: invoice.refund.amount}
   book_refund:
     call: receivables.book_refund
     with:
-      reference: "company_prefix() + entity.key + '-R' + string(invoice.bookings)"
+      reference: "company_prefix() + entity.key + '-R' + booking_mark(invoice)"
       credit_note_id: invoice.credit_note_id
       customer_id: invoice.erp.customer_id
       account: invoice.refund.account
-      date: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now, company_zone())"
+      date: invoice.refunded_on
       amount: invoice.refund.amount
     failure: exception
   explain_refund:
     send: {to: {entity: item.payment}, event: payment.refund_booked}
-    each: "invoice.losses.filter(one, one.amount > 0)"
+    each: "invoice.losses.filter(one, one.amount > 0 && !(one.payment in default(invoice.earlier, [])))"
     with: {amount: item.amount, by_bank: "!has(invoice.refund.payment)"}
     failure: exception
   tell_order:
@@ -210,7 +225,7 @@ effects:
     with: {invoice_id: invoice.id, url: invoice.link.url}
     failure: exception
   ask_for_payment:
-    when: "has_role('mail') && default(invoice.email, '') != ''"
+    when: "has_role('mail') && default(invoice.email, '') != '' && default(invoice.remind, true)"
     call: mail.write_customer
     with:
       to: invoice.email
@@ -280,7 +295,9 @@ states:
 
   offered:
     set:
-      taken: "invoice.offer.amount.currency == invoice.open.currency ? math.least(invoice.offer.amount, invoice.open) : invoice.offer.amount * 0"
+      taken: >-
+        invoice.offer.amount.currency != invoice.open.currency ? invoice.offer.amount * 0
+        : math.least(invoice.offer.amount, default(invoice.erp.booked, invoice.open))
       trouble: >-
         'invoice ' + invoice.number + (invoice.offer.amount.currency != invoice.open.currency ? ' is in ' + invoice.open.currency
         : invoice.status == 'open' ? ' had only ' + invoice.open + ' open' : ' is ' + invoice.status)
@@ -295,7 +312,7 @@ states:
         set:
           payments: >-
             invoice.payments + [{'payment': invoice.offer.payment, 'channel': invoice.offer.channel, 'amount': invoice.taken,
-            'reference': invoice.offer.reference, 'date': invoice.offer.date}]
+            'reference': invoice.offer.reference, 'date': invoice.offer.date, 'account': default(invoice.offer.account, null)}]
         to: answered
       book_payment.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: payment_refused}
 
@@ -303,6 +320,7 @@ states:
     hold:
       cause: "'Payment not booked'"
       reason: "'a payment of ' + invoice.taken + ' for invoice ' + invoice.number + ' is not booked, because ' + invoice.trouble"
+      fix: {offer.date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Try again: {retry: true}
         Leave it unapplied: {to: declined, ask: reason}
@@ -400,6 +418,7 @@ states:
     hold:
       cause: "'Credit note not written'"
       reason: "invoice.credit + ' (' + invoice.wanted.reason + ') are not credited on invoice ' + invoice.number + ': ' + invoice.trouble"
+      fix: {wanted.date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Try again: {retry: true}
         It is for something else:
@@ -487,6 +506,7 @@ states:
       - {set: {on_account: "default(invoice.on_account, invoice.back * 0) + invoice.back", back: "invoice.back * 0"}, to: reading}
 
   booking_refund:
+    set: {refunded_on: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now, company_zone())"}
     call: [book_refund]
     on:
       book_refund.ok:
@@ -581,7 +601,9 @@ anywhere:
   invoice.issued:
     - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", to: other_invoice}
     - when: "invoice_rests(entity.status)"
-      set: {id: data.id, order: message.sender, email?: data.email, collect: data.collect, tax_document?: data.tax_document}
+      set: {id: data.id, order: message.sender, email?: data.email, collect: data.collect, remind?: data.remind,
+            tax_document?: data.tax_document, payments: "default(data.earlier, []) + invoice.payments",
+            earlier?: "data.earlier.map(one, one.payment)"}
       to: reading
   invoice.changed:
     - {when: "default(invoice.id, data.id) != data.id"}
@@ -593,7 +615,8 @@ anywhere:
       set:
         id: data.id
         offered_by: "distinct(invoice.offered_by + [message.sender])"
-        offer: {payment: message.sender, reference: data.reference, channel: data.channel, date: data.date, amount: data.amount, text: data.text}
+        offer: {payment: message.sender, reference: data.reference, channel: data.channel, account?: data.account, date: data.date,
+                amount: data.amount, text: data.text}
       to: reading
   invoice.release:
     when: "invoice_rests(entity.status)"
@@ -603,7 +626,7 @@ anywhere:
   invoice.credit_due:
     - {when: "invoice_rests(entity.status) && has(invoice.erp) && !has(data.keeps) && message.sender != invoice.order", to: other_invoice}
     - when: "invoice_rests(entity.status) && has(invoice.erp) && (data.refunded || invoice.back == 0)"
-      set: {wanted: data, bookings: "invoice.bookings + 1"}
+      set: {wanted: data, bookings: "invoice.bookings + 1", mark: "mark_fact(default(data.fact, null), invoice.bookings)"}
       to: reading
   # An amount that cannot be meant is refused, not adjusted: it may be a slip of the decimal point.
   invoice.credit:
@@ -618,6 +641,7 @@ anywhere:
         refunded: false
         by_person: true
       bookings: "invoice.bookings + 1"
+      mark: "mark_fact(message.id, invoice.bookings)"
     to: reading
 
 milestones:

@@ -1,7 +1,8 @@
 # The order is 10 mugs at 100.00 EUR, with 20 % off and 19 % tax: 952.00 EUR.
 
 process: order
-roles: {receivables: true, sales_orders: true, tax: false, warehouse: false, support: false}
+roles: {receivables: true, receivables.find_documents: false, sales_orders: true, sales_orders.return_goods: false, tax: false, warehouse: false,
+        support: false}
 
 data:
   order.reported:
@@ -29,6 +30,9 @@ answers:
   deliver_order: {}
   cancel_order: {}
   return_order: {}
+  return_goods: {}
+  reduce_order: {}
+  find_documents: {documents: []}
 
 replies: {ask_debtor: debtor.found, pass_payment: payment.booked}
 
@@ -53,7 +57,7 @@ cases:
       - when: order.reported
         data: {changed_at: "2027-11-24T10:00:00Z", shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}],
                refunds: [{id: re_1, date: "2027-11-24", amount: 119 EUR}]}
-        then: {calls: {pass_refund: {to: invoice/INV-9, data: {amount: 119 EUR}}}, exceptions: []}
+        then: {calls: {pass_credit: {to: invoice/INV-9, data: {amount: 119 EUR}}}, exceptions: []}
       - {run: true, then: {state: paid}}
       - {wait: 400d, then: {ended: completed}}
 
@@ -67,14 +71,14 @@ cases:
           order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, total: 800 EUR,
                   lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR}]}
       - {run: true, then: {state: awaiting_shipment, calls: [calculate_tax, book_order, ship_order], fields: {sale: {tax: 152 EUR, total: 952 EUR}}}}
-      - when: order.shipped
+      - {when: order.shipped, then: {calls: {issue_invoice: {sales_order_id: "7", order: {lines: [{tax: 152 EUR, tax_rate: 19}]}}}}}
       - run: true
         then:
           state: awaiting_payment
           calls:
-            issue_invoice: {sales_order_id: "7", order: {lines: [{tax: 152 EUR, tax_rate: 19}]}}
             open_invoice: {data: {collect: true, tax_document: crm-1}}
             commit_tax: {reference: crm-1}
+            deliver_order: {id: "7"}
             note_order: {text: "Order 1, invoice INV/9, 952.00 EUR"}
       - {when: invoice.status_changed, data: {status: cancelled}, then: {state: reversed}}
 
@@ -105,7 +109,7 @@ cases:
                   lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
         then: {calls: [], exceptions: [{summary: "its lines add up to 952.00 EUR, and its total is 952.01 EUR"}]}
       - {wait: 4h, then: {missed: [booked]}}
-      - {when: order.reported, then: {state: identifying}}
+      - {when: order.reported, then: {calls: [ask_debtor]}}
 
   - name: or is booked by hand
     steps:
@@ -120,8 +124,8 @@ cases:
       - when: debtor.found
       - when: issue_invoice.ok
         result: {id: 9, number: INV/9, customer_id: C1, total: 952 EUR, tax: 151.99 EUR, open: 952 EUR, cancelled: false, parts: []}
-        then: {state: misbooked, calls: []}
-      - {decide: It is corrected in the ERP, reason: done, then: {calls: [open_invoice, pass_payment]}}
+        then: {calls: [], exceptions: [{summary: differs from its invoice INV/9}]}
+      - {decide: It is booked by hand, reason: done, then: {calls: [open_invoice, pass_payment]}}
 
   - name: a refused order is tried again, corrected in the shop, or cancelled there
     key: shop-1
@@ -136,7 +140,7 @@ cases:
       - when: debtor.found
       - {when: book_order.failed, detail: no product MUG, then: {exceptions: [{summary: no product MUG}]}}
       - {decide: Try again, then: {calls: [ask_debtor]}}
-      - {when: debtor.found, data: {id: survivor}, then: {calls: {book_order: {reference: shop-1-2, customer_id: survivor}}}}
+      - {when: debtor.found, data: {id: survivor}, then: {calls: {book_order: {reference: shop-1, customer_id: survivor}}}}
       - when: book_order.failed
       - {when: order.reported, data: {cancelled: true}, then: {state: withdrawn, calls: [], exceptions: []}}
 
@@ -153,8 +157,9 @@ cases:
       - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
       - when: debtor.found
       - when: book_order.ok
-      - {when: deliver_order.failed, detail: no stock}
-      - {run: true, then: {calls: [open_invoice, pass_payment], exceptions: [{owner: logistics, summary: no stock}]}}
+      - {when: issue_invoice.ok, then: {calls: [open_invoice, pass_payment]}}
+      - when: payment.booked
+      - {when: deliver_order.failed, detail: no stock, then: {exceptions: [{owner: logistics, summary: no stock}]}}
       - {decide: Try again, then: {calls: [deliver_order]}}
       - when: deliver_order.failed
       - when: invoice.status_changed
@@ -186,7 +191,7 @@ cases:
       - {when: order.reported, data: {cancelled: true}, then: {calls: {stop_shipment: {id: W1}}}}
       - {run: true, then: {state: withdrawn, calls: {cancel_order: {id: "7"}, void_tax: {reference: crm-1}}}}
       - when: order.reported
-      - {run: true, then: {calls: {book_order: {reference: crm-1-2}}, exceptions: [{summary: release its shipment W1}]}}
+      - {run: true, then: {calls: {book_order: {reference: crm-1/2}}, exceptions: [{summary: release its shipment W1}]}}
       - {decide: It is released, then: {state: awaiting_shipment, calls: []}}
 
   - name: a first report that is paid, refunded and cancelled is booked in full, and nothing is shipped
@@ -194,7 +199,7 @@ cases:
     steps:
       - when: order.reported
         data: {cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
-      - {run: true, then: {calls: [book_order, issue_invoice, open_invoice, pass_payment, pass_refund, credit_rest, cancel_order]}}
+      - {run: true, then: {calls: [book_order, issue_invoice, open_invoice, pass_payment, pass_credit, pass_credit, cancel_order]}}
       - {when: invoice.status_changed, data: {status: credited}, then: {state: reversed}}
       - {wait: 400d, then: {ended: cancelled}}
 
@@ -216,10 +221,9 @@ cases:
                   lines: [{description: Trial, quantity: 1, unit_price: 0 JPY, net: 0 JPY}]}
       - when: debtor.found
       - when: book_order.ok
-      - when: deliver_order.ok
       - when: issue_invoice.ok
         result: {id: 9, number: INV/9, customer_id: C1, total: 0 JPY, tax: 0 JPY, open: 0 JPY, cancelled: false, parts: []}
-        then: {state: reversed}
+      - {when: deliver_order.ok, then: {state: reversed}}
 
   - name: a cancellation during the delivery asks for the goods
     key: shop-1
@@ -227,8 +231,9 @@ cases:
       - {when: order.reported, data: {shipped: null}}
       - when: debtor.found
       - when: book_order.ok
+      - when: issue_invoice.ok
       - {when: order.reported, data: {shipped: null, cancelled: true}}
-      - {run: true, then: {state: returning, calls: [issue_invoice, open_invoice, credit_rest]}}
+      - {run: true, then: {state: returning, calls: [pass_credit], exceptions: [{summary: do 10 × MUG come back?}]}}
       - {when: invoice.status_changed, data: {status: credited}}
       - {decide: The goods are back, then: {calls: {return_order: {id: "7", reference: shop-1-return}}}}
       - {run: true, then: {state: reversed}}
@@ -236,10 +241,10 @@ cases:
   - name: a refund does not wait for the goods
     steps:
       - {when: order.reported, data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
-      - {run: true, then: {state: returning, fields: {delivered: true}}}
+      - {run: true, then: {state: returning}}
       - when: order.reported
         data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
-        then: {state: returning, calls: {pass_refund: {to: invoice/INV-9, data: {amount: 952 EUR, refunded: true}}}}
+        then: {state: returning, calls: {pass_credit: {to: invoice/INV-9, data: {amount: 952 EUR, refunded: true}}}}
       - {decide: They do not come back, then: {state: awaiting_refund, calls: []}}
 
   - name: goods that cannot be stopped are delivered, and a person books their return if the connector cannot
@@ -249,16 +254,18 @@ cases:
       - run: true
       - {when: order.reported, data: {cancelled: true}}
       - {when: stop_shipment.ok, result: {stopped: false}}
-      - {run: true, then: {state: incomplete, calls: [issue_invoice, open_invoice, credit_rest]}}
+      - {run: true, then: {state: returning, calls: [open_invoice, pass_credit, deliver_order]}}
+      - {decide: The goods are back, then: {calls: [], exceptions: [{summary: got back 10 × MUG}]}}
+      - {decide: It is booked by hand, reason: done, then: {state: awaiting_refund}}
 
-  - name: a person books the stock of a partial shipment, and of each later return
+  - name: if the source does not name the goods, a person books the stock of a partial shipment, and of each later return
     steps:
       - {when: order.reported, data: {shipped: true, incomplete: true}}
-      - {run: true, then: {state: incomplete, calls: [book_order, issue_invoice, open_invoice]}}
-      - {decide: It is booked, then: {state: awaiting_payment}}
+      - {run: true, then: {state: asking, calls: [book_order, issue_invoice, open_invoice]}}
+      - {decide: It is booked by hand, reason: done, then: {state: awaiting_payment}}
       - when: order.reported
         data: {shipped: true, incomplete: true, refunds: [{id: r1, date: "2025-11-24", amount: 95.20 EUR, by_bank: true}]}
-        then: {state: incomplete, calls: {pass_refund: {data: {refunded: false}}}}
+        then: {state: asking, calls: {pass_credit: {data: {refunded: false}}}}
 
   - name: a refund is passed on once, then only what it grows by, and one that vanishes is asked about
     steps:
@@ -266,9 +273,9 @@ cases:
       - run: true
       - when: order.reported
         data: {refunds: [{id: r1, date: "2025-11-24", amount: 50 EUR}], payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}
-        then: {calls: {pass_refund: {data: {amount: 30 EUR}}}}
+        then: {calls: {pass_credit: {data: {amount: 30 EUR}}}}
       - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {exceptions: [{summary: has lost a refund}]}}
-      - {decide: The difference is booked by hand, reason: reversed, then: {state: awaiting_payment, calls: []}}
+      - {decide: It is booked by hand, reason: reversed, then: {state: awaiting_payment, calls: []}}
 
   - name: an order that is edited before its invoice is booked again
     key: shop-1
@@ -279,25 +286,126 @@ cases:
         data:
           order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 76 EUR, total: 476 EUR,
                   lines: [{sku: MUG, description: Mug, quantity: 5, unit_price: 80 EUR, net: 400 EUR, tax: 76 EUR, tax_rate: 19}]}
-      - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: shop-1-2, order: {total: 476 EUR}}}}}
+      - {run: true, then: {calls: {ask_debtor: {}, book_order: {reference: shop-1/2, order: {total: 476 EUR}}}}}
 
-  - name: after its invoice an edit is left to a person, unless it is taken back, and so is a reopening
+  - name: after its invoice an edit is booked by its difference, and the payment keeps its amount
+    key: shop-1
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR, assumed: true}]}}
+      - run: true
+      - when: order.reported
+        data:
+          changed_at: "2025-12-01T10:00:00Z"
+          payments: [{id: pi_1, date: "2025-11-24", amount: 1071 EUR, assumed: true}]
+          order:
+            number: 1
+            date: "2025-11-24"
+            customer: {name: Ada, email: ada@example.com}
+            lines: [{sku: MUG, description: Mug, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19},
+                    {sku: CUP, description: Cup, quantity: 2, unit_price: 50 EUR, net: 100 EUR, tax: 19 EUR, tax_rate: 19}]
+            tax: 171 EUR
+            total: 1071 EUR
+        then: {calls: {book_order: {reference: shop-1/2, order: {total: 119 EUR, lines: [{sku: CUP, description: Cup, quantity: 2}]}}}}
+      - when: book_order.ok
+        result: {id: 8, number: SO8}
+        then: {calls: {issue_invoice: {reference: shop-1/2, sales_order_id: "8", date: "2025-12-01", order: {total: 119 EUR, tax: 19 EUR}}}}
+      - when: issue_invoice.ok
+        result: {id: 10, number: INV/10, customer_id: C1, total: 119 EUR, tax: 19 EUR, open: 119 EUR, cancelled: false, parts: []}
+        then: {state: awaiting_payment, calls: {open_invoice: {to: invoice/INV-10}}, fields: {invoice: INV/9, total: 1071 EUR}}
+      - when: order.reported
+        data: {changed_at: "2025-12-02T10:00:00Z", payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR, assumed: true}]}
+        then:
+          calls:
+            pass_credit: {to: invoice/INV-10, data: {amount: 119 EUR, date: "2025-12-02", refunded: false, goods: [{sku: CUP, quantity: 2}]}}
+            reduce_order: {id: "8", goods: [{sku: CUP, quantity: 0}]}
+
+  - name: a cent that moves between net and tax is no edit, and a reopening is left to a person
     steps:
       - {when: order.reported, data: {shipped: true}}
       - run: true
       - when: order.reported
         data:
-          order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 76 EUR, total: 476 EUR,
-                  lines: [{sku: MUG, description: Mug, quantity: 5, unit_price: 80 EUR, net: 400 EUR, tax: 76 EUR, tax_rate: 19}]}
-        then: {calls: [], exceptions: [{summary: "was edited, and has 476.00 EUR instead of 952.00 EUR"}]}
-      - when: order.reported
-        data:
+          shipped: true
           order: {number: 1, date: "2025-11-24", customer: {name: Ada, email: ada@example.com}, tax: 151.99 EUR, total: 952.00 EUR,
                   lines: [{sku: MUG, description: Mug, quantity: 10.0, unit_price: 80 EUR, net: 800.01 EUR, tax: 151.99 EUR, tax_rate: 19}]}
-        then: {state: awaiting_payment, exceptions: []}
-      - {when: order.reported, data: {cancelled: true}, then: {calls: {credit_rest: {data: {amount: null, refunded: false}}}}}
-      - {when: order.reported, then: {exceptions: [{summary: was reopened}]}}
-      - {decide: The difference is booked by hand, reason: invoiced again, then: {calls: [], exceptions: []}}
+        then: {state: awaiting_payment, calls: [], exceptions: []}
+      - {when: order.reported, data: {shipped: true, cancelled: true}, then: {calls: {pass_credit: {data: {amount: null, refunded: false}}}}}
+      - {when: order.reported, data: {shipped: true}, then: {exceptions: [{summary: was reopened}]}}
+      - {decide: It is booked by hand, reason: invoiced again, then: {calls: [], exceptions: []}}
+
+  - name: documents have the days of their facts, unless a person moves them out of a locked period
+    steps:
+      - {when: order.reported, data: {changed_at: "2025-12-30T10:00:00Z", shipped: true, shipped_on: {date: "2025-11-30"}}}
+      - when: debtor.found
+      - {when: book_order.ok, then: {calls: {issue_invoice: {date: "2025-11-30"}}}}
+      - {when: issue_invoice.failed, detail: the books are locked, then: {exceptions: [{summary: the books are locked}]}}
+      - {decide: Try again, set: {not_before: "2025-12-01"}}
+      - {when: debtor.found, then: {calls: {issue_invoice: {date: "2025-12-01"}}}}
+
+  - name: goods that are refunded before the shipment stay in stock, and those that come back return to it
+    key: shop-1
+    roles: {sales_orders.return_goods: true}
+    steps:
+      - when: order.reported
+        data:
+          shipped: true
+          incomplete: true
+          withdrawn: [{sku: MUG, quantity: 2, fate: unsent, date: "2025-11-24"}, {sku: MUG, quantity: 1, fate: returned, date: "2025-11-28"}]
+      - run: true
+        then:
+          state: awaiting_payment
+          calls: {book_order: {}, issue_invoice: {}, open_invoice: {}, deliver_order: {}, reduce_order: {goods: [{sku: MUG, quantity: 8}]},
+                  return_goods: {date: "2025-11-28", goods: [{sku: MUG, quantity: 1}]}}
+
+  - name: a person takes goods without a SKU out of stock
+    steps:
+      - when: order.reported
+        data:
+          shipped: true
+          order: {number: 1, date: "2025-11-24", customer: {name: Ada}, tax: 152 EUR, total: 952 EUR,
+                  lines: [{stocked: true, description: Strainer, quantity: 10, unit_price: 80 EUR, net: 800 EUR, tax: 152 EUR, tax_rate: 19}]}
+      - {run: true, then: {exceptions: [{owner: logistics, summary: has shipped 10 × Strainer without a SKU}]}}
+      - {decide: It is booked by hand, reason: done, then: {state: awaiting_payment}}
+
+  - name: an invoice that a clerk has made is taken over, and one of another amount is asked about
+    key: shop-1
+    roles: {receivables.find_documents: true, sales_orders: false}
+    steps:
+      - {when: order.reported, data: {shipped: true}, then: {calls: {find_documents: {reference: shop-1, number: "1"}}}}
+      - when: find_documents.ok
+        result: {documents: [{kind: invoice, id: 3, number: R3, reference: "1", customer_id: C1, date: "2025-11-24", net: 80 EUR, total: 95.20 EUR, cancelled: false}]}
+      - {when: debtor.found, then: {state: documents_found, exceptions: [{summary: invoice R3 of 95.20 EUR}]}}
+      - decide: Search again
+      - when: find_documents.ok
+        result: {documents: [{kind: invoice, id: 3, number: R3, reference: "1", customer_id: C1, date: "2025-11-24", net: 800 EUR, total: 952 EUR, cancelled: false}]}
+      - {when: debtor.found, then: {state: awaiting_payment, calls: {open_invoice: {to: invoice/R3}}, exceptions: []}}
+
+  - name: a found invoice that is for something else is passed over
+    key: shop-1
+    roles: {receivables.find_documents: true, sales_orders: false}
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - when: find_documents.ok
+        result: {documents: [{kind: invoice, id: 3, number: R3, reference: "1", customer_id: C1, date: "2025-11-24", net: 80 EUR, total: 95.20 EUR, cancelled: false}]}
+      - when: debtor.found
+      - {decide: They are for something else, reason: their own order number, then: {calls: [issue_invoice]}}
+
+  - name: an order from before the go-live is left out until it changes, and then a person says whether it has an invoice
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {since: "2025-12-01T00:00:00Z"}, then: {state: skipped, calls: []}}
+      - when: order.reported
+        data: {since: "2025-12-01T00:00:00Z", shipped: true, shipped_on: {date: "2025-12-02"}}
+        then: {state: before_go_live, calls: []}
+      - {decide: Book all of it, reason: it has none}
+      - {when: debtor.found, then: {calls: {issue_invoice: {date: "2025-12-02"}}}}
+
+  - name: a test order is left out with its reason, and a customer whose carrier collects is not asked to pay
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {left_out: It is a test order.}, then: {state: skipped, fields: {hook_reason: It is a test order.}}}
+      - {when: order.reported, data: {shipped: true, collect: false}}
+      - {run: true, then: {calls: {issue_invoice: {}, open_invoice: {data: {collect: false, remind: false}}}}}
 
   - name: a new address is booked like any other edit before the invoice
     key: shop-1
@@ -315,7 +423,7 @@ cases:
             tax: 152 EUR
             total: 952 EUR
         then: {calls: [cancel_order]}
-      - {run: true, then: {state: awaiting_shipment, calls: {ask_debtor: {}, book_order: {reference: shop-1-2, order: {ship_to: {street: New Street 9}}}}}}
+      - {run: true, then: {state: awaiting_shipment, calls: {ask_debtor: {}, book_order: {reference: shop-1/2, order: {ship_to: {street: New Street 9}}}}}}
 
   - name: an order that a person has cancelled stays cancelled, whatever its shop reports
     steps:
@@ -334,4 +442,4 @@ cases:
         confirms: >-
           Order 1 of Ada over 952.00 EUR will be cancelled in the ERP, and what is open of invoice INV/9 will be credited. That cannot be undone.
           Nothing is paid back, and the shop or CRM is not told: cancel it there too.
-        then: {state: returning, calls: [credit_rest]}
+        then: {state: returning, calls: [pass_credit]}

@@ -1,6 +1,7 @@
 # An order of a shop or CRM: it is booked, taxed, delivered and invoiced, and follows its payments, refunds and cancellation.
 #
-# Its system reports all that it knows whenever something changes. `deciding` compares that with what is done, and takes the next step.
+# Its system reports all that it knows whenever something changes. The planner (types/plan.yaml) compares that with `books`, and says what
+# is still to be posted. `posting` carries that out, `recording` adds it to the books, and the order plans again.
 
 process: order
 version: 2
@@ -13,43 +14,41 @@ fields:
   number: {type: text, search: true}
   customer: {type: text, search: true}
   total: money
-  sale: order                  # as it is booked
   report: order_report         # the newest
-  digest: text                 # of the report that `sale` was made of
-  reference: text              # in the other systems; an order that is booked again gets a new one
-  bookings: number
+  sale: order                  # as it is booked: the report's order at its last edit, perhaps with the tax of the tax engine
+  digest: text                 # of its goods, total and tax rates
+  edition: text                # the same with its customer and addresses
+  checked: bool                # since that edit
+  books: {type: [posting], large: true}
+  found: [found_document]      # in the ERP, since the newest report
+  plan: plan
+  step: text                   # what `posting` does
+  not_before: date             # a person's word that earlier periods are locked
   customer_id: text            # in the ERP
   known_id: text               # the same, as the customer sync says
   items_since: text            # when it began to wait for the item sync
   hook_reason: text            # why it is held or left out
   released: text               # the digest of the order that a person has released
-  taxed: bool                  # by the tax engine
+  taxed: text                  # its reference in the tax engine
   sales_order_id: text
   sales_order: {type: text, search: true}
   shipment_id: text            # in the warehouse system
   stopped_id: text             # a shipment that was stopped
   left_warehouse: bool         # as the warehouse system says
-  shipped: bool                # as anybody says
+  shipped: bool                # as anybody has said
   shipped_on: date
-  delivered: bool              # the goods are out of the ERP's stock, or a person sees to that
-  stock_trouble: text          # why the ERP has refused the delivery
-  stock_checked: text          # the returns and cancellation that a person has booked
-  invoice: {type: text, search: true}
-  invoice_id: text
-  invoice_status: text         # open, paid, credited or cancelled
-  paid: payment                # the shop's payment that is passed on now
-  told: [text]                 # the shop's payments that are passed on
-  refunded: map                # what is passed on of each of its refunds
+  invoice: {type: text, search: true}          # the first
+  statuses: map                # of its invoices, by their keys: open, paid, credited or cancelled
   called_off: bool             # the report or a person says that it is cancelled
+  cancelled_on: date
   cancel_reason: text          # that person's
-  cancelled: bool              # the cancellation is carried out
   trouble: text
 
 personal:
   of: "'debtor/' + debtor_key(entity.key.split('-')[0], order.sale.customer)"
   fields: [customer, sale.customer.name, sale.customer.email, sale.customer.tax_id, sale.customer.address, sale.ship_to]
   also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble, hook_reason,
-         sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra]
+         sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra, plan.order]
   erase_in: [paid, reversed, withdrawn, skipped]
 
 messages:
@@ -58,7 +57,7 @@ messages:
   order.recheck: {is: command, data: {reason?: text}}
   order.shipped: {is: event, out_of_turn: ignore}
   customer.lookup: {is: event, data: {record: text, id: text}, out_of_turn: ignore}
-  debtor.found: {is: event, data: {id: text}}
+  debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
   debtor.refused: {is: event, data: {why: text}}
   payment.booked: {is: event, out_of_turn: ignore}
   invoice.status_changed: {is: event, data: {status: text}, out_of_turn: ignore}
@@ -68,6 +67,7 @@ head:
   Total: order.total
   Sales order: order.sales_order
   Invoice: "'invoice/' + to_key(order.invoice)"
+  Further invoices: "cel.bind(all, list_postings(order.books, 'invoice'), size(all) < 2 ? null : all.transformList(i, one, i > 0, 'invoice/' + to_key(one.number)))"
 
 page:
   number: order.number
@@ -95,19 +95,24 @@ page:
     book_order:
       label: Sales order
       amount: input.order.total
-      ours: "result.id == order.sales_order_id && has(order.report.order.tax) ? order.report.order.total : null"
-      status: "result.id != order.sales_order_id ? 'cancelled' : null"
+      ours: "result.id == order.sales_order_id && order.invoice == null && has(order.report.order.tax) ? order.report.order.total : null"
+      status: "order.books.exists(one, one.kind == 'closing' && one.id == result.id) ? 'cancelled' : null"
     ship_order: {label: Shipment, status: "order.shipped ? 'shipped' : result.id == order.shipment_id ? 'requested' : 'stopped'"}
-    issue_invoice: {label: Invoice as issued, amount: result.total, ours: "order.sale.total + (has(order.sale.tax) ? 0 : result.tax)"}
+    issue_invoice: {label: Invoice as issued, amount: result.total, ours: "input.order.total + (has(input.order.tax) ? 0 : result.tax)"}
   history:
     order.reported: >-
       'The order was reported with ' + data.order.total + (default(data.cancelled, false) ? ', as cancelled.' : default(data.shipped, false) ? ', as shipped.' : '.')
     order.shipped: "'The warehouse shipped it.'"
+    find_documents.ok: >-
+      cel.bind(known, order.books.map(one, has(one.number), one.number), cel.bind(new, result.documents.map(one, !(one.number in known), one.number),
+      size(new) == 0 ? null : system + ' has ' + new.join(' and ') + ' with its number already.'))
     book_order.ok: "system + ' booked sales order ' + result.number + '.'"
     deliver_order.ok: "system + ' took the goods out of stock.'"
     issue_invoice.ok: "system + ' issued invoice ' + result.number + ' for ' + result.total + '.'"
     cancel_order.ok: "system + ' cancelled the sales order.'"
+    reduce_order.ok: "system + ' took goods off the sales order.'"
     return_order.ok: "system + ' took the goods back into stock.'"
+    return_goods.ok: "system + ' took goods back into stock.'"
 
 actions:
   Cancel order:
@@ -130,95 +135,241 @@ effects:
       data: {asker: "entity.kind + '/' + entity.key", record: record_id(order.sale.customer), system: "system_for('receivables')"}
     failure: exception
   ask_debtor:
+    when: "order.step == 'identify'"
     send: {to: {process: debtor, key: "debtor_key(entity.key.split('-')[0], order.sale.customer)"}, event: debtor.wanted}
     with: {customer: order.sale.customer, currency: order.total.currency, known_id?: order.known_id}
     failure: exception
+  find_documents:
+    when: "has_role('receivables.find_documents') && order.step == 'search'"
+    call: receivables.find_documents
+    with: {reference: company_prefix() + entity.key, number: order.number, sales_orders: "has_role('sales_orders')"}
+    keep: {found: result.documents}
   calculate_tax:
+    when: "has_role('tax') && order.step == 'calculate_tax'"
     call: tax.calculate_tax
-    with: {reference: order.reference, customer_id: order.customer_id, order: order.sale}
-    keep: {sale: "with_tax(order.sale, result.lines)", total: order.sale.total, taxed: true}
-  commit_tax: {when: order.taxed, call: tax.commit_tax, with: {reference: order.reference}, failure: exception}
-  void_tax: {call: tax.void_tax, with: {reference: order.reference}, keep: {taxed: false}, failure: exception}
-  book_order:
-    call: sales_orders.book_order
-    with: {reference: order.reference, customer_id: order.customer_id, order: order.sale}
-    keep: {sales_order_id: result.id, sales_order: result.number}
-  deliver_order:
-    call: sales_orders.deliver_order
-    with: {id: order.sales_order_id, reference: order.reference, date: "date(now, company_zone())"}
-  cancel_order: {call: sales_orders.cancel_order, with: {id: order.sales_order_id}, keep: {sales_order_id: null}, failure: exception}
-  return_order:
-    call: sales_orders.return_order
-    with: {id: order.sales_order_id, reference: "order.reference + '-return'", date: "date(now, company_zone())"}
+    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: order.sale}
+    keep: {sale: "with_tax(order.sale, result.lines)", total: order.sale.total, taxed: "order.plan.postings[0].reference"}
+  commit_tax: {when: "has_role('tax') && order.taxed != null", call: tax.commit_tax, with: {reference: order.taxed}, failure: exception}
+  # The note keeps the reference from being used again.
+  void_tax:
+    when: "has_role('tax') && order.step == 'void_tax'"
+    call: tax.void_tax
+    with: {reference: order.taxed}
+    keep:
+      books: "order.books + [{'kind': 'note', 'reference': order.taxed, 'date': order.sale.date, 'amount': order.total * 0}]"
+      taxed: null
+      edition: "''"
     failure: exception
-  ship_order: {call: warehouse.ship_order, with: {reference: entity.key, order: order.sale}, keep: {shipment_id: result.id}}
+  ship_order:
+    when: "has_role('warehouse') && order.step == 'ship_order'"
+    call: warehouse.ship_order
+    with: {reference: entity.key, order: order.sale}
+    keep: {shipment_id: result.id}
   stop_shipment:
+    when: "has_role('warehouse') && order.step == 'stop_shipment'"
     call: warehouse.stop_shipment
     with: {id: order.shipment_id}
-    keep: {stopped_id: order.shipment_id, shipment_id: null, left_warehouse: "order.left_warehouse || !result.stopped"}
+    keep:
+      stopped_id: order.shipment_id
+      shipment_id: null
+      left_warehouse: "order.left_warehouse || !result.stopped"
+      shipped_on: "result.stopped ? order.shipped_on : date(now, company_zone())"
     failure: exception
-  issue_invoice:
-    call: receivables.issue_invoice
-    with: {reference: order.reference, customer_id: order.customer_id, date: "date(now, company_zone())", order: order.sale, sales_order_id?: order.sales_order_id}
-    keep: {invoice: result.number, invoice_id: result.id, total: result.total, invoice_status: "'open'"}
-  open_invoice:
-    send: {to: {process: invoice, key: "to_key(order.invoice)"}, event: invoice.issued}
+  book_order:
+    when: "has_role('sales_orders') && order.step == 'sales_order'"
+    call: sales_orders.book_order
+    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: planned_order(order)}
+    keep: {plan: "with_postings(order.plan, result)"}
+  cancel_order:
+    when: "has_role('sales_orders') && order.step == 'closing'"
+    call: sales_orders.cancel_order
+    with: {id: "order.plan.postings[0].id"}
+  reduce_order:
+    when: "has_role('sales_orders.reduce_order') && order.step == 'reduction'"
+    call: sales_orders.reduce_order
+    with: {id: "order.plan.postings[0].id", goods: "order.plan.postings[0].goods"}
+  deliver_order:
+    when: "has_role('sales_orders') && order.step == 'delivery'"
+    call: sales_orders.deliver_order
+    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference", date: "order.plan.postings[0].date"}
+  return_order:
+    when: "has_role('sales_orders.return_order') && order.step == 'return'"
+    call: sales_orders.return_order
+    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference + '-return'", date: "order.plan.postings[0].date"}
+  return_goods:
+    when: "has_role('sales_orders.return_goods') && order.step == 'part_return'"
+    call: sales_orders.return_goods
     with:
-      id: order.invoice_id
+      id: "order.plan.postings[0].id"
+      reference: "order.plan.postings[0].reference + '/return'"
+      date: "order.plan.postings[0].date"
+      goods: "order.plan.postings[0].goods"
+  issue_invoice:
+    when: "order.step == 'invoice'"
+    call: receivables.issue_invoice
+    with:
+      reference: "order.plan.postings[0].reference"
+      customer_id: order.customer_id
+      date: "order.plan.postings[0].date"
+      order: planned_order(order)
+      sales_order_id: "default(order.plan.postings[0].id, null)"
+    keep:
+      plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})"
+      total: "order.invoice == null ? result.total : order.total"
+      trouble: "find_misbooking(result, planned_order(order))"
+  open_invoice:
+    send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.issued}
+    each: "list_postings(order.plan.postings, 'invoice')"
+    with:
+      id: item.id
       email?: order.sale.customer.email
-      collect: "size(default(order.report.payments, [])) == 0"
-      tax_document?: "order.taxed ? order.reference : null"
+      collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0"
+      remind?: order.report.collect
+      earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
+      tax_document: "has_role('tax') && !has(order.report.order.tax) ? item.reference : null"
     failure: exception
   note_order:
-    when: "has_role('support')"
+    when: "has_role('support') && size(list_postings(order.books, 'invoice')) == 1"
     call: support.note_order
     with: {reference: entity.key, customer: order.sale.customer, text: "'Order ' + order.number + ', invoice ' + order.invoice + ', ' + order.total"}
     failure: exception
   pass_payment:
-    send: {to: {process: payment, key: "to_key(order.paid.id)"}, event: payment.received}
+    when: "order.step == 'payment'"
+    send: {to: {process: payment, key: "to_key(item.key)"}, event: payment.received}
+    each: order.plan.postings
     with:
       channel: "'shop'"
+      account: "order.report.payments.exists(one, one.id == item.fact && default(one.gift_card, false)) ? 'gift_card' : null"
       payer: order.customer
       text: "'Order ' + order.number"
-      date: order.paid.date
-      amount: order.paid.amount
-      invoices: [order.invoice]
-      found: [{id: order.invoice_id, number: order.invoice, open: order.total}]
-    failure: exception
-  pass_refund:
-    send: {to: {process: invoice, key: "to_key(order.invoice)"}, event: invoice.credit_due}
-    each: "new_refunds(order.report, order.refunded)"
-    with:
-      amount: item.amount
-      parts: "default(item.parts, [])"
       date: item.date
-      reason: "default(item.reason, 'Refund of order ' + order.number)"
-      refunded: "!default(item.by_bank, false)"
-      payment?: "has(item.payment) ? 'payment/' + to_key(item.payment) : null"
+      amount: item.amount
+      invoices: "list_postings(order.books, 'invoice').map(one, one.number)"
+      found: "list_postings(order.books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
     failure: exception
-  credit_rest:
-    send: {to: {process: invoice, key: "to_key(order.invoice)"}, event: invoice.credit_due}
-    with: {date: "date(now, company_zone())", reason: "'Order ' + order.number + ' was cancelled'", refunded: false}
+  pass_credit:
+    send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.credit_due}
+    each: order.plan.postings
+    with: "request_credit(order, item)"
     failure: exception
 
 states:
   new:
     on:
-      order.reported: {set: {report: data, bookings: 0, told: [], refunded: {}, stopped_id: null}, to: checking}
+      order.reported:
+        set: {report: data, books: [], statuses: {}, left_warehouse: false, shipped: false, shipped_on: null, invoice: null, taxed: null,
+              sales_order_id: null, sales_order: null, shipment_id: null, stopped_id: null}
+        to: editing
 
-  checking:
-    set: {sale: order.report.order, digest: "order_digest(order.sale)", number: order.sale.number, customer: order.sale.customer.name,
-          total: order.sale.total, customer_id: null, taxed: false, sales_order_id: null, sales_order: null, shipment_id: null, invoice: null,
-          left_warehouse: false, delivered: false, stock_trouble: null, stock_checked: null, cancelled: false}
+  editing:
+    set: {sale: order.report.order, digest: goods_digest(order.sale), edition: find_edition(order.sale), checked: false,
+          number: order.sale.number, customer: order.sale.customer.name, total: order.sale.total,
+          customer_id: "order.invoice == null ? null : order.customer_id"}
     always:
-      - {when: "is_withdrawn(order)", to: withdrawn}
-      - {when: "order.bookings == 0 && or_null(skip_order(order.sale)) != null", set: {hook_reason: skip_order(order.sale)}, to: skipped}
+      - to: planning
+
+  planning:
+    set:
+      called_off: is_called_off(order)
+      cancelled_on: "order.called_off ? cancelling_day(order, date(now, company_zone())) : null"
+      shipped: "order.shipped || has_left(order, has_role('warehouse'))"
+      shipped_on: "order.shipped ? default(order.shipped_on, shipping_day(order, date(now, company_zone()))) : null"
+      plan: >-
+        plan_sale(list_facts(order, entity.key, has_left(order, has_role('warehouse')), date(now, company_zone())), order.books,
+        describe_erp(order, default(order.not_before, null), [has_role('receivables.find_documents'), has_role('sales_orders'), has_role('sales_orders.reduce_order'),
+        has_role('sales_orders.return_order'), has_role('sales_orders.return_goods')]))
+    always:
+      - {when: "has(order.report.left_out) && size(order.books) == 0", set: {hook_reason: order.report.left_out}, to: skipped}
+      - {when: "order.plan.next == 'leave_out'", set: {hook_reason: "'It was placed before the go-live.'"}, to: skipped}
+      - {when: "order.shipment_id != null && !order.left_warehouse && (order.called_off || is_edited(order))", set: {step: "'stop_shipment'"}, to: posting}
+      - {when: "order.taxed != null && order.invoice == null && (is_withdrawn(order) || is_edited(order))", set: {step: "'void_tax'"}, to: posting}
+      - {when: is_edited(order), to: editing}
+      - {when: "!order.checked && !is_withdrawn(order) && (order.invoice != null || order.sales_order_id == null)", to: checking}
+      - {when: "order.plan.next in ['identify', 'sales_order', 'invoice'] && order.customer_id == null", to: identifying}
+      - when: "has_role('tax') && order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && !has(order.sale.tax)"
+        set: {step: "'calculate_tax'"}
+        to: posting
+      - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", set: {step: "'ship_order'"}, to: posting}
+      - {when: "order.plan.next in ['credit', 'refund', 'rest']", call: [pass_credit], to: recording}
+      - {when: "order.plan.next == 'record'", to: recording}
+      - {when: "order.plan.next == 'ask' && order.plan.topic == 'return'", to: returning}
+      - {when: "order.plan.next == 'ask' && order.plan.topic == 'documents'", to: documents_found}
+      - {when: "order.plan.next == 'ask' && order.plan.topic == 'go_live'", to: before_go_live}
+      - {when: "order.plan.next == 'ask'", to: asking}
+      - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next}, to: posting}
+      - {when: "has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0", set: {plan: ask_for_stock(order)}, to: asking}
+      - {when: "has_role('warehouse') && needs_shipment(order)", to: stopped_before}
+      - {when: "order.invoice == null && order.called_off", to: withdrawn}
+      - {when: "order.invoice == null", to: awaiting_shipment}
+      - {when: "find_invoice_status(order) == 'credited' || order.called_off && order.total == 0", to: reversed}
+      - {when: order.called_off, to: awaiting_refund}
+      - {when: "find_invoice_status(order) == 'open'", to: awaiting_payment}
+      - {when: "has_left(order, has_role('warehouse'))", to: paid}
+      - to: awaiting_shipment
+
+  # A refund or a cancellation needs the payment to be in the books first, so the order waits for it.
+  posting:
+    call: [ask_debtor, find_documents, calculate_tax, void_tax, ship_order, stop_shipment, book_order, cancel_order, reduce_order,
+           deliver_order, return_order, return_goods, issue_invoice, pass_payment]
+    waits_for: [debtor.found, debtor.refused, payment.booked]
+    on:
+      debtor.found: {when: "order.step == 'identify'", set: {customer_id: data.id}, to: planning}
+      find_documents.ok: {to: planning}
+      calculate_tax.ok: {to: planning}
+      void_tax.ok: {to: planning}
+      ship_order.ok: {to: planning}
+      stop_shipment.ok: {to: planning}
+      book_order.ok: {to: recording}
+      cancel_order.ok: {to: recording}
+      reduce_order.ok: {to: recording}
+      deliver_order.ok: {to: recording}
+      return_order.ok: {to: recording}
+      return_goods.ok: {to: recording}
+      issue_invoice.ok:
+        - {when: "order.trouble == ''", to: recording}
+        - {set: {plan: "merge(order.plan, {'topic': 'change', 'cause': 'Invoice differs from its order', 'reason': order.trouble})"}, to: asking}
+      payment.booked: {when: "order.step == 'payment'", to: recording}
+      pass_payment.ok: [{when: "order.step == 'payment' && result.verdict == 'ignored'", to: recording}, {}]      # it has ended, and opens an exception itself
+      debtor.refused: {set: {trouble: data.why}, to: refused}
+      find_documents.failed: {set: {trouble: error.detail}, to: refused}
+      calculate_tax.failed: {set: {trouble: error.detail}, to: refused}
+      ship_order.failed: {set: {trouble: error.detail}, to: refused}
+      cancel_order.failed: {set: {trouble: error.detail}, to: refused}
+      reduce_order.failed: {set: {trouble: error.detail}, to: refused}
+      deliver_order.failed: {set: {trouble: error.detail}, to: refused}
+      return_order.failed: {set: {trouble: error.detail}, to: refused}
+      return_goods.failed: {set: {trouble: error.detail}, to: refused}
+      book_order.failed:
+        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
+        - {set: {trouble: error.detail}, to: refused}
+      issue_invoice.failed:
+        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
+        - {set: {trouble: error.detail}, to: refused}
+
+  recording:
+    set:
+      books: "order.books + order.plan.postings"
+      sales_order_id: "default(find_sales_order(order.books).id, null)"
+      sales_order: "coalesce(find_sales_order(order.books).number, order.invoice != null ? order.sales_order : null, null)"
+    always:
+      - {when: "order.plan.postings.exists(one, one.kind == 'invoice')", to: invoiced}
+      - to: planning
+
+  invoiced:
+    set: {invoice: "list_postings(order.books, 'invoice')[0].number"}
+    call: [open_invoice, commit_tax, note_order]
+    always:
+      - to: planning
+
+  # The hooks are asked only while nothing is booked, so that editing one never takes a booking back.
+  checking:
+    always:
+      - {when: "size(order.books) == 0 && or_null(skip_order(order.sale)) != null", set: {hook_reason: skip_order(order.sale)}, to: skipped}
       - {when: "find_imbalance(order.sale) != ''", to: unbalanced}
-      - when: "!(has(order.released) && order.released == release_digest(order.sale)) && or_null(hold_order(order.sale)) != null"
+      - when: "order.invoice == null && default(order.released, '') != release_digest(order.sale) && or_null(hold_order(order.sale)) != null"
         set: {hook_reason: hold_order(order.sale)}
         to: held
-      - set: {bookings: "order.bookings + 1", reference: "company_prefix() + entity.key + (order.bookings > 1 ? '-' + string(order.bookings) : '')"}
-        to: deciding
+      - {set: {checked: true}, to: planning}
 
   unbalanced:
     hold:
@@ -228,9 +379,8 @@ states:
       choices:
         It is booked by hand: {to: booked_by_hand, ask: reason}
     on:
-      order.reported: {set: {report: data}, to: checking}
+      order.reported: {set: {report: data, found: null}, to: editing}
 
-  # The hooks are asked only here, while nothing is booked, so that editing one never takes a booking back.
   held:
     hold:
       cause: "'Order on hold'"
@@ -243,57 +393,31 @@ states:
         Cancel the order: {command: order.cancel, ask: reason}
         It is booked by hand: {to: booked_by_hand, ask: reason}
     on:
-      retry: {to: checking}
-      order.cancel: {set: {cancel_reason: data.reason}, to: checking}
-      order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: checking}
+      retry: {to: editing}
+      order.cancel: {set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())"}, to: editing}
+      order.reported: {when: "is_news(data, order.report)", set: {report: data, found: null}, to: editing}
 
   releasing:
     always:
-      - {set: {released: release_digest(order.sale)}, to: checking}
+      - {set: {released: release_digest(order.sale)}, to: editing}
 
   skipped:
     on:
-      order.reported: {set: {report: data}, to: checking}
-      order.recheck: {to: checking}
+      order.reported: {set: {report: data, found: null}, to: editing}
+      order.recheck: {to: editing}
     after:
       400d: {to: left_out}
 
-  # Questions about stock come after the money, so that no payment or refund waits for them.
-  deciding:
-    set: {called_off: "is_called_off(order)", shipped: "is_shipped(order)",
-          shipped_on: "order.shipped ? default(order.shipped_on, date(now, company_zone())) : null"}
-    always:
-      - {when: "order.called_off && order.shipment_id != null && !order.left_warehouse", to: stopping}
-      - {when: "order.invoice == null && is_withdrawn(order)", to: unbooking}
-      - {when: "can_book_again(order) && find_change(order) != ''", to: unbooking}
-      - {when: "!can_book_again(order) && find_change(order) != ''", to: changed_late}
-      - {when: "can_book_again(order) && addresses(order.report.order) != addresses(order.sale)", to: unbooking}
-      - when: "order.customer_id == null && joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''"
-        to: awaiting_customer
-      - {when: "order.customer_id == null && default(order.known_id, '') != ''", to: without_sync}
-      - {when: "order.customer_id == null", to: identifying}
-      - {when: "has_role('tax') && order.invoice == null && !has(order.sale.tax)", to: taxing}
-      - {when: "has_role('sales_orders') && order.invoice == null && order.sales_order == null", to: booking}
-      - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", to: dispatching}
-      - {when: "has_role('warehouse') && needs_shipment(order)", to: stopped_before}
-      - {when: "needs_delivery(order) && default(order.report.incomplete, false)", set: {delivered: true, stock_checked: "''"}, to: deciding}
-      - {when: "needs_delivery(order) && order.stock_trouble == null", to: delivering}
-      - {when: "order.invoice == null && (order.shipped || size(default(order.report.payments, [])) > 0)", to: invoicing}
-      - {when: "order.invoice == null", to: awaiting_shipment}
-      - {when: "size(new_payments(order.report, order.told)) > 0", to: paying}
-      - {when: "size(new_refunds(order.report, order.refunded)) > 0", call: [pass_refund], to: refunded}
-      - {when: "order.called_off && !order.cancelled", set: {cancelled: true}, call: [credit_rest], to: deciding}
-      - {when: "order.cancelled && order.sales_order_id != null && !order.shipped", to: closing_order}
-      - {when: "needs_delivery(order)", to: undelivered}
-      - {when: "has_role('sales_orders.return_order') && stock_news(order) == 'cancelled' && order.stock_checked == null", to: returning}
-      - {when: "!(stock_news(order) in ['', order.stock_checked])", to: incomplete}
-      - {when: "order.invoice_status in ['credited', 'cancelled'] || order.cancelled && order.total == 0", to: reversed}
-      - {when: order.cancelled, to: awaiting_refund}
-      - {when: "order.invoice_status == 'open'", to: awaiting_payment}
-      - {when: order.shipped, to: paid}
-      - to: awaiting_shipment
-
   # Only the sync creates a customer that it keeps, or the ERP could get one from each.
+  identifying:
+    always:
+      - {when: "joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''", to: awaiting_customer}
+      - to: without_sync
+
+  without_sync:
+    always:
+      - {set: {known_id: null, step: "'identify'"}, to: posting}
+
   awaiting_customer:
     call: [ask_customer_sync]
     after:
@@ -305,193 +429,103 @@ states:
       reason: "'order ' + order.number + ' is not booked, because the customer sync has not brought ' + order.customer + ' to the ERP'"
       missing: "['the first sync of customers, or a decision about this one']"
       choices:
-        Keep waiting: {to: deciding}
+        Keep waiting: {to: planning}
         Book it without the sync: {to: without_sync, ask: reason}
-
-  without_sync:
-    always:
-      - {set: {known_id: null}, to: identifying}
 
   awaiting_items:
     set: {items_since: "default(order.items_since, now)"}
     after:
-      1m: {to: deciding}
+      1m: {to: planning}
 
-  identifying:
-    call: [ask_debtor]
-    waits_for: [debtor.found, debtor.refused]
-    on:
-      debtor.found: {set: {customer_id: data.id}, to: deciding}
-      debtor.refused: {set: {trouble: "'the ERP has refused its customer: ' + data.why"}, to: refused}
-
-  taxing:
-    call: [calculate_tax]
-    on:
-      calculate_tax.ok: {to: deciding}
-      calculate_tax.failed: {set: {trouble: "'the tax engine has refused it: ' + error.detail"}, to: refused}
-
-  booking:
-    call: [book_order]
-    on:
-      book_order.ok: {to: deciding}
-      book_order.failed:
-        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
-        - {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: refused}
-
-  dispatching:
-    call: [ship_order]
-    on:
-      ship_order.ok: {to: deciding}
-      ship_order.failed: {set: {trouble: "'the warehouse has refused it: ' + error.detail"}, to: refused}
-
-  # A correction or cancellation in the shop ends this too.
+  # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
   refused:
     hold:
-      cause: "order.trouble.replace('refused it:', 'refused the order:').split(':')[0]"
-      reason: "'order ' + order.number + ' has no invoice, because ' + order.trouble"
+      cause: "order.trouble.startsWith('tables/') ? order.trouble : describe_step(order.step)"
+      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + order.trouble"
+      owner_by: "is_about_stock(order.step) ? 'logistics' : 'order-management'"
+      fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
       choices:
         Try again: {retry: true}
+        It is booked by hand: {to: done_by_hand, ask: reason}
+    on:
+      retry: {set: {found: null}, to: retrying}
+      order.reported: {when: "is_news(data, order.report)", set: {report: data, found: null}, to: retrying}
+
+  # The ERP may have refused it because its customer was merged into another meanwhile, or because of a name or an extra field.
+  retrying:
+    set:
+      customer_id: "order.invoice != null ? order.customer_id : null"
+      sale: "merge(with_extra(order.sale, order.report.order), {'customer': order.report.order.customer})"
+      customer: order.sale.customer.name
+    always:
+      - to: planning
+
+  done_by_hand:
+    always:
+      - {when: "is_about_stock(order.step)", to: recording}
+      - {when: "order.invoice != null && order.step in ['sales_order', 'invoice']", set: {plan: "with_postings(order.plan, {'kind': 'edit'})"}, to: recording}
+      - to: booked_by_hand
+
+  asking:
+    hold:
+      cause: order.plan.cause
+      reason: "'order ' + order.number + ' ' + order.plan.reason"
+      owner_by: "order.plan.topic == 'stock' ? 'logistics' : 'accounts-receivable'"
+      choices:
+        It is booked by hand: {to: recording, ask: reason}
+
+  returning:
+    hold:
+      cause: order.plan.cause
+      reason: "'order ' + order.number + ' ' + order.plan.reason"
+      owner: logistics
+      choices:
+        The goods are back: {retry: true}
+        They do not come back: {to: recording}
+    on:
+      retry: {set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': date(now, company_zone())})"}, to: recording}
+
+  documents_found:
+    hold:
+      cause: order.plan.cause
+      reason: "'order ' + order.number + ' ' + order.plan.reason"
+      missing: "['the documents, corrected or cancelled in the ERP, or a decision about them']"
+      owner: accounts-receivable
+      choices:
+        Search again: {retry: true}
+        Take them over; any difference is booked by hand: {to: recording, ask: reason}
+        They are for something else: {to: disowning, ask: reason}
+    on:
+      retry: {set: {found: null}, to: retrying}
+
+  disowning:
+    always:
+      - set:
+          plan: "merge(order.plan, {'postings': order.plan.postings.map(one, merge(one, {'kind': 'note', 'fact': one.kind + '/' + one.id}))})"
+        to: recording
+
+  before_go_live:
+    hold:
+      cause: order.plan.cause
+      reason: "'order ' + order.number + ' ' + order.plan.reason"
+      owner: accounts-receivable
+      choices:
+        Search again: {retry: true}
+        Book all of it: {to: recording, ask: reason}
         It is booked by hand: {to: booked_by_hand, ask: reason}
     on:
-      retry: {to: retrying}
-      order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: retrying}
-
-  # The ERP may have refused it because its customer was merged into another meanwhile, or because of an extra field.
-  retrying:
-    set: {customer_id: "order.invoice == null ? null : order.customer_id", sale: "with_extra(order.sale, order.report.order)"}
-    always:
-      - {when: "can_book_again(order) && parties(order.report.order) != parties(order.sale)", to: unbooking}
-      - to: deciding
+      retry: {set: {found: null}, to: planning}
 
   # The warehouse knows an order by its key, and would answer with the shipment that it has stopped.
   stopped_before:
     hold:
       cause: "'Stopped shipment to release'"
-      reason: "'order ' + order.number + ' was reopened: release its shipment ' + order.stopped_id + ' in the warehouse, or enter it again'"
+      reason: "'order ' + order.number + ' was reopened or edited: release its shipment ' + order.stopped_id + ' in the warehouse, as it is now'"
       owner: logistics
       choices:
         It is released: {retry: true}
     on:
-      retry: {set: {shipment_id: order.stopped_id}, to: deciding}
-
-  delivering:
-    call: [deliver_order]
-    on:
-      deliver_order.ok: {set: {delivered: true}, to: deciding}
-      deliver_order.failed: {set: {stock_trouble: error.detail}, to: deciding}
-
-  undelivered:
-    hold:
-      cause: "'Delivery refused by the ERP'"
-      reason: "'order ' + order.number + ' is shipped, and the ERP has refused to deliver ' + order.sales_order + ': ' + order.stock_trouble"
-      owner: logistics
-      choices:
-        Try again: {retry: true}
-        It is booked by hand: {to: stock_booked, ask: reason}
-    on:
-      retry: {set: {stock_trouble: null}, to: deciding}
-
-  incomplete:
-    hold:
-      cause: "'Stock to correct'"
-      reason: "'goods of order ' + order.number + ' were left out, cancelled or sent back: book the stock for sales order ' + order.sales_order + ' in the ERP'"
-      owner: logistics
-      choices:
-        It is booked: {to: stock_booked}
-
-  stock_booked:
-    always:
-      - {set: {delivered: true, stock_checked: "stock_news(order)"}, to: deciding}
-
-  invoicing:
-    call: [issue_invoice]
-    on:
-      issue_invoice.ok:
-        - when: "has(order.sale.tax) ? result.total == order.sale.total && result.tax == order.sale.tax : result.total - result.tax == order.sale.total"
-          to: invoiced
-        - to: misbooked
-      issue_invoice.failed:
-        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
-        - {set: {trouble: "'the ERP has refused the invoice: ' + error.detail"}, to: refused}
-
-  misbooked:
-    hold:
-      cause: "'Invoice differs from its order'"
-      reason: "'invoice ' + order.invoice + ' differs from order ' + order.number + ' in its total or tax: correct it to ' + order.sale.total"
-      owner: accounts-receivable
-      choices:
-        It is corrected in the ERP: {to: invoiced, ask: reason}
-
-  invoiced:
-    call: [open_invoice, commit_tax, note_order]
-    always:
-      - to: deciding
-
-  # A refund or a cancellation needs the payment to be in the books first.
-  paying:
-    set: {paid: "new_payments(order.report, order.told)[0]", told: "order.told + [order.paid.id + ' ' + order.paid.amount]"}
-    call: [pass_payment]
-    waits_for: [payment.booked]
-    on:
-      payment.booked: {to: deciding}
-      pass_payment.ok: [{when: "result.verdict == 'ignored'", to: deciding}, {}]      # it has ended, and opens an exception itself
-
-  refunded:
-    always:
-      - {set: {refunded: "refunds_by_id(order.report)"}, to: deciding}
-
-  changed_late:
-    hold:
-      cause: "'Order changed after booking'"
-      reason: "'order ' + order.number + ' ' + find_change(order) + ': book the difference in the ERP, and tell the warehouse'"
-      choices:
-        The difference is booked by hand: {to: change_booked, ask: reason}
-
-  change_booked:
-    set:
-      digest: "order_digest(order.report.order)"
-      cancelled: "order.cancelled && order.called_off"
-      refunded: "refunds_by_id(order.report).transformMap(id, amount, id in order.refunded, math.least(amount, order.refunded[id]))"
-    always:
-      - to: deciding
-
-  stopping:
-    call: [stop_shipment]
-    on:
-      stop_shipment.ok: {to: deciding}
-
-  # Takes back an order that has no invoice, and begins again with its newest report.
-  unbooking:
-    always:
-      - {when: "order.sales_order_id != null", to: closing_order}
-      - {when: order.taxed, to: voiding_tax}
-      - to: checking
-
-  closing_order:
-    call: [cancel_order]
-    on:
-      cancel_order.ok:
-        - {when: order.cancelled, to: deciding}
-        - to: unbooking
-
-  voiding_tax:
-    call: [void_tax]
-    on:
-      void_tax.ok: {to: unbooking}
-
-  returning:
-    hold:
-      cause: "'Cancelled after shipping'"
-      reason: "'order ' + order.number + ' was cancelled after it was shipped: do its goods come back?'"
-      owner: logistics
-      choices:
-        The goods are back: {to: restocking}
-        They do not come back: {to: stock_booked}
-
-  restocking:
-    call: [return_order]
-    on:
-      return_order.ok: {to: stock_booked}
+      retry: {set: {shipment_id: order.stopped_id}, to: planning}
 
   awaiting_shipment: {waits_for: [order.reported, order.shipped]}
   awaiting_payment: {waits_for: [order.reported, invoice.status_changed]}
@@ -517,7 +551,7 @@ states:
       400d: {to: cancelled}
   withdrawn:
     on:
-      order.reported: {set: {report: data}, to: checking}
+      order.reported: {set: {report: data, found: null}, to: planning}
     after:
       400d: {to: cancelled}
 
@@ -526,22 +560,25 @@ states:
   cancelled: {end: cancelled}
   left_out: {end: cancelled, reopen: {order.reported: skipped}}
 
-# An order that waits decides again. One that is busy notes the news for its next decision, and a question stays open unless its report changes.
+# An order that waits plans again. One that is busy notes the news for its next plan, and a question stays open unless its report changes.
 anywhere:
-  order.cancel: {when: "order_rests(entity.status) && !order.called_off", set: {cancel_reason: data.reason}, to: deciding}
+  order.cancel:
+    when: "order_rests(entity.status) && !order.called_off"
+    set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())", found: null}
+    to: planning
   order.reported:
-    - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data}, to: deciding}
-    - {set: {report: data}}
+    - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
+    - {set: {report: data, found: null}}
   customer.lookup:
     when: "entity.status in ['awaiting_customer', 'customer_missing'] && data.record == record_id(order.sale.customer)"
-    set: {known_id: data.id}
-    to: identifying
+    set: {known_id: data.id, step: "'identify'"}
+    to: posting
   order.shipped:
-    - {when: "order_rests(entity.status)", set: {left_warehouse: true}, to: deciding}
-    - {set: {left_warehouse: true}}
+    - {when: "order_rests(entity.status)", set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))"}, to: planning}
+    - {set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))"}}
   invoice.status_changed:
-    - {when: "order_rests(entity.status)", set: {invoice_status: data.status}, to: deciding}
-    - {set: {invoice_status: data.status}}
+    - {when: "order_rests(entity.status)", set: {statuses: "with_status(order, message.sender, data.status)"}, to: planning}
+    - {set: {statuses: "with_status(order, message.sender, data.status)"}}
 
 milestones:
   booked: {reached_in: [awaiting_shipment, invoiced, withdrawn, skipped, booked_by_hand], within: 4h}
@@ -549,7 +586,7 @@ milestones:
   paid: {reached_in: [paid], counts: Orders paid}
 goal: paid
 
-# An order counts from the day on which its shipment is reported, even if it cannot be booked.
+# An order counts from the day of its shipment, even if it cannot be booked.
 # One that is on hold counts at once, and so does one that is still `new` because a hook has failed.
 close:
   company: company_name()
@@ -573,5 +610,6 @@ close:
     held: {with: erp, why: it waits for its release}
     customer_missing: {with: erp, why: it is shipped and its customer is not synced}
     unbalanced: {with: erp, why: it is shipped and does not add up}
-    refused: {with: erp, why: it is shipped and not invoiced}
-    misbooked: {with: erp, why: its invoice has another total or tax}
+    refused: {with: erp, why: it is shipped and not booked in full}
+    documents_found: {with: erp, why: the ERP has other documents for it}
+    asking: {with: erp, why: a change must be booked by hand}

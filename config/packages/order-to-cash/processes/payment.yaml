@@ -14,6 +14,7 @@ fields:
   text: {type: text, search: true}
   date: date
   channel: text                # transfer, provider or shop
+  account: text                # gift_card if no money has moved
   invoices: [text]             # the numbers that it may name
   found: [invoice_match]       # the invoices that are still to be asked
   offers: number
@@ -57,7 +58,7 @@ messages:
     is: event
     starts: true
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [payment_share]}
+           shares?: [payment_share], account?: text}
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
@@ -144,6 +145,7 @@ effects:
       id: "payment.found[0].id"
       reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       channel: payment.channel
+      account?: payment.account
       date: payment.date
       amount: next_offer(payment)
       text: payment.text
@@ -157,7 +159,7 @@ effects:
     with:
       reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       customer_id: payment.customer_id
-      account: "payment.channel == 'transfer' ? 'bank' : 'clearing'"
+      account: "default(payment.account, payment.channel == 'transfer' ? 'bank' : 'clearing')"
       date: payment.date
       amount: payment.loose
       text: payment.text
@@ -169,6 +171,7 @@ effects:
       payment: "'payment/' + entity.key"
       keeps: "math.greatest(payment.applied[last(keys(payment.applied))] - payment.uncovered, payment.amount * 0)"
       date: "last(payment.returns).date"
+      fact: "entity.key + '/' + last(payment.returns).id + '/' + payment.explained"
       reason: "'Paid back by the payment provider'"
       refunded: true
     failure: exception
@@ -185,6 +188,7 @@ states:
           text: data.text
           date: data.date
           channel: data.channel
+          account?: data.account
           shares: "default(data.shares, [])"
           stated?: data.shares
           invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
@@ -493,7 +497,7 @@ anywhere:
       set: {other: "data.amount + ' of ' + data.date", order: "data.channel == 'shop' ? message.sender : null", found: "default(data.found, [])"}
       to: reported_twice
     - when: "payment_rests(entity.status) && data.channel == 'shop'"
-      set: {channel: data.channel, payer: data.payer, order: message.sender, found: "default(data.found, [])", waited: true}
+      set: {channel: data.channel, payer: data.payer, date: data.date, order: message.sender, found: "default(data.found, [])", waited: true}
       to: deciding
     - {when: "!is_other_payment(data, message.id, payment) && data.channel != 'shop'", set: {by_provider: "data.channel == 'provider'"}}
   payment.refunded:

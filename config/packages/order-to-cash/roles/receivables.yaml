@@ -2,7 +2,8 @@
 #
 # Each `reference` is unique, and stays the same when a call is repeated. An operation that gets a known reference completes what is
 # missing and returns the same result. Amounts are booked exactly as given, tax as tax; if the system would book others, the operation
-# fails before anything is posted. `account` is `bank`, or `clearing` for money that a payment provider holds.
+# fails before anything is posted. `account` is `bank`, `clearing` for money that a payment provider holds, or `gift_card` for the liability.
+# An operation fails if the period of its `date` is locked.
 
 role: receivables
 
@@ -19,9 +20,18 @@ operations:
     input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text}
     returns: invoice
 
+  # With `reference`, which is that of a payment of `amount` or else of a credit note, it may say what is `booked` under it. A restore has
+  # then lost that booking, and it is taken over. Otherwise a person is asked.
   read_invoice:
-    input: {id: text}
+    input: {id: text, reference?: text, amount?: money}
     returns: invoice
+
+  # Returns the posted invoices, and the sales orders if they are asked for, that have this reference, also with `/2` and so on, or that
+  # name the order's number and are not another shop's. Without it, what a clerk has booked for an order is not noticed.
+  find_documents:
+    optional: true
+    input: {reference: text, number: text, sales_orders: bool}
+    returns: {documents: [found_document]}
 
   # Returns the posted invoices among these numbers, most of which may be none.
   find_invoices:
@@ -53,8 +63,10 @@ operations:
     returns: {id: text}
 
   # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.
+  # `goods` are among the parts. A system with products gives them lines of their own, at a lower price if their part is smaller.
   credit_invoice:
-    input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money}
+    input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money,
+            goods?: [credited_goods]}
     returns: {id: text, number: text, total: money, tax: money}
 
   # Books money that went back to the customer for a credit note.
@@ -94,6 +106,19 @@ verify:
       call: find_invoices
       with: {numbers: "[steps.invoice.number, 'NO-SUCH-0']"}
       expect: [{that: "result.invoices.map(one, one.id) == [steps.invoice.id]", else: "'the invoice is not found by its number'"}]
+    searched:
+      when: "has_role('receivables.find_documents')"
+      call: find_documents
+      with: {reference: input.run, number: steps.order.number, sales_orders: false}
+      expect: [{that: "result.documents.map(one, one.id) == [steps.invoice.id]", else: "'the invoice is not found by its reference'"}]
+    suggested:
+      when: "has_role('receivables.suggest_invoices')"
+      call: suggest_invoices
+      with: {amount: steps.invoice.total}
+      expect: [{that: "size(result.invoices) > 0", else: "'no invoice is found by its open amount'"}]
+    polled:
+      call: list_changed_invoices
+      with: {cursor: {since: "string(add_days(input.today, -1))"}}
     payment:
       call: book_payment
       with:

@@ -10,6 +10,12 @@ operations:
     input: {reference: text, customer_id: text, order: order}
     returns: {id: text, number: text}
 
+  # Lowers the quantities of an order that is not delivered, so that only `goods` are left of these SKUs.
+  reduce_order:
+    optional: true
+    input: {id: text, goods: [{sku: text, quantity: number}]}
+    returns: {}
+
   # Takes all its goods out of stock. An order of services has none, and succeeds.
   deliver_order:
     input: {id: text, reference: text, date: date}
@@ -24,6 +30,12 @@ operations:
   return_order:
     optional: true
     input: {id: text, reference: text, date: date}
+    returns: {}
+
+  # Puts goods back into stock, until `goods` have come back of these SKUs in all. It takes the place of `return_order`.
+  return_goods:
+    optional: true
+    input: {id: text, reference: text, date: date, goods: [{sku: text, quantity: number}]}
     returns: {}
 
 # With `--set sku=…`, the orders have a product, and one of them is delivered and returned.
@@ -46,7 +58,15 @@ verify:
       when: "steps.second != null"
       call: deliver_order
       with: {id: steps.second.id, reference: "input.run + '-2'", date: input.today}
+    partly_returned:
+      when: "steps.second != null && has_role('sales_orders.return_goods')"
+      call: return_goods
+      with: {id: steps.second.id, reference: "input.run + '-2/return'", date: input.today, goods: "[{'sku': input.sku, 'quantity': 1}]"}
+    wholly_returned:
+      when: "steps.partly_returned != null"
+      call: return_goods
+      with: {id: steps.second.id, reference: "input.run + '-2/return'", date: input.today, goods: "[{'sku': input.sku, 'quantity': 3}]"}
     returned:
-      when: "steps.second != null"
+      when: "steps.second != null && steps.partly_returned == null"
       call: return_order
       with: {id: steps.second.id, reference: "input.run + '-2-return'", date: input.today}

@@ -5,18 +5,20 @@ types:
     sale: order
     report: order_report
     digest: text
+    edition: text
+    books: [posting]
+    found?: [found_document]
+    plan: plan
+    customer_id?: text
     items_since?: text
-    sales_order_id?: text
-    sales_order?: text
     shipment_id?: text
     left_warehouse: bool
-    shipped: bool
-    delivered: bool
+    shipped_on?: date
+    cancelled_on?: date
     invoice?: text
-    refunded: map
+    statuses: map
     called_off: bool
     cancel_reason?: text
-    cancelled: bool
 
   invoice_progress:
     number: text
@@ -30,6 +32,8 @@ types:
     credited: [part]
     back: money
     on_account?: money
+    bookings: number
+    mark?: {text: text, from: number}
 
   payment_progress:
     amount: money
@@ -44,9 +48,10 @@ types:
     explained: money
     transferred?: money
 
-  booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date}
+  booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text}
   payment_share: {number: text, amount: number}
   payment_loss: {payment: text, amount: money}
   refund_booking: {amount: money, account: text, payment?: text}
   credit_request:
-    {amount?: money, keeps?: money, parts?: [part], date: date, reason: text, refunded: bool, payment?: text, by_person?: bool, confirmed?: bool}
+    {amount?: money, keeps?: money, parts?: [part], goods?: [credited_goods], date: date, reason: text, refunded: bool, payment?: text,
+     fact?: text, by_person?: bool, confirmed?: bool}

@@ -22,16 +22,12 @@ functions:
     returns: text
     is: "has(line.sku) ? line.sku : netsuite_setting(default(line.shipping, false) ? 'shipping_item' : 'other_item')"
 
-  # The name of a tax code; null if tables/netsuite_taxes.csv has none. Country and rate may be `*` there, and the exact row wins. All tax
-  # of a line is booked on this one code: in the US, the tax engine has the split by jurisdiction.
+  # The name of a tax code; null if tables/netsuite_taxes.csv has none. All tax of a line is booked on this one code: in the US, the tax
+  # engine has the split by jurisdiction.
   netsuite_tax_name:
-    takes: {country: text, rate: number}
+    takes: {place: tax_place, rate: number}
     returns?: text
-    let:
-      rows: "table('netsuite_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
-    is: >-
-      default((rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*')
-      + rows.filter(row, row.rate != '*') + rows)[0].code, null)
+    is: "default(find_tax_row(table('netsuite_taxes'), place, rate).code, null)"
 
   # The same text for 19 and 19.00.
   netsuite_rate:

@@ -1,3 +1,3 @@
 tables:
   netsuite: {name: text, value?: code, meaning?: text}
-  netsuite_taxes: {country: country, rate: rate, code: code}
+  netsuite_taxes: {country?: country, rate: rate, supply?: [home, reverse_charge, export], code: code}

@@ -83,16 +83,19 @@ functions:
         : or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()) ? 4 : 0)
       + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
 
-  # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`, and then one that names the country.
+  # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`.
   odoo_tax_row:
-    takes: {country: text, rate: number}
+    takes: {place: tax_place, rate: number}
+    returns?: odoo_tax_row
+    is: "coalesce(find_tax_row(table('odoo_taxes').filter(row, row.rate != '*'), place, rate), find_tax_row(table('odoo_taxes'), place, rate), null)"
+
+  # The booking of the lines that have `key`, which is a tax rate or a liability. A liability has no tax.
+  odoo_line_row:
+    takes: {order: order, key: text}
     returns?: odoo_tax_row
     let:
-      rows: "table('odoo_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
-      best: >-
-        rows.filter(row, row.rate != '*' && row.country != '*') + rows.filter(row, row.rate != '*')
-        + rows.filter(row, row.country != '*') + rows
-    is: "size(best) > 0 ? best[0] : null"
+      account: "key.matches('^[a-z]') ? default(lookup('odoo', key + '_account', 'value'), '') : null"
+    is: "account == null ? odoo_tax_row(tax_place(order), dec(key)) : account == '' ? null : {'rate': '0', 'account': account}"
 
   # Odoo may round a unit price to cents, so 3 for 100.00 become 2 at 33.33 and 1 at 33.34.
   odoo_split:
@@ -110,7 +113,7 @@ functions:
       - {line: {quantity: 3, net: 100 EUR}, is: [{quantity: 2, price: 33.33}, {quantity: 1, price: 33.34}]}
       - {line: {quantity: 1.5, unit_price: 4 EUR, net: 6 EUR}, is: [{quantity: 1.5, price: 4}]}
 
-  # The lines of a sales order or an invoice. `rate` is empty if Odoo computes the tax.
+  # The lines of a sales order or an invoice. `rate` is empty if Odoo computes the tax, and the name of a liability for one.
   odoo_lines:
     takes: {order: order}
     returns: [odoo_line]
@@ -119,7 +122,7 @@ functions:
       'name': coalesce(or_null(line.description), line.sku, '-'),
       'code': has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product'),
       'values': line_values(line, order),
-      'rate': has(line.tax) ? string(line.tax_rate) : '',
+      'rate': coalesce(line.liability, has(line.tax) ? string(line.tax_rate) : ''),
       'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
 
   # The tax that lines must have, for each set of Odoo's taxes. `slack` is how far rounding can take it from Odoo's own, in cents.
@@ -168,13 +171,15 @@ functions:
         allocate(item.amount, parts.map(part, item.tax in part.booking.taxes ? math.greatest(abs(part.net.amount), 0.01) : 0)))
     is: "parts.transformList(i, part, merge(part, {'tax': money(0, currency) + sum(shares.map(share, share[i]))}))"
 
-  # The rate of a set of taxes; null unless all of them are percentages.
+  # The rate of a set of taxes; null unless all of them are percentages, and for a tax that takes any amount.
   odoo_rate:
     takes: {ids: [number], taxes: list}
     returns?: number
     let:
       own: "taxes.filter(tax, tax.id in ids)"
-    is: "size(own) == size(ids) && own.all(tax, tax.amount_type == 'percent') ? sum(own.map(tax, tax.amount)) : null"
+      rated: "table('odoo_taxes').map(row, has(row.code) && row.rate != '*', row.code)"
+      unrated: "table('odoo_taxes').map(row, has(row.code) && !(row.code in rated), row.code)"
+    is: "size(own) == size(ids) && own.all(tax, tax.amount_type == 'percent' && !(tax.name in unrated)) ? sum(own.map(tax, tax.amount)) : null"
 
   # The sets of taxes in which a draft differs from `wanted`, each with the journal item that takes the difference.
   odoo_differences:
@@ -214,6 +219,55 @@ functions:
       booking.accounts.transformList(i, account, {'account_id': account.id, 'price': shares[i].amount, 'quantity': 1,
       'tax_ids': booking.taxes, 'tax': i == 0 ? part.tax : money(0, part.net.currency), 'any_rate': true})
 
+  # The lines that credit goods, on the invoice's lines that have them. `rows` are those, with their `sku` and what is `left` of them.
+  odoo_goods_lines:
+    takes: {goods: credited_goods, rows: list}
+    returns: list
+    let:
+      taken: "take_quantities(rows.map(row, row.left), goods.quantity)"
+      nets: "allocate(goods.net, taken)"
+    is: >-
+      flatten(rows.transformList(i, row, taken[i] > 0,
+      odoo_split({'description': '', 'quantity': taken[i], 'net': nets[i], 'unit_price': unit_price(nets[i], taken[i])}).map(piece, merge(piece,
+      {'account_id': row.account_id[0], 'tax_ids': row.tax_ids, 'tax': goods.net * 0, 'any_rate': true,
+       'values': {'name': row.name, 'product_id': row.product_id[0], 'sale_line_ids': [[6, 0, row.sale_line_ids]]}}))))
+
+  # The lines that credit a part: its goods, and the rest as an amount. The first has all its tax.
+  odoo_part_lines:
+    takes: {part: part, booking: odoo_booking, goods: [credited_goods], rows: list}
+    returns: list
+    let:
+      sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
+      own: "fit_goods(goods.filter(one, one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left))), part.net)"
+      rest: "merge(part, {'net': part.net - sum(own.map(one, one.net)), 'tax': part.tax * 0})"
+      lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku]))) + (rest.net == 0 && size(own) > 0 ? [] : odoo_credit_lines(rest, booking))"
+    is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
+
+  # `row` is an invoice or a sales order.
+  odoo_found:
+    takes: {row: map}
+    returns: found_document
+    let:
+      is_sale: "'date_order' in row"
+    is:
+      kind: "is_sale ? 'sales_order' : 'invoice'"
+      id: string(row.id)
+      number: row.name
+      reference: "default(or_null(is_sale ? row.origin : row.invoice_origin), '')"
+      customer_id: "string(default(odoo_id(is_sale ? row.partner_id : row.commercial_partner_id), 0))"
+      date: "(is_sale ? row.date_order : row.invoice_date).substring(0, 10)"
+      net: "odoo_money(row.amount_untaxed, row.currency_id[1])"
+      total: "odoo_money(row.amount_total, row.currency_id[1])"
+      cancelled: "row.state == 'cancel'"
+
+  # A domain for the documents whose `source` is our reference, or whose `source` or `text` is the order's number.
+  odoo_naming:
+    takes: {source: text, text: text, reference: text, number: text}
+    returns: list
+    is: >-
+      odoo_any([[source, 'in', [reference] + spell_number(number)], [source, '=like', odoo_literal(reference) + '/%'],
+      [text, 'in', spell_number(number)], [text, '=like', odoo_literal(number) + ' / %']])
+
   odoo_match:
     takes: {row: map}
     returns: invoice_match
@@ -236,3 +290,30 @@ functions:
       moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing').map(move, {
       'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
       'quantity': round(move[moved] - sum(default(returns[string(move.id)], []).map(one, one.quantity)), 6)}).filter(one, one.quantity > 0)
+
+  # The same, as far as it is needed for `wanted` of each product to be back.
+  odoo_to_return:
+    takes: {moves: list, wanted?: map}
+    returns: list
+    let:
+      left: odoo_returnable(moves)
+      sent: "moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"
+    is: >-
+      wanted == null ? left : flatten(keys(wanted).map(id, odoo_take(left.filter(one, one.product_id == int(id)),
+      wanted[id] - sum(sent.map(move, move.product_id[0] == int(id), move[odoo_names().moved])))))
+
+  # Takes from `rows` until only `-short` is left of them.
+  odoo_take:
+    takes: {rows: list, short: number}
+    returns: list
+    let:
+      taken: "take_quantities(rows.map(row, row.quantity), short + sum(rows.map(row, row.quantity)))"
+    is: "rows.transformList(i, row, taken[i] > 0, merge(row, {'quantity': taken[i]}))"
+
+  # The lines of a sales order that must shrink so that `left` remains, each with the quantity that it `keeps`.
+  odoo_cuts:
+    takes: {lines: list, left: number}
+    returns: list
+    let:
+      taken: "take_quantities(lines.map(line, line.product_uom_qty), sum(lines.map(line, line.product_uom_qty)) - left)"
+    is: "lines.transformList(i, line, taken[i] > 0, {'line': line, 'keeps': line.product_uom_qty - taken[i]})"

@@ -2,7 +2,7 @@
 
 types:
   odoo_names: {sale_taxes: text, memo: text, create_returns: text, moved: text}
-  odoo_tax_row: {country: text, rate: text, code?: text, account?: text}
+  odoo_tax_row: {country?: text, rate: text, supply?: text, code?: text, account?: text}
   odoo_piece: {quantity: number, price: number}
   odoo_line: {quantity: number, price: number, name: text, code: text, rate: text, tax: money, values: map}
   odoo_taxed_line: {quantity: number, tax_ids: [number], tax: money, any_rate: bool}

@@ -1,3 +1,3 @@
 tables:
   odoo: {name: text, value?: code, meaning?: text}
-  odoo_taxes: {country: country, rate: rate, code: code, account?: code}
+  odoo_taxes: {country?: country, rate: rate, supply?: [home, reverse_charge, export], code: code, account?: code}

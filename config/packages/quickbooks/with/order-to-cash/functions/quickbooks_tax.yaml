@@ -5,30 +5,35 @@
 # given (Intuit, "Manage sales tax for non-US locales").
 
 functions:
+  # A US company uses only the rows that name a country, and no sample rows of another home.
+  quickbooks_tax_rows:
+    takes: {setup: quickbooks_setup}
+    returns: list
+    is: >-
+      table('quickbooks_taxes').filter(row, !setup.is_us
+      || default(row.country, '*') != '*' && (row.country == 'US' || !has(row.supply)))
+
   # The id of the tax code that tables/quickbooks_taxes.csv names, or null. A US company needs no row if it has a default tax code.
   quickbooks_tax_code:
-    takes: {setup: quickbooks_setup, country: text, rate: number}
+    takes: {setup: quickbooks_setup, place: tax_place, rate: number}
     returns?: text
     let:
-      rows: >-
-        table('quickbooks_taxes').filter(row, (row.country == country || row.country == '*' && !setup.is_us)
-        && (row.rate == '*' || dec(row.rate) == rate))
-    is: >-
-      size(rows) == 0 ? (setup.is_us ? setup.default_code : null)
-      : cel.bind(name, (rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*') + rows)[0].code,
-        (setup.codes.map(code, code.name == name, code.id) + [null])[0])
+      row: "find_tax_row(quickbooks_tax_rows(setup), place, rate)"
+    is: "row == null ? (setup.is_us ? setup.default_code : null) : (setup.codes.map(code, code.name == row.code, code.id) + [null])[0]"
 
   # Gives each line of an order, or part of a credit, its item and its tax code. The code is null if there is none to be had.
+  # An order without tax for another country takes the code of the rate 0, since the item's is for sales at home.
   quickbooks_code_lines:
-    takes: {setup: quickbooks_setup, country: text, lines: [quickbooks_line]}
+    takes: {setup: quickbooks_setup, place: tax_place, lines: [quickbooks_line]}
     returns: [quickbooks_line]
     let:
-      codes: "distinct(lines.map(line, default(line.tax_rate, 0))).map(rate, [rate, quickbooks_tax_code(setup, country, rate)])"
+      codes: "distinct(lines.map(line, default(line.tax_rate, 0))).map(rate, [rate, quickbooks_tax_code(setup, place, rate)])"
+      is_at_home: "is_taxed_as_at_home(quickbooks_tax_rows(setup), place)"
     is: >-
       lines.map(line, cel.bind(sold, coalesce(line.shipping, line.booking.shipping, false) ? setup.shipping_item : setup.item,
       merge(line, {'item': sold.Id, 'code': !setup.uses_tax ? null
         : setup.is_us ? ((has(line.tax) ? line.tax != 0 : default(sold.Taxable, false)) ? 'TAX' : 'NON')
-        : has(line.tax) ? coalesce(line.booking.code, codes.filter(one, one[0] == default(line.tax_rate, 0))[0][1], null)
+        : has(line.tax) || !is_at_home ? coalesce(line.booking.code, codes.filter(one, one[0] == default(line.tax_rate, 0))[0][1], null)
         : default(sold.SalesTaxCodeRef.value, null)})))
 
   # QuickBooks refuses an amount that is not quantity times price. Such a line becomes one piece, with its quantity in the text.
@@ -160,7 +165,7 @@ functions:
     takes: {setup: quickbooks_setup}
     returns: list
     is: >-
-      table('quickbooks_taxes').filter(row, (row.country != '*' || !setup.is_us) && !setup.codes.exists(code,
+      quickbooks_tax_rows(setup).filter(row, !setup.codes.exists(code,
       code.name == row.code && (setup.is_us || row.rate == '*' || quickbooks_percent(code.rates) == dec(row.rate))))
 
   quickbooks_percent:

@@ -1,3 +1,3 @@
 tables:
   quickbooks: {name: text, value?: code, meaning?: text}
-  quickbooks_taxes: {country: country, rate: rate, code: code}
+  quickbooks_taxes: {country?: country, rate: rate, supply?: [home, reverse_charge, export], code: code}

@@ -2,10 +2,16 @@
 # Its amounts are numbers, in the currency in which the customer pays.
 
 functions:
-  shopify_is_booked:
-    takes: {test: bool, placed_at: text}
+  shopify_is_old:
+    takes: {time?: text}
     returns: bool
-    is: "!test && timestamp(placed_at) >= timestamp('1999-12-31T00:00:00Z')"
+    is: "time == null || timestamp(time) < timestamp('1999-12-31T00:00:00Z')"
+
+  # Shopify's own gateways for what it owes its customers.
+  shopify_is_gift_card:
+    takes: {gateway: text}
+    returns: bool
+    is: "gateway.lower() in ['gift_card', 'shopify_store_credit']"
 
   shopify_paid_to:
     takes: {gateway: text}
@@ -58,7 +64,8 @@ functions:
     takes: {item: shopify_item, net: number, tax: number, rate: number, currency: text}
     returns: line
     is:
-      sku: item.sku
+      sku: "default(item.gift_card, false) ? null : item.sku"
+      liability: "default(item.gift_card, false) && tax == 0 ? 'gift_card' : null"
       description: item.description
       shipping: item.shipping
       quantity: item.quantity
@@ -79,6 +86,7 @@ functions:
       && abs(sum(taxes.map(tax, tax.amount / tax.rate)) - net) <= sum(taxes.map(tax, cent / tax.rate)))
 
   # `removed` is what edits took off the item. A tax that is listed with nothing to pay is an exemption.
+  # Free shipping may still have tax: the delivery fees of Colorado and Minnesota.
   shopify_item_lines:
     takes: {item: shopify_item, removed: [shopify_refunded_item], tax_included: bool, currency: text}
     returns: [line]
@@ -88,7 +96,7 @@ functions:
       taxes: "item.taxes.filter(tax, tax.amount != 0 || round(net * tax.rate, decimals(currency)) == 0)"
       left: "size(removed) == 0 ? item : merge(item, {'quantity': item.quantity - sum(removed.map(one, one.quantity)), 'discount': 0})"
     is: >-
-      net == 0 && (left.quantity == 0 || item.shipping) ? []
+      net == 0 && (left.quantity == 0 || item.shipping && all_tax == 0) ? []
       : size(removed) == 0 && shopify_is_divided(item, net, taxes, currency)
       ? allocate(money(net, currency), taxes.map(tax, round(tax.amount / tax.rate, 4))).transformList(i, share,
         shopify_line(merge(item, {'discount': 0}), share.amount, taxes[i].amount, taxes[i].rate, currency))
@@ -107,6 +115,23 @@ functions:
     is: >-
       sum(sale.charges.map(one, one.amount)) >= sale.total ? [] : flatten(sale.refunds.map(refund, shopify_is_removal(refund, sale), refund.items))
 
+  # What the order's total has more than was paid, although nothing is outstanding. An exchange adds its goods to the total, and its refund
+  # pays back only the difference.
+  shopify_unpaid:
+    takes: {sale: shopify_sale}
+    returns: number
+    is: >-
+      !(sale.financial_status in ['paid', 'partially_refunded', 'refunded']) || sale.refunds.all(one, size(one.transactions) == 0) ? 0
+      : math.greatest(0, sale.total - sum(shopify_removed(sale).map(one, one.net + one.tax)) - sum(sale.charges.map(one, one.amount)))
+
+  # The value of a refund's goods that has paid for an exchange.
+  shopify_set_off:
+    takes: {refund: shopify_refund, sale: shopify_sale}
+    returns: number
+    let:
+      money: "shopify_refunded(refund, false) + shopify_refunded(refund, true)"
+    is: "money == 0 || shopify_unpaid(sale) == 0 ? 0 : math.greatest(0, sum(refund.items.map(one, one.net + one.tax)) - money)"
+
   shopify_edits_add_up:
     takes: {sale: shopify_sale}
     returns: bool
@@ -114,24 +139,25 @@ functions:
       total: "sale.total - sum(shopify_removed(sale).map(one, one.net + one.tax))"
       paid: "sum(sale.charges.map(one, one.amount))"
     is: >-
-      paid >= sale.total || paid <= total
+      paid >= sale.total || paid <= total && sum(sale.refunds.map(refund, shopify_set_off(refund, sale))) == shopify_unpaid(sale)
       && (sale.edited_total == null || sale.refunds.exists(refund, !shopify_is_removal(refund, sale)) || sale.edited_total == total)
 
-  # All that the shop took is one payment, as a webhook cannot tell its parts; it counts once no more is expected. Stripe's keep their own ids.
+  # All that the shop took is one payment, which grows with each charge. Stripe's keep their own ids, and gift cards are one of their own.
   shopify_payments:
     takes: {sale: shopify_sale}
     returns: [payment]
+    let:
+      taken: "sale.charges.map(one, shopify_paid_to(one.gateway) != 'bank' && one.amount != 0, merge(one, {'id': shopify_payment_id(one, sale)}))"
     is: >-
-      sale.financial_status in ['pending', 'authorized', 'partially_paid'] && sale.cancelled_at == null
-        && sale.refunds.all(one, size(one.transactions) == 0) ? []
-      : index_by(sale.charges.map(one, shopify_paid_to(one.gateway) != 'bank' && one.amount != 0,
-          merge(one, {'id': shopify_payment_id(one, sale)})), 'id')
-        .transformList(id, charges, {'id': id, 'date': last(charges).date, 'amount': money(sum(charges.map(one, one.amount)), sale.currency)})
+      index_by(taken, 'id').transformList(id, charges, {'id': id, 'date': last(charges).date, 'at': last(charges).at,
+      'amount': money(sum(charges.map(one, one.amount)), sale.currency), 'gift_card': shopify_is_gift_card(charges[0].gateway) ? true : null})
 
   shopify_payment_id:
     takes: {charge: shopify_charge, sale: shopify_sale}
     returns: text
-    is: "shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0] : system_name() + '-' + string(sale.id)"
+    is: >-
+      shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0]
+      : system_name() + '-' + string(sale.id) + (shopify_is_gift_card(charge.gateway) ? '-gift' : '')
 
   # The payment that a refund pays back; null unless its gateways fit exactly one.
   shopify_refunded_payment:
@@ -162,15 +188,71 @@ functions:
       refund.transactions.exists(one, !(one.status in ['success', 'failure', 'error'])) ? 0
       : sum(refund.transactions.map(one, one.status == 'success' && (shopify_paid_to(one.gateway) == 'bank') == by_bank, one.amount))
 
+  # A share of parts, in proportion to their amounts.
+  shopify_share:
+    takes: {parts: [part], amount: money}
+    returns: [part]
+    let:
+      shares: "allocate(amount, parts.map(part, part.net + part.tax))"
+      taxes: "parts.transformList(i, part, shares[i] == 0 ? shares[i] : round(part.tax * shares[i].amount / (part.net + part.tax).amount))"
+    is: "parts.transformList(i, part, merge(part, {'net': shares[i] - taxes[i], 'tax': taxes[i]}))"
+
+  # The parts of a refund's goods that have paid for an exchange.
+  shopify_set_off_parts:
+    takes: {refund: shopify_refund, sale: shopify_sale, lines_by_item: map}
+    returns: [part]
+    let:
+      amount: "shopify_set_off(refund, sale)"
+      parts: "amount == 0 ? null : shopify_refund_parts(refund, sum(refund.items.map(one, one.net + one.tax)), lines_by_item, sale.currency)"
+    is: "parts == null ? [] : shopify_share(parts, money(amount, sale.currency))"
+
+  # The parts of the money that has gone back.
+  shopify_money_parts:
+    takes: {refund: shopify_refund, amount: number, sale: shopify_sale, lines_by_item: map}
+    returns?: [part]
+    let:
+      off: "shopify_set_off_parts(refund, sale, lines_by_item)"
+      all: "shopify_refund_parts(refund, amount + sum(off.map(part, (part.net + part.tax).amount)), lines_by_item, sale.currency)"
+    is: "all == null || size(off) == 0 ? all : all.transformList(i, part, merge(part, {'net': part.net - off[i].net, 'tax': part.tax - off[i].tax}))"
+
+  shopify_refunded_goods:
+    takes: {refund: shopify_refund, sale: shopify_sale}
+    returns: list
+    let:
+      items: "index_by(sale.items.filter(item, or_null(default(item.sku, null)) != null && !default(item.gift_card, false)), 'id')"
+    is: "refund.items.map(one, one.quantity > 0 && string(one.id) in items, merge(one, {'sku': items[string(one.id)][0].sku}))"
+
+  # One refund for each way by which its money went back: the shop's gateways, gift cards, and the bank.
   shopify_refunds:
     takes: {sale: shopify_sale, lines_by_item: map}
     returns: [refund]
+    is: "flatten(flatten(sale.refunds.map(refund, ['', '-gift', '-bank'].map(way, shopify_refund_by(way, refund, sale, lines_by_item)))))"
+
+  shopify_refund_by:
+    takes: {way: text, whole: shopify_refund, sale: shopify_sale, lines_by_item: map}
+    returns: [refund]
+    let:
+      own: "whole.transactions.filter(one, one.status != 'success' || shopify_is_gift_card(one.gateway) == (way == '-gift'))"
+      refund: "merge(whole, {'transactions': own})"
+      amount: "shopify_refunded(refund, way == '-bank')"
+      parts: "amount <= 0 ? null : shopify_money_parts(whole, shopify_refunded(whole, false) + shopify_refunded(whole, true), sale, lines_by_item)"
+      is_all: "amount == shopify_refunded(whole, false) + shopify_refunded(whole, true)"
+      goods: "shopify_refunded_goods(whole, sale).map(one, {'sku': one.sku, 'quantity': one.quantity, 'net': money(one.net, sale.currency)})"
     is: >-
-      flatten(sale.refunds.map(refund, [false, true].map(by_bank, shopify_refunded(refund, by_bank) > 0,
-        cel.bind(amount, shopify_refunded(refund, by_bank),
-      {'id': system_name() + '-' + string(refund.id) + (by_bank ? '-bank' : ''), 'date': refund.date, 'reason': or_null(refund.note), 'by_bank': by_bank,
-       'payment': by_bank ? null : shopify_refunded_payment(refund, sale),
-       'amount': money(amount, sale.currency), 'parts': shopify_refund_parts(refund, amount, lines_by_item, sale.currency)}))))
+      amount <= 0 ? [] : [{'id': system_name() + '-' + string(whole.id) + way, 'date': whole.date, 'at': whole.at, 'reason': or_null(whole.note),
+      'by_bank': way == '-bank', 'payment': way == '-bank' ? null : shopify_refunded_payment(refund, sale), 'amount': money(amount, sale.currency),
+      'parts': parts == null || is_all ? parts : shopify_share(parts, money(amount, sale.currency)), 'goods': is_all ? goods : null}]
+
+  # The values of RefundLineItemRestockType. Goods that are refunded before any shipment have not left, whatever it says.
+  shopify_withdrawals:
+    takes: {refund: shopify_refund, sale: shopify_sale}
+    returns: [withdrawal]
+    let:
+      has_left: "sale.shipments.exists(one, timestamp(one.at) <= timestamp(refund.at)) || size(sale.shipments) == 0 && sale.fulfillment_status == 'fulfilled'"
+      fates: "{'cancel': 'unsent', 'return': 'returned', 'legacy_restock': 'returned'}"
+    is: >-
+      shopify_refunded_goods(refund, sale).map(one, {'sku': one.sku, 'quantity': one.quantity, 'date': refund.date, 'at': refund.at,
+      'fate': has_left ? default(fates[default(one.restock, '')], 'unknown') : 'unsent'})
 
   shopify_has_channel_tax:
     takes: {items: [shopify_item]}
@@ -187,6 +269,8 @@ functions:
       items: >-
         sale.items.map(item,
         {'id': item.id, 'lines': shopify_item_lines(item, default(removed_by_item[string(item.id)], []), sale.tax_included, sale.currency)})
+      by_item: "index_by(items, 'id')"
+      set_off: "flatten(sale.refunds.map(refund, shopify_set_off_parts(refund, sale, by_item)))"
       cancelled: >-
         sale.cancelled_at != null || sale.financial_status == 'refunded'
         && !(sale.fulfillment_status in ['fulfilled', 'partial', 'partially_fulfilled'])
@@ -198,14 +282,23 @@ functions:
         ship_to: sale.ship_to
         purchase_order: or_null(sale.purchase_order)
         extra: sale.extra
-        lines: "flatten(items.map(item, item.lines))"
-        tax: "money(sale.tax - sum(removed.map(one, one.tax)), sale.currency)"
-        total: "money(sale.total - sum(removed.map(one, one.net + one.tax)), sale.currency)"
+        lines: >-
+          flatten(items.map(item, item.lines)) + set_off.map(part, {'description': 'Paid by the goods that were exchanged', 'quantity': 1,
+          'unit_price': -part.net, 'net': -part.net, 'tax': -part.tax, 'tax_rate': part.tax_rate})
+        tax: "money(sale.tax - sum(removed.map(one, one.tax)), sale.currency) - sum(set_off.map(part, part.tax))"
+        total: "money(sale.total - sum(removed.map(one, one.net + one.tax)), sale.currency) - sum(set_off.map(part, part.net + part.tax))"
       changed_at: string(timestamp(sale.changed_at))
       cancelled: cancelled
       shipped: >-
         sale.fulfillment_status == 'fulfilled' || sale.fulfillment_status == 'fulfillment_not_required' && !cancelled
         && size(sale.refunds) == 0
+      cancelled_on?: sale.cancelled_on
+      shipped_on: "size(sale.shipments) == 0 ? null : last(sale.shipments)"
+      withdrawn: "flatten(sale.refunds.map(refund, size(removed) == 0 || !shopify_is_removal(refund, sale), shopify_withdrawals(refund, sale)))"
+      # Only a pending order waits for the customer's transfer. The carrier collects cash on delivery.
+      collect: "sale.financial_status == 'pending' && sale.gateways.all(name, shopify_paid_to(name) == 'bank' && !name.lower().matches('^cash.on.delivery'))"
+      left_out: "sale.test ? 'It is a test order.' : null"
+      since: "shopify_is_old(sale.placed_at) ? '1999-12-31T00:00:00Z' : null"
       incomplete: "!cancelled && sum(sale.refunds.map(refund, sum(refund.items.map(one, one.quantity)))) > sum(removed.map(one, one.quantity))"
       payments: shopify_payments(sale)
-      refunds: "shopify_refunds(sale, index_by(items, 'id'))"
+      refunds: "shopify_refunds(sale, by_item)"

@@ -195,7 +195,7 @@ functions:
       receipt: "paid_to == 'stripe' ? string([transaction.paymentId, transaction.receiptJson]) : ''"
       stripe_ids: >-
         transaction.kind == 'REFUND' ? regex.extractAll(receipt, '\\b(?:re|pyr)_[A-Za-z0-9]+') : regex.extractAll(receipt, '\\bpi_[A-Za-z0-9]+')
-      own_id: "size(stripe_ids) > 0 ? stripe_ids[0] : system_name() + '-' + id + (via == 'bank' ? '-bank' : '')"
+      own_id: "size(stripe_ids) > 0 ? stripe_ids[0] : system_name() + '-' + id + (via == 'bank' ? '-bank' : via == 'gift_card' ? '-gift' : '')"
     is:
       key: "own_id + ' ' + via"
       id: own_id
@@ -204,7 +204,7 @@ functions:
       via: via
       provider: "paid_to == 'stripe' ? 'stripe' : via == 'provider' ? or_null(gateway) : null"
 
-  # The ids are those under which the source reports payments and refunds. So a gift card and a card share one, and differ in `via`.
+  # The ids are those under which the source reports payments and refunds.
   shopify_stated_payments:
     takes: {order: map, currency: text}
     returns: [stated_payment]

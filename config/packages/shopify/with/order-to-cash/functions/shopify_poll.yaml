@@ -7,7 +7,7 @@ functions:
       '''fragment Money on MoneyBag { presentmentMoney { amount } }
       fragment Tax on TaxLine { rate channelLiable priceSet { ...Money } }
       fragment Lines on LineItemConnection { pageInfo { hasNextPage endCursor } nodes {
-        id sku name quantity originalUnitPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax }
+        id sku name quantity isGiftCard originalUnitPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax }
         vendor customAttributes { key value } duties { id price { ...Money } taxLines { ...Tax } } } }'''
 
   shopify_lines_query:
@@ -24,10 +24,10 @@ functions:
         note tags customAttributes { key value } lineItems(first: 250) { ...Lines }
         shippingLines(first: 20, includeRemovals: true) { pageInfo { hasNextPage } nodes {
           id title originalPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax } } }
-        additionalFees { id name price { ...Money } taxLines { ...Tax } }
+        fulfillments { createdAt status } additionalFees { id name price { ...Money } taxLines { ...Tax } }
         transactions { kind status gateway processedAt paymentId receiptJson amountSet { ...Money } }
         refunds { legacyResourceId processedAt note
-          refundLineItems(first: 250) { pageInfo { hasNextPage } nodes { lineItem { id } quantity subtotalSet { ...Money } totalTaxSet { ...Money } } }
+          refundLineItems(first: 250) { pageInfo { hasNextPage } nodes { lineItem { id } quantity restockType subtotalSet { ...Money } totalTaxSet { ...Money } } }
           refundShippingLines(first: 20) { nodes { shippingLine { id } subtotalAmountSet { ...Money } taxAmountSet { ...Money } } }
           transactions(first: 20) { pageInfo { hasNextPage } nodes { kind status gateway amountSet { ...Money } } } } } }
       fragment Address on MailingAddress { name company address1 address2 city provinceCode zip countryCodeV2 } ''' + shopify_line_fragments()
@@ -38,6 +38,19 @@ functions:
     is: >-
       !default(polled.more_lines.pageInfo.hasNextPage, false) && !polled.order.shippingLines.pageInfo.hasNextPage
       && polled.order.refunds.all(refund, !refund.refundLineItems.pageInfo.hasNextPage && !refund.transactions.pageInfo.hasNextPage)
+
+  # An order from before the go-live counts once something has happened to it since.
+  shopify_is_reported:
+    takes: {order: map}
+    returns: bool
+    is: >-
+      ([order.processedAt, order.cancelledAt] + (order.transactions + order.refunds).map(one, one.processedAt)
+      + default(order.fulfillments, []).map(one, one.createdAt)).exists(time, !shopify_is_old(time))
+
+  shopify_polled_moment:
+    takes: {time: text, timezone: text}
+    returns: moment
+    is: {date: "date(time, timezone)", at: string(timestamp(time))}
 
   shopify_polled_amount:
     takes: {bag?: map}
@@ -60,6 +73,7 @@ functions:
       sku: "or_null(default(line.sku, null))"
       description: description
       shipping: false
+      gift_card: "default(line.isGiftCard, false) ? true : null"
       quantity: quantity
       amount: "shopify_polled_amount(price) * quantity"
       discount: "sum(default(line.discountAllocations, []).map(one, shopify_polled_amount(one.allocatedAmountSet)))"
@@ -83,11 +97,12 @@ functions:
     returns: shopify_refund
     is:
       id: refund.legacyResourceId
-      at: refund.processedAt
+      at: string(timestamp(refund.processedAt))
       date: "date(refund.processedAt, timezone)"
       note: refund.note
       items: >-
         refund.refundLineItems.nodes.map(one, {'id': one.lineItem.id, 'quantity': one.quantity, 'tax': shopify_polled_amount(one.totalTaxSet),
+          'restock': default(one.restockType, '').lower(),
           'net': shopify_polled_amount(one.subtotalSet) - (tax_included ? shopify_polled_amount(one.totalTaxSet) : 0)})
         + refund.refundShippingLines.nodes.map(one, {'id': one.shippingLine.id, 'quantity': 0, 'tax': shopify_polled_amount(one.taxAmountSet),
           'net': shopify_polled_amount(one.subtotalAmountSet)})
@@ -101,7 +116,7 @@ functions:
     returns: [shopify_charge]
     is: >-
       transactions.map(one, one.status == 'SUCCESS' && one.kind in ['SALE', 'CAPTURE', 'CHANGE'],
-      {'gateway': default(one.gateway, ''), 'date': date(one.processedAt, timezone),
+      {'gateway': default(one.gateway, ''), 'date': date(one.processedAt, timezone), 'at': string(timestamp(one.processedAt)),
        'amount': one.kind == 'CHANGE' ? -abs(shopify_polled_amount(one.amountSet)) : shopify_polled_amount(one.amountSet),
        'intents': regex.extractAll(string([one.paymentId, one.receiptJson]), '\\bpi_[A-Za-z0-9]+')})
 
@@ -116,6 +131,11 @@ functions:
       date: "date(order.processedAt, polled.timezone)"
       changed_at: order.updatedAt
       cancelled_at: order.cancelledAt
+      cancelled_on: "order.cancelledAt == null ? null : shopify_polled_moment(order.cancelledAt, polled.timezone)"
+      placed_at: order.processedAt
+      test: "default(order.test, false)"
+      gateways: "order.transactions.map(one, default(one.gateway, ''))"
+      shipments: "default(order.fulfillments, []).map(one, one.status == 'SUCCESS', shopify_polled_moment(one.createdAt, polled.timezone))"
       purchase_order: order.poNumber
       financial_status: order.displayFinancialStatus.lower()
       fulfillment_status: order.displayFulfillmentStatus.lower()

@@ -2,17 +2,18 @@
 
 functions:
   # A webhook lists no payments and does not explain edits. It is complete if the order is unpaid or wholly paid, in one way, and nothing was
-  # taken off without a refund.
+  # taken off without a refund. It does not say when the order was paid, so one that may be paid on a later day is left to the poll.
   shopify_webhook_is_complete:
     takes: {order: map}
     returns: bool
     is: >-
-      distinct(default(order.payment_gateway_names, []).map(name, shopify_paid_to(name))) in [[], ['shop'], ['bank']]
+      distinct(default(order.payment_gateway_names, []).map(name, shopify_is_gift_card(name) ? '' : shopify_paid_to(name))) in [[], ['shop'], ['bank']]
       && (order.financial_status in ['pending', 'authorized', 'voided']
         || order.financial_status in ['paid', 'partially_refunded', 'refunded'] && dec(default(order.total_outstanding, 0)) == 0)
       && default(order.refunds, []).all(refund, size(refund.transactions) > 0) && default(order.original_total_additional_fees_set, null) == null
       && default(order.shipping_lines, []).all(line, !default(line.is_removed, false))
-      && shopify_is_booked(default(order.test, false), coalesce(order.processed_at, order.created_at, '9999-01-01T00:00:00Z'))
+      && !shopify_is_old(coalesce(order.processed_at, order.created_at, '9999-01-01T00:00:00Z'))
+      && (order.financial_status != 'paid' || default(order.updated_at, '').startsWith(coalesce(order.processed_at, order.created_at, '').substring(0, 10)))
 
   # The poll asks a person about the others, once.
   shopify_webhook_is_enough:
@@ -25,6 +26,11 @@ functions:
     takes: {holder: map, name: text}
     returns: number
     is: "dec(default(holder[name + '_set'].presentment_money.amount, holder[name]))"
+
+  shopify_webhook_moment:
+    takes: {time: text}
+    returns: moment
+    is: {date: "time.substring(0, 10)", at: string(timestamp(time))}
 
   shopify_webhook_address:
     takes: {address?: map}
@@ -44,6 +50,7 @@ functions:
       sku: "or_null(default(line.sku, null))"
       description: description
       shipping: false
+      gift_card: "default(line.gift_card, false) ? true : null"
       quantity: quantity
       amount: "shopify_webhook_amount(line, 'price') * quantity"
       discount: "sum(default(line.discount_allocations, []).map(one, shopify_webhook_amount(one, 'amount')))"
@@ -66,11 +73,12 @@ functions:
     returns: shopify_refund
     is:
       id: refund.id
-      at: refund.processed_at
+      at: string(timestamp(refund.processed_at))
       date: "refund.processed_at.substring(0, 10)"
       note: "default(refund.note, null)"
       items: >-
         refund.refund_line_items.map(one, {'id': one.line_item_id, 'quantity': one.quantity, 'tax': shopify_webhook_amount(one, 'total_tax'),
+          'restock': default(one.restock_type, ''),
           'net': shopify_webhook_amount(one, 'subtotal') - (order.taxes_included ? shopify_webhook_amount(one, 'total_tax') : 0)})
         + default(refund.order_adjustments, []).map(one, one.kind == 'shipping_refund' && size(order.shipping_lines) == 1,
           {'id': order.shipping_lines[0].id, 'quantity': 0, 'tax': -shopify_webhook_amount(one, 'tax_amount'),
@@ -90,6 +98,11 @@ functions:
       date: "placed_at.substring(0, 10)"
       changed_at: "default(order.updated_at, placed_at)"
       cancelled_at: "default(order.cancelled_at, null)"
+      cancelled_on: "default(order.cancelled_at, null) == null ? null : shopify_webhook_moment(order.cancelled_at)"
+      placed_at: placed_at
+      test: "default(order.test, false)"
+      gateways: "default(order.payment_gateway_names, [])"
+      shipments: "default(order.fulfillments, []).map(one, one.status == 'success', shopify_webhook_moment(one.created_at))"
       purchase_order: "default(order.po_number, null)"
       financial_status: order.financial_status
       fulfillment_status: "default(order.fulfillment_status, 'unfulfilled')"
@@ -107,5 +120,5 @@ functions:
       charges: >-
         order.financial_status in ['pending', 'authorized', 'voided'] ? [] : [{'gateway': default(order.payment_gateway_names[0],
         'shopify_payments'),
-        'date': placed_at.substring(0, 10), 'amount': shopify_webhook_amount(order, 'total_price'), 'intents': []}]
+        'date': placed_at.substring(0, 10), 'at': string(timestamp(placed_at)), 'amount': shopify_webhook_amount(order, 'total_price'), 'intents': []}]
       refunds: "default(order.refunds, []).map(refund, shopify_webhook_refund(refund, order))"

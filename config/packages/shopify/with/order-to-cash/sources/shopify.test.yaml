@@ -49,7 +49,7 @@ cases:
     headers: {x-shopify-topic: orders/updated, x-shopify-webhook-id: "1", x-shopify-shop-domain: acme.myshopify.com}
     body:
       {id: 1, name: "#1001", currency: EUR, financial_status: paid, taxes_included: true, total_price: "178.83", total_tax: "25.83",
-       processed_at: "2099-03-01T00:30:00+01:00", updated_at: "2099-03-02T10:00:00+01:00", fulfillment_status: fulfilled, po_number: PO-7,
+       processed_at: "2099-03-01T00:30:00+01:00", updated_at: "2099-03-01T10:00:00+01:00", fulfillment_status: fulfilled, po_number: PO-7,
        email: anna@example.com, billing_address: {name: Anna Berger, company: Berger GmbH, address1: Hafenstr. 1, zip: "20457", country_code: DE},
        shipping_address: {name: Anna Berger, address1: Ring 2, city: Wien, country_code: AT},
        line_items: [
@@ -64,7 +64,7 @@ cases:
       - event: order.reported
         to: order/shopify-1001
         data:
-          changed_at: "2099-03-02T09:00:00.000Z"
+          changed_at: "2099-03-01T09:00:00.000Z"
           shipped: true
           order:
             date: "2099-03-01"
@@ -189,14 +189,32 @@ cases:
         data:
           {cancelled: true, payments: [], order: {total: {amount: 119.00}}}
 
-  - name: a test order is ignored
+  - name: a test order says that it is to be left out
     headers: {x-shopify-topic: orders/updated, x-shopify-webhook-id: "1", x-shopify-shop-domain: acme.myshopify.com}
     body:
       {id: 1, name: "#1001", currency: EUR, financial_status: paid, taxes_included: false, total_price: "119.00", total_tax: "19.00", test: true,
        line_items: [{id: 11, sku: CHAIR-1, title: Chair, quantity: 1, price: "100.00", tax_lines: [{rate: 0.19, price: "19.00"}]}], shipping_lines: []}
+    then: [{event: order.reported, data: {left_out: It is a test order.}}]
+
+  - name: an order that may have been paid on a later day is left to the poll, which has that day
+    headers: {x-shopify-topic: orders/updated, x-shopify-webhook-id: "1", x-shopify-shop-domain: acme.myshopify.com}
+    body:
+      {id: 1, name: "#1001", currency: EUR, financial_status: paid, taxes_included: false, total_price: "119.00", total_tax: "19.00",
+       processed_at: "2099-02-28T10:00:00+01:00", updated_at: "2099-03-01T10:00:00+01:00",
+       line_items: [{id: 11, sku: CHAIR-1, title: Chair, quantity: 1, price: "100.00", tax_lines: [{rate: 0.19, price: "19.00"}]}], shipping_lines: []}
     then: []
 
-  - name: an order from before the start is ignored
+  - name: a gift card is a liability, a delivery fee on free shipping is kept, and a card that is only authorized is not ours to collect
+    headers: {x-shopify-topic: orders/updated, x-shopify-webhook-id: "1", x-shopify-shop-domain: acme.myshopify.com}
+    body:
+      {id: 1, name: "#1001", currency: USD, financial_status: authorized, taxes_included: false, total_price: "50.28", total_tax: "0.28",
+       payment_gateway_names: [shopify_payments], line_items: [{id: 11, sku: CARD, title: Card, quantity: 1, price: "50.00", gift_card: true, tax_lines: []}],
+       shipping_lines: [{title: Free, price: "0.00", tax_lines: [{rate: 0, price: "0.28"}]}]}
+    then:
+      - event: order.reported
+        data: {collect: false, payments: [], order: {lines: [{sku: null, liability: gift_card, net: 50 USD}, {net: 0 USD, tax: 0.28 USD}]}}
+
+  - name: an order from before the start is left to the poll
     headers: {x-shopify-topic: orders/updated, x-shopify-webhook-id: "1", x-shopify-shop-domain: acme.myshopify.com}
     body:
       {id: 1, name: "#1001", currency: EUR, financial_status: paid, taxes_included: false, total_price: "119.00", total_tax: "19.00",

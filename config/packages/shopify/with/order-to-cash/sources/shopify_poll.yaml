@@ -1,8 +1,9 @@
-# Shopify's orders, with their payments and refunds, in the currency in which the customer pays. Test orders are left out, and so are those
-# from before the day `since` in company.yaml. tables/shopify_gateways.csv says where each gateway's money arrives.
+# Shopify's orders, with their payments and refunds, in the currency in which the customer pays. A test order is left out, and its page says so. An
+# order from before `since` in company.yaml is reported once it is paid, shipped, refunded or cancelled after that.
+# tables/shopify_gateways.csv says where each gateway's money arrives.
 #
-# Tips, gift cards, duties and import fees are lines without a product. They are booked as revenue, and a payment by gift card on the clearing
-# account: move them in your books if you keep them as liabilities. Shopify's payouts and fees are not read.
+# Gift cards are a liability, both when they are sold and when they pay. Tips, duties and import fees are lines without a product, and are
+# booked as revenue. Shopify's payouts, fees and chargebacks are not read.
 # Not checked with a real shop: how edits and exchanges show in the totals. An order whose amounts do not add up waits for a person.
 
 source: shopify_poll
@@ -13,7 +14,7 @@ poll:
   call: shopify.list_changed_orders
   every: 2m
   start: "1999-12-31T00:00:00Z"
-  items: "result.orders.filter(one, shopify_is_booked(one.order.test, one.order.processedAt))"
+  items: "result.orders.filter(one, shopify_is_reported(one.order))"
   by: {next: result.next, overlap: 5m}        # the search can lag
   more: result.more
   id: "item.order.name + '@' + sha1(string(item))"
@@ -24,7 +25,7 @@ messages:
     require:
       an order may have at most 5,250 lines, and a refund 250: shopify_is_whole(body)
       its payment gateway must be in tables/shopify_gateways.csv: >-
-        size(shopify_unknown_gateways(shopify_polled_charges(body.order.transactions, body.timezone).map(one, one.gateway))) == 0
+        default(body.order.test, false) || size(shopify_unknown_gateways(shopify_polled_charges(body.order.transactions, body.timezone).map(one, one.gateway))) == 0
       an edited order must add up with what was paid, or be booked by hand: shopify_edits_add_up(shopify_polled_sale(body))
       an order whose tax a marketplace pays must be booked by hand: "!shopify_has_channel_tax(shopify_polled_sale(body).items)"
     send:

@@ -20,6 +20,11 @@ types:
     date: date
     changed_at: text
     cancelled_at?: text
+    cancelled_on?: moment
+    placed_at: text
+    test: bool
+    gateways: [text]
+    shipments: [moment]
     purchase_order?: text
     financial_status: text
     fulfillment_status: text
@@ -40,6 +45,7 @@ types:
     sku?: text
     description: text
     shipping: bool
+    gift_card?: bool
     quantity: number
     amount: number             # before the discount
     discount: number
@@ -47,8 +53,8 @@ types:
     extra?: line_extra
 
   shopify_tax: {rate: number, amount: number, by_channel: bool}
-  shopify_charge: {gateway: text, date: date, amount: number, intents: [text]}
-  shopify_refunded_item: {id: any, quantity: number, net: number, tax: number}
+  shopify_charge: {gateway: text, date: date, at: text, amount: number, intents: [text]}
+  shopify_refunded_item: {id: any, quantity: number, net: number, tax: number, restock?: text}
 
   shopify_refund:
     id: any

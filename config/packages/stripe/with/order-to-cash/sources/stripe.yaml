@@ -36,7 +36,7 @@ messages:
           channel: "'provider'"
           payer: "coalesce(body.data.object.billing_details.name, body.data.object.billing_details.email, '')"
           text: "default(body.data.object.description, '')"
-          date: date(timestamp(body.created))
+          date: "date(timestamp(body.created), company_zone())"
           amount: "stripe_money(body.data.object.amount_captured, body.data.object.currency)"
           invoices: "default(body.data.object.metadata.invoice, '').split(',').map(number, number.trim() != '', number.trim())"
 
@@ -52,7 +52,7 @@ messages:
         map:
           id: body.data.object.id
           amount: "stripe_money(body.data.object.amount, body.data.object.currency)"
-          date: date(timestamp(body.data.object.created))
+          date: "date(timestamp(body.data.object.created), company_zone())"
       - event: payment.refund_failed
         when: "body.data.object.status in ['failed', 'canceled']"
         to: {process: payment, key: stripe_payment(body.data.object)}

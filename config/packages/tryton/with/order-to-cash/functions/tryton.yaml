@@ -76,7 +76,9 @@ functions:
   tryton_account:
     takes: {kind: text, currency: text}
     returns: text
-    is: "default(lookup('tryton', kind + '_account_' + currency, 'value'), lookup('tryton', kind + '_account', 'value'))"
+    is: >-
+      coalesce(lookup('tryton', kind + '_account_' + currency, 'value'), lookup('tryton', kind + '_account', 'value'),
+      '(the row ' + kind + '_account of tables/tryton.csv)')
 
   # Searches. A draft that was cancelled counts as absent.
   tryton_is_live:
@@ -148,6 +150,12 @@ functions:
       tryton_credit_note_fields() + ' amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
       + tryton_fields('line_lines.', 'amount account product.account_category taxes.name') + ' '
       + tryton_fields('taxes.', 'base amount account description tax.rate tax.parent.parent')
+
+  tryton_credited_fields:
+    returns: text
+    is: >-
+      tryton_invoice_fields() + ' account journal invoice_address party_tax_identifier '
+      + tryton_fields('line_lines.', 'product.code unit description')
 
   tryton_move_fields:
     returns: text

@@ -56,13 +56,11 @@ functions:
     returns?: text
     is: "has(order.purchase_order) ? 'Your order: ' + order.purchase_order : null"
 
-  # The name of the tax for a country and a rate; null if the table has none.
+  # The name of the tax for a rate; null if the table has none.
   tryton_tax_name:
-    takes: {country: text, rate: number}
+    takes: {place: tax_place, rate: number}
     returns?: text
-    let:
-      rows: "table('tryton_taxes').filter(row, row.rate != '*' && dec(row.rate) == rate)"
-    is: "((rows.filter(row, row.country == country) + rows.filter(row, row.country == '*')).map(row, row.code) + [null])[0]"
+    is: "default(find_tax_row(table('tryton_taxes').filter(row, row.rate != '*'), place, rate).code, null)"
 
   # A tax may consist of others, which apply together or at different times.
   tryton_has_rate:
@@ -111,7 +109,7 @@ functions:
     returns: [tryton_tax]
     let:
       rates: "index_by(order.lines.filter(line, has(line.tax)), 'tax_rate')"
-    is: "keys(rates).map(rate, {'key': tryton_tax_name(tax_country(order), dec(rate)), 'tax': sum(rates[rate].map(line, line.tax.amount))})"
+    is: "keys(rates).map(rate, {'key': tryton_tax_name(tax_place(order), dec(rate)), 'tax': sum(rates[rate].map(line, line.tax.amount))})"
 
   # Says how a sale or invoice differs from `net` and `tax`; null if it does not. `tax` is null if any is right.
   tryton_mismatch:
@@ -232,6 +230,55 @@ functions:
       {'description': reason, 'quantity': -1, 'unit_price': tryton_decimal(shares[i]), 'account': lines[0].account, 'currency': invoice.currency.id,
        'taxes': [['add', group.taxes]], 'taxes_date': default(invoice.accounting_date, invoice.invoice_date),
        'origin': 'account.invoice.line,' + string(lines[0].id)})
+
+  # The same, with lines of their own for the goods that the group has.
+  tryton_credit_part:
+    takes: {net: money, group: tryton_group, invoice: map, reason: text, goods: [credited_goods]}
+    returns: list
+    let:
+      sold: "index_by(group.lines.map(line, has(line.product.code), merge(line, {'sku': line.product.code})), 'sku')"
+      own: "fit_goods(goods.filter(one, one.sku in sold), net)"
+      rest: "net - sum(own.map(one, one.net))"
+    is: >-
+      flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, tryton_credit_goods(piece, sold[one.sku][0], group, invoice))))
+      + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, group, invoice, reason))
+
+  tryton_credit_goods:
+    takes: {piece: list, line: map, group: tryton_group, invoice: map}
+    returns: map
+    is:
+      product: line.product.id
+      unit: line.unit
+      description: line.description
+      quantity: "-piece[0]"
+      unit_price: "tryton_decimal(piece[1])"
+      account: line.account
+      currency: invoice.currency.id
+      taxes: "[['add', group.taxes]]"
+      taxes_date: "default(invoice.accounting_date, invoice.invoice_date)"
+      origin: "'account.invoice.line,' + string(line.id)"
+
+  tryton_is_own:
+    takes: {row: map, reference: text}
+    returns: bool
+    is: "default(row.reference, '').split('/')[0] == reference"
+
+  # `row` is an invoice or a sale. A sale that `cancel_order` has ended is done, without a shipment or an invoice.
+  tryton_found:
+    takes: {row: map}
+    returns: found_document
+    let:
+      is_sale: "'sale_date' in row"
+    is:
+      kind: "is_sale ? 'sales_order' : 'invoice'"
+      id: string(row.id)
+      number: "default(row.number, 'draft ' + string(row.id))"
+      reference: "default(row.reference, '')"
+      customer_id: "string(default(row.party.replaced_by, row.party.id))"
+      date: "tryton_to_date(is_sale ? row.sale_date : row.invoice_date)"
+      net: "tryton_money(row.untaxed_amount, row.currency.code)"
+      total: "tryton_money(row.total_amount, row.currency.code)"
+      cancelled: "row.state == 'cancelled' || is_sale && row.state == 'done' && row.invoice_state == 'none' && row.shipment_state == 'none'"
 
   # The ids of cancelled invoices or stock moves about which their sale still waits for a decision.
   tryton_exceptions:

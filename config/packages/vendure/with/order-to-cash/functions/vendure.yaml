@@ -16,6 +16,13 @@ functions:
     returns: date
     is: "date(time, lookup('vendure', 'time_zone', 'value'))"
 
+  vendure_latest:
+    takes: {times: [text]}
+    returns?: moment
+    let:
+      last: "size(times) == 0 ? null : string(parse_time(math.greatest(times.map(time, format_time(timestamp(time), 'epoch_ms'))), 'epoch_ms'))"
+    is: "last == null ? null : {'date': vendure_date(last), 'at': last}"
+
   vendure_net:
     takes: {gross: number, rate: number}
     returns: number
@@ -248,6 +255,16 @@ functions:
       size(sent) > 0 && order.lines.all(line,
       sum(default(sent[line.id], []).map(part, part.quantity)) >= (order.state == 'Cancelled' ? vendure_ordered(line) : line.quantity))
 
+  # Vendure puts a cancelled line back into stock if it had left. Of an order that is cancelled as a whole, a person is asked.
+  vendure_withdrawals:
+    takes: {line: vendure_order_line, order: vendure_order}
+    returns: [withdrawal]
+    let:
+      sent: "math.least(vendure_ordered(line), sum(default(vendure_sent(order)[line.id], []).map(part, part.quantity)))"
+      counts: "{'unsent': vendure_ordered(line) - math.greatest(sent, line.quantity), 'returned': order.state == 'Cancelled' ? 0 : sent - line.quantity}"
+      when: "vendure_latest([default(line.updatedAt, order.updatedAt)])"
+    is: "keys(counts).map(fate, counts[fate] > 0, merge(when, {'sku': line.productVariant.sku.trim(), 'quantity': counts[fate], 'fate': fate}))"
+
   vendure_is_incomplete:
     takes: {order: vendure_order}
     returns: bool
@@ -268,16 +285,21 @@ functions:
   vendure_refund:
     takes: {refund: vendure_refund, payment: vendure_payment, order: vendure_order}
     returns: refund
+    let:
+      guesses: "vendure_refund_lines(refund, order).map(lines, vendure_refunded(merge(refund, {'lines': lines}), order))"
+      items: "last([null] + guesses.filter(items, vendure_refund_parts(refund, order, items) != null))"
     is:
       id: "vendure_id(refund, 're_')"
       date: vendure_date(refund.updatedAt)
+      at: refund.updatedAt
       amount: "vendure_money(refund.total, order)"
       reason: or_null(refund.reason)
       by_bank: vendure_is_by_bank(payment)
       payment: "vendure_is_by_bank(payment) ? null : vendure_id(payment, 'pi_')"
-      parts: >-
-        last([null] + vendure_refund_lines(refund, order).map(lines,
-        vendure_refund_parts(refund, order, vendure_refunded(merge(refund, {'lines': lines}), order))).filter(parts, parts != null))
+      parts: "items == null ? null : vendure_refund_parts(refund, order, items)"
+      goods: >-
+        items == null ? null : items.map(item, or_null(default(item.sku, null)) != null,
+        {'sku': item.sku, 'quantity': item.quantity, 'net': vendure_money(round(item.net, 0), order)})
 
   # The lines that a refund may be for. One that names nothing is for cancelled goods if their price is its amount: one line, or all.
   vendure_refund_lines:
@@ -298,7 +320,7 @@ functions:
       shipping: vendure_shipping(order)
     is: >-
       refund.lines.filter(line, line.orderLineId in goods).map(line,
-        cel.bind(item, goods[line.orderLineId][0], {'rate': item.rate, 'quantity': line.quantity,
+        cel.bind(item, goods[line.orderLineId][0], {'sku': item.sku, 'rate': item.rate, 'quantity': line.quantity,
         'net': item.net * line.quantity / item.quantity, 'gross': item.gross * line.quantity / item.quantity}))
       + (refund.shipping == 0 || size(shipping) == 0 ? []
         : [{'rate': shipping[0].rate, 'quantity': 1, 'net': shipping[0].net * refund.shipping / shipping[0].gross, 'gross': refund.shipping}])

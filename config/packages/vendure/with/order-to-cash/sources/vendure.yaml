@@ -41,11 +41,16 @@ messages:
             extra?: order_extra(vendure_raw_order(body))
           changed_at: vendure_changed_at(body)
           cancelled: "body.state == 'Cancelled'"
+          cancelled_on: "body.state == 'Cancelled' ? vendure_latest(body.lines.map(line, default(line.updatedAt, body.updatedAt))) : null"
           shipped: vendure_is_shipped(body)
+          shipped_on: "vendure_latest(body.fulfillments.map(one, one.state in ['Shipped', 'Delivered'], default(one.createdAt, one.updatedAt)))"
+          withdrawn: "flatten(vendure_edited(body).lines.map(line, or_null(line.productVariant.sku) != null, vendure_withdrawals(line, body)))"
+          collect: "body.payments.exists(payment, payment.state == 'Authorized' && vendure_route(payment.method) == 'shop') ? false : null"
           incomplete: vendure_is_incomplete(vendure_edited(body))
           payments: >-
             body.payments.filter(payment, payment.state == 'Settled' && !vendure_is_by_bank(payment)).map(payment,
-            {'id': vendure_id(payment, 'pi_'), 'date': vendure_date(payment.updatedAt), 'amount': vendure_money(payment.amount, body)})
+            {'id': vendure_id(payment, 'pi_'), 'date': vendure_date(payment.updatedAt), 'at': payment.updatedAt,
+            'amount': vendure_money(payment.amount, body)})
           refunds: >-
             flatten(body.payments.map(payment,
             payment.refunds.filter(refund, refund.state == 'Settled').map(refund, vendure_refund(refund, payment, body))))

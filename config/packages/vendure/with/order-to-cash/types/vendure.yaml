@@ -35,11 +35,12 @@ types:
     modifications: [{priceChange: number, surcharges?: [{id: text}]}]
     shippingLines: [vendure_shipping_line]
     payments: [vendure_payment]
-    fulfillments: [{updatedAt: text, state: text, lines: [vendure_quantity]}]
+    fulfillments: [{createdAt?: text, updatedAt: text, state: text, lines: [vendure_quantity]}]
     customFields?: map
 
   vendure_order_line:
     id: text
+    updatedAt?: text
     productVariant: {sku: text, name: text}
     quantity: number
     orderPlacedQuantity: number
@@ -82,4 +83,4 @@ types:
     extra?: line_extra
 
   # The share of an item that is refunded.
-  vendure_share: {rate: number, quantity: number, net: number, gross: number}
+  vendure_share: {sku?: text, rate: number, quantity: number, net: number, gross: number}

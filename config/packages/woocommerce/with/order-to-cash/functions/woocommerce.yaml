@@ -35,13 +35,30 @@ functions:
       payment_method: or_null(order.payment_method)
       meta: woocommerce_all_meta(order)
 
-  # Only WooPayments marks the orders of its test mode.
-  woocommerce_is_booked:
-    takes: {order: map}
+  woocommerce_is_old:
+    takes: {time?: text}
     returns: bool
+    is: "time == null || timestamp(time + 'Z') < timestamp('1999-12-31T00:00:00Z')"
+
+  # A cart is no order, but one that was paid stays one. An order from before the go-live counts once something has happened to it since.
+  woocommerce_is_reported:
+    takes: {order: map, refunds: list}
+    returns: bool
+    let:
+      times: >-
+        [order.date_created_gmt, default(order.date_paid_gmt, order.date_paid), default(order.date_completed_gmt, order.date_completed)]
+        + refunds.map(refund, default(refund.date_created_gmt, refund.date_created))
     is: >-
-      woocommerce_stage(order) != 'none' && woocommerce_meta(order, '_wcpay_mode') != 'test'
-      && timestamp(order.date_created_gmt + 'Z') >= timestamp('1999-12-31T00:00:00Z')
+      (woocommerce_stage(order) != 'none' || order.date_paid != null)
+      && (woocommerce_stage(order) == 'cancelled' && order.date_paid != null || times.exists(time, !woocommerce_is_old(time)))
+
+  # The shop gives each time in its own zone, and in UTC.
+  woocommerce_moment:
+    takes: {holder: map, name: text}
+    returns?: moment
+    is: >-
+      default(holder[name], null) == null ? null
+      : {'date': holder[name].substring(0, 10), 'at': default(holder[name + '_gmt'], null) == null ? null : holder[name + '_gmt'] + 'Z'}
 
   woocommerce_number:
     takes: {text: any}
@@ -130,7 +147,7 @@ functions:
       items.transformList(i, item, item.net != 0 || item.quantity != 0 && !item.shipping, cel.bind(net, money(nets[i], order.currency),
       cel.bind(discount, round(price(item.discount + (order.prices_include_tax ? item.discount_tax : 0), order.currency)),
       {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
-       'unit_price': unit_price(net, item.quantity),
+       'unit_price': unit_price(net, item.quantity), 'stocked': item.sku == null && '_reduced_stock' in woocommerce_all_meta(item.line) ? true : null,
        'extra': has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null,
        'discount': discount > 0 ? discount : null, 'net': net, 'tax': money(taxes[i], order.currency), 'tax_rate': item.rate})))
 
@@ -151,20 +168,53 @@ functions:
     returns: [refund]
     is: >-
       refunds.map(refund, dec(refund.amount) != 0, cel.bind(amount, money(refund.amount, currency),
-      {'id': system_name() + '-' + string(refund.id), 'date': refund.date_created.substring(0, 10), 'amount': amount, 'reason': or_null(refund.reason),
-       'by_bank': by_bank, 'parts': woocommerce_refund_parts(woocommerce_items(refund, rates, cent), amount, currency)}))
+      merge(woocommerce_moment(refund, 'date_created'), {'id': system_name() + '-' + string(refund.id), 'amount': amount, 'reason': or_null(refund.reason),
+       'by_bank': by_bank, 'parts': woocommerce_refund_parts(woocommerce_items(refund, rates, cent), amount, currency),
+       'goods': woocommerce_refunded(refund).map(line, {'sku': line.sku.trim(), 'quantity': -line.quantity, 'net': round(price(-dec(line.total), currency))})})))
+
+  woocommerce_refunded:
+    takes: {refund: map}
+    returns: list
+    is: "refund.line_items.filter(line, line.quantity < 0 && or_null(default(line.sku, null)) != null)"
+
+  # The order's line counts what its refunds have put back into stock, in `_restock_refunded_items` (wc_restock_refunded_items).
+  woocommerce_fate:
+    takes: {order: map, refunds: list, refund: map, sku: text}
+    returns: text
+    let:
+      refunded: "-sum(flatten(refunds.map(one, woocommerce_refunded(one))).map(line, line.sku == sku, line.quantity))"
+      restocked: "sum(order.line_items.map(line, line.sku == sku, dec(default(woocommerce_all_meta(line)['_restock_refunded_items'], 0))))"
+    is: "order.date_completed == null || refund.date_created < order.date_completed ? 'unsent' : restocked >= refunded ? 'returned' : 'unknown'"
+
+  woocommerce_withdrawals:
+    takes: {order: map, refunds: list}
+    returns: [withdrawal]
+    is: >-
+      flatten(refunds.map(refund, woocommerce_refunded(refund).map(line, merge(woocommerce_moment(refund, 'date_created'),
+      {'sku': line.sku.trim(), 'quantity': -line.quantity, 'fate': woocommerce_fate(order, refunds, refund, line.sku)}))))
+
+  # What the lines have more than the total, beyond the rounding of each.
+  woocommerce_gap:
+    takes: {order: map, items: [woocommerce_item], cent: number}
+    returns: number
+    let:
+      gap: "round((sum(items.map(one, one.net)) + dec(order.total_tax) - dec(order.total)) / cent, 0) * cent"
+    is: "gift_cards() && gap > size(items) * cent ? gap : 0"
 
   # Stripe's plugin keeps the payment intent in `_stripe_intent_id`, and the charge in `transaction_id`
-  # (github.com/woocommerce/woocommerce-gateway-stripe, class-wc-stripe-helper.php).
+  # (github.com/woocommerce/woocommerce-gateway-stripe, class-wc-stripe-helper.php). It sets a paid order to `failed` when a dispute is lost.
   woocommerce_payments:
-    takes: {order: map}
+    takes: {order: map, gap: number}
     returns: [payment]
+    let:
+      own_id: "system_name() + '-' + string(order.id)"
+      of_stripe: "woocommerce_paid_to(order) != 'stripe' ? null : coalesce(woocommerce_meta(order, '_stripe_intent_id'), or_null(order.transaction_id), null)"
+      gift_card: "{'id': own_id + '-gift', 'amount': money(gap, order.currency), 'gift_card': true}"
+      rest: "{'id': default(of_stripe, own_id), 'amount': money(order.total, order.currency), 'assumed': true}"
     is: >-
-      order.date_paid == null || dec(order.total) == 0 || woocommerce_paid_to(order) == 'bank' ? []
-      : [{'date': order.date_paid.substring(0, 10), 'amount': money(order.total, order.currency),
-          'id': coalesce(woocommerce_paid_to(order) != 'stripe' ? null : coalesce(woocommerce_meta(order, '_stripe_intent_id'),
-            or_null(order.transaction_id), null),
-            system_name() + '-' + string(order.id))}]
+      (gap == 0 ? [] : [merge(woocommerce_moment(order, order.date_paid == null ? 'date_created' : 'date_paid'), gift_card)])
+      + (order.date_paid == null || order.status == 'failed' || dec(order.total) == 0 || woocommerce_paid_to(order) == 'bank' ? []
+      : [merge(woocommerce_moment(order, 'date_paid'), rest)])
 
   # `cent` is the smallest amount of the shop, which may have fewer decimals than its currency.
   # An order that is refunded in full before it has left counts as cancelled.
@@ -175,6 +225,8 @@ functions:
       cent: "[1, 0.1, 0.01, 0.001, 0.0001][math.least(shop_decimals, decimals(order.currency))]"
       rates: "index_by(order.tax_lines, 'rate_id')"
       tax: "round(dec(order.total_tax) / cent, 0) * cent"
+      items: "woocommerce_items(order, rates, cent)"
+      gap: "woocommerce_gap(order, items, cent)"
       shipped: "woocommerce_stage(order) == 'shipped' || order.date_completed != null"
       cancelled: "woocommerce_stage(order) == 'cancelled' || order.status == 'refunded' && !shipped"
     is:
@@ -185,17 +237,24 @@ functions:
         customer:
           id: "order.customer_id == 0 ? null : string(order.customer_id)"
           email: or_null(order.billing.email)
+          tax_id: "(vat_number_fields().map(name, woocommerce_meta(order, name)).filter(id, id != null) + [null])[0]"
           address: woocommerce_address(order.billing)
           name: >-
             coalesce(or_null(order.billing.company), or_null(order.billing.first_name + ' ' + order.billing.last_name),
             or_null(order.billing.email), 'Guest')
-        lines: "woocommerce_lines(order, woocommerce_items(order, rates, cent), tax, cent)"
+        lines: "woocommerce_lines(merge(order, {'total': dec(order.total) + gap}), items, tax, cent)"
         tax: "money(tax, order.currency)"
-        total: "money(order.total, order.currency)"
+        total: "money(dec(order.total) + gap, order.currency)"
         extra: order_extra(woocommerce_raw_order(order))
       changed_at: "string(timestamp(order.date_modified_gmt + 'Z'))"
       cancelled: cancelled
       shipped: shipped
+      shipped_on: "woocommerce_moment(order, 'date_completed')"
+      withdrawn: "woocommerce_withdrawals(order, refunds)"
+      collect: "order.payment_method == 'cod' ? false : null"
+      since: "woocommerce_is_old(default(order.date_created_gmt, order.date_created)) ? '1999-12-31T00:00:00Z' : null"
+      left_out: >-
+        woocommerce_meta(order, '_wcpay_mode') == 'test' ? 'It is a test order of WooPayments.' : order.status == 'failed' ? 'Its payment has failed.' : null
       incomplete: "!cancelled && refunds.exists(refund, refund.line_items.exists(line, line.quantity != 0))"
-      payments: woocommerce_payments(order)
+      payments: "woocommerce_payments(order, gap)"
       refunds: "woocommerce_refunds(refunds, woocommerce_paid_to(order) == 'bank', rates, cent, order.currency)"

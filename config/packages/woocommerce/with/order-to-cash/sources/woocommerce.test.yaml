@@ -333,3 +333,83 @@ cases:
          fee_lines: [], shipping_lines: []}
       refunds: []
     quarantined: tables/woocommerce_statuses.csv
+
+  - name: a business has its VAT number, and a payment is only the total
+    type: order
+    body:
+      decimals: 2
+      order:
+        {id: 7, number: "7", status: processing, currency: EUR, prices_include_tax: false, total: "119.00", total_tax: "19.00", customer_id: 0,
+         date_created: "2099-03-01T00:30:00", date_modified_gmt: "2099-03-09T09:00:00", date_paid: "2099-03-01T00:31:00", date_completed: null,
+         billing: {first_name: Anna, last_name: Berger, company: "", email: anna@example.com, address_1: "", address_2: "", city: "", state: "", postcode: "",
+                   country: NL},
+         shipping: {address_1: "", country: ""}, payment_method: ppcp-gateway, transaction_id: ch_1, meta_data: [{key: _billing_vat_number, value: NL123456782B01}],
+         tax_lines: [{rate_id: 1, rate_percent: 19, compound: false}], refunds: [], fee_lines: [], shipping_lines: [],
+         line_items: [{name: Chair, sku: CHAIR-1, quantity: 1, total: "100.00", total_tax: "19.00", taxes: [{id: 1, total: "19.00"}]}]}
+      refunds: []
+    then:
+      - event: order.reported
+        to: order/woocommerce-7
+        data:
+          {order: {customer: {tax_id: NL123456782B01}}, payments: [{assumed: true}]}
+
+  - name: a paid order that has failed has no payment
+    type: order
+    body:
+      decimals: 2
+      order:
+        {id: 7, number: "7", status: failed, currency: EUR, prices_include_tax: false, total: "119.00", total_tax: "19.00", customer_id: 0,
+         date_created: "2099-03-01T00:30:00", date_modified_gmt: "2099-03-09T09:00:00", date_paid: "2099-03-01T00:31:00", date_completed: null,
+         billing: {first_name: Anna, last_name: Berger, company: "", email: anna@example.com, address_1: "", address_2: "", city: "", state: "", postcode: "",
+                   country: NL},
+         shipping: {address_1: "", country: ""}, payment_method: ppcp-gateway, transaction_id: ch_1, meta_data: [],
+         tax_lines: [{rate_id: 1, rate_percent: 19, compound: false}], refunds: [], fee_lines: [], shipping_lines: [],
+         line_items: [{name: Chair, sku: CHAIR-1, quantity: 1, total: "100.00", total_tax: "19.00", taxes: [{id: 1, total: "19.00"}]}]}
+      refunds: []
+    then:
+      - event: order.reported
+        to: order/woocommerce-7
+        data:
+          {payments: [], left_out: Its payment has failed.}
+
+  - name: an old order that is completed now says so, and the carrier collects cash on delivery
+    type: order
+    body:
+      decimals: 2
+      order:
+        {id: 7, number: "7", status: completed, currency: EUR, prices_include_tax: false, total: "119.00", total_tax: "19.00", customer_id: 0,
+         date_created: "1999-12-28T10:00:00", date_modified_gmt: "2099-03-09T09:00:00", date_paid: "2099-03-01T00:31:00", date_completed: "2099-03-09T10:00:00",
+         billing: {first_name: Anna, last_name: Berger, company: "", email: anna@example.com, address_1: "", address_2: "", city: "", state: "", postcode: "",
+                   country: NL},
+         shipping: {address_1: "", country: ""}, payment_method: cod, transaction_id: ch_1, meta_data: [],
+         tax_lines: [{rate_id: 1, rate_percent: 19, compound: false}], refunds: [], fee_lines: [], shipping_lines: [],
+         line_items: [{name: Chair, sku: CHAIR-1, quantity: 1, total: "100.00", total_tax: "19.00", taxes: [{id: 1, total: "19.00"}]}]}
+      refunds: []
+    then:
+      - event: order.reported
+        to: order/woocommerce-7
+        data:
+          {since: "1999-12-31T00:00:00Z", shipped_on: {date: "2099-03-09"}, collect: false}
+
+  - name: goods that a refund has restocked are back
+    type: order
+    body:
+      decimals: 2
+      order:
+        {id: 7, number: "7", status: completed, currency: EUR, prices_include_tax: false, total: "119.00", total_tax: "19.00", customer_id: 0,
+         date_created: "2099-03-01T00:30:00", date_modified_gmt: "2099-03-09T09:00:00", date_paid: "2099-03-01T00:31:00", date_completed: "2099-03-02T10:00:00",
+         billing: {first_name: Anna, last_name: Berger, company: "", email: anna@example.com, address_1: "", address_2: "", city: "", state: "", postcode: "",
+                   country: NL},
+         shipping: {address_1: "", country: ""}, payment_method: ppcp-gateway, transaction_id: ch_1, meta_data: [],
+         tax_lines: [{rate_id: 1, rate_percent: 19, compound: false}], refunds: [{id: 9}], fee_lines: [], shipping_lines: [],
+         line_items: [{name: Chair, sku: CHAIR-1, quantity: 1, total: "100.00", total_tax: "19.00", taxes: [{id: 1, total: "19.00"}],
+                       meta_data: [{key: _restock_refunded_items, value: "1"}]}]}
+      refunds:
+        - {id: 9, date_created: "2099-03-06T10:00:00", amount: "119.00", reason: "", fee_lines: [], shipping_lines: [],
+           line_items: [{name: Chair, sku: CHAIR-1, quantity: -1, total: "-100.00", total_tax: "-19.00", taxes: [{id: 1, total: "-19.00"}]}]}
+    then:
+      - event: order.reported
+        to: order/woocommerce-7
+        data:
+          withdrawn: [{sku: CHAIR-1, quantity: 1, fate: returned, date: "2099-03-06"}]
+          refunds: [{goods: [{sku: CHAIR-1, quantity: 1, net: 100 EUR}]}]

@@ -9,7 +9,9 @@ functions:
   xero_account:
     takes: {name: text, currency: text}
     returns: text
-    is: "default(lookup('xero', name + '_' + currency, 'value'), xero_setting(name))"
+    is: >-
+      name == 'gift_card' ? default(lookup('xero', 'gift_card_account', 'value'), '')
+      : default(lookup('xero', name + '_' + currency, 'value'), xero_setting(name))
 
   # A reference that fits into a filter and into `length` characters. Filters cannot escape quotes (XeroAPI/Xero-Java, issue 347).
   xero_reference:
@@ -35,22 +37,35 @@ functions:
 
   # The row of tables/xero_taxes.csv that fits best, or null. The rate `*` is for sales taxes with too many rates to list.
   xero_tax:
-    takes: {country: text, rate: number}
-    returns?: {country: text, rate: text, code: text}
-    let:
-      rows: "table('xero_taxes').filter(row, row.country in [country, '*'] && (row.rate == '*' || dec(row.rate) == rate))"
+    takes: {place: tax_place, rate: number}
+    returns?: map
+    is: "find_tax_row(table('xero_taxes'), place, rate)"
+
+  # The rates of an order that need a row. Xero taxes a line by its account, whoever the customer is. So an order without tax for another
+  # country takes the row of the rate 0.
+  xero_rates:
+    takes: {order: order}
+    returns: [number]
     is: >-
-      size(rows) == 0 ? null : (rows.filter(row, row.country != '*' && row.rate != '*') + rows.filter(row, row.country != '*')
-      + rows.filter(row, row.rate != '*') + rows)[0]
+      has(order.tax) ? distinct(order.lines.map(line, !has(line.liability), line.tax_rate))
+      : is_taxed_as_at_home(table('xero_taxes'), tax_place(order)) ? [] : [0]
+
+  # The account of a line; empty for a liability that tables/xero.csv does not name.
+  xero_line_account:
+    takes: {line: line}
+    returns: text
+    is: >-
+      has(line.liability) ? default(lookup('xero', line.liability + '_account', 'value'), '')
+      : xero_setting(default(line.shipping, false) ? 'shipping' : 'sales')
 
   # Xero multiplies quantity and price, both with up to four decimals. It computes each line's tax unless `TaxAmount` is given, which its
   # documentation limits to the unit price. A line that would not come out right becomes one piece, with its quantity in the text.
   xero_line:
-    takes: {line: line, tax?: {rate: text, code: text}}
+    takes: {line: line, tax?: map}
     returns: map
     let:
       unit: "round(line.unit_price.amount, 4)"
-      is_overridden: "tax != null && (tax.rate == '*' || round(line.net.amount * line.tax_rate / 100, 2) != line.tax.amount)"
+      is_overridden: "tax != null && has(line.tax) && (tax.rate == '*' || round(line.net.amount * line.tax_rate / 100, 2) != line.tax.amount)"
       is_exact: >-
         line.quantity > 0 && round(line.quantity, 4) == line.quantity && round(line.quantity * unit, 2) == line.net.amount
         && (!is_overridden || abs(line.tax.amount) <= abs(unit))
@@ -58,16 +73,17 @@ functions:
       merge({'Description': ((is_exact ? '' : string(line.quantity) + ' × ') + coalesce(or_null(line.description), 'Item')
           + (has(line.sku) ? ' (' + line.sku + ')' : '')).substring(0, 4000),
         'Quantity': is_exact ? line.quantity : 1, 'UnitAmount': is_exact ? unit : line.net.amount,
-        'AccountCode': xero_setting(default(line.shipping, false) ? 'shipping' : 'sales')},
+        'AccountCode': xero_line_account(line)},
       tax == null ? {} : is_overridden ? {'TaxType': tax.code, 'TaxAmount': line.tax.amount} : {'TaxType': tax.code})
 
   xero_lines:
     takes: {order: order}
     returns: list
     let:
-      taxes: "distinct(order.lines.map(line, has(line.tax), line.tax_rate)).map(rate, [rate, xero_tax(tax_country(order), rate)])"
+      taxes: "xero_rates(order).map(rate, [rate, xero_tax(tax_place(order), rate)])"
     is: >-
-      order.lines.map(line, merge(xero_line(line, has(line.tax) ? taxes.filter(one, one[0] == line.tax_rate)[0][1] : null), line_values(line, order)))
+      order.lines.map(line, merge(xero_line(line, has(line.liability) ? {'rate': '0', 'code': 'NONE'}
+      : size(taxes) == 0 ? null : taxes.filter(one, one[0] == default(line.tax_rate, 0))[0][1]), line_values(line, order)))
       + (has(order.purchase_order) ? [{'Description': 'Your order: ' + order.purchase_order}] : [])
 
   # The share of the lines that have one account and tax type.

@@ -1,3 +1,3 @@
 tables:
   xero: {name: text, value?: code, meaning?: text}
-  xero_taxes: {country: country, rate: rate, code: code}
+  xero_taxes: {country?: country, rate: rate, supply?: [home, reverse_charge, export], code: code}

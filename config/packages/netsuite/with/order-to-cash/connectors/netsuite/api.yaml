@@ -119,20 +119,21 @@ operations:
   # Returns the fields of a sales order or an invoice for an order. The order's tax overrides NetSuite's, line by line.
   prepare_sale:
     steps:
-      country: {result: tax_country(input.order)}
+      place: {result: tax_place(input.order)}
+      liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       rates:
         result: "has(input.order.tax) ? distinct(input.order.lines.map(line, line.tax_rate)) : []"
       mapped:
         expect:
-          - that: "steps.rates.all(rate, netsuite_tax_name(steps.country, rate) != null)"
+          - that: "steps.rates.all(rate, netsuite_tax_name(steps.place, rate) != null)"
             else: >-
-              'tables/netsuite_taxes.csv has no tax code for ' + steps.country + ' at '
-              + steps.rates.map(rate, netsuite_tax_name(steps.country, rate) == null, string(rate)).join(', ') + ' %'
+              describe_missing_tax('tables/netsuite_taxes.csv', table('netsuite_taxes'), steps.place,
+              steps.rates.filter(rate, netsuite_tax_name(steps.place, rate) == null)[0])
       currency: {call: find_currency, with: {code: input.order.total.currency}}
       items: {call: find_items, with: {names: "input.order.lines.map(line, netsuite_item_name(line))"}}
-      taxes: {call: find_tax_codes, with: {names: "steps.rates.map(rate, netsuite_tax_name(steps.country, rate))"}}
+      taxes: {call: find_tax_codes, with: {names: "steps.rates.map(rate, netsuite_tax_name(steps.place, rate))"}}
       codes:
-        result: "index_by(steps.rates.map(rate, merge(steps.taxes.codes[netsuite_tax_name(steps.country, rate)], {'rate': netsuite_rate(rate)})), 'rate')"
+        result: "index_by(steps.rates.map(rate, merge(steps.taxes.codes[netsuite_tax_name(steps.place, rate)], {'rate': netsuite_rate(rate)})), 'rate')"
     result:
       entity: {id: input.customer_id}
       subsidiary?: netsuite_link('subsidiary')

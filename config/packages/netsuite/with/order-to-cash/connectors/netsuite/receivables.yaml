@@ -200,6 +200,7 @@ operations:
       key: {result: "netsuite_key('payment', input.reference)"}
       known: {call: find, with: {type: "'customerPayment'", key: steps.key}, result: result.id}
       currency: {call: find_currency, with: {code: input.amount.currency}}
+      supported: {expect: [{that: "input.account != 'gift_card'", else: "'this connector cannot book a payment by gift card'"}]}
       account: {call: find_account, with: {name: "netsuite_account(input.account, input.amount.currency)"}}
       open:
         when: "steps.known == null && has(input.invoice_id)"

@@ -14,7 +14,7 @@ checks:
       Install the apps Sales, Invoicing and Inventory. For Odoo 16 to 18, use the system odoo16, and write the version into tables/odoo_version.csv.
 
   rights:
-    each: "['res.partner', 'account.move', 'account.payment', 'account.partial.reconcile', 'sale.order', 'stock.picking', 'stock.return.picking']"
+    each: "['res.partner', 'account.move', 'account.payment', 'account.partial.reconcile', 'sale.order', 'stock.picking']"
     call: ask
     with: >-
       merge({'model': item}, odoo_version() < 18 ? {'method': 'check_access_rights', 'arguments': {'operation': 'create', 'raise_exception': false}}
@@ -51,7 +51,7 @@ checks:
       Write the tax's English name into tables/odoo_taxes.csv, or create a tax that is not included in prices under Invoicing, Configuration, Taxes.
 
   accounts:
-    each: "[odoo_setting('fees_account')] + table('odoo_taxes').filter(row, has(row.account)).map(row, row.account)"
+    each: "table('odoo').map(row, row.name.endsWith('_account') && has(row.value), row.value) + table('odoo_taxes').filter(row, has(row.account)).map(row, row.account)"
     call: find_accounts
     with: {codes: "[item]"}
     fix: Write a code from Invoicing, Configuration, Chart of Accounts into tables/odoo.csv (fees_account) or tables/odoo_taxes.csv (account).

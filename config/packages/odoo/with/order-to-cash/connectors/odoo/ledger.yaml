@@ -20,6 +20,24 @@ operations:
             else: "result.rows[0].name + ' was reset to draft in Odoo: post or cancel it there'"
     result: {row: "size(steps.found.rows) > 0 ? steps.found.rows[0] : null"}
 
+  # Odoo would move an entry of a locked period to a later day (`_get_accounting_date` in account_move.py). A payment has no tax.
+  confirm_period:
+    steps:
+      fields:
+        result: >-
+          odoo_version() < 18 ? ['fiscalyear_lock_date', 'period_lock_date'] + (input.is_taxed ? ['tax_lock_date'] : [])
+          : ['user_fiscalyear_lock_date', 'user_hard_lock_date'] + (input.is_taxed ? ['user_tax_lock_date', 'user_sale_lock_date'] : [])
+      locks:
+        when: "input.date < date(now)"
+        call: search
+        with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: steps.fields}
+        result: "flatten(result.rows.map(row, steps.fields.map(name, row[name] != false && row[name] >= input.date, row[name])))"
+      open:
+        expect:
+          - that: "size(default(steps.locks, [])) == 0"
+            else: "'the books are locked in Odoo up to ' + steps.locks[0] + ', and its day is ' + input.date"
+    result: {}
+
   # Reads by reference, so that a second draft shows: a call that timed out may have been committed late.
   read_draft:
     steps:
@@ -129,6 +147,7 @@ operations:
         when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(default(steps.document.items[0].partner, input.customer_id))"
         call: confirm_customer
         with: {kind: "'payment'", reference: input.reference, row: steps.found.row, customer_id: "default(steps.document.items[0].partner, input.customer_id)"}
+      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: false}}
       currency:
         when: "steps.found.row == null && steps.document == null"
         call: find_currency

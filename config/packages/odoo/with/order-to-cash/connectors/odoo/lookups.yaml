@@ -94,13 +94,13 @@ operations:
       rates:
         result: >-
           distinct(steps.lines.map(line, line.rate)).filter(rate, rate != '')
-          .map(rate, {'rate': rate, 'row': odoo_tax_row(tax_country(input.order), dec(rate))})
+          .map(rate, {'rate': rate, 'row': odoo_line_row(input.order, rate)})
       known_rates:
         expect:
           - that: "steps.rates.all(one, one.row != null)"
             else: >-
-              'tables/odoo_taxes.csv has no tax of ' + steps.rates.filter(one, one.row == null).map(one, one.rate).join(', ')
-              + ' % for the country "' + tax_country(input.order) + '"'
+              cel.bind(key, steps.rates.filter(one, one.row == null)[0].rate, key.matches('^[a-z]') ? 'tables/odoo.csv has no ' + key + '_account'
+              : describe_missing_tax('tables/odoo_taxes.csv', table('odoo_taxes'), tax_place(input.order), dec(key)))
       sold:
         when: has(input.sales_order_id)
         call: search
@@ -169,6 +169,14 @@ operations:
             else: "'the tax \"' + item.code + '\" does not have the rate ' + item.rate + ' %'"
     result: {ids: "input.rows.map(row, has(row.code) ? [steps.found[row.code][0].id] : [])"}
 
+  # Returns the SKU of each product that has one of `skus`, by its id.
+  find_products:
+    steps:
+      found:
+        call: search
+        with: {model: "'product.product'", domain: "[['default_code', 'in', input.skus], ['active', 'in', [true, false]]]", fields: "['default_code']"}
+    result: {skus: "index_by(steps.found.rows, 'id').transformMap(id, same, same[0].default_code)"}
+
   # Returns accounts by their codes.
   find_accounts:
     steps:
@@ -181,10 +189,12 @@ operations:
         expect: [{that: "size(default(steps.found[item], [])) == 1", else: "'Odoo has no account ' + item + ', or several'"}]
     result: steps.found
 
-  # Returns the manual payment method of `bank` or `clearing`, for `inbound` or `outbound` money, and the account that it books on.
+  # Returns the manual payment method of `bank`, `clearing` or `gift_card`, for `inbound` or `outbound` money, and the account that it books on.
   find_method:
     steps:
-      code: {result: "odoo_setting(input.account + '_journal')"}
+      code:
+        result: "default(lookup('odoo', input.account + '_journal', 'value'), '')"
+      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + input.account + '_journal'"}]}
       found:
         call: search
         with:

@@ -1,7 +1,7 @@
 # Customers, invoices, credit notes and payments in Odoo's Invoicing or Accounting app.
 #
 # Syncline's reference is a contact's Reference, the Source Document of an invoice or credit note, and a payment's Payment Reference.
-# tables/odoo_taxes.csv says which sales tax a rate is booked with: `code` is its English name, and empty for none. The rate `*` takes any
+# tables/odoo_taxes.csv says which sales tax a country and rate are booked with: `code` is its English name, and empty for none. The rate `*` takes any
 # amount of tax, as a tax engine gives it. `account` is the code of a revenue account; if it is empty, the product's is used.
 # A document whose amounts differ stays a draft. Due dates follow the customer's payment terms.
 
@@ -63,6 +63,7 @@ operations:
         call: confirm_customer
         with: {kind: "'invoice'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
       is_posted: {result: "default(steps.found.row.posted_before, false)"}
+      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
       resolved:
         when: "!steps.is_posted"
         call: resolve_lines
@@ -127,7 +128,7 @@ operations:
              '&', '&', ['reversed_entry_id', '=', int(input.id)], ['move_type', '=', 'out_refund'], ['state', '=', 'posted']]
           fields: >-
             ['name', 'state', 'posted_before', 'partner_id', 'invoice_partner_display_name', 'invoice_date_due', 'currency_id',
-             'amount_total', 'amount_tax', 'amount_residual']
+             'amount_total', 'amount_tax', 'amount_residual', 'invoice_origin']
         expect:
           - that: "result.rows.exists(row, row.id == int(input.id) && row.posted_before)"
             else: "'Odoo has no posted invoice with the id ' + string(input.id)"
@@ -145,12 +146,24 @@ operations:
         with:
           model: "'account.tax'"
           domain: "[['id', 'in', flatten(steps.parts.map(part, part.booking.taxes))], ['active', 'in', [true, false]]]"
-          fields: "['amount', 'amount_type']"
+          fields: "['name', 'amount', 'amount_type']"
       whole:
         expect:
           - that: "sum(steps.parts.map(part, part.net + part.tax)) == odoo_money(steps.row.amount_total, steps.currency)"
             else: "'the lines of ' + steps.row.name + ' do not add up to its total'"
+      paid:
+        when: "has(input.amount) && input.amount.amount > steps.row.amount_residual"
+        call: search
+        with:
+          model: "'account.payment'"
+          domain: "[['partner_type', '=', 'customer'], ['payment_reference', '=', input.reference]]"
+          fields: "['amount', 'reconciled_invoice_ids']"
+      booked:
+        result: >-
+          default(steps.paid.rows, []).map(row, steps.row.id in row.reconciled_invoice_ids, row.amount)
+          + steps.found.rows.map(row, row.id != steps.row.id && row.invoice_origin == default(input.reference, ''), row.amount_total)
     result:
+      booked?: "size(steps.booked) == 0 ? null : odoo_money(sum(steps.booked), steps.currency)"
       id: steps.row.id
       number: steps.row.name
       customer_id: "steps.row.partner_id[0]"
@@ -163,6 +176,30 @@ operations:
         money(0, steps.currency) + sum(steps.found.rows.filter(row, row.id != steps.row.id).map(row, odoo_money(row.amount_total, row.currency_id[1])))
       cancelled: "steps.row.state == 'cancel'"
       parts: "steps.parts.map(part, merge(part, {'tax_rate': odoo_rate(part.booking.taxes, steps.taxes.rows)}))"
+
+  # A clerk may have written the order's number as the customer's reference, or as the source document.
+  find_documents:
+    steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
+      fields: {result: "['name', 'state', 'amount_untaxed', 'amount_total', 'currency_id']"}
+      invoices:
+        call: search
+        with:
+          model: "'account.move'"
+          domain: "[['move_type', '=', 'out_invoice'], ['posted_before', '=', true]] + odoo_naming('invoice_origin', 'ref', input.reference, input.number)"
+          fields: "steps.fields + ['invoice_origin', 'commercial_partner_id', 'invoice_date']"
+      sales:
+        when: input.sales_orders
+        call: search
+        with:
+          model: "'sale.order'"
+          domain: "odoo_naming('origin', 'client_order_ref', input.reference, input.number)"
+          fields: "steps.fields + ['origin', 'partner_id', 'date_order']"
+        result: "result.rows.filter(row, !(row.state in ['draft', 'sent']) || default(or_null(row.origin), '').split('/')[0] == input.reference)"
+    result:
+      documents: >-
+        (default(steps.sales, []) + steps.invoices.rows).map(row, odoo_found(row))
+        .filter(one, !is_other_source(one.reference, input.reference, input.number))
 
   find_invoices:
     steps:
@@ -279,11 +316,17 @@ operations:
             else: "result.number + ' does not have all the tax rates of the credit note'"
           - that: "sum(input.parts.map(part, part.net + part.tax)) == input.total"
             else: "'the parts of the credit note do not add up to ' + input.total"
+      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
+      sold:
+        when: "steps.found.row == null && size(default(input.goods, [])) > 0"
+        call: read_sold
+        with: {id: input.invoice_id, skus: "input.goods.map(one, one.sku)"}
       lines:
         when: "!steps.is_posted"
         result: >-
-          flatten(input.parts.filter(part, part.net != 0 || part.tax != 0).map(part, odoo_credit_lines(part, has(part.booking) ? part.booking
-          : steps.invoice.parts.filter(own, default(own.tax_rate, -1) == default(part.tax_rate, -1))[0].booking)))
+          flatten(input.parts.filter(part, part.net != 0 || part.tax != 0).map(part, odoo_part_lines(part, has(part.booking) ? part.booking
+          : steps.invoice.parts.filter(own, default(own.tax_rate, -1) == default(part.tax_rate, -1))[0].booking,
+          default(input.goods, []), default(steps.sold.rows, []))))
       currency:
         when: steps.found.row == null
         call: find_currency
@@ -302,8 +345,8 @@ operations:
             invoice_date: input.date
             invoice_payment_term_id: false
             invoice_line_ids: >-
-              steps.lines.map(line, [0, 0,
-              {'name': input.reason, 'account_id': line.account_id, 'quantity': 1, 'price_unit': line.price, 'tax_ids': [[6, 0, line.tax_ids]]}])
+              steps.lines.map(line, [0, 0, merge({'name': input.reason, 'account_id': line.account_id, 'quantity': line.quantity,
+              'price_unit': line.price, 'tax_ids': [[6, 0, line.tax_ids]]}, default(line.values, {}))])
       posted:
         unless: steps.is_posted
         call: post_draft
@@ -330,6 +373,24 @@ operations:
       number: steps.note.name
       total: "odoo_money(steps.note.amount_total, input.total.currency)"
       tax: "odoo_money(steps.note.amount_tax, input.total.currency)"
+
+  # Returns an invoice's lines that have one of `skus`. Of a sales order's line, what it counts as invoiced is `left`.
+  read_sold:
+    steps:
+      products: {call: find_products, with: {skus: input.skus}}
+      lines:
+        call: search
+        with:
+          model: "'account.move.line'"
+          domain: "[['move_id', '=', int(input.id)], ['display_type', '=', 'product'], ['product_id', 'in', keys(steps.products.skus).map(id, int(id))]]"
+          fields: "['name', 'product_id', 'account_id', 'tax_ids', 'quantity', 'sale_line_ids']"
+      ordered:
+        call: search
+        with: {model: "'sale.order.line'", domain: "[['id', 'in', flatten(steps.lines.rows.map(row, row.sale_line_ids))]]", fields: "['qty_invoiced']"}
+    result:
+      rows: >-
+        steps.lines.rows.map(row, merge(row, {'sku': steps.products.skus[string(row.product_id[0])], 'left': size(row.sale_line_ids) == 0 ? row.quantity
+        : sum(steps.ordered.rows.map(line, line.id in row.sale_line_ids, line.qty_invoiced))}))
 
   book_refund:
     steps:

@@ -2,7 +2,7 @@
 #
 # Syncline's reference is the order's Source Document. A line's SKU is the product's Internal Reference, and its quantity is in the product's
 # own unit. An order in a foreign currency needs a price list in that currency, whose prices are not used.
-# Goods leave the stock even if Odoo has too few, and on the day on which they are booked. Lots are those that Odoo has reserved.
+# Goods leave the stock even if Odoo has too few. Lots are those that Odoo has reserved.
 
 extends: odoo
 
@@ -87,6 +87,33 @@ operations:
         expect:
           - that: "size(default(steps.third.left, [])) == 0"
             else: "'Odoo has not delivered ' + steps.third.left.join(', ') + ': finish the transfers of the sales order there'"
+      dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
+    result: {}
+
+  # Odoo lowers the delivery with the order. It would take the price from the price list again, so that is written too.
+  reduce_order:
+    steps:
+      products: {call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
+      order: {call: read_order_lines, with: {id: input.id}}
+      cuts:
+        result: >-
+          flatten(input.goods.map(one, odoo_cuts(
+          steps.order.lines.filter(line, default(steps.products.skus[string(odoo_id(line.product_id))], '') == one.sku), one.quantity)))
+      unshipped:
+        expect:
+          - that: "steps.cuts.all(cut, cut.keeps >= cut.line.qty_delivered)"
+            else: "'the goods of ' + steps.order.number + ' are delivered in Odoo'"
+      unlocked:
+        when: "size(steps.cuts) > 0 && odoo_version() >= 17"
+        call: write
+        with: {model: "'sale.order'", ids: "[int(input.id)]", values: {locked: false}}
+      lowered:
+        when: "size(steps.cuts) > 0"
+        call: write
+        with:
+          model: "'sale.order'"
+          ids: "[int(input.id)]"
+          values: {order_line: "steps.cuts.map(cut, [1, cut.line.id, {'product_uom_qty': cut.keeps, 'price_unit': cut.line.price_unit, 'discount': cut.line.discount}])"}
     result: {}
 
   cancel_order:
@@ -112,12 +139,29 @@ operations:
         expect: [{that: "result.state == 'cancel'", else: "'Odoo has not cancelled ' + result.number"}]
     result: {}
 
-  # Returns what Odoo has delivered and not taken back yet, as its Return button does.
   return_order:
+    steps:
+      returned: {call: take_back, with: {id: input.id, date: input.date}}
+    result: {}
+
+  return_goods:
+    steps:
+      products: {call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
+      returned:
+        call: take_back
+        with:
+          id: input.id
+          date: input.date
+          wanted: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"
+    result: {}
+
+  # Returns goods as Odoo's Return button does, until `wanted` are back of each product, by its id; without it, all.
+  # Odoo 19.3 has dropped that dialog (odoo/odoo, pull request 241646), so there this is refused, and a person books the return.
+  take_back:
     steps:
       order: {call: read_order_lines, with: {id: input.id}}
       before: {call: read_moves, with: {id: input.id}}
-      left: {result: "index_by(odoo_returnable(steps.before.moves), 'picking')"}
+      left: {result: "index_by(odoo_to_return(steps.before.moves, default(input.wanted, null)), 'picking')"}
       forms:
         each: keys(steps.left)
         call: open_form
@@ -136,6 +180,7 @@ operations:
         call: read_moves
         with: {id: input.id}
         expect:
-          - that: "size(odoo_returnable(result.moves.filter(move, move.state == 'done'))) == 0"
-            else: "'Odoo has not taken back all goods of ' + steps.order.number + ': finish the return there'"
+          - that: "size(odoo_to_return(result.moves.filter(move, move.state == 'done'), default(input.wanted, null))) == 0"
+            else: "'Odoo has not taken back the goods of ' + steps.order.number + ': finish the return there'"
+      dated: {call: date_transfers, with: {date: input.date, transfers: steps.received.transfers}}
     result: {}

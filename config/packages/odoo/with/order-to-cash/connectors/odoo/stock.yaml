@@ -24,11 +24,12 @@ operations:
         with:
           model: "'sale.order.line'"
           domain: "[['order_id', '=', int(input.id)]]"
-          fields: "['order_id', 'state', 'product_id', 'product_uom_qty', 'qty_delivered', 'qty_delivered_method']"
+          fields: "['order_id', 'state', 'product_id', 'product_uom_qty', 'qty_delivered', 'qty_delivered_method', 'price_unit', 'discount']"
         expect: [{that: "size(result.rows) > 0", else: "'Odoo has no sales order with the id ' + string(input.id)"}]
     result:
       number: "steps.found.rows[0].order_id[1]"
       state: "steps.found.rows[0].state"
+      lines: steps.found.rows
       goods: "steps.found.rows.filter(row, row.qty_delivered_method == 'stock_move')"
 
   read_moves:
@@ -68,6 +69,7 @@ operations:
         call: run
         with: {model: "'stock.picking'", method: "'button_validate'", ids: "keys(steps.transfers).map(key, int(key))"}
     result:
+      transfers: "keys(steps.transfers).map(key, int(key))"
       was_returned: "size(steps.open) == 0 && steps.found.moves.exists(move, odoo_id(move.origin_returned_move_id) != null && move.state == 'done')"
 
   # Returns the names of the products that are left to deliver.
@@ -81,6 +83,16 @@ operations:
           - that: "result.state in ['sale', 'done'] || steps.validated.was_returned"
             else: "'the sales order ' + result.number + ' is cancelled in Odoo, or not confirmed'"
     result:
+      transfers: steps.validated.transfers
       left: >-
         steps.validated.was_returned ? []
         : distinct(steps.order.goods.filter(line, line.qty_delivered < line.product_uom_qty).map(line, line.product_id[1]))
+
+  # Validating gives a transfer the present time. This gives it an earlier day, at noon in UTC.
+  date_transfers:
+    steps:
+      transfers:
+        when: "input.date < date(now) && size(input.transfers) > 0"
+        call: write
+        with: {model: "'stock.picking'", ids: input.transfers, values: {date_done: "input.date + ' 12:00:00'"}}
+    result: {}

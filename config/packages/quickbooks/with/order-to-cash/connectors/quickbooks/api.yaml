@@ -54,6 +54,7 @@ operations:
 
   find_account:
     steps:
+      supported: {expect: [{that: "input.account != 'gift_card'", else: "'this connector cannot book a payment by gift card'"}]}
       name: {result: "quickbooks_account(input.account, input.currency)"}
       found:
         call: query
@@ -141,24 +142,25 @@ operations:
   post_document:
     steps:
       found: {result: "default(input.found, null)"}
-      country: {result: "input.setup.is_us && input.country in ['', '*'] ? 'US' : input.country"}
-      lines: {when: "steps.found == null", result: "quickbooks_code_lines(input.setup, steps.country, input.lines)"}
+      place: {result: "input.setup.is_us && input.place.country == '' ? {'country': 'US'} : input.place"}
+      lines: {when: "steps.found == null", result: "quickbooks_code_lines(input.setup, steps.place, input.lines)"}
       taxed: {result: "default(steps.lines, []).filter(line, line.code == 'TAX')"}
       code:
         when: "size(steps.taxed) > 0"
-        result: "coalesce(input.code, quickbooks_tax_code(input.setup, steps.country, default(steps.taxed[0].tax_rate, 0)), null)"
+        result: "coalesce(input.code, quickbooks_tax_code(input.setup, steps.place, default(steps.taxed[0].tax_rate, 0)), null)"
       taxable:
         when: "steps.found == null"
         expect:
           - that: "input.setup.uses_tax || default(input.tax, 0) == 0"
             else: "'there is tax of ' + input.tax + ', but the company has not set up tax'"
           - that: "size(steps.taxed) == 0 || steps.code != null || default(input.tax, 0) == 0"
-            else: "'the company has no default tax code: name one in tables/quickbooks_taxes.csv, with the country ' + steps.country + ' and the rate *'"
+            else: "'the company has no default tax code: name one in tables/quickbooks_taxes.csv, with the country ' + steps.place.country + ' and the rate *'"
           - that: "!input.setup.uses_tax || steps.lines.all(line, line.code != null)"
             else: >-
-              default(input.tax, null) == null ? 'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'
-              : 'tables/quickbooks_taxes.csv names no tax code that exists for '
-                + string(default(steps.lines.filter(line, line.code == null)[0].tax_rate, 0)) + ' % in the country ' + steps.country
+              default(input.tax, null) == null && is_taxed_as_at_home(quickbooks_tax_rows(input.setup), steps.place)
+              ? 'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'
+              : describe_missing_tax('tables/quickbooks_taxes.csv', quickbooks_tax_rows(input.setup), steps.place,
+                default(steps.lines.filter(line, line.code == null)[0].tax_rate, 0)) + ', or names no tax code that exists'
       currency: {when: "steps.found == null", call: read_currency, with: {currency: input.total.currency, date: input.record.TxnDate}}
       taxing: {when: "steps.found == null", result: "quickbooks_taxing(input.setup, steps.lines, default(input.tax, null), steps.code)"}
       created:

@@ -38,7 +38,7 @@ checks:
         else: >-
           'there is no tax code ' + quickbooks_unknown_codes(result).map(row, row.code + ' of ' + row.rate + ' %').join(', no ')
           + '. There are: ' + result.codes.map(code, code.name).join(', ')
-      - that: "!result.uses_tax || !result.is_us || quickbooks_tax_code(result, 'US', 0) != null"
+      - that: "!result.uses_tax || !result.is_us || quickbooks_tax_code(result, {'country': 'US'}, 0) != null"
         else: "'the company has no default tax code, and the table no row with the country US and the rate *'"
     fix: >-
       Correct tables/quickbooks_taxes.csv, whose rows are those of the UK. A US company uses only the rows that name a country, and its

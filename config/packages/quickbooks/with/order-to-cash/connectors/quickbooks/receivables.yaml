@@ -73,6 +73,7 @@ operations:
   issue_invoice:
     steps:
       hooks: {expect: [{that: "quickbooks_check_invoice_hooks(input.order) == ''", else: "quickbooks_check_invoice_hooks(input.order)"}]}
+      liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       setup: {call: read_setup}
       found:
         call: find_marked
@@ -96,7 +97,7 @@ operations:
           kind: "'Invoice'"
           setup: steps.setup
           found?: steps.found.row
-          country: "tax_country(input.order)"
+          place: "tax_place(input.order)"
           lines: "input.order.lines.map(line, merge(line, {'values': line_values(line, input.order)}))"
           total: input.order.total
           tax?: input.order.tax
@@ -219,7 +220,7 @@ operations:
           kind: "'CreditMemo'"
           setup: steps.setup
           found?: steps.found
-          country: "default(steps.invoice.ShipAddr.Country, '*')"
+          place: {country: "default(steps.invoice.ShipAddr.Country, '')"}
           code?: steps.invoice.TxnTaxDetail.TxnTaxCodeRef.value
           lines: "input.parts.map(part, merge(part, {'description': input.reason, 'quantity': 1}))"
           total: input.total

@@ -72,6 +72,7 @@ operations:
       "metadata[invoice]": input.invoice
       inactive_message: "'This link is no longer valid. Invoice ' + input.invoice + ' is paid or has changed.'"
       submit_type: "'pay'"
+      "managed_payments[enabled]": "'false'"        # on by default in new accounts; Stripe would be the seller, and add its own tax
     idempotency: harmless
     result: {id: body.id, url: body.url}
     outcomes:

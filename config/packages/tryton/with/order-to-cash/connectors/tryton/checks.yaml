@@ -40,7 +40,7 @@ checks:
     fix: Add the group to the user under Administration, Users, Access Permissions.
 
   accounts:
-    each: "table('tryton').filter(row, row.name.matches('^(bank|clearing|fees)_account'))"
+    each: "table('tryton').filter(row, row.name.matches('^(bank|clearing|fees)_account') || row.name == 'gift_card_account' && has(row.value))"
     call: find
     with: {model: "'account.account'", domain: "tryton_account_domain([default(item.value, '')])", fields: "'party_required'"}
     expect:

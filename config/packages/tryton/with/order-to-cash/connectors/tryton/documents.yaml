@@ -81,30 +81,31 @@ operations:
         result: "index_by(result.rows, 'code')"
       unknown: {result: "steps.skus.filter(sku, !(sku in steps.products) || size(steps.products[sku]) > 1)"}
       rates: {result: "distinct(input.order.lines.filter(line, has(line.tax)).map(line, line.tax_rate))"}
-      country: {result: tax_country(input.order)}
+      place: {result: tax_place(input.order)}
+      liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       known:
         expect:
           - that: "size(steps.unknown) == 0"
             else: "'Tryton has no active product, or several, with the code ' + steps.unknown.join(', ')"
           - that: "input.order.lines.all(line, !has(line.sku) || line.quantity >= 0)"
             else: "'a product has a negative quantity, and returns within an order are not booked'"
-          - that: "steps.rates.all(rate, tryton_tax_name(steps.country, rate) != null)"
+          - that: "steps.rates.all(rate, tryton_tax_name(steps.place, rate) != null)"
             else: >-
-              'tables/tryton_taxes.csv has no row for the country "' + steps.country + '" and the rate '
-              + string(steps.rates.filter(rate, tryton_tax_name(steps.country, rate) == null)[0])
+              describe_missing_tax('tables/tryton_taxes.csv', table('tryton_taxes'), steps.place,
+              steps.rates.filter(rate, tryton_tax_name(steps.place, rate) == null)[0])
       found:
         when: "size(steps.rates) > 0"
         call: find
         with:
           model: "'account.tax'"
-          domain: "tryton_tax_domain(steps.rates.map(rate, tryton_tax_name(steps.country, rate)))"
+          domain: "tryton_tax_domain(steps.rates.map(rate, tryton_tax_name(steps.place, rate)))"
           fields: "'name rate childs.rate'"
       taxes:
         each: steps.rates
         result:
           rate: item
-          name: tryton_tax_name(steps.country, item)
-          ids: "steps.found.rows.filter(tax, tax.name == tryton_tax_name(steps.country, item) && tryton_has_rate(tax, item)).map(tax, tax.id)"
+          name: tryton_tax_name(steps.place, item)
+          ids: "steps.found.rows.filter(tax, tax.name == tryton_tax_name(steps.place, item) && tryton_has_rate(tax, item)).map(tax, tax.id)"
       fitting:
         each: steps.taxes
         expect:
@@ -134,6 +135,16 @@ operations:
         result: "['write', item.map(line, line.id), {'taxes': [['add', default(result.taxes.add, []).map(pair, pair[1].id)]]}]"
       written: {call: write, with: {model: input.model, id: input.document.id, values: {lines: steps.changes}, fields: input.fields}}
     result: steps.written
+
+  # Refuses a day of a closed period before anything is written.
+  confirm_period:
+    steps:
+      open:
+        when: "input.date < date(now)"
+        call: find
+        with: {model: "'account.period'", domain: tryton_period_domain(input.date), fields: "'id'"}
+        expect: [{that: "size(result.rows) > 0", else: "'Tryton has no open period for ' + input.date"}]
+    result: {}
 
   # Returns a sale once Tryton has made its shipments. That happens in Tryton's queue, which may lag.
   read_sale:

@@ -83,6 +83,7 @@ operations:
         when: "item.party.id != int(input.customer_id) && !default(item.sales, []).exists(sale, string(sale.id) == default(input.sales_order_id, ''))"
         call: confirm_customer
         with: {kind: "'invoice'", reference: input.reference, party: item.party.id, customer_id: input.customer_id}
+      period: {when: "size(steps.found.posted) == 0", call: confirm_period, with: {date: input.date}}
       sale:
         when: "size(steps.found.ids) == 0 && has(input.sales_order_id)"
         call: read_sale
@@ -130,11 +131,47 @@ operations:
         with:
           model: "'account.invoice'"
           domain: "['OR', ['id', '=', int(input.id)], [['origin_invoices', 'in', [int(input.id)]], ['state', 'in', ['posted', 'paid']]]]"
-          fields: tryton_invoice_fields()
+          fields: "tryton_invoice_fields() + ' reference'"
         expect:
           - that: "result.rows.exists(row, row.id == int(input.id) && row.number != null)"
             else: "'Tryton has no posted invoice with the id ' + input.id"
-    result: "tryton_invoice(steps.found.rows.filter(row, row.id == int(input.id))[0], steps.found.rows.filter(row, row.id != int(input.id)))"
+      notes: {result: "steps.found.rows.filter(row, row.id != int(input.id))"}
+      invoice: {result: "tryton_invoice(steps.found.rows.filter(row, row.id == int(input.id))[0], steps.notes)"}
+      paid:
+        when: "has(input.amount) && input.amount.amount > steps.invoice.open.amount"
+        call: find
+        with:
+          model: "'account.move.line'"
+          domain: "[['move.description', '=', input.reference], ['move.state', '=', 'posted'], ['invoice_payment', '=', int(input.id)]]"
+          fields: "'debit credit currency.code amount_second_currency second_currency.code'"
+      booked:
+        result: >-
+          default(steps.paid.rows, []).map(line, -tryton_line_amount(line)) + steps.notes.map(row,
+          has(input.reference) && row.reference == input.reference, -tryton_money(row.total_amount, row.currency.code))
+    result: "size(steps.booked) == 0 ? steps.invoice : merge(steps.invoice, {'booked': sum(steps.booked)})"
+
+  # A clerk may have written the order's number as "Reference" or as "Description".
+  find_documents:
+    steps:
+      named:
+        result: >-
+          [['company', '=', tryton_company()], ['OR', ['reference', 'in', [input.reference] + spell_number(input.number)],
+           ['reference', 'like', input.reference + '/%'], ['description', 'in', spell_number(input.number)]]]
+      fields: {result: "'number reference description state party.replaced_by currency.code untaxed_amount total_amount '"}
+      invoices:
+        call: find
+        with: {model: "'account.invoice'", domain: "steps.named + [['type', '=', 'out'], ['number', '!=', null]]", fields: "steps.fields + 'invoice_date'"}
+        result: "result.rows.filter(row, tryton_number(row.total_amount) >= 0 && row.invoice_date != null)"
+      sales:
+        when: input.sales_orders
+        call: find
+        with: {model: "'sale.sale'", domain: steps.named, fields: "steps.fields + 'sale_date invoice_state shipment_state'"}
+        result: "result.rows.filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || tryton_is_own(row, input.reference)))"
+    result:
+      documents: >-
+        (default(steps.sales, []) + steps.invoices).filter(row, tryton_is_own(row, input.reference)
+        || !is_other_source(default(row.reference, ''), input.reference, input.number)
+        && spell_number(input.number).exists(number, number in [row.reference, row.description])).map(row, tryton_found(row))
 
   find_invoices:
     steps:
@@ -270,7 +307,7 @@ operations:
     steps:
       invoice:
         call: read
-        with: {model: "'account.invoice'", id: input.invoice_id, fields: "tryton_invoice_fields() + ' account journal invoice_address party_tax_identifier'"}
+        with: {model: "'account.invoice'", id: input.invoice_id, fields: tryton_credited_fields()}
         expect:
           - that: "result.currency.code == input.total.currency"
             else: "'the invoice is in ' + result.currency.code + ', not in ' + input.total.currency"
@@ -300,6 +337,7 @@ operations:
           : 'only ' + tryton_money(steps.invoice.amount_to_pay, input.total.currency) + ' of ' + steps.invoice.number + ' are open, not ' + input.apply
       known: {result: "steps.found.rows.filter(row, row.number != null)"}
       possible: {expect: [{that: "size(steps.known) > 0 || steps.obstacle == ''", else: steps.obstacle}]}
+      period: {when: "size(steps.known) == 0", call: confirm_period, with: {date: input.date}}
       created:
         unless: "size(steps.found.rows) > 0"
         call: create
@@ -314,7 +352,9 @@ operations:
             account: steps.invoice.account
             journal: steps.invoice.journal
             currency: steps.invoice.currency.id
-            lines: "[['create', flatten(steps.parts.map(part, tryton_credit_lines(part.net, part.groups[0], steps.invoice, input.reason)))]]"
+            lines: >-
+              [['create', flatten(steps.parts.map(part,
+              tryton_credit_part(part.net, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))]]
       posted:
         when: "size(steps.known) == 0"
         call: post_invoice

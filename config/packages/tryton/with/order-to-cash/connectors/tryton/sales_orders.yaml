@@ -220,14 +220,6 @@ operations:
               'from_location': move.to_location.id, 'to_location': steps.sale.shipments[0].warehouse.input_location})]]
           fields: "'state'"
       shipment: {result: "size(steps.found.rows) > 0 ? steps.found.rows[0] : steps.created"}
-      received:
-        unless: "steps.shipment == null || steps.shipment.state != 'draft'"
-        call: press
-        with: {model: "'stock.shipment.out.return'", id: steps.shipment.id, button: "'receive'"}
-      stored:
-        unless: "steps.shipment == null || default(steps.received, steps.shipment).state == 'done'"
-        call: press
-        with: {model: "'stock.shipment.out.return'", id: steps.shipment.id, button: "'do'"}
-        expect: [{that: "result.state == 'done'", else: "'Tryton has left the return in the state ' + result.state"}]
+      stored: {when: "steps.shipment != null", call: store_return, with: {shipment: steps.shipment}}
     result: {}
     expect: []                                        # it moves goods, at the prices that Tryton has

@@ -63,13 +63,13 @@ operations:
         'query($ids: [String!], $take: Int) { orders(options: {filter: {id: {in: $ids}}, take: $take, sort: {orderPlacedAt: ASC}}) { items {
         id code state orderPlacedAt updatedAt currencyCode total totalWithTax channels { code pricesIncludeTax } taxSummary { taxRate }
         customer { id firstName lastName emailAddress user { id } } billingAddress { ...address } shippingAddress { ...address }
-        lines { id productVariant { sku name } quantity orderPlacedQuantity taxRate unitPrice unitPriceWithTax
+        lines { id updatedAt productVariant { sku name } quantity orderPlacedQuantity taxRate unitPrice unitPriceWithTax
         proratedLinePrice proratedLinePriceWithTax discounts { type }' + vendure_select_custom(line_fields()) + ' }
         surcharges { id description price priceWithTax taxRate } modifications { priceChange surcharges { id } }
         shippingLines { shippingMethod { name } discountedPrice discountedPriceWithTax discounts { adjustmentSource amount amountWithTax } }
         payments { id updatedAt state method amount transactionId
         refunds { id updatedAt state total shipping reason transactionId lines { orderLineId quantity } } }
-        fulfillments { updatedAt state lines { orderLineId quantity } }' + vendure_select_custom(order_fields()) + ' } } }
+        fulfillments { createdAt updatedAt state lines { orderLineId quantity } }' + vendure_select_custom(order_fields()) + ' } } }
         fragment address on OrderAddress { fullName company streetLine1 streetLine2 city province postalCode countryCode }'
       variables: {ids: input.ids, take: "size(input.ids)"}
     result: {orders: body.data.orders.items}

@@ -24,10 +24,11 @@ operations:
       order: input.order
       per_page: "'20'"
       dp: "'6'"
-      include_meta: "(['_stripe_intent_id', '_wcpay_mode'] + order_fields()).join(',')"
+      include_meta: "(['_stripe_intent_id', '_wcpay_mode'] + vat_number_fields() + order_fields()).join(',')"
       _fields: >-
         'id,number,status,currency,prices_include_tax,total,total_tax,customer_id,billing,shipping,payment_method,transaction_id,meta_data,'
-        + 'date_created,date_created_gmt,date_modified_gmt,date_paid,date_completed,line_items,shipping_lines,fee_lines,tax_lines,refunds,customer_note'
+        + 'date_created,date_created_gmt,date_modified_gmt,date_paid,date_paid_gmt,date_completed,date_completed_gmt,'
+        + 'line_items,shipping_lines,fee_lines,tax_lines,refunds,customer_note'
     outcomes:
       - {when: "status == 200 && type(body) == list", is: ok, result: {orders: body, more: "int(headers['x-wp-totalpages']) > 1"}}
       - {when: "status in [200, 400, 403, 404]", is: failed, detail: "default(body.message, 'the answer is no list of orders')"}

@@ -6,7 +6,7 @@
 extends: xero
 
 operations:
-  # With `page`, documents come with their lines, unless `summary` is true.
+  # With `page`, documents come with their lines. `summaryOnly` is not used, since Xero refuses it beside some filters.
   search:
     method: GET
     path: "/api.xro/2.0/{input.kind}"
@@ -18,7 +18,6 @@ operations:
       InvoiceNumbers?: input.numbers
       Statuses?: input.statuses
       includeArchived?: input.archived
-      summaryOnly?: input.summary
       page?: input.page
       pageSize?: input.page_size
     result: {rows: "body[input.kind]"}

@@ -69,17 +69,19 @@ operations:
     result:
       id: "steps.created != null ? steps.created.row.ContactID : coalesce(steps.fitting[0].MergedToContactID, steps.fitting[0].ContactID)"
 
-  # Without tax in the order, each line gets the tax rate of its account.
+  # Without tax in the order, each line of a sale at home gets the tax rate of its account.
   issue_invoice:
     steps:
       hooks: {expect: [{that: "xero_check_invoice_hooks(input.order) == ''", else: "xero_check_invoice_hooks(input.order)"}]}
       reference: {result: "xero_reference(input.reference, 255)"}
       unknown_rates:
-        result: "distinct(input.order.lines.map(line, has(line.tax), line.tax_rate)).filter(rate, xero_tax(tax_country(input.order), rate) == null)"
+        result: "xero_rates(input.order).filter(rate, xero_tax(tax_place(input.order), rate) == null)"
       rates:
         expect:
           - that: "size(steps.unknown_rates) == 0"
-            else: "'tables/xero_taxes.csv has no row for ' + string(steps.unknown_rates[0]) + ' % in the country ' + tax_country(input.order)"
+            else: "describe_missing_tax('tables/xero_taxes.csv', table('xero_taxes'), tax_place(input.order), steps.unknown_rates[0])"
+          - that: "input.order.lines.all(line, xero_line_account(line) != '')"
+            else: "'tables/xero.csv has no ' + input.order.lines.filter(line, xero_line_account(line) == '')[0].liability + '_account'"
       found:
         call: search
         with: {kind: "'Invoices'", where: "'Type==\"ACCREC\" AND Reference==\"' + steps.reference + '\"'", page: 1}
@@ -152,7 +154,6 @@ operations:
           kind: "'Invoices'"
           where: "'Type==\"ACCREC\" AND AmountDue==' + string(input.amount.amount)"
           statuses: "'AUTHORISED'"
-          summary: true
           page: 1
         result: "result.rows.map(row, row.CurrencyCode == input.amount.currency, xero_match(row))"
     result: {invoices: "steps.found.transformList(i, one, i < 5, one)"}
@@ -169,7 +170,6 @@ operations:
           since: input.cursor.since
           where: "'Type==\"ACCREC\"'"
           order: "'InvoiceID ASC'"
-          summary: true
           page: steps.page
           page_size: 500
         result: result.rows
@@ -184,7 +184,9 @@ operations:
   book_payment:
     steps:
       positive:
-        expect: [{that: "input.amount > 0", else: "'a payment of ' + input.amount + ' cannot be booked'"}]
+        expect:
+          - {that: "input.amount > 0", else: "'a payment of ' + input.amount + ' cannot be booked'"}
+          - {that: "xero_account(input.account, input.amount.currency) != ''", else: "'tables/xero.csv has no gift_card_account'"}
       paid: {when: "has(input.invoice_id)", call: pay_invoice, with: input}
       overpaid: {when: "!has(input.invoice_id)", call: pay_on_account, with: input}
     result: "coalesce(steps.paid, steps.overpaid)"
@@ -286,8 +288,8 @@ operations:
       rates:
         each: input.parts
         expect:
-          - that: "has(item.booking) || xero_tax('*', default(item.tax_rate, 0)) != null"
-            else: "'tables/xero_taxes.csv has no row for ' + string(default(item.tax_rate, 0)) + ' % in the country *'"
+          - that: "has(item.booking) || xero_tax({'country': ''}, default(item.tax_rate, 0)) != null"
+            else: "'tables/xero_taxes.csv has no row for ' + string(default(item.tax_rate, 0)) + ' % at home'"
       note:
         result:
           Type: "'ACCRECCREDIT'"
@@ -299,7 +301,7 @@ operations:
           LineItems: >-
             input.parts.map(part, {'Description': coalesce(or_null(input.reason), 'Credit').substring(0, 4000), 'Quantity': 1,
             'UnitAmount': part.net.amount, 'TaxAmount': part.tax.amount, 'AccountCode': default(part.booking.account, xero_setting('sales')),
-            'TaxType': has(part.booking) ? part.booking.tax_type : xero_tax('*', default(part.tax_rate, 0)).code})
+            'TaxType': has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code})
       draft:
         unless: "steps.found != null && !xero_is_draft(steps.found)"
         call: save

@@ -1,0 +1,80 @@
+# The tax code of a line, by a table with the columns `country`, `rate`, `supply` and `code` (docs/order-to-cash.md#tax).
+
+functions:
+  tax_place:
+    takes: {order: order}
+    returns: tax_place
+    is: {country: tax_country(order), tax_id: "or_null(default(order.customer.tax_id, null))"}
+
+  # The member states on 2026-01-01 (european-union.europa.eu, "EU countries").
+  is_in_eu:
+    takes: {country: text}
+    returns: bool
+    is: "country.matches('^(AT|BE|BG|CY|CZ|DE|DK|EE|ES|FI|FR|GR|HR|HU|IE|IT|LT|LU|LV|MT|NL|PL|PT|RO|SE|SI|SK)$')"
+
+  # The country of the rows with the supply `home`; empty if there are none.
+  find_home:
+    takes: {rows: list}
+    returns: text
+    is: "(rows.map(row, default(row.supply, '') == 'home' && has(row.country), row.country) + [''])[0]"
+
+  # home, reverse_charge or export; empty for any other sale abroad, which needs a row for its country.
+  find_supply:
+    takes: {home: text, place: tax_place, rate: number}
+    returns: text
+    is: >-
+      home == '' ? '' : place.country in ['', home] ? 'home' : rate != 0 ? ''
+      : !(is_in_eu(home) && is_in_eu(place.country)) ? 'export'
+      : default(place.tax_id, '') != '' && !place.tax_id.upper().startsWith(home == 'GR' ? 'EL' : home) ? 'reverse_charge' : ''
+    examples:
+      - {home: DE, place: {country: CY}, rate: 19, is: ""}
+      - {home: DE, place: {country: NL, tax_id: NL123456782B01}, rate: 0, is: reverse_charge}
+      - {home: DE, place: {country: NL, tax_id: DE123456789}, rate: 0, is: ""}
+      - {home: DE, place: {country: NL}, rate: 0, is: ""}
+      - {home: DE, place: {country: CH}, rate: 0, is: export}
+      - {home: GB, place: {country: IE, tax_id: IE1234567T}, rate: 0, is: export}
+
+  # Null if no row fits. A row that names the country wins, and then one that names the rate. The country `*` is for older tables.
+  find_tax_row:
+    takes: {rows: list, place: tax_place, rate: number}
+    returns?: map
+    let:
+      home: find_home(rows)
+      supply: "find_supply(home, place, rate)"
+      rated: "rows.filter(row, row.rate != '*' && dec(row.rate) == rate) + rows.filter(row, row.rate == '*')"
+      named: "rated.filter(row, default(row.country, '-') == (place.country == '' ? home : place.country))"
+      fitting: >-
+        named.filter(row, default(row.supply, '-') == supply) + named.filter(row, !has(row.supply))
+        + rated.filter(row, !has(row.country) && default(row.supply, '-') == supply) + rated.filter(row, default(row.country, '') == '*')
+    is: "size(fitting) > 0 ? fitting[0] : null"
+    examples:
+      - {rows: [{country: DE, rate: "19", supply: home, code: A}], place: {country: CY}, rate: 19, is: null}
+      - rows: [{country: DE, rate: "19", supply: home, code: A}, {country: CY, rate: "19", code: B}]
+        place: {country: CY}
+        rate: 19
+        is: {country: CY, rate: "19", code: B}
+      - rows: [{country: DE, rate: "0", supply: home, code: A}, {rate: "0", supply: export, code: B}]
+        place: {country: CH}
+        rate: 0
+        is: {rate: "0", supply: export, code: B}
+      - {rows: [{country: "*", rate: "19", code: A}], place: {country: CY}, rate: 19, is: {country: "*", rate: "19", code: A}}
+
+  # For an ERP that taxes by account or item, whoever the customer is: false if an order without tax must take its code from the table.
+  is_taxed_as_at_home:
+    takes: {rows: list, place: tax_place}
+    returns: bool
+    let:
+      home: find_home(rows)
+    is: "home == '' ? !rows.exists(row, default(row.country, '') == place.country && row.rate == '*') : place.country in ['', home]"
+
+  # It names nothing of one order, so that all orders of a case wait under one cause.
+  describe_missing_tax:
+    takes: {file: text, rows: list, place: tax_place, rate: number}
+    returns: text
+    let:
+      supply: "find_supply(find_home(rows), place, rate)"
+    is: >-
+      file + ' has no row for ' + string(rate) + ' % in the country "' + place.country + '"' + (supply != '' ? ' with the supply ' + supply
+      : rate == 0 && is_in_eu(place.country) && default(place.tax_id, '') == '' ? ', for a customer without a VAT number' : '')
+    examples:
+      - {file: t.csv, rows: [], place: {country: CY}, rate: 19, is: 't.csv has no row for 19 % in the country "CY"'}

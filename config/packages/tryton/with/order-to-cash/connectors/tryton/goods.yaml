@@ -1,0 +1,104 @@
+# Takes goods off a sale before its delivery, and some of them back after it. Both are given what must hold in the end, so a repeat finds
+# nothing left to do.
+
+extends: tryton
+
+operations:
+  # A sale that is being processed cannot be edited. So each line gets a cancelled move for what is not shipped, which the sale is told to
+  # ignore, and the shipment gets the rest.
+  reduce_order:
+    steps:
+      sale: {call: read_sale, with: {id: input.id, fields: tryton_goods_fields()}}
+      cuts: {result: "flatten(input.goods.map(one, tryton_cuts(steps.sale, one.sku, one.quantity)))"}
+      lowered: {result: "flatten(steps.cuts.map(cut, tryton_lowered_moves(cut)))"}
+      unshipped:
+        expect:
+          - that: "steps.lowered.all(one, one.move.state in ['draft', 'staging'])"
+            else: "'the goods of the sale ' + steps.sale.number + ' are picked or shipped already'"
+      dropped:
+        each: steps.cuts
+        unless: "item.short <= 0 || size(steps.cuts) == 0"
+        call: create
+        with: {model: "'stock.move'", values: tryton_dropped_move(item)}
+      after: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
+      loose: {result: "steps.after.line_lines.map(line, {'id': line.id, 'moves': line.moves.filter(move, tryton_is_loose(move))})"}
+      cancelled:
+        each: "flatten(steps.loose.map(line, line.moves))"
+        unless: "item.state == 'cancelled' || size(steps.loose) == 0"
+        call: press
+        with: {model: "'stock.move'", id: item.id, button: "'cancel'"}
+      ignored:
+        when: "steps.loose.exists(line, size(line.moves) > 0)"
+        call: write
+        with:
+          model: "'sale.sale'"
+          id: input.id
+          values: {lines: "steps.loose.map(line, size(line.moves) > 0, ['write', [line.id], {'moves_ignored': [['add', line.moves.map(move, move.id)]]}])"}
+      changing: {result: "steps.lowered.map(one, one.move.shipment)"}
+      shipments: {result: "steps.sale.shipments.filter(one, one.state == 'draft' || 'stock.shipment.out,' + string(one.id) in steps.changing)"}
+      opened:
+        each: steps.shipments
+        unless: "item.state == 'draft' || size(steps.shipments) == 0"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'draft'"}
+      written: {each: steps.lowered, call: write, with: {model: "'stock.move'", id: item.move.id, values: {quantity: item.keeps}}}
+      waiting:
+        each: steps.shipments
+        unless: "size(steps.shipments) == 0"
+        call: press
+        with: {model: "'stock.shipment.out'", id: item.id, button: "'wait'"}
+      processed:
+        unless: "steps.after.state != 'processing'"
+        call: press
+        with: {model: "'sale.sale'", id: input.id, button: "'process'"}
+    result: {}
+
+  return_goods:
+    steps:
+      sale: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
+      sent: {result: "flatten(steps.sale.line_lines.map(line, line.moves)).filter(move, move.state == 'done' && move.to_location.type == 'customer')"}
+      back:
+        call: search_read
+        with:
+          model: "'stock.move'"
+          domain: "[['origin', 'in', steps.sent.map(move, 'stock.move,' + string(move.id))], ['from_location.type', '=', 'customer'], ['state', '!=', 'cancelled']]"
+          fields: "'origin quantity'"
+      # A service has no moves.
+      returns:
+        result: "flatten(input.goods.map(one, tryton_returns(steps.sent.filter(move, move.product.code == one.sku), steps.back.rows, one.quantity)))"
+      created:
+        unless: "size(steps.returns) == 0"
+        call: create
+        with:
+          model: "'stock.shipment.out.return'"
+          values:
+            reference: input.reference
+            effective_date: "input.date < date(now) ? tryton_date(input.date) : null"
+            customer: steps.sale.shipments[0].customer
+            warehouse: steps.sale.shipments[0].warehouse.id
+            warehouse_input: steps.sale.shipments[0].warehouse.input_location
+            warehouse_storage: steps.sale.shipments[0].warehouse.storage_location
+            moves: "[['create', steps.returns.map(move, merge(move, {'to_location': steps.sale.shipments[0].warehouse.input_location}))]]"
+      open:
+        call: find
+        with:
+          model: "'stock.shipment.out.return'"
+          domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()], ['state', 'in', ['draft', 'received']]]"
+          fields: "'state'"
+      stored: {each: steps.open.rows, call: store_return, with: {shipment: item}}
+    result: {}
+    expect: []                                        # it moves goods, at the prices that Tryton has
+
+  store_return:
+    steps:
+      start: {result: input.shipment}
+      received:
+        unless: "steps.start.state != 'draft'"
+        call: press
+        with: {model: "'stock.shipment.out.return'", id: steps.start.id, button: "'receive'"}
+      stored:
+        unless: "default(steps.received, steps.start).state == 'done'"
+        call: press
+        with: {model: "'stock.shipment.out.return'", id: steps.start.id, button: "'do'"}
+        expect: [{that: "result.state == 'done'", else: "'Tryton has left the return in the state ' + result.state"}]
+    result: {}

@@ -1,0 +1,58 @@
+# The stock moves of a sale.
+
+functions:
+  tryton_goods_fields:
+    returns: text
+    is: >-
+      'number state line_lines.quantity shipments.state shipments.customer shipments.warehouse.input_location shipments.warehouse.storage_location '
+      + tryton_fields('line_lines.moves.', 'state shipment origin sale_exception_state product.code unit quantity unit_price currency '
+      + 'from_location to_location.type')
+
+  # A move for goods that are not shipped, which the sale does not ignore yet.
+  tryton_is_loose:
+    takes: {move: map}
+    returns: bool
+    is: "move.shipment == null && default(move.sale_exception_state, '') == ''"
+
+  # The lines of one product, of which `left` is to be shipped. Each `keeps` a part, and its moves without a shipment are `short` of the rest.
+  tryton_cuts:
+    takes: {sale: map, sku: text, left: number}
+    returns: list
+    let:
+      lines: "sale.line_lines.filter(line, line.moves.exists(move, move.product.code == sku))"
+      taken: "take_quantities(lines.map(line, line.quantity), sum(lines.map(line, line.quantity)) - left)"
+    is: >-
+      lines.transformList(i, line, taken[i] > 0, {'moves': line.moves, 'keeps': line.quantity - taken[i],
+      'short': taken[i] - sum(line.moves.map(move, move.shipment == null, move.quantity))})
+
+  # The moves in shipments that have more than their line keeps.
+  tryton_lowered_moves:
+    takes: {cut: map}
+    returns: list
+    let:
+      moves: "cut.moves.filter(move, move.shipment != null && move.state != 'cancelled')"
+      kept: "take_quantities(moves.map(move, move.quantity), cut.keeps)"
+    is: "moves.transformList(i, move, kept[i] < move.quantity, {'move': move, 'keeps': kept[i]})"
+
+  tryton_dropped_move:
+    takes: {cut: map}
+    returns: map
+    let:
+      move: "cut.moves[0]"
+    is: "merge(tryton_copy_move(move, cut.short), {'origin': move.origin, 'from_location': move.from_location, 'to_location': move.to_location.id})"
+
+  tryton_copy_move:
+    takes: {move: map, quantity: number}
+    returns: map
+    is: {product: move.product.id, unit: move.unit, quantity: quantity, unit_price: move.unit_price, currency: move.currency}
+
+  # The new moves by which `wanted` of one product has come back in all.
+  tryton_returns:
+    takes: {sent: list, back: list, wanted: number}
+    returns: list
+    let:
+      returned: "sent.map(move, sum(back.map(one, one.origin == 'stock.move,' + string(move.id), one.quantity)))"
+      taken: "take_quantities(sent.transformList(i, move, move.quantity - returned[i]), wanted - sum(returned))"
+    is: >-
+      sent.transformList(i, move, taken[i] > 0,
+      merge(tryton_copy_move(move, taken[i]), {'origin': 'stock.move,' + string(move.id), 'from_location': move.to_location.id}))

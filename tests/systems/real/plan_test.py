@@ -1,0 +1,286 @@
+"""A node books the changes of orders in a real Tryton and a real Odoo. The clerk's own view of the books is the judge.
+
+scripts/systems tests/systems/real/plan_test.py
+"""
+
+import datetime
+import itertools
+import os
+import sys
+import time
+from contextlib import contextmanager
+from decimal import Decimal
+from pathlib import Path
+
+import pytest
+
+from tests.systems.company import overlay, set_key
+
+from . import odoo, tryton
+from .common import find_ports
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
+from kit import Integration, Node, money  # noqa: E402
+
+HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
+TODAY = datetime.datetime.now(datetime.UTC).date()
+LAST_MONTH = TODAY.replace(day=1) - datetime.timedelta(days=1)
+# The net price and the tax rate of each product.
+PRODUCTS = {"MUG": (Decimal(10), 19), "LAMP": (Decimal(50), 19), "BOOK": (Decimal(20), 7)}
+NUMBERS = itertools.count(1001)
+
+
+class Sale:
+    """An order as its shop reports it."""
+
+    def __init__(self, site, day=TODAY, country="DE", tax_id=None, rate=None, **quantities):
+        self.site, self.number, self.day, self.rate = site, str(next(NUMBERS)), str(day), rate
+        self.entity, self.revision = f"order/shop-{self.number}", 0
+        self.customer = {"name": f"Buyer {self.number}", "email": f"b{self.number}@example.test", "tax_id": tax_id}
+        self.customer["address"] = {"street": "Weg 1", "city": "Town", "postal_code": "10115", "country": country}
+        self.facts = {"shipped": False, "payments": [], "refunds": [], "withdrawn": []}
+        self.edit(**quantities)
+
+    def write_line(self, sku, quantity):
+        price, rate = PRODUCTS[sku][0], PRODUCTS[sku][1] if self.rate is None else self.rate
+        amounts = {"unit_price": money(price), "net": money(price * quantity), "tax": money(price * quantity * rate / 100)}
+        return {"sku": sku, "description": sku.title(), "quantity": quantity, "tax_rate": rate} | amounts
+
+    def edit(self, **quantities):
+        lines = [self.write_line(sku, quantity) for sku, quantity in quantities.items()]
+        net, tax = (sum(line[name]["amount"] for line in lines) for name in ("net", "tax"))
+        self.order = {"number": self.number, "date": self.day, "customer": self.customer, "lines": lines}
+        self.order |= {"tax": money(tax), "total": money(net + tax)}
+        return self
+
+    def pay(self, amount=None, **more):
+        paid = {"id": f"card-{self.number}-{len(self.facts['payments'])}", "date": self.day}
+        self.facts["payments"].append(paid | {"amount": money(amount) if amount else self.order["total"]} | more)
+        return self
+
+    def ship(self):
+        self.facts |= {"shipped": True, "shipped_on": {"date": self.day}}
+        return self
+
+    def refund(self, sku, quantity, fate):
+        line, goods = self.write_line(sku, quantity), {"sku": sku, "quantity": quantity}
+        self.facts["withdrawn"].append(goods | {"fate": fate, "date": str(TODAY)})
+        parts = [{name: line[name] for name in ("tax_rate", "net", "tax")}]
+        return self.pay_back(line["net"]["amount"] + line["tax"]["amount"], parts=parts, goods=[goods | {"net": line["net"]}])
+
+    def pay_back(self, amount, **more):
+        refund = {"id": f"re-{self.number}-{len(self.facts['refunds'])}", "date": str(TODAY), "amount": money(amount)}
+        self.facts["refunds"].append(refund | more)
+        return self
+
+    def report(self, *states):
+        """Sends it, and returns its record once the node is idle."""
+        self.revision += 1
+        data = {"order": self.order, "changed_at": f"{TODAY}T00:00:{self.revision:02}Z"} | self.facts
+        self.site.node.send(self.entity, "order.reported", data)
+        self.site.wait_until_idle()
+        record = self.site.node.read_entity(self.entity)
+        assert record["status"] in states, self.site.list_questions()
+        return record
+
+
+class Site:
+    def __init__(self, erp, integration):
+        self.erp, self.integration, self.node = erp, integration, Node(integration)
+        self.is_odoo = erp.system == "odoo"
+
+    def wait_until_idle(self):
+        def is_idle():
+            before = self.node.request("GET", "/v1/records?limit=10").body["items"]
+            time.sleep(0.4)
+            calls = sum(max(one["waiting"] or 0, one["in_flight"]) for one in self.node.request("GET", "/v1/connectors").body["items"])
+            return not calls and self.node.request("GET", "/v1/records?limit=10").body["items"] == before
+
+        self.node.wait_until(is_idle, "the node to be idle", 240)
+
+    def list_questions(self):
+        return [one["summary"] for one in self.node.list_exceptions() if one["entity"].split("/")[0] in ("order", "invoice", "payment")]
+
+    def decide(self, sale, *words):
+        [question] = (one for one in self.node.list_exceptions() if one["entity"] == sale.entity)
+        self.node.run_program("exceptions", "decide", question["id"], *words, "--reason", "Checked")
+        self.wait_until_idle()
+
+    def read_sums(self):
+        books = self.erp.read_books()
+        sums = {name: Decimal(books[name]["EUR"]) for name in ("revenue", "tax", "receivables", "clearing")}
+        return sums | books["stock"] | {"invoices": len(books["invoices"]), "drafts": books["drafts"]}
+
+    @contextmanager
+    def expect_changes(self, **changes):
+        """The books change by just these amounts, and no question is left."""
+        before = self.read_sums()
+        yield
+        assert self.list_questions() == []
+        found = {name: total - before[name] for name, total in self.read_sums().items() if total != before[name]}
+        assert found == {name: Decimal(change) for name, change in changes.items()}
+
+    def search(self, model, domain, *fields):
+        if self.is_odoo:
+            return self.erp.search(model, domain, *fields)
+        return self.erp.call(model, "search_read", domain, 0, None, [["id", "ASC"]], list(fields))
+
+    def list_days(self, sale):
+        """Returns the days of the invoices, of the payments, and of the stock moves to the customer."""
+        reference = f"shop-{sale.number}"
+        if self.is_odoo:
+            rows = self.search("account.move", [["invoice_origin", "=", reference]], "date")
+            rows += self.search("account.payment", [["payment_reference", "like", f"card-{sale.number}"]], "date")
+            rows += self.search("stock.move", [["sale_line_id.order_id.origin", "=", reference], ["state", "=", "done"]], "date")
+            return [row["date"][:10] for row in rows]
+        days = [row["move."]["date"] for row in self.search("account.invoice", [["reference", "=", reference]], "move.date")]
+        days += [row["date"] for row in self.search("account.move", [["description", "like", f"card-{sale.number}%"]], "date")]
+        moves = self.search("stock.move", [["sale.reference", "=", reference], ["state", "=", "done"]], "effective_date")
+        return days + [row["effective_date"] for row in moves]
+
+    def restore(self, backup):
+        self.node.stop()
+        self.integration.run_program("store", "restore", backup, "--set", f"node.data_dir={self.node.data}")
+        self.node.start()
+
+
+@pytest.fixture(scope="module", params=[tryton, odoo], ids=["tryton", "odoo"])
+def site(request, tmp_path_factory):
+    work, port = tmp_path_factory.mktemp("plan"), find_ports(1)
+    erp = request.param.Erp(HOME / request.param.Erp.system, work)
+    erp.install()
+    try:
+        erp.start(port)
+        erp.add_products([{"sku": sku, "name": sku, "stock": 1000, "tax_rate": rate} for sku, (_, rate) in PRODUCTS.items()])
+        integration = Integration(work / "integration", erp.system, env=erp.environment(f"http://127.0.0.1:{port}"))
+        erp.configure(integration.folder)
+        overlay(integration.folder, "connectors", erp.system, limits={"rate": "1000/s", "concurrency": 1})
+        set_key(integration.folder, "tie_out", {"at": "never"})
+        site = Site(erp, integration)
+        with site.node:
+            yield site
+    finally:
+        erp.stop()
+
+
+def test_a_sale_that_is_read_a_month_late_has_its_own_days(site):
+    with site.expect_changes(revenue=20, tax="3.80", clearing="23.80", MUG=-2, invoices=1):
+        sale = Sale(site, LAST_MONTH, MUG=2).pay().ship()
+        sale.report("paid")
+    assert site.list_days(sale) == [str(LAST_MONTH)] * 3
+
+
+def test_goods_that_are_added_after_the_payment_get_an_invoice_that_stays_open(site):
+    sale = Sale(site, MUG=2)
+    with site.expect_changes(revenue=70, tax="13.30", clearing="23.80", receivables="59.50", MUG=-2, LAMP=-1, invoices=2):
+        sale.pay(assumed=True).report("awaiting_shipment")
+        sale.edit(MUG=2, LAMP=1).facts["payments"][0]["amount"] = sale.order["total"]
+        sale.ship().report("awaiting_payment")
+    with site.expect_changes(clearing="59.50", receivables="-59.50"):
+        sale.pay("59.50").report("paid")
+    with site.expect_changes(revenue=-50, tax="-9.50", clearing="-59.50", LAMP=1):
+        sale.refund("LAMP", 1, "returned").report("paid")
+
+
+def test_an_exchange_for_something_cheaper_is_refunded_by_its_difference(site):
+    sale = Sale(site, LAMP=1, MUG=1)
+    with site.expect_changes(revenue=30, tax="3.30", clearing="33.30", MUG=-1, BOOK=-1, invoices=2):
+        sale.pay().report("awaiting_shipment")
+        sale.edit(MUG=1, BOOK=1).pay_back("38.10").ship().report("paid")
+
+
+def test_goods_that_are_refunded_stay_in_stock_or_return_to_it(site):
+    sale = Sale(site, MUG=5, BOOK=2)
+    with site.expect_changes(revenue=50, tax="7.10", clearing="57.10", MUG=-3, BOOK=-1, invoices=1):
+        sale.pay().report("awaiting_shipment")
+        sale.refund("MUG", 1, "unsent").report("awaiting_shipment")
+        sale.ship().refund("MUG", 1, "returned").report("paid")
+        sale.refund("BOOK", 1, "unknown").report("returning")
+        site.decide(sale, "The goods are back")
+    if site.is_odoo:
+        [order] = site.search("sale.order", [["origin", "=", f"shop-{sale.number}"]], "id")
+        lines = site.search("sale.order.line", [["order_id", "=", order["id"]]], "qty_invoiced", "qty_delivered")
+        assert [(line["qty_invoiced"], line["qty_delivered"]) for line in lines] == [(3, 3), (1, 1)]
+    else:
+        notes = site.search("account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]], ["quantity", "<", 0]], "product.code")
+        assert [line["product."]["code"] for line in notes] == ["MUG", "MUG", "BOOK"]
+
+
+def test_after_a_restore_nothing_is_booked_twice(site, tmp_path):
+    site.node.run_program("store", "backup", tmp_path / "backup")
+    sale = Sale(site, MUG=3)
+    with site.expect_changes(revenue=10, tax="1.90", clearing="11.90", MUG=-1, invoices=1):
+        sale.report("awaiting_shipment")
+        sale.customer["address"]["street"] = "Neuer Weg 2"
+        sale.pay().ship().refund("MUG", 1, "returned").report("paid")
+        site.restore(tmp_path / "backup")
+        sale.refund("MUG", 1, "returned").report("paid")
+    site.node.run_program("store", "confirm-restore", "--reason", "The shop has reported all again")
+
+
+def test_an_invoice_from_before_the_go_live_is_taken_over_and_its_refund_is_booked(site):
+    sale = Sale(site, LAST_MONTH, MUG=2).pay().ship()
+    call = lambda operation, **data: site.integration.call(site.erp.system, operation, data)  # noqa: E731
+    customer = call("ensure_customer", reference="by-hand", customer=sale.customer, currency="EUR")["id"]
+    by_hand = {"customer_id": customer, "date": sale.day}
+    invoice = call("issue_invoice", reference=sale.number, order=sale.order, **by_hand)
+    call("book_payment", reference="by-hand", account="clearing", amount=sale.order["total"], invoice_id=invoice["id"], **by_hand)
+    sale.facts["since"] = f"{TODAY.replace(day=1)}T00:00:00Z"
+    with site.expect_changes(revenue=-10, tax="-1.90", clearing="-11.90"):
+        sale.report("skipped")
+        sale.refund("MUG", 1, "kept").report("paid")
+
+
+def test_foreign_tax_waits_once_for_its_row(site):
+    sales = [Sale(site, country="CY", MUG=1).pay() for _ in range(2)]
+    for sale in sales:
+        sale.report("refused")
+    [group] = site.node.request("GET", "/v1/inbox?owner=order-management").body["groups"]
+    assert group["count"] == 2 and 'no row for 19 % in the country "CY"' in str(group), group
+    for sale in sales:
+        site.decide(sale, "It is booked by hand")
+
+
+def test_a_locked_period_is_said_and_a_person_chooses_a_later_day(site):
+    earlier = LAST_MONTH.replace(day=1) - datetime.timedelta(days=1)
+    if site.is_odoo:
+        site.erp.call("res.company", "write", [site.search("res.company", [], "id")[0]["id"]], {"fiscalyear_lock_date": str(earlier)})
+    else:
+        periods = site.search("account.period", [["end_date", "<=", str(earlier)]], "id")
+        site.erp.call("account.period", "close", [period["id"] for period in periods])
+    sale = Sale(site, earlier, MUG=1).pay()
+    with site.expect_changes(revenue=10, tax="1.90", clearing="11.90", invoices=1):
+        sale.report("refused")
+        assert str(earlier) in site.list_questions()[0]
+        site.decide(sale, "Try again", "--set", f"not_before={LAST_MONTH}")
+    assert site.list_days(sale) == [str(LAST_MONTH)] * 2
+
+
+@pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
+def test_reverse_charge_and_exports_have_their_own_tax_and_account(site):
+    for place, wanted in [({"country": "NL", "tax_id": "NL123456782B01"}, ("0% EU D", "8125")), ({"country": "CH"}, ("0% EX", "8120"))]:
+        sale = Sale(site, rate=0, MUG=1, **place).pay()
+        sale.report("awaiting_shipment")
+        domain = [["move_id.invoice_origin", "=", f"shop-{sale.number}"], ["display_type", "=", "product"]]
+        [line] = site.search("account.move.line", domain, "tax_ids", "account_id")
+        [tax] = site.search("account.tax", [["id", "in", line["tax_ids"]]], "name")
+        [account] = site.search("account.account", [["id", "=", line["account_id"][0]]], "code")
+        assert (tax["name"], account["code"]) == wanted
+
+
+@pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
+def test_a_gift_card_is_a_liability_until_it_is_spent(site):
+    account = site.erp.call("account.account", "create", {"code": "1796X", "name": "Gift cards", "account_type": "liability_current"})
+    journal = site.erp.call("account.journal", "create", {"code": "GIFT", "name": "Gift cards", "type": "bank"})
+    methods = site.erp.call("account.payment.method.line", "search", [["journal_id", "=", journal]])
+    site.erp.call("account.payment.method.line", "write", methods, {"payment_account_id": account})
+    site.integration.edit("tables/odoo.csv", "gift_card_account,", "gift_card_account,1796X")
+    site.integration.edit("tables/odoo.csv", "gift_card_journal,", "gift_card_journal,GIFT")
+    site.node.stop()
+    site.node.start()
+    sold, spent = Sale(site, rate=0, LAMP=1), Sale(site, LAMP=2)
+    sold.order["lines"][0] |= {"sku": None, "liability": "gift_card"}
+    with site.expect_changes(revenue=100, tax=19, clearing=119, invoices=2):
+        sold.pay().report("awaiting_shipment")
+        spent.pay("50.00", gift_card=True).pay("69.00").report("awaiting_shipment")
+    assert [line["balance"] for line in site.search("account.move.line", [["account_id", "=", account]], "balance")] == [-50, 50]
