@@ -236,7 +236,7 @@ functions:
     takes: {net: money, group: tryton_group, invoice: map, reason: text, goods: [credited_goods]}
     returns: list
     let:
-      sold: "index_by(group.lines.map(line, has(line.product.code), merge(line, {'sku': line.product.code})), 'sku')"
+      sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
       own: "fit_goods(goods.filter(one, one.sku in sold), net)"
       rest: "net - sum(own.map(one, one.net))"
     is: >-
