@@ -152,12 +152,12 @@ class AccountingTests:
         assert (invoice["total"], invoice["tax"]) == (pounds(1000), pounds(0))
 
     def test_foreign_tax_at_the_home_rate_needs_a_row_of_its_own(self, company):
-        with pytest.raises(Refused, match='no row for 20 % in the country "FR"'):
+        with pytest.raises(Refused, match="no row for 20 % in the country .*FR"):
             company.issue(build_order(build_line(1, "100.00", "20.00", 20), ship_to={"country": "FR"}))
         assert company.fake.read_books() == {}
 
     def test_a_rate_without_a_code_posts_nothing(self, company):
-        with pytest.raises(Refused, match='_taxes.csv has no row for 19 % in the country "GB"'):
+        with pytest.raises(Refused, match="_taxes.csv has no row for 19 % in the country .*GB"):
             company.issue(build_order(build_line(1, "100.00", "19.00", 19)))
         assert company.fake.read_books() == {}
 

@@ -76,16 +76,12 @@ class Shopify(shopify.Shopify):
         return {"nodes": [one for one in self.orders if f"id:{one['legacyResourceId']}" in query.split(" OR ")][:first]}
 
 
-def shopify_line(**more):
-    return shopify.line(**{"isGiftCard": False} | more)
-
-
 def shopify_transaction(*arguments, **more):
     return shopify.transaction(*arguments, **more) | {"manualPaymentGateway": False}
 
 
 def shopify_refund(chairs, *transactions):
-    items = [{"lineItem": shopify_line(), "quantity": chairs, "restockType": "RETURN"}] if chairs else []
+    items = [{"lineItem": shopify.line(), "quantity": chairs, "restockType": "RETURN"}] if chairs else []
     return shopify.refund(0, *transactions) | {"refundLineItems": connection(items)}
 
 
@@ -113,12 +109,12 @@ def shopify_agreement(reason, *sales):
 
 def shopify_order(number, chairs=1, current=None, changes=(), **more):
     """A paid order whose chairs have left. `changes` are its later agreements."""
-    shipped = connection([{"quantity": chairs, "lineItem": shopify_line()}])
+    shipped = connection([{"quantity": chairs, "lineItem": shopify.line()}])
     usual = {
         "displayFulfillmentStatus": "FULFILLED",
         "currentTotalPriceSet": bag(119 * chairs if current is None else current),
         "taxLines": [{"rate": 0.19, "priceSet": bag(19 * chairs)}],
-        "lineItems": connection([shopify_line(quantity=chairs)]),
+        "lineItems": connection([shopify.line(quantity=chairs)]),
         "transactions": [shopify_transaction(119 * chairs)],
         "fulfillments": [{"status": "SUCCESS", "createdAt": PLACED, "fulfillmentLineItems": shipped}],
         "agreements": connection([shopify_agreement("ORDER", shopify_sale(119 * chairs, 19 * chairs)), *changes]),
@@ -137,7 +133,7 @@ def shopify_shop(tmp_path):
 
 def test_shopify_states_refunds_exchanges_edits_and_gift_cards(shopify_shop):
     chair_back, paid = shopify_sale(-119, -19), shopify_transaction
-    card = {"totalPriceSet": bag(169), "lineItems": connection([shopify_line(), shopify_line(isGiftCard=True, taxLines=[])])}
+    card = {"totalPriceSet": bag(169), "lineItems": connection([shopify.line(), shopify.line(isGiftCard=True, taxLines=[])])}
     card["agreements"] = connection([shopify_agreement("ORDER", shopify_sale(119, 19), shopify_sale(50, kind="GIFT_CARD"))])
     exchange = {"totalPriceSet": bag("178.5"), "totalTaxSet": bag("28.5"), "taxLines": [{"rate": 0.19, "priceSet": bag("28.5")}]}
     exchange["refunds"] = [shopify_refund(1, paid("59.5", kind="REFUND"))]
@@ -153,7 +149,7 @@ def test_shopify_states_refunds_exchanges_edits_and_gift_cards(shopify_shop):
             transactions=[paid(119, "stripe") | {"receiptJson": '{"id": "pi_1"}'}],
             refunds=[shopify_refund(0, paid(10, "stripe", kind="REFUND") | {"receiptJson": '{"id": "re_1"}'})],
         ),
-        shopify_order(6, taxLines=two_taxes, lineItems=connection([shopify_line(taxLines=two_taxes)])),
+        shopify_order(6, taxLines=two_taxes, lineItems=connection([shopify.line(taxLines=two_taxes)])),
         shopify_order(7, current=100),
         shopify_order(8, test=True),
         shopify_order(9, 1, 5, [shopify_agreement("RETURN", chair_back, shopify_sale(5, kind="FEE"))]),
@@ -163,7 +159,10 @@ def test_shopify_states_refunds_exchanges_edits_and_gift_cards(shopify_shop):
     vat = [{"rate": 19, "tax": money("19")}]
     assert sales.keys() == {1, 2, 3, 4, 5, 6, 7, 9}
     assert (sales[1]["total"], sales[1]["taxes"], sales[1]["country"]) == (money("119"), vat, "DE")
-    assert list_amounts(sales[1]["payments"], "id", "via") == [("shopify-1", "gift_card", 19), ("shopify-1", "provider", 100)]
+    assert list_amounts(sales[1]["payments"], "id", "via") == [
+        ("shopify-1", "provider", 100),
+        ("shopify-1-gift", "gift_card", 19),
+    ]
     assert (sales[2]["total"], sales[2]["gift_cards"]) == (money("169"), money("50"))
     assert sales[3]["total"] == money("178.5")
     assert sales[3]["credits"] == [{"id": "shopify-41", "at": PLACED, "amount": money("119"), "taxes": vat}]
@@ -179,7 +178,7 @@ def test_shopify_states_refunds_exchanges_edits_and_gift_cards(shopify_shop):
 
 
 def test_shopify_needs_a_query_of_its_own_only_for_a_large_order(shopify_shop):
-    shipped = connection([{"quantity": 1, "lineItem": shopify_line()}] * 60)
+    shipped = connection([{"quantity": 1, "lineItem": shopify.line()}] * 60)
     large = shopify_order(900, 60, fulfillments=[{"status": "SUCCESS", "createdAt": PLACED, "fulfillmentLineItems": shipped}])
     shopify_shop.orders = [shopify_order(number, edited=number < 130) for number in range(100, 351)] + [large]
     sales = by_id(read_figures(shopify_shop.integration, "shopify")["sales"])

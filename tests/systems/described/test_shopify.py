@@ -69,6 +69,7 @@ def line(number=1, quantity=1, **more):
         "discountAllocations": [],
         "taxLines": [{"rate": 0.19, "priceSet": bag(19 * quantity)}],
         "duties": [],
+        "isGiftCard": False,
         "customAttributes": [],
     } | more
 
@@ -79,6 +80,7 @@ def transaction(amount, gateway="shopify_payments", kind="SALE", status="SUCCESS
 
 def refund(chairs, *transactions, shipping=()):
     item = {"lineItem": line(), "quantity": chairs, "subtotalSet": bag(100 * chairs), "totalTaxSet": bag(19 * chairs)}
+    item["restockType"] = "RETURN"
     return {
         "legacyResourceId": "41",
         "processedAt": to_text(PLACED),
@@ -116,6 +118,7 @@ def order(number, chairs=1, **more):
         "paymentGatewayNames": ["shopify_payments"],
         "transactions": [transaction(119 * chairs)],
         "refunds": [],
+        "fulfillments": [],
     } | more
 
 
@@ -190,9 +193,9 @@ def test_orders_are_reported_with_their_payments_edits_and_refunds(shop):
     paid = [{"amount": money("119")}]
     # What differs from a paid order of one chair, and its report or the reason for its quarantine.
     cases = {
-        "a gift card and a card are one payment, and a failed attempt is none": (
+        "a gift card and a card are a payment each, and a failed attempt is none": (
             {"transactions": [transaction(119, "other", status="FAILURE"), transaction(19, "gift_card"), transaction(100)]},
-            {"payments": paid},
+            {"payments": [{"amount": money("100")}, {"amount": money("19"), "gift_card": True}]},
         ),
         "the part that comes by bank is left to the statement": (
             {"transactions": [transaction(19, "gift_card"), transaction(100, "manual")]},
@@ -328,13 +331,16 @@ def test_a_node_takes_the_good_orders_and_keeps_a_bad_one_for_a_person(shop):
     shop.orders = [
         order(1, transactions=[transaction(119, "Vorkasse")]),
         order(2, test=True),
-        order(3, processedAt=to_text(BEFORE_START)),
+        order(3, processedAt=to_text(BEFORE_START), transactions=[transaction(119) | {"processedAt": to_text(BEFORE_START)}]),
         order(4),
     ]
     with Node(shop.integration) as node:
         polled = wait_for_order(node, "shopify-4")["fields"]["sale"]
         wait_for_exception(node, "tables/shopify_gateways.csv")
-        assert [node.read_entity(f"order/shopify-{number}") for number in (1, 2, 3)] == [None] * 3
+        assert [node.read_entity(f"order/shopify-{number}") for number in (1, 3)] == [None] * 2
+        node.wait_until(
+            lambda: (node.read_entity("order/shopify-2") or {}).get("status") == "skipped", "the test order to be left out"
+        )
         assert polled["total"] == money("119")
         send_webhook(node, 5)
         assert wait_for_order(node, "shopify-5")["fields"]["sale"] == polled | {"number": "#5"}

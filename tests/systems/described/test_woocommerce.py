@@ -27,7 +27,8 @@ CURSOR = {"since": to_text(START)}
 PLACED = to_text(NOW - timedelta(hours=1), "")
 # Members and parameters that the package lacks or types otherwise. They are from the REST API's controllers.
 UNTYPED = {
-    "Order": {"date_created", "date_created_gmt", "date_modified_gmt", "date_completed", "meta_data"},
+    "Order": {"date_created", "date_created_gmt", "date_modified_gmt", "date_completed", "meta_data"}
+    | {"date_paid", "date_paid_gmt", "date_completed_gmt"},
     "OrderTaxLine": {"rate_percent", "rate_id"},
 }
 PARAMETERS = {"modified_after", "dates_are_gmt", "exclude", "orderby", "order", "per_page", "dp", "include_meta", "_fields"}
@@ -75,8 +76,9 @@ def order(number, **more):
         "transaction_id": "",
         "meta_data": [],
         "customer_note": "",
-        **dict.fromkeys(["date_created", "date_created_gmt", "date_modified_gmt", "date_paid"], PLACED),
+        **dict.fromkeys(["date_created", "date_created_gmt", "date_modified_gmt", "date_paid", "date_paid_gmt"], PLACED),
         "date_completed": None,
+        "date_completed_gmt": None,
         "line_items": [chair],
         "shipping_lines": [shipping],
         "fee_lines": [{"name": "Gift wrap", "total": "2.000000", "total_tax": "0.000000", "taxes": []}],
@@ -151,20 +153,23 @@ def test_a_node_takes_the_good_orders_and_keeps_a_bad_one_for_a_person(shop):
     shop.orders = [
         order(1, total="not a number"),
         order(2, meta_data=[{"key": "_wcpay_mode", "value": "test"}]),
-        order(3, date_created_gmt=to_text(BEFORE_START, "")),
+        order(3, date_created_gmt=to_text(BEFORE_START, ""), date_paid_gmt=to_text(BEFORE_START, "")),
         order(4, refunds=[{"id": 9, "total": "-10.000000"}]),
-        order(5, status="pending"),
+        order(5, status="pending", date_paid=None, date_paid_gmt=None),
     ]
     with Node(shop.integration) as node:
         booked = wait_for_order(node, "woocommerce-4")["fields"]["sale"]
         wait_for_exception(node, "order/woocommerce-1")
-        assert [node.read_entity(f"order/woocommerce-{number}") for number in (1, 2, 3, 5)] == [None] * 4
+        assert [node.read_entity(f"order/woocommerce-{number}") for number in (1, 3, 5)] == [None] * 3
+        node.wait_until(
+            lambda: (node.read_entity("order/woocommerce-2") or {}).get("status") == "skipped", "the test order to be left out"
+        )
     assert [line["net"] for line in booked["lines"]] == [money("100"), money("2"), money("5")]
     assert (booked["tax"], booked["total"]) == (money("19.95"), money("126.95"))
 
 
 def test_an_earlier_since_brings_the_orders_that_were_left_out(shop):
-    old = dict.fromkeys(["date_created_gmt", "date_modified_gmt"], to_text(BEFORE_START, ""))
+    old = dict.fromkeys(["date_created_gmt", "date_modified_gmt", "date_paid_gmt"], to_text(BEFORE_START, ""))
     shop.orders = [order(1, **old), order(2)]
     with Node(shop.integration, name="shop") as node:
         wait_for_order(node, "woocommerce-2")

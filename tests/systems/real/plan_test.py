@@ -93,13 +93,19 @@ class Site:
         def is_idle():
             before = self.node.request("GET", "/v1/records?limit=10").body["items"]
             time.sleep(0.4)
-            calls = sum(max(one["waiting"] or 0, one["in_flight"]) for one in self.node.request("GET", "/v1/connectors").body["items"])
+            calls = sum(
+                max(one["waiting"] or 0, one["in_flight"]) for one in self.node.request("GET", "/v1/connectors").body["items"]
+            )
             return not calls and self.node.request("GET", "/v1/records?limit=10").body["items"] == before
 
         self.node.wait_until(is_idle, "the node to be idle", 240)
 
     def list_questions(self):
-        return [one["summary"] for one in self.node.list_exceptions() if one["entity"].split("/")[0] in ("order", "invoice", "payment")]
+        return [
+            one["summary"]
+            for one in self.node.list_exceptions()
+            if one["entity"].split("/")[0] in ("order", "invoice", "payment")
+        ]
 
     def decide(self, sale, *words):
         [question] = (one for one in self.node.list_exceptions() if one["entity"] == sale.entity)
@@ -202,7 +208,9 @@ def test_goods_that_are_refunded_stay_in_stock_or_return_to_it(site):
         lines = site.search("sale.order.line", [["order_id", "=", order["id"]]], "qty_invoiced", "qty_delivered")
         assert [(line["qty_invoiced"], line["qty_delivered"]) for line in lines] == [(3, 3), (1, 1)]
     else:
-        notes = site.search("account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]], ["quantity", "<", 0]], "product.code")
+        notes = site.search(
+            "account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]], ["quantity", "<", 0]], "product.code"
+        )
         assert [line["product."]["code"] for line in notes] == ["MUG", "MUG", "BOOK"]
 
 
@@ -236,7 +244,7 @@ def test_foreign_tax_waits_once_for_its_row(site):
     for sale in sales:
         sale.report("refused")
     [group] = site.node.request("GET", "/v1/inbox?owner=order-management").body["groups"]
-    assert group["count"] == 2 and 'no row for 19 % in the country "CY"' in str(group), group
+    assert group["count"] == 2 and 'no row for 19 % in the country "CY"' in group["cause"], group
     for sale in sales:
         site.decide(sale, "It is booked by hand")
 
@@ -244,7 +252,9 @@ def test_foreign_tax_waits_once_for_its_row(site):
 def test_a_locked_period_is_said_and_a_person_chooses_a_later_day(site):
     earlier = LAST_MONTH.replace(day=1) - datetime.timedelta(days=1)
     if site.is_odoo:
-        site.erp.call("res.company", "write", [site.search("res.company", [], "id")[0]["id"]], {"fiscalyear_lock_date": str(earlier)})
+        site.erp.call(
+            "res.company", "write", [site.search("res.company", [], "id")[0]["id"]], {"fiscalyear_lock_date": str(earlier)}
+        )
     else:
         periods = site.search("account.period", [["end_date", "<=", str(earlier)]], "id")
         site.erp.call("account.period", "close", [period["id"] for period in periods])
@@ -258,7 +268,10 @@ def test_a_locked_period_is_said_and_a_person_chooses_a_later_day(site):
 
 @pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
 def test_reverse_charge_and_exports_have_their_own_tax_and_account(site):
-    for place, wanted in [({"country": "NL", "tax_id": "NL123456782B01"}, ("0% EU D", "8125")), ({"country": "CH"}, ("0% EX", "8120"))]:
+    for place, wanted in [
+        ({"country": "NL", "tax_id": "NL123456782B01"}, ("0% EU D", "8125")),
+        ({"country": "CH"}, ("0% EX", "8120")),
+    ]:
         sale = Sale(site, rate=0, MUG=1, **place).pay()
         sale.report("awaiting_shipment")
         domain = [["move_id.invoice_origin", "=", f"shop-{sale.number}"], ["display_type", "=", "product"]]
@@ -270,7 +283,9 @@ def test_reverse_charge_and_exports_have_their_own_tax_and_account(site):
 
 @pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
 def test_a_gift_card_is_a_liability_until_it_is_spent(site):
-    account = site.erp.call("account.account", "create", {"code": "1796X", "name": "Gift cards", "account_type": "liability_current"})
+    account = site.erp.call(
+        "account.account", "create", {"code": "1796X", "name": "Gift cards", "account_type": "liability_current"}
+    )
     journal = site.erp.call("account.journal", "create", {"code": "GIFT", "name": "Gift cards", "type": "bank"})
     methods = site.erp.call("account.payment.method.line", "search", [["journal_id", "=", journal]])
     site.erp.call("account.payment.method.line", "write", methods, {"payment_account_id": account})

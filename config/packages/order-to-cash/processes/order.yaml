@@ -440,7 +440,7 @@ states:
   # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
   refused:
     hold:
-      cause: "order.trouble.startsWith('tables/') ? order.trouble : describe_step(order.step)"
+      cause: "default(or_null(regex.extractAll(order.trouble, '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
       reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + order.trouble"
       owner_by: "is_about_stock(order.step) ? 'logistics' : 'order-management'"
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
