@@ -118,6 +118,7 @@ impl Planner<'_> {
             .or_else(|| self.find_contradiction())
             .or_else(|| self.plan_documents())
             .or_else(|| self.plan_money())
+            .or_else(|| self.find_restated_refund())
             .or_else(|| self.plan_goods())
             .unwrap_or(SalePlan::Rest)
     }

@@ -4,6 +4,7 @@ use rust_decimal::Decimal;
 
 use super::books::{PostingKind, SalePosting};
 use super::documents::CHANGED;
+use super::lines::add_up;
 use super::sale::SaleRefund;
 use super::{Planner, QuestionTopic, SalePlan};
 
@@ -60,6 +61,35 @@ impl Planner<'_> {
                 "was reopened after its invoice was credited: invoice it again in the ERP".to_owned();
             let note = self.draft(PostingKind::Note, "", sale.changed).for_fact("reopened");
             SalePlan::ask(QuestionTopic::Change, CHANGED, reason, vec![note])
+        })
+    }
+
+    /// Asks about a refund that was credited in proportion, and whose source has since stated another tax.
+    pub(super) fn find_restated_refund(self) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        // The refund of an edit has its rates from that edit's credit note.
+        if books.list(PostingKind::Credit).next().is_some() {
+            return None;
+        }
+        let mut stated =
+            sale.refunds.iter().filter(|one| !one.parts.is_empty() && !self.is_before_go_live(one.day));
+        stated.find_map(|refund| {
+            let posting = books.list(PostingKind::Refund).find(|one| one.fact == refund.id)?;
+            let (whole, tax) = (add_up(&sale.lines), add_up(&refund.parts).tax);
+            let credited = whole.share(refund.amount.min(whole.gross()), whole.gross(), &sale.total).tax;
+            let slack = Decimal::from(sale.lines.len()) * Decimal::new(1, sale.total.decimals());
+            let fact = format!("restated/{}", refund.id);
+            (posting.lines.is_empty() && (tax - credited).abs() > slack && !books.has_note(&fact)).then(|| {
+                let reason = format!(
+                    "has a refund of {} that is credited in proportion to the rates of invoice {}, and now turns out to have {} of tax: \
+                     correct its credit note in the ERP",
+                    sale.to_money(refund.amount),
+                    posting.number,
+                    sale.to_money(tax)
+                );
+                let note = self.draft(PostingKind::Note, "", sale.changed).for_fact(&fact);
+                SalePlan::ask(QuestionTopic::Change, "Tax of a refund to correct", reason, vec![note])
+            })
         })
     }
 

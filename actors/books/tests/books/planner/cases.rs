@@ -164,6 +164,20 @@ fn a_payment_or_refund_that_the_shop_withdraws_is_asked_about_once() {
 }
 
 #[test]
+fn a_refund_that_turns_out_to_have_another_tax_is_asked_about_once() {
+    let restate = |net: i64, tax: i64| {
+        let mut sale = Sale::paid();
+        sale.report(&json!({"refunds": [pay("re_1", 1_190)]}));
+        let parts = json!({"parts": [{"tax_rate": 19, "net": euros(net), "tax": euros(tax)}]});
+        (sale.report(&json!({"refunds": [with(pay("re_1", 1_190), &parts)]})), sale)
+    };
+    assert_eq!(restate(1_000, 190).0, [""; 0]);
+    let (steps, mut sale) = restate(1_190, 0);
+    assert!(steps[0].contains("now turns out to have 0.00 EUR of tax"), "{steps:?}");
+    assert_eq!(sale.agree(), [""; 0]);
+}
+
+#[test]
 fn a_sale_that_is_reopened_is_asked_about_and_can_be_cancelled_again() {
     let mut sale = Sale::paid();
     assert_eq!(sale.report(&json!({"cancelled_on": LATER})), ["rest shop-7 2026-12-02 0.00"]);
