@@ -77,7 +77,7 @@ impl Bug {
     /// bug.
     pub(crate) fn first_seed(self) -> u64 {
         match self {
-            Self::NoEpochCheck => 5,
+            Self::NoEpochCheck => 15,
             Self::TailNotSentAgain => 7,
             _ => 0,
         }
