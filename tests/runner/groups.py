@@ -96,9 +96,9 @@ GROUPS = {
     ),
     "real-plans": Group(
         "edits, returns, restores and a go-live, in Tryton and Odoo",
-        10,
-        ("python", "postgres"),
-        {"real plans": "scripts/systems tests/systems/real/plan_test.py"},
+        14,
+        ("python", "postgres", "node"),
+        {"real plans": "scripts/systems tests/systems/real/plan_test.py tests/systems/real/edits_test.py"},
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.

@@ -45,4 +45,5 @@ changes:
       company.yaml.
   - version: 2
     note: >-
-      Orders have the days of their shipment and cancellation, and name the goods that were cancelled or came back.
+      Orders have the days of their shipment and cancellation, and name the goods that were cancelled or came back. An exchange within one
+      modification is booked, and a negative surcharge is credited at its own tax rate.

@@ -170,7 +170,7 @@ class Run:
     def plant_fault(self) -> None:
         say("planting a fault: the source maps no shipping")
         self.node.run("eject", "vendure", "--config-dir", self.node.integration)
-        self.node.edit("packages/vendure/with/order-to-cash/sources/vendure.yaml", r" \+ vendure_shipping\(body\)", "")
+        self.node.edit("packages/vendure/with/order-to-cash/functions/vendure.yaml", r' \+ vendure_shipping\(order\)(?=")', "")
 
     def plan(self) -> list[Order]:
         return plan_orders(self.arguments.orders, self.chance)

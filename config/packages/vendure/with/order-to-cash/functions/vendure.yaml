@@ -94,7 +94,18 @@ functions:
       channel: vendure_channel(order).code
       customFields: "default(order.customFields, {})"
 
-  # A line that was added or raised after the order was placed has more than `orderPlacedQuantity`.
+  # Raises `orderPlacedQuantity` by what was added later. The modifications cannot say that: `addItems` for a line that exists records
+  # the added quantity less the old one (`modifyOrder` in @vendure/core). Its history has the ids as the database does, perhaps as numbers.
+  vendure_with_history:
+    takes: {order: map}
+    returns: map
+    let:
+      gone: "flatten(default(order.history.items, []).map(entry, entry.data.lines))"
+      by_line: "index_by(gone.map(part, {'id': string(part.orderLineId), 'quantity': part.quantity}), 'id')"
+    is: >-
+      size(gone) == 0 ? order : merge(order, {'lines': order.lines.map(line, merge(line, {'orderPlacedQuantity':
+      math.greatest(line.orderPlacedQuantity, line.quantity + sum(default(by_line[line.id], []).map(part, part.quantity)))}))})
+
   vendure_ordered:
     takes: {line: vendure_order_line}
     returns: number
@@ -173,15 +184,58 @@ functions:
     returns: [number]
     is: "allocate(money(amount, 'JPY'), weights).map(share, share.amount)"
 
-  # A modification that lowers the price has a refund, so its surcharges would count twice.
+  # A modification that lowers the price has a refund, so its negative surcharges would count twice.
   vendure_surcharges:
     takes: {order: vendure_order}
     returns: [vendure_item]
     let:
       refunded: "flatten(order.modifications.filter(change, change.priceChange < 0).map(change, default(change.surcharges, []))).map(fee, fee.id)"
     is: >-
-      order.surcharges.filter(fee, !(fee.id in refunded))
+      order.surcharges.filter(fee, fee.priceWithTax > 0 || !(fee.id in refunded))
       .map(fee, {'description': fee.description, 'quantity': 1, 'rate': fee.taxRate, 'net': fee.price, 'gross': fee.priceWithTax})
+
+  # What a modification has taken off the order: the goods that the history has as cancelled by it, and surcharges that are refunded.
+  vendure_taken_off:
+    takes: {change: vendure_modification, order: vendure_order}
+    returns: [vendure_share]
+    let:
+      cancelled: >-
+        default(order.history.items, []).map(entry, default(entry.data.reason, null) == null && size(entry.data.lines) == 1,
+        [string(entry.data.lines[0].orderLineId), -entry.data.lines[0].quantity])
+      lines: "default(change.lines, []).map(line, [line.orderLineId, line.quantity] in cancelled, merge(line, {'quantity': -line.quantity}))"
+      fees: "change.priceChange < 0 ? default(change.surcharges, []).map(fee, fee.id) : []"
+    is: >-
+      (size(lines) == 0 ? [] : vendure_shares(lines, order)) + order.surcharges.map(fee, fee.id in fees && fee.priceWithTax < 0,
+      {'rate': fee.taxRate, 'quantity': 1, 'net': -fee.price, 'gross': -fee.priceWithTax})
+
+  # Scales shares to a whole amount. They no longer stand for goods at their price.
+  vendure_scale:
+    takes: {shares: [vendure_share], gross: number}
+    returns: [vendure_share]
+    let:
+      parts: "vendure_split(gross, shares.map(share, share.gross))"
+    is: "shares.transformList(i, share, parts[i] != 0, {'rate': share.rate, 'quantity': 1, 'gross': parts[i], 'net': vendure_net(parts[i], share.rate)})"
+
+  # What a modification takes off and does not refund has paid for what it adds. Empty unless that explains the total.
+  vendure_set_off:
+    takes: {order: vendure_order, items: [vendure_item]}
+    returns: [vendure_item]
+    let:
+      excess: "sum(items.map(item, item.gross)) - vendure_total(order)"
+      shares: >-
+        excess <= 0 ? [] : flatten(order.modifications.map(change, cel.bind(off, vendure_taken_off(change, order),
+        cel.bind(kept, round(sum(off.map(share, share.gross)), 0) + math.least(change.priceChange, 0), kept <= 0 ? [] : vendure_scale(off, kept)))))
+    is: >-
+      size(shares) == 0 || abs(sum(shares.map(share, share.gross)) - excess) > sum(items.map(item, item.quantity)) ? []
+      : vendure_scale(shares, excess).map(share,
+        {'description': 'Paid by the goods that were exchanged', 'quantity': 1, 'rate': share.rate, 'net': -share.net, 'gross': -share.gross})
+
+  vendure_items:
+    takes: {order: vendure_order}
+    returns: [vendure_item]
+    let:
+      items: "vendure_goods(order) + vendure_surcharges(order) + vendure_shipping(order)"
+    is: "size(order.modifications) == 0 ? items : items + vendure_set_off(order, items)"
 
   # Cancelled shipping shows as a discount. Free shipping is left out.
   vendure_shipping:
@@ -207,13 +261,17 @@ functions:
     examples:
       - {item: {net: 420, gross: 500}, rates: [7, 19], is: 19}
 
+  # While a further payment is arranged, it is the total that this will complete.
   vendure_total:
     takes: {order: vendure_order}
     returns: number
+    let:
+      valid: "order.payments.filter(payment, payment.state in ['Authorized', 'Settled'])"
     is: >-
       !vendure_is_reduced(order) ? order.totalWithTax
-      : cel.bind(valid, order.payments.filter(payment, payment.state in ['Authorized', 'Settled']),
-      size(valid) > 0 ? sum(valid.map(payment, payment.amount)) : last(order.payments.filter(payment, payment.state == 'Cancelled')).amount)
+      : size(valid) == 0 ? last(order.payments.filter(payment, payment.state == 'Cancelled')).amount
+      : math.greatest(sum(valid.map(payment, payment.amount)), order.state != 'ArrangingAdditionalPayment' ? 0
+        : order.totalWithTax + sum(flatten(valid.map(payment, payment.refunds)).map(refund, refund.state == 'Settled', refund.total)))
 
   vendure_line:
     takes: {item: vendure_item, order: vendure_order}
@@ -237,7 +295,7 @@ functions:
     returns: number
     is: >-
       !vendure_is_reduced(order) ? order.totalWithTax - order.total
-      : sum((vendure_goods(order) + vendure_surcharges(order) + vendure_shipping(order)).map(item, item.gross - item.net))
+      : sum(vendure_items(order).map(item, item.gross - item.net))
 
   # The lines of all fulfilments that have left, by the order's line.
   vendure_sent:
@@ -286,7 +344,10 @@ functions:
     takes: {refund: vendure_refund, payment: vendure_payment, order: vendure_order}
     returns: refund
     let:
-      guesses: "vendure_refund_lines(refund, order).map(lines, vendure_refunded(merge(refund, {'lines': lines}), order))"
+      off: "flatten(order.modifications.map(change, default(change.refund.id, '') == refund.id, vendure_taken_off(change, order)))"
+      guesses: >-
+        (size(off) == 0 || sum(off.map(share, share.gross)) < refund.total || refund.shipping != 0 ? [] : [vendure_scale(off, refund.total)])
+        + vendure_refund_lines(refund, order).map(lines, vendure_refunded(merge(refund, {'lines': lines}), order))
       items: "last([null] + guesses.filter(items, vendure_refund_parts(refund, order, items) != null))"
     is:
       id: "vendure_id(refund, 're_')"
@@ -311,17 +372,25 @@ functions:
         {'orderLineId': line.id, 'quantity': line.orderPlacedQuantity - line.quantity}),
       order.state == 'Cancelled' || size(gone) == 0 ? [] : gone.transformList(i, line, i < 10, [line]) + [gone])
 
-  # The goods and the shipping that a refund names, at what was paid for them.
+  # Goods at what was paid for them.
+  vendure_shares:
+    takes: {lines: [vendure_quantity], order: vendure_order}
+    returns: [vendure_share]
+    let:
+      goods: "index_by(vendure_goods(order), 'id')"
+    is: >-
+      lines.filter(line, line.orderLineId in goods).map(line,
+        cel.bind(item, goods[line.orderLineId][0], {'sku': item.sku, 'rate': item.rate, 'quantity': line.quantity,
+        'net': item.net * line.quantity / item.quantity, 'gross': item.gross * line.quantity / item.quantity}))
+
+  # The goods and the shipping that a refund names.
   vendure_refunded:
     takes: {refund: vendure_refund, order: vendure_order}
     returns: [vendure_share]
     let:
-      goods: "index_by(vendure_goods(order), 'id')"
       shipping: vendure_shipping(order)
     is: >-
-      refund.lines.filter(line, line.orderLineId in goods).map(line,
-        cel.bind(item, goods[line.orderLineId][0], {'sku': item.sku, 'rate': item.rate, 'quantity': line.quantity,
-        'net': item.net * line.quantity / item.quantity, 'gross': item.gross * line.quantity / item.quantity}))
+      vendure_shares(refund.lines, order)
       + (refund.shipping == 0 || size(shipping) == 0 ? []
         : [{'rate': shipping[0].rate, 'quantity': 1, 'net': shipping[0].net * refund.shipping / shipping[0].gross, 'gross': refund.shipping}])
 

@@ -25,8 +25,11 @@ functions:
     takes: {order: map, has_money: bool}
     returns?: number
     let:
-      is_lowered: "order.lines.exists(line, line.quantity < line.orderPlacedQuantity) || order.modifications.exists(one, one.priceChange < 0)"
       valid: "order.payments.map(one, one.state in ['Authorized', 'Settled'], one.amount)"
+      # Goods that were added and cancelled again show only in the payments.
+      is_lowered: >-
+        order.lines.exists(line, line.quantity < line.orderPlacedQuantity) || order.modifications.exists(one, one.priceChange < 0)
+        || size(order.modifications) > 0 && sum(valid) > order.totalWithTax
     is: >-
       !(is_lowered && has_money || order.state == 'Cancelled') ? null
       : size(valid) > 0 ? sum(valid) : last([order.totalWithTax] + order.payments.map(one, one.state == 'Cancelled', one.amount))

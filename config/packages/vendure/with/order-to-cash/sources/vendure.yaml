@@ -33,9 +33,7 @@ messages:
             date: vendure_date(body.orderPlacedAt)
             customer: vendure_customer(body)
             ship_to?: vendure_address(body.shippingAddress)
-            lines: >-
-              cel.bind(order, vendure_edited(body), vendure_goods(order) + vendure_surcharges(order) + vendure_shipping(body))
-              .map(item, vendure_line(item, body))
+            lines: "vendure_items(vendure_edited(body)).map(item, vendure_line(item, body))"
             tax: "vendure_money(vendure_tax(vendure_edited(body)), body)"
             total: "vendure_money(vendure_total(vendure_edited(body)), body)"
             extra?: order_extra(vendure_raw_order(body))

@@ -32,7 +32,8 @@ types:
     shippingAddress?: vendure_address
     lines: [vendure_order_line]
     surcharges: [{id: text, description: text, price: number, priceWithTax: number, taxRate: number}]
-    modifications: [{priceChange: number, surcharges?: [{id: text}]}]
+    modifications: [vendure_modification]
+    history?: {items: [{data: {lines: [{orderLineId: any, quantity: number}], reason?: text}}]}      # its cancellations
     shippingLines: [vendure_shipping_line]
     payments: [vendure_payment]
     fulfillments: [{createdAt?: text, updatedAt: text, state: text, lines: [vendure_quantity]}]
@@ -51,6 +52,8 @@ types:
     proratedLinePriceWithTax: number
     discounts: list
     customFields?: map
+
+  vendure_modification: {priceChange: number, surcharges?: [{id: text}], lines?: [vendure_quantity], refund?: {id: text}}
 
   vendure_shipping_line:
     shippingMethod: {name: text}

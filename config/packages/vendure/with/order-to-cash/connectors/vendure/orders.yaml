@@ -65,11 +65,12 @@ operations:
         customer { id firstName lastName emailAddress user { id } } billingAddress { ...address } shippingAddress { ...address }
         lines { id updatedAt productVariant { sku name } quantity orderPlacedQuantity taxRate unitPrice unitPriceWithTax
         proratedLinePrice proratedLinePriceWithTax discounts { type }' + vendure_select_custom(line_fields()) + ' }
-        surcharges { id description price priceWithTax taxRate } modifications { priceChange surcharges { id } }
+        surcharges { id description price priceWithTax taxRate } modifications { priceChange surcharges { id } lines { orderLineId quantity } refund { id } }
+        history(options: {filter: {type: {eq: "ORDER_CANCELLATION"}}}) { items { data } }
         shippingLines { shippingMethod { name } discountedPrice discountedPriceWithTax discounts { adjustmentSource amount amountWithTax } }
         payments { id updatedAt state method amount transactionId
         refunds { id updatedAt state total shipping reason transactionId lines { orderLineId quantity } } }
         fulfillments { createdAt updatedAt state lines { orderLineId quantity } }' + vendure_select_custom(order_fields()) + ' } } }
         fragment address on OrderAddress { fullName company streetLine1 streetLine2 city province postalCode countryCode }'
       variables: {ids: input.ids, take: "size(input.ids)"}
-    result: {orders: body.data.orders.items}
+    result: {orders: "body.data.orders.items.map(order, vendure_with_history(order))"}

@@ -1,0 +1,170 @@
+"""Paid orders are changed in a real Vendure, and booked in a real Tryton. The shop's own totals and stock are the judge.
+
+scripts/systems tests/systems/real/edits_test.py
+"""
+
+import json
+from datetime import UTC, datetime
+from decimal import Decimal
+
+import pytest
+
+from tests.systems.company import overlay, set_key
+
+from . import tryton
+from .common import find_ports
+from .plan_test import HOME, NUMBERS, Integration, Site
+from .vendure import ERROR, Shop
+from .vendure_catalog import CARD, RETAIL, VARIANTS
+
+FIELDS = """id code state total totalWithTax lines { id quantity proratedUnitPriceWithTax productVariant { id } }
+    payments { id amount refunds { id state total } }"""
+
+
+class Order:
+    def __init__(self, shop, **quantities):
+        self.shop, self.admin = shop, shop.admin
+        buyer = {"registered": False, "firstName": "Buyer", "lastName": str(next(NUMBERS))}
+        buyer["emailAddress"] = f"b{buyer['lastName']}@example.test"
+        cart = shop.open_cart(buyer, RETAIL, "EUR", list(quantities.items()))
+        self.id = shop.check_out(cart, buyer, RETAIL, "EUR", [], "Parcel", CARD)["id"]
+
+    def read(self):
+        return self.admin.ask(f"query($id: ID!) {{ order(id: $id) {{ {FIELDS} }} }}", {"id": self.id})
+
+    def find_line(self, name):
+        return next(line for line in self.read()["lines"] if line["productVariant"]["id"] == self.shop.facts["variants"][name])
+
+    def move(self, state):
+        query = f"mutation($id: ID!, $state: String!) {{ transitionOrderToState(id: $id, state: $state) {{ {ERROR} }} }}"
+        self.admin.ask(query, {"id": self.id, "state": state}, RETAIL)
+
+    def modify(self, add=(), keep=(), fee=0):
+        """Adds one of each of `add`, lowers the quantities of `keep`, and settles the difference."""
+        before = self.read()
+        change = {
+            "orderId": self.id,
+            "addItems": [{"productVariantId": self.shop.facts["variants"][name], "quantity": 1} for name in add],
+            "adjustOrderLines": [{"orderLineId": self.find_line(name)["id"], "quantity": left} for name, left in keep],
+            "surcharges": [{"description": "Fee", "price": fee, "priceIncludesTax": True, "taxRate": 19}] if fee else [],
+            "refunds": [{"paymentId": before["payments"][0]["id"], "amount": 0}],
+        }
+        self.move("Modifying")
+        fields = f"... on Order {{ totalWithTax }} {ERROR}"
+        tried = self.admin.change("modifyOrder", "ModifyOrderInput", change | {"dryRun": True}, fields, RETAIL)
+        difference = tried["totalWithTax"] - before["totalWithTax"]
+        change["refunds"][0]["amount"] = max(0, -difference)
+        self.admin.change("modifyOrder", "ModifyOrderInput", change | {"dryRun": False}, fields, RETAIL)
+        if difference > 0:
+            self.move("ArrangingAdditionalPayment")
+            payment = {"orderId": self.id, "method": CARD, "transactionId": f"more-{next(NUMBERS)}", "metadata": {}}
+            self.admin.change("addManualPaymentToOrder", "ManualPaymentInput", payment, ERROR, RETAIL)
+        self.settle_refunds()
+        self.move(before["state"])
+
+    def settle_refunds(self):
+        for refund in (one for payment in self.read()["payments"] for one in payment["refunds"] if one["state"] == "Pending"):
+            self.admin.change("settleRefund", "SettleRefundInput", {"id": refund["id"], "transactionId": refund["id"]}, ERROR)
+
+    def refund(self, payment, amount, lines=()):
+        refund = {"paymentId": payment["id"], "amount": amount, "lines": list(lines), "shipping": 0, "adjustment": 0}
+        self.admin.change("refundOrder", "RefundOrderInput", refund, ERROR)
+        self.settle_refunds()
+
+    def take_back(self, name, quantity):
+        line = self.find_line(name)
+        lines = [{"orderLineId": line["id"], "quantity": quantity}]
+        self.refund(self.read()["payments"][0], line["proratedUnitPriceWithTax"] * quantity, lines)
+        self.admin.change("cancelOrder", "CancelOrderInput", {"orderId": self.id, "lines": lines}, ERROR)
+
+    def ship(self):
+        order = self.read()
+        self.shop.ship(order | {"lines": [line for line in order["lines"] if line["quantity"]]})
+
+    def cancel(self):
+        self.shop.cancel({"id": self.id})
+        for payment in self.read()["payments"]:
+            self.refund(payment, payment["amount"])
+
+
+# What is ordered, and what the staff does with it, step by step.
+HISTORIES = {
+    "an exchange for less": ({"Shirt": 1, "Mug": 1}, [("modify", ["Book"], [("Shirt", 0)]), ("ship",)]),
+    "an exchange for more": ({"Shirt": 1, "Mug": 1}, [("modify", ["Lamp"], [("Shirt", 0)]), ("ship",)]),
+    "an even exchange": ({"Mug": 2, "Tea": 1}, [("modify", ["Mug, special offer"], [("Mug", 1)], 300), ("ship",)]),
+    "goods are added, and all is cancelled": ({"Mug": 2}, [("modify", ["Book"]), ("cancel",)]),
+    "a line is raised, and some come back": ({"Mug": 3, "Book": 1}, [("modify", ["Mug"]), ("ship",), ("take_back", "Mug", 2)]),
+    "added goods come back": ({"Lamp": 1}, [("modify", ["Book"]), ("ship",), ("take_back", "Book", 1)]),
+    "a negative surcharge": ({"Lamp": 1, "Tea": 3}, [("modify", [], [], -1000), ("ship",)]),
+}
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    work, port = tmp_path_factory.mktemp("edits"), find_ports(2)
+    (HOME / "vendure").mkdir(parents=True, exist_ok=True)
+    shop, erp = Shop(HOME / "vendure", work), tryton.Erp(HOME / "tryton", work)
+    shop.install(port)
+    erp.install()
+    try:
+        shop.start(port)
+        erp.start(port + 1)
+        stock, rates = shop.read_stock(), {one.sku: one.tax_rate for one in VARIANTS.values()}
+        erp.add_products([{"sku": sku, "name": sku, "stock": stock.get(sku), "tax_rate": rate} for sku, rate in rates.items()])
+        variables = shop.environment() | erp.environment(f"http://127.0.0.1:{port + 1}")
+        integration = Integration(work / "integration", "vendure,tryton", env=variables)
+        erp.configure(integration.folder)
+        overlay(integration.folder, "connectors", "tryton", limits={"rate": "1000/s", "concurrency": 1})
+        overlay(integration.folder, "sources", "vendure", poll={"every": "1h"})
+        set_key(integration.folder, "tie_out", {"at": "never"})
+        site = Site(erp, integration)
+        site.shop = shop
+        yield site
+    finally:
+        shop.stop()
+        erp.stop()
+
+
+def book(site):
+    """Returns once a poll that began after this call is booked."""
+    asked_at = datetime.now(UTC)
+
+    def is_polled():
+        [poll] = (one["poll"] for one in site.node.request("GET", "/v1/sources").body["items"] if one["name"] == "vendure")
+        if not poll or poll["status"] != "idle":
+            return False
+        if datetime.fromisoformat(poll["fields"].get("run", "2000-01-01T00:00:00Z")) >= asked_at:
+            return True
+        if "run" in poll["fields"]:  # The first run starts by itself.
+            site.node.run_program("source", "poll", "vendure")
+        return False
+
+    site.node.wait_until(is_polled, "a poll of the shop")
+    site.wait_until_idle()
+
+
+@pytest.mark.parametrize("is_watched", [True, False], ids=["step by step", "all at once"])
+def test_the_books_end_with_the_shops_totals_and_stock(site, is_watched):
+    before, orders = site.read_sums(), [Order(site.shop, **ordered) for ordered, _ in HISTORIES.values()]
+    with site.node:
+        for turn in range(3):
+            if is_watched:
+                book(site)
+            for order, (_, steps) in zip(orders, HISTORIES.values(), strict=True):
+                for action, *arguments in steps[turn : turn + 1]:
+                    getattr(order, action)(*arguments)
+        book(site)
+        assert site.list_questions() == []
+    totals = [order.read() for order in orders]
+    net, gross = (Decimal(sum(one[name] for one in totals)) / 100 for name in ("total", "totalWithTax"))
+    after = site.read_sums()
+    change = {name: after[name] - before[name] for name in ("revenue", "tax", "clearing", "receivables", "drafts")}
+    assert (change["revenue"] + change["tax"], change["clearing"], change["receivables"], change["drafts"]) == (
+        gross,
+        gross,
+        0,
+        0,
+    )
+    # The shop rounds the tax of what is left of a line anew.
+    assert abs(change["revenue"] - net) <= Decimal("0.03"), json.dumps(totals)
+    assert site.erp.read_books()["stock"] == site.shop.read_stock()
