@@ -226,6 +226,29 @@ def test_after_a_restore_nothing_is_booked_twice(site, tmp_path):
     site.node.run_program("store", "confirm-restore", "--reason", "The shop has reported all again")
 
 
+def test_after_a_restore_a_credit_note_that_was_set_off_is_not_paid_out(site, tmp_path):
+    sale = Sale(site, MUG=3).ship()
+    invoice = sale.report("awaiting_payment")["fields"]["invoice"]
+    site.node.run_program("store", "backup", tmp_path / "backup")
+    with site.expect_changes(revenue=-10, tax="-1.90", receivables="-35.70"):
+        sale.edit(MUG=2).report("returning")
+        site.erp.pay(invoice, "23.80")
+        site.restore(tmp_path / "backup")
+        sale.report("returning")
+        site.decide(sale, "They do not come back")
+    site.node.run_program("store", "confirm-restore", "--reason", "The shop has reported all again")
+
+
+def test_an_order_that_is_taxed_anew_for_another_country_is_left_to_a_person(site):
+    sale = Sale(site, MUG=1).pay()
+    sale.report("awaiting_shipment")
+    sale.customer["address"]["country"], sale.rate = "AT", 20
+    with site.expect_changes():
+        sale.edit(MUG=1).report("asking")
+        assert "is invoiced for DE, and now goes to AT" in site.list_questions()[0]
+        site.decide(sale, "It is booked by hand")
+
+
 def test_an_invoice_from_before_the_go_live_is_taken_over_and_its_refund_is_booked(site):
     sale = Sale(site, LAST_MONTH, MUG=2).pay().ship()
     call = lambda operation, **data: site.integration.call(site.erp.system, operation, data)  # noqa: E731

@@ -106,6 +106,7 @@ types:
     open: money                # what is still owed; zero if it is cancelled
     credited?: money           # by the credit notes that the ERP links to it
     booked?: money             # on it under the `reference` that `read_invoice` was asked for
+    applied?: money            # of that, if it is a credit note, against this invoice
     cancelled: bool
     parts: [part]              # they add up to `total`
 

@@ -153,6 +153,26 @@ functions:
       reason: "'has shipped ' + list_unnamed_goods(order).join(', ') + ' without a SKU: take that out of stock in the ERP, and give it one in the shop'"
       postings: "[{'kind': 'note', 'fact': 'unnamed goods', 'date': order.sale.date, 'amount': order.sale.total * 0}]"
 
+  # A further invoice has the taxes of the new country, so it cannot take back those of the old one.
+  is_taxed_elsewhere:
+    takes: {order: order_progress}
+    returns: bool
+    is: >-
+      order.plan.next in ['sales_order', 'invoice'] && order.invoice != null && default(order.country, '') != tax_country(order.sale)
+      && planned_order(order).lines.exists(line, line.net < 0)
+
+  ask_for_tax:
+    takes: {order: order_progress}
+    returns: plan
+    is:
+      next: "'ask'"
+      topic: "'change'"
+      cause: "'Order changed after booking'"
+      reason: >-
+        'is invoiced for ' + order.country + ', and now goes to ' + tax_country(order.sale) + ' for ' + order.sale.total
+        + ': book the difference and its tax in the ERP'
+      postings: "with_postings(order.plan, {'kind': 'edit'}).postings"
+
   # Says how an invoice differs from its order; empty if it does not.
   find_misbooking:
     takes: {invoice: invoice, order: order}

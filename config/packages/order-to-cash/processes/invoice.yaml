@@ -411,7 +411,7 @@ states:
         to: booking_refund
       - set:
           credit_parts: "credit_parts(parts_left(invoice.erp.parts, invoice.credited), invoice.credit, default(invoice.wanted.parts, []))"
-          applied: "invoice.wanted.refunded ? invoice.credit * 0 : math.least(invoice.credit, invoice.open)"
+          applied: "invoice.wanted.refunded ? invoice.credit * 0 : math.least(invoice.credit, invoice.open + default(invoice.erp.applied, 0))"
         to: crediting
 
   credit_refused:
@@ -443,6 +443,7 @@ states:
         - {when: "result.total != invoice.credit || result.tax != sum(invoice.credit_parts.map(part, part.tax))", to: miscredited}
         - to: credited
       write_credit.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: credit_refused}
+      write_credit.dead: {set: {trouble: error.detail}, to: credit_refused}
 
   miscredited:
     hold:

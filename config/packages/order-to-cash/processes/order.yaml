@@ -38,6 +38,7 @@ fields:
   shipped: bool                # as anybody has said
   shipped_on: date
   invoice: {type: text, search: true}          # the first
+  country: text                # whose tax that has
   statuses: map                # of its invoices, by their keys: open, paid, credited or cancelled
   called_off: bool             # the report or a person says that it is cancelled
   cancelled_on: date
@@ -290,6 +291,7 @@ states:
         set: {step: "'calculate_tax'"}
         to: posting
       - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", set: {step: "'ship_order'"}, to: posting}
+      - {when: is_taxed_elsewhere(order), set: {plan: ask_for_tax(order)}, to: asking}
       - {when: "order.plan.next in ['credit', 'refund', 'rest']", call: [pass_credit], to: recording}
       - {when: "order.plan.next == 'record'", to: recording}
       - {when: "order.plan.next == 'ask' && order.plan.topic == 'return'", to: returning}
@@ -334,11 +336,17 @@ states:
       find_documents.failed: {set: {trouble: error.detail}, to: refused}
       calculate_tax.failed: {set: {trouble: error.detail}, to: refused}
       ship_order.failed: {set: {trouble: error.detail}, to: refused}
+      # After a restore, a refusal counts as dead, since the call may have been made before.
       cancel_order.failed: {set: {trouble: error.detail}, to: refused}
+      cancel_order.dead: {set: {trouble: error.detail}, to: refused}
       reduce_order.failed: {set: {trouble: error.detail}, to: refused}
+      reduce_order.dead: {set: {trouble: error.detail}, to: refused}
       deliver_order.failed: {set: {trouble: error.detail}, to: refused}
+      deliver_order.dead: {set: {trouble: error.detail}, to: refused}
       return_order.failed: {set: {trouble: error.detail}, to: refused}
+      return_order.dead: {set: {trouble: error.detail}, to: refused}
       return_goods.failed: {set: {trouble: error.detail}, to: refused}
+      return_goods.dead: {set: {trouble: error.detail}, to: refused}
       book_order.failed:
         - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
         - {set: {trouble: error.detail}, to: refused}
@@ -356,7 +364,7 @@ states:
       - to: planning
 
   invoiced:
-    set: {invoice: "list_postings(order.books, 'invoice')[0].number"}
+    set: {country: "order.invoice == null ? tax_country(order.sale) : order.country", invoice: "list_postings(order.books, 'invoice')[0].number"}
     call: [open_invoice, commit_tax, note_order]
     always:
       - to: planning
@@ -374,7 +382,7 @@ states:
   unbalanced:
     hold:
       cause: "'Order does not add up'"
-      reason: "'order ' + order.number + ' is not booked: ' + find_imbalance(order.sale)"
+      reason: "'order ' + order.number + (order.invoice == null ? ' is not booked: ' : ' has a change that is not booked: ') + find_imbalance(order.sale)"
       missing: "['a corrected order, or a mapping in its source for what is left out']"
       choices:
         It is booked by hand: {to: booked_by_hand, ask: reason}
@@ -440,8 +448,8 @@ states:
   # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
   refused:
     hold:
-      cause: "default(or_null(regex.extractAll(order.trouble, '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
-      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + order.trouble"
+      cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
+      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + default(order.trouble, 'see its history')"
       owner_by: "is_about_stock(order.step) ? 'logistics' : 'order-management'"
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
       choices:

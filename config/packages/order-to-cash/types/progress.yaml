@@ -16,6 +16,7 @@ types:
     shipped_on?: date
     cancelled_on?: date
     invoice?: text
+    country?: text
     statuses: map
     called_off: bool
     cancel_reason?: text

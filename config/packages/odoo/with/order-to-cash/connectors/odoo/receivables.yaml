@@ -162,7 +162,16 @@ operations:
         result: >-
           default(steps.paid.rows, []).map(row, steps.row.id in row.reconciled_invoice_ids, row.amount)
           + steps.found.rows.map(row, row.id != steps.row.id && row.invoice_origin == default(input.reference, ''), row.amount_total)
+      applied:
+        when: "has(input.reference) && steps.found.rows.exists(row, row.id != steps.row.id && row.invoice_origin == input.reference)"
+        call: search
+        with:
+          model: "'account.partial.reconcile'"
+          domain: "[['debit_move_id.move_id', '=', int(input.id)], ['credit_move_id.move_id.invoice_origin', '=', input.reference]]"
+          fields: "['debit_amount_currency']"
+        result: "odoo_money(sum(result.rows.map(row, row.debit_amount_currency)), steps.currency)"
     result:
+      applied?: steps.applied
       booked?: "size(steps.booked) == 0 ? null : odoo_money(sum(steps.booked), steps.currency)"
       id: steps.row.id
       number: steps.row.name

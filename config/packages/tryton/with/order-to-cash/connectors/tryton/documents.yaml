@@ -140,7 +140,6 @@ operations:
   confirm_period:
     steps:
       open:
-        when: "input.date < date(now)"
         call: find
         with: {model: "'account.period'", domain: tryton_period_domain(input.date), fields: "'id'"}
         expect: [{that: "size(result.rows) > 0", else: "'Tryton has no open period for ' + input.date"}]

@@ -148,7 +148,15 @@ operations:
         result: >-
           default(steps.paid.rows, []).map(line, -tryton_line_amount(line)) + steps.notes.map(row,
           has(input.reference) && row.reference == input.reference, -tryton_money(row.total_amount, row.currency.code))
-    result: "size(steps.booked) == 0 ? steps.invoice : merge(steps.invoice, {'booked': sum(steps.booked)})"
+      applied:
+        when: "has(input.reference) && steps.notes.exists(row, row.reference == input.reference)"
+        call: find
+        with:
+          model: "'account.move.line'"
+          domain: "[['move.description', '=', input.reference + ' applied'], ['move.state', '=', 'posted'], ['invoice_payment', '=', int(input.id)]]"
+          fields: "'debit credit currency.code amount_second_currency second_currency.code'"
+        result: "steps.invoice.open * 0 - sum(result.rows.map(line, tryton_line_amount(line)))"
+    result: "size(steps.booked) == 0 ? steps.invoice : merge(steps.invoice, {'booked': sum(steps.booked), 'applied': steps.applied})"
 
   # A clerk may have written the order's number as "Reference" or as "Description".
   find_documents:
