@@ -31,7 +31,7 @@ const POSTINGS_MAX: usize = 2_000;
 
 /// The inputs of one plan.
 #[derive(Clone, Copy)]
-struct Planner<'p> {
+struct SalePlanner<'p> {
     sale: &'p SaleFacts,
     books: &'p SaleBooks,
     erp: &'p ErpView,
@@ -102,10 +102,10 @@ pub fn plan_sale(facts: &Value, books: &Value, erp: &Value) -> Result<Value, Str
     if books.0.len() > POSTINGS_MAX {
         return Err(format!("the order has more than {POSTINGS_MAX} postings: book the rest of it by hand"));
     }
-    Ok(convert::write_plan(&Planner { sale: &sale, books: &books, erp: &erp }.plan(), &sale, facts))
+    Ok(convert::write_plan(&SalePlanner { sale: &sale, books: &books, erp: &erp }.plan(), &sale, facts))
 }
 
-impl Planner<'_> {
+impl SalePlanner<'_> {
     fn plan(self) -> SalePlan {
         if self.is_dormant() {
             return SalePlan::LeaveOut;

@@ -59,8 +59,11 @@ pub(super) fn is_shipped(used: &PackageInUse) -> bool {
 
 /// Returns true if an integration has most of the files that were copied for a package, edited or not.
 fn is_copied(manifest: &PackageManifest, files: &Files) -> bool {
-    let has_most =
-        |copies: Files| 2 * copies.keys().filter(|path| files.contains_key(*path)).count() > copies.len();
+    // The demo has processes and sources of the same names, and no company.
+    let has_most = |copies: Files| {
+        2 * copies.keys().filter(|path| files.contains_key(*path)).count() > copies.len()
+            && (files.contains_key("company.yaml") || !copies.contains_key("company.yaml"))
+    };
     let name = manifest.name.as_str();
     let mut templates = PACKAGED_TEMPLATES.into_iter();
     if manifest.kind != PackageKind::System {

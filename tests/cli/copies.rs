@@ -47,7 +47,8 @@ fn a_folder_keeps_its_tables_days_roles_settings_and_own_files() {
             "{name}"
         );
     }
-    target.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
+    let said = target.run(&["lint"]).assert_exit_code(0).out;
+    assert!(said.contains("a row with the country `*`") && said.contains("0 errors, 1 warning"), "{said}");
     assert_eq!(target.preview("update", 0), "Up to date.");
 }
 

@@ -59,8 +59,8 @@ fn copied_files_get_one_hint_that_fails_nothing() {
     for (path, text) in template_files(ORDER_TO_CASH, &["odoo16".to_owned()], SystemClock.now()).unwrap() {
         write(&home.path().join(path), &text);
     }
-    let said =
-        syncline(["lint", home.path().to_str().unwrap(), "--deny-warnings"]).run().assert_exit_code(0).out;
+    let said = syncline(["lint", home.path().to_str().unwrap()]).run().assert_exit_code(0).out;
+    assert_eq!(said.matches("warning: ").count(), said.matches("is made from `now`").count(), "{said}");
     assert_eq!(said.matches("hint: your copy of version 1 of `odoo").count(), 1, "{said}");
 }
 

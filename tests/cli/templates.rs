@@ -194,7 +194,8 @@ fn a_system_is_added_to_an_integration_with_roles_only() {
     assert!(!target.path.join("sources/customers.yaml").exists());
     let company = target.read("company.yaml").replace("receivables: tryton", "receivables: xero");
     std::fs::write(target.path.join("company.yaml"), company.replace(": tryton", ": none")).unwrap();
-    target.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
+    let said = target.run(&["lint"]).assert_exit_code(0).out;
+    assert_eq!(said.matches("warning: ").count(), said.matches("is made from `now`").count(), "{said}");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use super::books::{PostingKind, SalePosting};
 use super::difference::{OrderDifference, find_difference};
 use super::lines::{SaleLine, add_up};
 use super::sale::FoundDocument;
-use super::{Planner, QuestionTopic, SalePlan};
+use super::{QuestionTopic, SalePlan, SalePlanner};
 
 /// The note of a person who has released a sale from before the go-live.
 const RELEASED: &str = "released";
@@ -23,7 +23,7 @@ impl FoundDocument {
     }
 }
 
-impl<'p> Planner<'p> {
+impl<'p> SalePlanner<'p> {
     /// Returns true if a fact of this day was booked before Syncline took over.
     pub(super) fn is_before_go_live(self, day: Date) -> bool {
         self.sale.since.is_some_and(|since| day < since) && !self.books.has_note(RELEASED)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rust_decimal::Decimal;
 
-use super::Planner;
+use super::SalePlanner;
 use super::books::{PostingKind, SalePosting};
 use super::lines::{SaleLine, count_goods};
 
@@ -40,7 +40,7 @@ impl InvoiceBalance<'_> {
     }
 }
 
-impl<'p> Planner<'p> {
+impl<'p> SalePlanner<'p> {
     /// Replays our postings. A payment goes to the invoices in their order.
     fn list_balances(self) -> Vec<InvoiceBalance<'p>> {
         let mut balances: Vec<InvoiceBalance<'p>> = Vec::new();

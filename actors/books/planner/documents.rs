@@ -5,11 +5,11 @@ use jiff::civil::Date;
 use super::books::{PostingKind, SalePosting};
 use super::difference::{OrderDifference, find_difference};
 use super::lines::{SaleLine, add_up, count_goods};
-use super::{Planner, QuestionTopic, SalePlan};
+use super::{QuestionTopic, SalePlan, SalePlanner};
 
 pub(super) const CHANGED: &str = "Order changed after booking";
 
-impl Planner<'_> {
+impl SalePlanner<'_> {
     pub(super) fn plan_documents(self) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
         let is_stale = |order: &&SalePosting| order.fact != sale.edition || sale.is_withdrawn();

@@ -5,11 +5,11 @@ use jiff::civil::Date;
 use super::books::{PostingKind, SalePosting};
 use super::lines::{GoodsCount, SaleLine, count_goods, describe_goods, intersect, subtract, to_lines};
 use super::sale::GoodsFate;
-use super::{Planner, QuestionTopic, SalePlan};
+use super::{QuestionTopic, SalePlan, SalePlanner};
 
 const STOCK: &str = "Stock to correct";
 
-impl<'p> Planner<'p> {
+impl<'p> SalePlanner<'p> {
     pub(super) fn plan_goods(self) -> Option<SalePlan> {
         let Self { sale, books, erp } = self;
         if !erp.has_sales_orders || !books.is_invoiced() {

@@ -6,9 +6,9 @@ use super::books::{PostingKind, SalePosting};
 use super::documents::CHANGED;
 use super::lines::add_up;
 use super::sale::SaleRefund;
-use super::{Planner, QuestionTopic, SalePlan};
+use super::{QuestionTopic, SalePlan, SalePlanner};
 
-impl Planner<'_> {
+impl SalePlanner<'_> {
     /// Asks about a payment or refund that is booked and that the source has withdrawn, and about a cancellation that it has.
     pub(super) fn find_contradiction(self) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;

@@ -100,12 +100,27 @@ impl Loader<'_> {
         }
     }
 
-    /// Reports the parts of a mapping that can never fit a declared type, and business dates that are the day of processing.
+    /// Reports the parts of a mapping that can never fit a declared type.
     fn check_type(&self, (place, path): DataLocation<'_>, map: &Mapping, kind: &DataType, what: &str) {
         for misfit in kind.find_misfits(&map.outline()) {
             let problem =
                 Problem::error(place.clone(), path, format!("{what} does not fit its type: {misfit}"));
             self.reader.note(problem.fix("give it what its type describes"));
+        }
+        self.check_days((place, path), map, kind, what);
+    }
+
+    /// Warns of business dates that are the day of processing.
+    pub(super) fn check_days(
+        &self,
+        (place, path): DataLocation<'_>,
+        map: &Mapping,
+        kind: &DataType,
+        what: &str,
+    ) {
+        // Nobody may edit a version that is only kept for its running entities.
+        if place.file.contains(crate::files::EARLIER) {
+            return;
         }
         for (name, expr) in map.leaves("") {
             if has_day(kind, name)

@@ -15,6 +15,15 @@ use super::Loader;
 impl Loader<'_> {
     /// Checks the input of a process's calls, and what the process reads from their results.
     pub(super) fn check_exchanges(&self, process: &Process, connectors: &BTreeMap<Arc<str>, ConnectorDef>) {
+        for (name, def) in &process.effects {
+            if let Some(role) = &def.role {
+                let (path, what) = (
+                    format!("effects.{name}.with"),
+                    format!("the input of `{}.{}`", role.name, def.operation),
+                );
+                self.check_days((&def.place, &path), &def.input, &role.contract.input, &what);
+            }
+        }
         for (name, def) in process.effects.iter().filter(|(_, def)| def.send.is_none() && def.role.is_none())
         {
             let called =
