@@ -213,12 +213,12 @@ functions:
     returns: [booked_payment]
     let:
       since: "has(order.report.since) ? date(order.report.since, company_zone()) : ''"
-      paid: "with_days(default(order.report.payments, [])).filter(one, one.date < since)"
-      back: "sum(with_days(default(order.report.refunds, [])).map(one, one.date < since, one.amount.amount))"
+      paid: "default(order.report.payments, []).filter(one, fact_day(one) < since)"
+      back: "sum(default(order.report.refunds, []).map(one, fact_day(one) < since, one.amount.amount))"
       taken: "take_quantities(paid.map(one, one.amount.amount), back)"
     is: >-
       paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
-      'date': one.date, 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null})
+      'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null})
 
   with_status:
     takes: {order: order_progress, sender?: text, status: text}

@@ -217,7 +217,7 @@ functions:
 
   shopify_refunded_goods:
     takes: {refund: shopify_refund, sale: shopify_sale}
-    returns: list
+    returns: [shopify_refunded_item]
     let:
       items: "index_by(sale.items.filter(item, or_null(default(item.sku, null)) != null && !default(item.gift_card, false)), 'id')"
     is: "refund.items.map(one, one.quantity > 0 && string(one.id) in items, merge(one, {'sku': items[string(one.id)][0].sku}))"

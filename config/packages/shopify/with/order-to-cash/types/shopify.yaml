@@ -54,7 +54,7 @@ types:
 
   shopify_tax: {rate: number, amount: number, by_channel: bool}
   shopify_charge: {gateway: text, date: date, at: text, amount: number, intents: [text]}
-  shopify_refunded_item: {id: any, quantity: number, net: number, tax: number, restock?: text}
+  shopify_refunded_item: {id: any, quantity: number, net: number, tax: number, restock?: text, sku?: text}
 
   shopify_refund:
     id: any
