@@ -334,7 +334,9 @@ class LaterReleaseTests(ReleaseTests):
             moved = sum(sum(each["moved"].values()) for each in report["migrations"])
             self.assertEqual((report["deployed"], moved), (True, sum(steps.values()) if is_first else 0))
         for name, entity in orders.read_entities(site).items():
-            self.assertEqual((entity["version"], entity["status"]), (before[name]["version"] + steps[name], before[name]["status"]))
+            self.assertEqual(
+                (entity["version"], entity["status"]), (before[name]["version"] + steps[name], before[name]["status"])
+            )
         self.assertEqual(list_writes(site.systems.calls), [])
         self.check_orders_end(site, recorded)
 

@@ -107,7 +107,7 @@ impl<'p> SalePlanner<'p> {
             let has_tax = !found.is_invoice || !self.sale.is_taxed || found.total.amount == wanted.gross();
             found.net == self.sale.to_money(wanted.net) && has_tax && !lines.is_empty()
         };
-        let answer = self.draft_adoption(&orders, &invoices, lines.clone(), goods);
+        let answer = self.draft_adoption(&orders, &invoices, &lines, &goods);
         let is_customers = unknown.iter().all(|found| found.customer == self.erp.customer);
         match (&orders[..], &invoices[..]) {
             // Our own sales order is finished by posting it again, or is closed like any other that an edit has outdated.
@@ -152,8 +152,8 @@ impl<'p> SalePlanner<'p> {
         self,
         orders: &[&FoundDocument],
         invoices: &[&FoundDocument],
-        lines: Vec<SaleLine>,
-        goods: Vec<SaleLine>,
+        lines: &[SaleLine],
+        goods: &[SaleLine],
     ) -> Vec<SalePosting> {
         // An invoice has the reference of its sales order.
         let own = orders.iter().chain(invoices).map(|found| &*found.reference).find(|one| self.is_own(one));
@@ -166,8 +166,8 @@ impl<'p> SalePlanner<'p> {
                 id: found.id.clone(),
                 number: found.number.clone(),
                 key: found.reference.clone(),
-                lines: if place == 0 { lines.clone() } else { Vec::new() },
-                goods: if place == 0 && found.is_invoice { goods.clone() } else { Vec::new() },
+                lines: if place == 0 { lines.to_vec() } else { Vec::new() },
+                goods: if place == 0 && found.is_invoice { goods.to_vec() } else { Vec::new() },
                 ..posting.for_fact(&self.sale.edition)
             }
         };

@@ -221,7 +221,9 @@ impl Ledger {
                     .iter()
                     .map(|(sku, all)| (sku.clone(), (all - order.returned.get(sku).unwrap_or(&0)).max(0)));
                 let more: Balances = more.collect();
-                more.iter().for_each(|(sku, count)| *order.returned.entry(sku.clone()).or_default() += count);
+                for (sku, count) in &more {
+                    *order.returned.entry(sku.clone()).or_default() += count;
+                }
                 if order.returned.iter().any(|(sku, count)| *count > order.goods[sku]) {
                     return Err("more comes back than has left".to_owned());
                 }

@@ -81,7 +81,7 @@ impl Process {
                 ("identify", _) => erp.set_path("customer_id", "1".into()),
                 ("record", _) => self.memory.extend(postings.iter().cloned()),
                 ("ask", "return") => {
-                    self.memory.extend(postings.iter().map(|one| change(one, "kind", "goods_back")))
+                    self.memory.extend(postings.iter().map(|one| change(one, "kind", "goods_back")));
                 }
                 ("ask", _) => return Err(read_text(&plan, "reason")),
                 _ => {

@@ -74,7 +74,7 @@ impl Shop {
     pub(super) fn open(chance: &mut StdRng) -> Self {
         let mut shop = Self { is_total_the_payment: chance.random_bool(0.2), ..Self::default() };
         (0..chance.random_range(1..4)).for_each(|_| shop.add_goods(chance));
-        shop.add(Item { sku: None, rate: 19, quantity: 1, price: 490 });
+        shop.add(&Item { sku: None, rate: 19, quantity: 1, price: 490 });
         shop
     }
 
@@ -83,7 +83,7 @@ impl Shop {
         self.additions > 0 && self.reductions > 0
     }
 
-    fn add(&mut self, item: Item) {
+    fn add(&mut self, item: &Item) {
         if let Some(sku) = item.sku {
             *self.waiting.entry(sku.to_owned()).or_default() += item.quantity;
             self.shipped = None;
@@ -98,7 +98,7 @@ impl Shop {
 
     fn add_goods(&mut self, chance: &mut StdRng) {
         let (sku, rate, price) = CATALOG[chance.random_range(0..CATALOG.len())];
-        self.add(Item { sku: Some(sku), rate, quantity: chance.random_range(1..4), price });
+        self.add(&Item { sku: Some(sku), rate, quantity: chance.random_range(1..4), price });
     }
 
     /// Takes some pieces of one product off what the customer keeps.
@@ -173,14 +173,15 @@ impl Shop {
                 self.is_unseen_news_unsafe = true;
             }
             3 | 4 if self.shipped.is_none() => {
-                std::mem::take(&mut self.waiting)
-                    .into_iter()
-                    .for_each(|(sku, count)| *self.out.entry(sku).or_default() += count);
+                for (sku, count) in std::mem::take(&mut self.waiting) {
+                    *self.out.entry(sku).or_default() += count;
+                }
                 (self.shipped, self.first_shipped) = (Some(self.day), self.first_shipped.or(Some(self.day)));
                 self.is_unseen_news_unsafe = true;
             }
             5 => {
-                (self.edition, self.additions, ()) = (edition + 1, self.additions + 1, self.add_goods(chance))
+                (self.edition, self.additions, ()) =
+                    (edition + 1, self.additions + 1, self.add_goods(chance));
             }
             6 if may_remove => (self.edition, ()) = (edition + 1, self.remove_goods(chance)),
             7 if may_remove => {
@@ -189,7 +190,7 @@ impl Shop {
                 (self.edition, self.additions) = (edition + 1, self.additions + 1);
             }
             8 => {
-                self.add(Item { sku: None, rate: 19, quantity: 1, price: chance.random_range(1..900) });
+                self.add(&Item { sku: None, rate: 19, quantity: 1, price: chance.random_range(1..900) });
                 (self.edition, self.additions) = (edition + 1, self.additions + 1);
             }
             9 | 10 if due == 0 && !is_half_shipped => self.refund_goods(chance),
