@@ -318,8 +318,10 @@ class LaterReleaseTests(ReleaseTests):
     def test_a_folder_is_updated_while_its_node_is_stopped_and_orders_end_on_their_versions(self) -> None:
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
-        # Running orders stay on their version, so only the other processes must have done the same.
-        self.assertEqual({name for name, tally in report["effect"].items() if tally["different"]} - {"order 2"}, set())
+        # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads.
+        effects = {name: [group["effect"] for group in tally["groups"]] for name, tally in report["effect"].items()}
+        del effects["order 2"]
+        self.assertEqual({name: one for name, one in effects.items() if one}, {"invoice 2": [["sends other content with read"]]})
         site.start_node(*self.list_upgrade_settings())
         self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
         self.check_orders_end(site, recorded)
