@@ -30,8 +30,8 @@ use bugs::Bug;
 use runner::Runs;
 use world::run;
 
-/// The number of seeds in a full run.
-const SEEDS_FULL: u64 = 150;
+/// The number of seeds in a full run. The rarest event, a conflicting append, happens about once in 175.
+const SEEDS_FULL: u64 = 350;
 
 /// Events that must occur within that many seeds: a fault that never fires tests nothing.
 const HAPPENS: &[&str] = &[

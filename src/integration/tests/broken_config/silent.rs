@@ -294,6 +294,7 @@ const CONNECTORS: &[Rule] = &[
 ];
 
 const SOURCES: &[Rule] = &[
+    (&[Deleted], "intake", "optional; `lint` suggests it"),
     (OPTIONAL, "class", "has a default"),
     (OPTIONAL, "class/*", "has a default"),
     (OPTIONAL, "optional", "a node without its secret does not start then"),
