@@ -187,7 +187,7 @@ def test_an_order_without_tax_gets_the_taxes_of_products_and_customer(books, wit
 
 @pytest.mark.parametrize("invoice_first", [True, False])
 def test_a_sale_is_done_when_it_is_delivered_and_paid(books, invoice_first):
-    ship_to = {"name": "Ben\tBerger", "street": "Am Markt 1", "street2": "3. OG", "city": "Wien", "country": "AT"}
+    ship_to = {"name": "Ben\tBerger", "street": "Am Markt 1", "street2": "3. OG", "city": "Kiel", "country": "DE"}
     order = make_order(("LAMP", 5, "100.00", "19.00", 19), ("COURSE", 1, "1.00", "0.00", 0), ship_to=ship_to)
     with books.expect_changes(revenue=101, tax=19, bank=120, LAMP=-5):
         sale = books.book(order)
@@ -249,7 +249,7 @@ def test_what_cannot_be_booked_exactly_is_not_posted(books):
     with books.expect_changes():
         for order, reason in [
             (make_order(("NONE", 1, "1.00", "0.19", 19)), "no active product, or several, with the code NONE"),
-            (make_order(("MUG", 1, "1.00", "0.20", 20)), "no row for .* the rate 20"),
+            (make_order(("MUG", 1, "1.00", "0.20", 20)), "no row for 20 % without a country"),
             (make_simple_order("CHF"), "no currency CHF"),
         ]:
             with pytest.raises(Refused, match=reason):

@@ -74,7 +74,8 @@ functions:
     let:
       supply: "find_supply(find_home(rows), place, rate)"
     is: >-
-      file + ' has no row for ' + string(rate) + ' % in the country "' + place.country + '"' + (supply != '' ? ' with the supply ' + supply
+      file + ' has no row for ' + string(rate) + (place.country == '' ? ' % without a country' : ' % in the country "' + place.country + '"')
+      + (supply != '' ? ' with the supply ' + supply
       : rate == 0 && is_in_eu(place.country) && default(place.tax_id, '') == '' ? ', for a customer without a VAT number' : '')
     examples:
       - {file: t.csv, rows: [], place: {country: CY}, rate: 19, is: 't.csv has no row for 19 % in the country "CY"'}
