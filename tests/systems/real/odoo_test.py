@@ -188,7 +188,7 @@ def test_what_odoo_would_book_differently_is_not_posted(books):
     for order, reason in [
         (make_order(("MUG", 1, "100.00", "25.00", 19)), "19.00 EUR instead of 25.00 EUR"),
         (make_order(("MUG", "0.125", "100.00", "19.00", 19)), "too few decimals"),
-        (make_order(("MUG", 1, "100.00", "20.00", 20)), "no tax of 20 %"),
+        (make_order(("MUG", 1, "100.00", "20.00", 20)), "no row for 20 % without a country"),
         (make_order(("NOTHING", 1, "100.00", "19.00", 19)), "internal reference NOTHING"),
         (make_order(("MUG", 1, "100.00", "19.00", 19), currency="CHF"), "CHF is not active"),
     ]:
@@ -202,7 +202,9 @@ def test_the_rate_star_takes_the_tax_of_a_tax_engine(books):
     order = make_order(
         ("MUG", 1, "100.00", "8.88", Decimal("8.875")), ship_to={"country": "US", "region": "NY", "city": "Albany"}
     )
-    assert books.read_items(books.invoice(order)["id"])["1776"] == -8.88
+    items = books.read_items(books.invoice(order)["id"])
+    books.integration.edit("tables/odoo_taxes.csv", "US,*,,19%,\n", "")
+    assert items["1776"] == -8.88
     [address] = books.erp.search("res.partner", [["city", "=", "Albany"]], "type", "state_id")
     assert address["type"] == "delivery" and address["state_id"][1].startswith("New York")
 

@@ -1,6 +1,5 @@
 """Two shops and two companies of one Tryton database, with equal numbers of orders, invoices, refunds and bank lines."""
 
-import json
 import shutil
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
@@ -10,6 +9,7 @@ from zoneinfo import ZoneInfo
 from .common import from_cents, say
 from .packages_stage import Stage, place_order
 from .sync_scenes import expect
+from .tie_out import ask_close
 from .vendure import Json
 from .vendure_catalog import CARD, TRANSFER
 
@@ -133,8 +133,12 @@ def compare_books(company: Company, orders: list[Json], books: Json) -> None:
 
 
 def compare_close(stage: Stage, company: Company, orders: list[Json]) -> None:
-    """The command fails if an item is open."""
-    close = json.loads(stage.node.tell("close", "--company", company.name, "--json"), parse_float=Decimal)
+    """One shop sells for both companies, so the tie-out cannot say that no order is missing."""
+    code, close = ask_close(stage.node, "--run", "--company", company.name)
+    report = close["tie_outs"][0]["report"]
+    expect("the exit code and the open items", (code, close["items"]), (1, []))
+    expect("the tie-out's findings", [finding["standing"] for finding in report["findings"]], ["not_checked"])
+    expect("the tie-out's differences", {Decimal(row["difference"]) for row in report["rows"]}, {0})
     found = {(row["process"], row["currency"]): Decimal(row["total"]) for row in close["totals"]}
     total = from_cents(sum(order["totalWithTax"] for order in orders))
     wanted = {(process + company.suffix, company.currency): total for process in ("order", "invoice", "payment")}
