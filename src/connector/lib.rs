@@ -14,6 +14,7 @@ pub mod protocol;
 pub mod queue;
 pub mod registry;
 pub mod rehearse;
+pub mod step_cache;
 pub mod step_run;
 pub mod trial;
 

@@ -1,4 +1,4 @@
-//! Takes steps in their order. Pure: it says which call comes next, and is told the answer.
+//! Takes steps in their order. It has no I/O: it says which call comes next, and is told the answer.
 //!
 //! A run is not stored. After a crash or a lost answer a new one begins at the first step, and finds in the system what is done; `lint`
 //! refuses a step for which that is not safe. A retry and a restore must begin again anyway. So there is only one way to recover, and
@@ -12,6 +12,7 @@ use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use crate::contract::{OperationDef, StepDef, StepList};
+use crate::step_cache::StepCache;
 
 /// A run of steps.
 #[derive(Debug, Clone)]
@@ -29,6 +30,23 @@ pub struct StepRun {
     is_lenient: bool,
     /// True if a call was skipped.
     has_skipped: bool,
+    /// The calls of steps with `cache` so far; `None` if the run uses no cache.
+    cached: Option<Vec<CachedCall>>,
+}
+
+/// A call of a step with `cache`. Its answer is kept only if the whole run succeeds, so that a missing record is looked for again.
+#[derive(Debug, Clone)]
+struct CachedCall {
+    cache: Arc<StepCache>,
+    input: String,
+    answer: CachedAnswer,
+}
+
+#[derive(Debug, Clone)]
+enum CachedAnswer {
+    Reused,
+    Awaited,
+    New(Value, Timestamp),
 }
 
 /// The purpose of a run.
@@ -101,18 +119,23 @@ pub struct StepFailure {
 impl StepRun {
     /// Begins an operation that has steps, and returns the first turn.
     pub fn begin(operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
-        let mut run = Self::new(StepMode::Operation);
-        let entered = run.enter(operation, input);
-        let turn = run.proceed(entered.err().map(Err), now);
-        (run, turn)
+        Self::new(StepMode::Operation).start(operation, input, now)
+    }
+
+    /// The same for a run that reuses the answers of steps with `cache`.
+    pub fn begin_cached(operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
+        Self { cached: Some(Vec::new()), ..Self::new(StepMode::Operation) }.start(operation, input, now)
+    }
+
+    fn start(mut self, operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
+        let entered = self.enter(operation, input);
+        let turn = self.proceed(entered.err().map(Err), now);
+        (self, turn)
     }
 
     /// Begins an operation whose writes somebody else makes. What it expects in vain is a finding, and does not end it.
     pub fn begin_lenient(operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
-        let mut run = Self { is_lenient: true, ..Self::new(StepMode::Operation) };
-        let entered = run.enter(operation, input);
-        let turn = run.proceed(entered.err().map(Err), now);
-        (run, turn)
+        Self { is_lenient: true, ..Self::new(StepMode::Operation) }.start(operation, input, now)
     }
 
     /// Returns true if the last call was reached past an `unless`, which shows that it has not been made.
@@ -156,13 +179,30 @@ impl StepRun {
             findings: Vec::new(),
             is_lenient: false,
             has_skipped: false,
+            cached: None,
         }
     }
 
     /// Takes the result of the last call, or the reason why it was refused, and returns the next turn.
     pub fn answer(&mut self, answer: Result<Value, String>, now: Timestamp) -> StepTurn {
         self.written.extend(self.writing.take().filter(|_| answer.is_ok()));
+        if let (Some(call), Ok(result)) = (self.cached.as_mut().and_then(|calls| calls.last_mut()), &answer)
+            && matches!(call.answer, CachedAnswer::Awaited)
+        {
+            call.answer = CachedAnswer::New(result.clone(), now);
+        }
         self.proceed(Some(answer), now)
+    }
+
+    /// Keeps the new answers of a run that has succeeded. Forgets those that a failed one has used, since they may be its cause.
+    fn update_caches(&mut self, is_done: bool) {
+        for CachedCall { cache, input, answer } in self.cached.take().unwrap_or_default() {
+            match answer {
+                CachedAnswer::New(answer, at) if is_done => cache.insert(input, answer, at),
+                CachedAnswer::Reused if !is_done => cache.remove(&input),
+                _ => {}
+            }
+        }
     }
 
     /// Returns the paths of the calls that have written.
@@ -186,8 +226,8 @@ impl StepRun {
     }
 
     /// Goes on until a call is needed or the run ends. `answer` is that of the current step.
-    fn proceed(&mut self, mut answer: Option<Result<Value, String>>, now: Timestamp) -> StepTurn {
-        let now = Value::from(now.to_string());
+    fn proceed(&mut self, mut answer: Option<Result<Value, String>>, at: Timestamp) -> StepTurn {
+        let now = Value::from(at.to_string());
         loop {
             let advanced = match answer.take() {
                 Some(Err(reason)) => Err(reason),
@@ -197,9 +237,12 @@ impl StepRun {
                         self.findings.extend(unmet.map(finding));
                         StepAdvance::Moved
                     }),
-                    None => return StepTurn::Done(result),
+                    None => {
+                        self.update_caches(true);
+                        return StepTurn::Done(result);
+                    }
                 },
-                None => self.advance(&now),
+                None => self.advance(&now, at),
             };
             match advanced {
                 Ok(StepAdvance::Moved) => {}
@@ -212,6 +255,7 @@ impl StepRun {
                     let fix = self.frames.iter().find_map(|frame| frame.step()?.fix.clone());
                     let failure = StepFailure { path: self.render_path(), reason, fix };
                     self.frames.truncate(1);
+                    self.update_caches(false);
                     match self
                         .frames
                         .first_mut()
@@ -226,7 +270,7 @@ impl StepRun {
         }
     }
 
-    fn advance(&mut self, now: &Value) -> Result<StepAdvance, String> {
+    fn advance(&mut self, now: &Value, at: Timestamp) -> Result<StepAdvance, String> {
         let frame = self.frames.last_mut().expect("a run that has ended is not advanced");
         let list = frame.list.clone();
         let Some(step) = list.steps.get(frame.at) else {
@@ -251,6 +295,15 @@ impl StepRun {
         let input = step.input.eval(&scope).map_err(|why| format!("with: {why}"))?;
         if operation.steps.is_some() && self.mode != StepMode::Kit {
             return self.enter(&operation, &input).map(|()| StepAdvance::Moved);
+        }
+        if let (Some(cache), Some(calls)) = (&step.cache, &mut self.cached) {
+            let input = input.to_json();
+            let known = cache.get(&input, at);
+            let answer = if known.is_some() { CachedAnswer::Reused } else { CachedAnswer::Awaited };
+            calls.push(CachedCall { cache: cache.clone(), input, answer });
+            if let Some(known) = known {
+                return Ok(StepAdvance::Answered(known));
+            }
         }
         Ok(StepAdvance::Calls(StepCall {
             connector: target.connector.clone(),

@@ -6,6 +6,7 @@ use syncline_model::document::Place;
 use syncline_model::value::Value;
 
 use super::{Formula, FormulaTree, OperationDef};
+use crate::step_cache::StepCache;
 
 /// Steps in their order, and the result that is made of theirs.
 #[derive(Debug, Clone, Default)]
@@ -31,6 +32,8 @@ pub struct StepDef {
     pub call: Option<StepTarget>,
     /// The input of the call.
     pub input: FormulaTree,
+    /// The answers that the call may be spared by.
+    pub cache: Option<Arc<StepCache>>,
     /// The conditions that must hold afterwards, each with the sentence for people if it does not.
     pub expect: Vec<(Formula, Formula)>,
     /// Its value; the call's result without one.

@@ -211,7 +211,7 @@ pub(crate) fn begin_steps(
         let (run, turn) = StepRun::begin_lenient(whole, &work.row.effect.input, now);
         return follow_watched_turn(whole, run, turn, now);
     }
-    let (run, turn) = StepRun::begin(whole, &work.row.effect.input, now);
+    let (run, turn) = StepRun::begin_cached(whole, &work.row.effect.input, now);
     follow_turn(work, run, turn, (work.row.progress.uncertain || work.watched.is_some()) && !whole.is_read)
 }
 

@@ -12,6 +12,7 @@ use super::{compile, parse_expr, parse_tree, types};
 use crate::contract::{
     ConnectorDef, Formula, FormulaTree, Idempotency, OperationDef, RoleKit, StepDef, StepList, StepTarget,
 };
+use crate::step_cache::StepCache;
 
 /// Maximum depth of operations with steps that call each other.
 const NESTED_MAX: usize = 8;
@@ -168,6 +169,15 @@ fn parse_step(name: &str, fields: &mut Fields<'_>, resolve: &mut Resolve<'_>) ->
     if let Some(called) = call.as_ref().and_then(|call| call.operation.as_ref()) {
         types::check_given(&with.unwrap_or_else(|| fields.item()), &input, called);
     }
+    let cache = fields.optional_duration("cache").map(|lifetime| Arc::new(StepCache::new(lifetime.value)));
+    let is_one_read =
+        |call: &StepTarget| call.operation.as_ref().is_none_or(|one| one.is_read && one.steps.is_none());
+    if cache.is_some() && !call.as_ref().is_some_and(is_one_read) {
+        fields.item().refuse(
+            "only one request that reads can be cached",
+            "move `cache` to such a step, or leave it out",
+        );
+    }
     names.push("result");
     let expect = parse_expectations(fields, &names);
     let result = fields.optional("result").and_then(|item| parse_tree(&item, &names));
@@ -182,6 +192,7 @@ fn parse_step(name: &str, fields: &mut Fields<'_>, resolve: &mut Resolve<'_>) ->
         unless,
         call,
         input,
+        cache,
         expect,
         result,
         fix,

@@ -220,3 +220,30 @@ async fn after_a_crash_only_a_write_that_was_under_way_is_waited_for() {
         assert_eq!(world.vendor.calls()[nth].at >= 10_000, is_waited_for, "{:?}", world.vendor.calls()[nth]);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_cached_answer_lasts_until_its_time_is_over_or_an_operation_fails_with_it() {
+    let taxed = r#"
+  tax: {method: POST, path: /tax, idempotency: read, result: body}
+  taxed:
+    steps:
+      tax: {call: tax, cache: 10m, expect: [{that: result.exists, else: "'no such tax'"}]}
+      sound: {expect: [{that: "input.id != 'bad'", else: "'refused'"}]}
+"#;
+    let world = World::running(&[&format!("{ERP}{taxed}")]).await;
+    let mut count = 0;
+    world.vendor.behave(move |_| {
+        count += 1;
+        (ms(100), answer(200, &format!(r#"{{"exists": {}}}"#, count > 1)))
+    });
+    let mut found = Vec::new();
+    for (key, minutes) in
+        [("missing", 0), ("read", 0), ("reused", 9), ("expired", 2), ("bad", 0), ("after", 0)]
+    {
+        tokio::time::sleep(ms(minutes * 60_000)).await;
+        world.emit(key, &[("erp", "taxed")]).await;
+        let (_, outcome) = world.outcomes(found.len() + 1).await.pop().unwrap();
+        found.push((outcome.class == OutcomeClass::Ok, world.vendor.calls().len()));
+    }
+    assert_eq!(found, [(false, 1), (true, 2), (true, 2), (true, 3), (false, 3), (true, 4)]);
+}
