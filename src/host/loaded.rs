@@ -103,6 +103,12 @@ impl LoadedEntity {
             Some(Ok(_)) if message.is_outdated(self.state.seq) => {
                 return self.answer_outdated(core, message).await;
             }
+            Some(Ok(decision)) if self.is_in_vain(message, &decision) => {
+                return Attempt::Answered(Reply {
+                    answer: Answer { seq: 0, ..decision.answer },
+                    duplicate: false,
+                });
+            }
             Some(Ok(decision)) => decision,
             Some(Err(Rejection::Stale)) => return Attempt::Answered(self.answer_stale()),
             // There is no room for it now. Its sender keeps it, and sends it again.
@@ -172,6 +178,14 @@ impl LoadedEntity {
             Body::Command(_) => has_work && message.id.starts_with(LETTER_PREFIX),
             _ => false,
         }
+    }
+
+    /// Returns true for another entity's command that is ignored because this one does not exist. It gets no record, so that trying a key
+    /// leaves nothing behind.
+    pub(super) fn is_in_vain(&self, message: &Envelope, decision: &Decision) -> bool {
+        self.state.seq == 0
+            && matches!((&message.body, &decision.answer.verdict), (Body::Command(_), Verdict::Ignored))
+            && message.id.starts_with(LETTER_PREFIX)
     }
 
     fn answer_stale(&self) -> Reply {

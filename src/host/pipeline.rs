@@ -163,6 +163,7 @@ async fn advance_copy(
     }
     let process = core.find_process(&message.subject, copy.version_for(message)).ok()?;
     let decision = match (core.config.decide.0)(process, &copy.state, message) {
+        Ok(decision) if copy.is_in_vain(message, &decision) => return None,
         Ok(decision) => decision,
         Err(Rejection::Stale | Rejection::Limit { .. }) => return None,
         Err(rejection) => decide_rejection(&copy.state, rejection),

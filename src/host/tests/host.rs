@@ -49,6 +49,7 @@ messages:
   parcel.begun: {is: event, starts: true, out_of_turn: ignore}
   parcel.seen: {is: event, out_of_turn: ignore}
   parcel.lost: {is: command}
+  parcel.claim: {is: command, out_of_turn: ignore}
   parcel.booked: {is: event, business_key: 'data.booking', out_of_turn: ignore}
   parcel.arrived: {is: event, out_of_turn: ignore}
 effects: {}
@@ -62,6 +63,7 @@ states:
       parcel.booked: {set: {last: 'data.booking'}}
       parcel.arrived: {to: home}
       parcel.lost: {to: missing}
+      parcel.claim: {}
     after:
       1h: {to: overdue}
   overdue:
@@ -772,6 +774,20 @@ async fn an_entity_whose_chain_is_broken_is_closed_and_says_where() {
     );
     host.deliver(world.begin_event("P2"), Priority::OUTSIDE).await.expect("others are not concerned");
     assert_eq!(world.memory.audit().records[&parcel("P1")].len(), 2, "nothing was written on top");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_entity_that_tries_a_key_with_an_ignored_command_leaves_no_record() {
+    let world = World::new();
+    let host = world.host().await;
+    let mut claim = world.begin_event("P1");
+    claim.body = Body::Command(Command { name: "parcel.claim".into(), data: Value::Null });
+    claim.id = "entity:1".into();
+    let send =
+        async |message: &Envelope| host.deliver(message.clone(), Priority::OUTSIDE).await.unwrap().answer;
+    assert_eq!(send(&claim).await.verdict, Verdict::Ignored);
+    assert_eq!(send(&world.begin_event("P1")).await.seq, 1);
+    assert_eq!(send(&claim).await.verdict, Verdict::Applied);
 }
 
 #[tokio::test(start_paused = true)]
