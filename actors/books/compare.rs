@@ -7,6 +7,7 @@ mod group;
 mod links;
 mod matching;
 mod money;
+mod open_orders;
 mod others;
 mod sheet;
 mod stock;
@@ -15,6 +16,7 @@ mod wording;
 
 use jiff::civil::Date;
 
+pub use self::open_orders::{OpenOrder, OrderOutlook, list_open_orders};
 use crate::facts::{FactTime, StatedSale, Tender, TieOutFacts};
 use crate::month::BookMonth;
 use crate::plan::{ReadingPeriod, SystemPart, TieOutPlan};

@@ -75,6 +75,9 @@ pub(crate) struct StatedSale {
     pub(crate) amount: TaxedAmount,
     pub(crate) is_untaxed: bool,
     pub(crate) gift_cards: Decimal,
+    pub(crate) tips: Decimal,
+    /// The worth of each shipment.
+    pub(crate) parts: Box<[(FactTime, Decimal)]>,
     pub(crate) credits: Vec<StatedCredit>,
     pub(crate) payments: Vec<StatedPayment>,
     pub(crate) goods: Option<Vec<StatedGoods>>,
@@ -268,6 +271,16 @@ impl TieOutFacts {
     /// Adds a sentence on what was not seen.
     pub fn add_limit(&mut self, limit: &str) {
         self.limits.insert(limit.to_owned());
+    }
+
+    /// Notes that the ledger's entries are of several readings, and puts them into the order of one.
+    pub fn set_read_in_parts(&mut self, plan: &TieOutPlan, whole_at: Timestamp) {
+        self.entries.sort_by_cached_key(|entry| (entry.origin.id.len(), entry.origin.id.clone()));
+        self.add_limit(&format!(
+            "{} was last read whole on {}. Entries that have not changed since were checked by their ids and by the turnover of the customers' accounts.",
+            plan.systems[0].title,
+            plan.find_day(whole_at)
+        ));
     }
 
     /// Keeps the later of two records with the same id. Call it once all pages are added.

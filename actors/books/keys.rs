@@ -13,6 +13,7 @@ pub static RULE_KEYS: KeyTable = KeyTable {
         Key::optional("look_back", "the number of earlier months that are read too, for their refunds and open items; 3 by default"),
         Key::optional("booked_within", "how long a new order or payment may be missing from the ledger; `1h` by default"),
         Key::optional("in_transit", "how long money may be on its way between provider, bank and ledger; `7d` by default"),
+        Key::optional("discounts_up_to", "the percent of an order that may be credited as a cash discount or a small difference, if the rest came by transfer; 0 by default"),
         Key::optional("order_numbers", "regular expressions, whose group finds an order's number in the references of the ERP's documents"),
         Key::optional("any_customer", "the names of the ERP's collective customers, who stand for any buyer"),
         Key::optional("other_business", "by a name of your choice, the records that belong to no source. All of its keys must fit").by_name().members(&[

@@ -9,6 +9,7 @@
 //! Records of both sides are gathered in small groups, such as an order with its invoice. Each group adds its amounts to the report's
 //! rows, and becomes a finding if its sides differ. So the findings of a row add up to its difference, and two of them never cancel out.
 
+mod changes;
 mod compare;
 mod facts;
 mod keys;
@@ -21,7 +22,8 @@ mod record;
 mod report;
 mod rules;
 
-pub use compare::{BookedByHand, compare};
+pub use changes::LedgerChanges;
+pub use compare::{BookedByHand, OpenOrder, OrderOutlook, compare, list_open_orders};
 pub use facts::TieOutFacts;
 pub use keys::RULE_KEYS;
 pub use month::BookMonth;

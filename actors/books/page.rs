@@ -199,6 +199,10 @@ impl PageRecord<'_> {
             let amount = credit.to_taxed(credit.read_part("amount", &total)?)?;
             Ok(StatedCredit { time: credit.read_time("at")?, amount })
         };
+        let to_part = |part: &Self| Ok((part.read_time("at")?, part.read_part("amount", &total)?.amount));
+        let read_share = |name| {
+            self.get(name).map_or(Ok(Decimal::ZERO), |_| self.read_part(name, &total).map(|part| part.amount))
+        };
         Ok(StatedSale {
             origin: self.to_origin()?,
             customer: self.to_labels().customer,
@@ -207,11 +211,9 @@ impl PageRecord<'_> {
             shipped: self.read_optional("shipped_at", Self::read_time)?,
             cancelled: self.read_optional("cancelled_at", Self::read_time)?,
             is_untaxed: self.is_set("untaxed"),
-            gift_cards: self
-                .get("gift_cards")
-                .map(|_| self.read_part("gift_cards", &total))
-                .transpose()?
-                .map_or(Decimal::ZERO, |part| part.amount),
+            gift_cards: read_share("gift_cards")?,
+            tips: read_share("tips")?,
+            parts: self.read_all("parts", to_part)?.into(),
             credits: self.read_all("credits", to_credit)?,
             payments: self.read_all("payments", Self::to_payment)?,
             amount: self.to_taxed(total)?,

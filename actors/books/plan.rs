@@ -119,6 +119,11 @@ impl TieOutPlan {
         Value::map([("from", from), ("until", until), ("zone", self.name_zone().into()), ("cursor", cursor)])
     }
 
+    /// Returns the time from which changes are read after a reading that began at `began_at`. A booking may have been under way then.
+    pub fn choose_since(&self, began_at: Timestamp) -> Timestamp {
+        began_at.minus(self.rules.booked_within)
+    }
+
     /// Returns the last time at which the daily run was due; `None` if there is none.
     pub fn find_last_turn(&self, now: Timestamp) -> Option<Timestamp> {
         let (time, today) = (self.rules.at?, self.find_day(now));

@@ -20,6 +20,7 @@ mod goods;
 mod lines;
 mod money;
 mod sale;
+mod shipments;
 
 use syncline_model::value::Value;
 

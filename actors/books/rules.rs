@@ -33,6 +33,8 @@ pub struct TieOutRules {
     pub(crate) look_back: i16,
     pub(crate) booked_within: Duration,
     pub(crate) in_transit: Duration,
+    /// In percent of a sale.
+    pub(crate) discounts_up_to: u32,
     pub(crate) order_numbers: Vec<Regex>,
     pub(crate) any_customer: Vec<CustomerKeys>,
     other_business: Vec<OtherBusiness>,
@@ -46,6 +48,7 @@ impl Default for TieOutRules {
             look_back: 3,
             booked_within: Duration::from_hours(1),
             in_transit: Duration::from_hours(7 * 24),
+            discounts_up_to: 0,
             order_numbers: Vec::new(),
             any_customer: Vec::new(),
             other_business: Vec::new(),
@@ -76,6 +79,9 @@ impl TieOutRules {
                 .unwrap_or(usual.look_back),
             booked_within: wait(&mut fields, "booked_within", usual.booked_within),
             in_transit: wait(&mut fields, "in_transit", usual.in_transit),
+            discounts_up_to: fields
+                .optional_number_within("discounts_up_to", 0..=10_u32)
+                .map_or(0, |it| it.value),
             order_numbers: fields
                 .optional_list("order_numbers")
                 .iter()

@@ -18,6 +18,8 @@ fields:
   systems: list                # the connectors that are still to be read
   cursor: any                  # where the next page of the first one begins
   last: text                   # the file of the last page
+  ledger: text                 # that of the ledger, which is read first
+  readings: list               # {began, last} of the earlier readings of the ledger that this one builds on. The first is whole
   pages: number
   records: number
   unread: list                 # {system, why}
@@ -46,6 +48,8 @@ states:
           systems: data.systems
           cursor: null
           last: "''"
+          ledger: null
+          readings: data.readings
           pages: 0
           records: 0
           unread: []
@@ -64,7 +68,10 @@ states:
       read.dead: {set: {unread: "tie_out_run.unread + [{'system': tie_out_run.systems[0], 'why': error.detail}]"}, to: read}
 
   read:
-    set: {cursor: null, systems: "tie_out_run.systems.filter(system, system != tie_out_run.systems[0])"}
+    set:
+      cursor: null
+      ledger: "default(tie_out_run.ledger, tie_out_run.last)"
+      systems: "tie_out_run.systems.filter(system, system != tie_out_run.systems[0])"
     always:
       - {when: "size(tie_out_run.systems) > 0", to: reading}
       - to: comparing
@@ -72,7 +79,12 @@ states:
   comparing:
     waits_for: [tie_out.done]
     on:
-      tie_out.done: {to: idle}
+      tie_out.done:
+        - when: "data.ledger == 'kept'"
+          set: {readings: "default(tie_out_run.readings, []) + [{'began': tie_out_run.began, 'last': tie_out_run.ledger}]"}
+          to: idle
+        - {when: "data.ledger == 'doubted'", set: {readings: [], wanted: "distinct(tie_out_run.wanted + tie_out_run.months)"}, to: idle}
+        - {set: {readings: []}, to: idle}
 
 anywhere:
   tie_out.wanted:

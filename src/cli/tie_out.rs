@@ -1,5 +1,6 @@
 //! `syncline tie-out`: reads a company's systems and compares them, without a node.
 
+mod go_live;
 mod statements;
 pub(super) mod text;
 
@@ -10,7 +11,8 @@ use syncline_actors::value::Value;
 use syncline_api::{NOW, write_tie_out_tables};
 use syncline_base::clock::{Clock as _, SystemClock};
 use syncline_books::{
-    BookMonth, READ_FIGURES, ReadingPeriod, TieOutFacts, TieOutPlan, TieOutReport, compare,
+    BookMonth, READ_FIGURES, ReadingPeriod, SystemPart, TieOutFacts, TieOutPlan, TieOutReport, compare,
+    list_open_orders,
 };
 use syncline_connector::contract::ConnectorAuth;
 use syncline_connector::http::wire::SystemWire;
@@ -30,6 +32,7 @@ const EXAMPLES: &str = "\
 Examples:
   syncline tie-out --month 2026-11
   syncline tie-out --month 2026-11 --statement november.xml
+  syncline tie-out --go-live
 
 It only reads, and needs no node. It writes the report as HTML, and its table
 and its differences as CSV. For a running node, see `syncline close --run`.";
@@ -52,6 +55,9 @@ pub(super) struct Args {
     /// The last day that the statements cover, if their lines end earlier.
     #[arg(long, value_name = "YYYY-MM-DD", requires = "statement")]
     statements_until: Option<String>,
+    /// List the open orders instead, and what a go-live would do with them.
+    #[arg(long, conflicts_with_all = ["month", "statement", "to"])]
+    go_live: bool,
     /// The folder for the files.
     #[arg(long, value_name = "DIR", default_value = ".")]
     to: PathBuf,
@@ -65,6 +71,9 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let (mut integration, wire) = (load_checked(&args.config_dir)?, open_wire()?);
     let plans = args.select_plans(&integration)?;
+    if args.go_live {
+        return args.preview_go_live(&plans, &mut integration, &wire, out).await;
+    }
     std::fs::create_dir_all(&args.to)
         .map_err(|error| CliError::input(format!("cannot write to {}: {error}", args.to.display())))?;
     let mut reports = Vec::new();
@@ -75,14 +84,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
         if args.statements_until.as_ref().is_some_and(|day| !facts.extend_statements(day)) {
             return Err(CliError::input("--statements-until is no day").fix("write it as 2026-11-30"));
         }
-        for system in &plan.systems {
-            let contract = integration.connectors.get_mut(&*system.name);
-            if let Some(contract) =
-                contract.filter(|contract| matches!(contract.auth, ConnectorAuth::AuthorizationCode(_)))
-            {
-                args.sign_in.apply(contract, &wire).await?;
-            }
-        }
+        args.sign_in_to(plan, &mut integration, &wire).await?;
         let period = plan.choose_period(month, month, SystemClock.now());
         for place in (0..plan.systems.len()).filter(|place| plan.systems[*place].is_readable) {
             if let Err(why) = read_system(&integration, &wire, (plan, place), &period, &mut facts).await {
@@ -109,6 +111,57 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
 }
 
 impl Args {
+    async fn sign_in_to(
+        &self,
+        plan: &TieOutPlan,
+        integration: &mut Integration,
+        wire: &SystemWire,
+    ) -> Result<(), CliError> {
+        for system in &plan.systems {
+            let contract = integration.connectors.get_mut(&*system.name);
+            if let Some(contract) =
+                contract.filter(|contract| matches!(contract.auth, ConnectorAuth::AuthorizationCode(_)))
+            {
+                self.sign_in.apply(contract, wire).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A list that lacks a system would mislead, so one that cannot be read is an error.
+    async fn preview_go_live(
+        &self,
+        plans: &[TieOutPlan],
+        integration: &mut Integration,
+        wire: &SystemWire,
+        out: Printer,
+    ) -> Result<(), CliError> {
+        let ([plan], false) = (plans, out.is_csv()) else {
+            return Err(CliError::input("--go-live lists one company's orders, as a table or as JSON")
+                .fix("name it with --company, and leave out `-o csv`"));
+        };
+        self.sign_in_to(plan, integration, wire).await?;
+        let (month, mut facts) = (self.choose_month(plan)?, TieOutFacts::new(plan));
+        let period = plan.choose_period(month, month, SystemClock.now());
+        for (place, system) in
+            plan.systems.iter().enumerate().filter(|(_, one)| one.part != SystemPart::Provider)
+        {
+            let read = if system.is_readable {
+                read_system(integration, wire, (plan, place), &period, &mut facts).await
+            } else {
+                Err(format!("its connector has no operation `{READ_FIGURES}`"))
+            };
+            read.map_err(|why| CliError::input(format!("cannot read {}: {why}", system.title)))?;
+        }
+        facts.drop_repeats();
+        let can_search =
+            integration.connectors[&*plan.systems[0].name].operations.contains_key("find_documents");
+        let [from, _] = period.to_days();
+        out.print_value(&list_open_orders(plan, &facts, &period), |orders| {
+            go_live::render(orders, &from, can_search, out)
+        })
+    }
+
     fn select_plans(&self, integration: &Integration) -> Result<Vec<TieOutPlan>, CliError> {
         let known: Vec<&str> = integration.tie_outs.iter().map(|plan| &*plan.company).collect();
         let wanted = integration

@@ -45,6 +45,10 @@ const REMEMBER_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 /// Maximum number of findings in a stored report, and of documents in each.
 const FINDINGS_MAX: usize = 2_000;
 
+/// Maximum age of the whole reading of the ledger that readings of its changes build on, and their number.
+const WHOLE_WITHIN: Duration = Duration::from_hours(7 * 24);
+const READINGS_MAX: usize = 20;
+
 /// The reason why a step of a tie-out was not made. It can be tried again.
 #[derive(Debug, thiserror::Error)]
 pub enum TieOutError {
@@ -92,6 +96,20 @@ fn read_months(state: &State, field: &str) -> Vec<BookMonth> {
         read_list(state, field).iter().filter_map(|month| BookMonth::parse(month.as_text()?)).collect();
     months.sort_unstable();
     months
+}
+
+fn read_began(reading: &Value) -> Option<Timestamp> {
+    Timestamp::parse(reading.get("began")?.as_text()?)
+}
+
+/// Returns the earlier readings of the ledger that a run with this request can build on.
+fn list_usable_readings<'s>(run: &'s State, request: &Value, now: Timestamp) -> &'s [Value] {
+    let readings = read_list(run, "readings");
+    let is_same = |name: &&str| run.field("request").and_then(|last| last.get(name)) == request.get(name);
+    let is_recent = readings.first().and_then(read_began).is_some_and(|at| now.since(at) < WHOLE_WITHIN);
+    let is_usable =
+        is_recent && readings.len() < READINGS_MAX && ["from", "until", "zone"].iter().all(is_same);
+    if is_usable { readings } else { &[] }
 }
 
 fn write_months(months: &[BookMonth]) -> Value {
@@ -170,9 +188,9 @@ impl TieOutRunner {
         }
         let (run, now) = (self.load(&id).await?, self.clock.now());
         if &*run.status == "comparing" {
-            self.finish(plan, &run).await?;
+            let ending = Value::map([("ledger", self.finish(plan, &run).await?.into())]);
             return self
-                .send(&id, "tie_out.done", format!("done:{}", read_text(&run, "began")), Value::Null)
+                .send(&id, "tie_out.done", format!("done:{}", read_text(&run, "began")), ending)
                 .await;
         }
         // A turn that was missed is made up for, unless there has never been a run.
@@ -195,17 +213,23 @@ impl TieOutRunner {
         };
         let systems =
             plan.systems.iter().filter(|system| system.is_readable).map(|system| Value::from(&*system.name));
+        let mut request = plan.build_request(&plan.choose_period(*first, *last, now), Value::Null);
+        let earlier = list_usable_readings(&run, &request, now);
+        if let Some(began) = earlier.last().and_then(read_began) {
+            request.set_path("since", plan.choose_since(began).to_string().into());
+        }
         let data = Value::map([
             ("months", write_months(&months)),
             ("began", now.to_string().into()),
-            ("request", plan.build_request(&plan.choose_period(*first, *last, now), Value::Null)),
+            ("request", request),
             ("systems", Value::list(systems)),
+            ("readings", Value::list(earlier.iter().cloned())),
         ]);
         self.send(&id, "tie_out.begin", format!("begin:{}", run.seq), data).await
     }
 
-    /// Compares what a run has read, and stores the report of each of its months.
-    async fn finish(&self, plan: &TieOutPlan, run: &State) -> Result<(), TieOutError> {
+    /// Compares what a run has read, and stores the report of each of its months. Returns the `ledger` of `tie_out.done`.
+    async fn finish(&self, plan: &TieOutPlan, run: &State) -> Result<&'static str, TieOutError> {
         let day = |name: &str| {
             run.field("request").and_then(|request| request.get(name)?.as_text()).unwrap_or_default()
         };
@@ -213,7 +237,11 @@ impl TieOutRunner {
         let period = Timestamp::parse(&began)
             .and_then(|began| ReadingPeriod::parse([day("from"), day("until")], began));
         let period = period.ok_or_else(|| TieOutError::Broken("the run has no period".to_owned()))?;
-        let facts = Arc::new(self.gather_facts(plan, run, &period).await?);
+        let Some((facts, can_build_on)) = self.gather_facts(plan, run, &period).await? else {
+            tracing::info!(company = plan.company, "the ledger's changes do not add up; reading it whole");
+            return Ok("doubted");
+        };
+        let facts = Arc::new(facts);
         for month in read_months(run, "months") {
             let (own, facts, by_hand) = (plan.clone(), facts.clone(), self.load_by_hand(plan, month).await?);
             let work = tokio::task::spawn_blocking(move || {
@@ -227,7 +255,7 @@ impl TieOutRunner {
             let file = self.write_file(json).await?;
             self.store_report(plan, month, file).await?;
         }
-        Ok(())
+        Ok(if can_build_on { "kept" } else { "dropped" })
     }
 
     /// Stores a page as a file, and returns what its run gets instead.
@@ -248,7 +276,7 @@ impl TieOutRunner {
             .as_map()
             .into_iter()
             .flatten()
-            .filter(|(name, _)| *name != "limits")
+            .filter(|(name, _)| !["limits", "unchanged"].contains(&name.as_str()))
             .filter_map(|(_, value)| value.as_list());
         let records = Value::Int(i64::try_from(lists.map(<[Value]>::len).sum::<usize>()).unwrap_or(i64::MAX));
         let write = async {

@@ -40,7 +40,7 @@ retry: {base: 50ms, cap: 100ms, within: 1h}
 operations:
   read_figures:
     method: GET
-    path: "/figures/{default(input.cursor, 0)}"
+    path: "/{has(input.since) ? 'changes' : 'figures'}/{default(input.cursor, 0)}"
     outcomes:
       - {when: status == 200, is: ok, result: body}
       - {when: status == 403, is: failed, detail: "'the key may not read orders'"}
@@ -75,6 +75,9 @@ impl Clock for MovedClock {
 struct TwoSystems {
     /// The number and the reference of each invoice.
     invoices: Mutex<Vec<(&'static str, &'static str)>>,
+    /// If the ERP can tell what has changed: the numbers of the invoices that it holds to be unchanged.
+    unchanged: Mutex<Option<Vec<&'static str>>>,
+    whole_ledgers: AtomicUsize,
     is_last_page_stuck: AtomicBool,
     is_shop_closed: AtomicBool,
     first_pages: AtomicUsize,
@@ -89,9 +92,11 @@ impl TwoSystems {
     fn new(invoices: &[(&'static str, &'static str)]) -> Arc<Self> {
         let clock = Arc::new(MovedClock(AtomicI64::new(0)));
         clock.set("2026-12-03T10:00:00Z");
-        let (is_last_page_stuck, is_shop_closed, first_pages) = Default::default();
+        let (is_last_page_stuck, is_shop_closed, first_pages, unchanged, whole_ledgers) = Default::default();
         Arc::new(Self {
             invoices: Mutex::new(invoices.to_vec()),
+            unchanged,
+            whole_ledgers,
             is_last_page_stuck,
             is_shop_closed,
             first_pages,
@@ -105,11 +110,17 @@ impl TwoSystems {
             let to_entry = |(number, reference): &(&str, &str)| {
                 let lines = json!([{"account": "receivable", "amount": euros(100)}, {"account": "revenue", "amount": euros(-100)}]);
                 json!({"id": number, "number": number, "link": format!("/invoices/{number}"), "kind": "invoice", "day": "2026-11-10",
-                       "references": [reference], "lines": lines})
+                       "references": [reference], "turnover": 100, "lines": lines})
             };
+            let (invoices, known) = (self.invoices.lock().unwrap(), self.unchanged.lock().unwrap());
+            self.whole_ledgers.fetch_add(usize::from(url.contains("figures")), Ordering::Relaxed);
+            let unchanged = known.clone().filter(|_| url.contains("changes")).unwrap_or_default();
+            let entries: Vec<Value> =
+                invoices.iter().filter(|one| !unchanged.contains(&one.0)).map(to_entry).collect();
+            let basis = known.as_ref().map(|_| "chart");
             return (
                 200,
-                json!({"entries": self.invoices.lock().unwrap().iter().map(to_entry).collect::<Vec<_>>()}),
+                json!({"entries": entries, "unchanged": unchanged, "basis": basis, "turnover": 100 * invoices.len()}),
             );
         }
         self.first_pages.fetch_add(usize::from(page == 0), Ordering::Relaxed);
@@ -246,6 +257,35 @@ async fn a_run_continues_where_it_was_stopped_on_redis() {
         Some(syncline::journal::redis::Redis::open(options).await.unwrap() as SharedJournal)
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_later_run_reads_the_changes_unless_they_do_not_add_up_or_a_week_has_passed() {
+    let (directory, systems) = (tempfile::tempdir().unwrap(), TwoSystems::new(&[]));
+    let node = open(directory.path(), &systems, None).await;
+    let compare = async |invoices: &[(&'static str, &'static str)], unchanged: &[&'static str]| {
+        *systems.invoices.lock().unwrap() = invoices.to_vec();
+        *systems.unchanged.lock().unwrap() = Some(unchanged.to_vec());
+        let report = run(&node).await;
+        (list_open(&report).join(" "), systems.whole_ledgers.load(Ordering::Relaxed))
+    };
+    let lacks = |order: u8, wholes: usize| (format!("Order {order} is not in The erp."), wholes);
+    assert_eq!(compare(&[("A", "1"), ("B", "2")], &[]).await, lacks(3, 1));
+    assert_eq!(compare(&[("A", "1"), ("C", "3")], &["A"]).await, lacks(2, 1), "B is deleted");
+    let all = [("A", "1"), ("C", "3"), ("D", "2")];
+    assert_eq!(compare(&all, &["A", "C", "D"]).await, (String::new(), 2), "D has an old time of change");
+    assert_eq!(compare(&all, &["A", "C", "D"]).await, (String::new(), 2));
+    assert!(node.stop().await);
+
+    // The daily run has the same days from one day to the next.
+    for (day, wholes) in [("04", 3), ("05", 3), ("12", 4)] {
+        systems.clock.set(&format!("2026-12-{day}T09:00:00Z"));
+        let node = open(directory.path(), &systems, None).await;
+        let is_new = |report: &TieOutReport| report.read_at.starts_with(&format!("2026-12-{day}"));
+        let report = until("the daily run", async || Some(wait_for_report(&node).await).filter(is_new)).await;
+        assert_eq!((list_open(&report).len(), systems.whole_ledgers.load(Ordering::Relaxed)), (0, wholes));
+        assert!(node.stop().await);
+    }
 }
 
 #[tokio::test]

@@ -110,7 +110,7 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         RecordKey::Payment(sale, place) => &*facts.sales[sale].payments[place].provider,
         _ => "",
     };
-    let mut all = Vec::new();
+    let mut all = Vec::with_capacity(facts.provider_lines.len());
     for (place, line) in facts
         .provider_lines
         .iter()
@@ -157,10 +157,11 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         let mut own = providers().filter(|(_, system)| system.kind == get_provider(one)).peekable();
         own.peek().is_some() && own.all(|(place, _)| !facts.unread.contains_key(&place))
     };
-    all.extend(
-        of_shops.into_iter().flatten().filter(|one| !is_denied(one) && links.inputs.is_read(one.time.day)),
-    );
-    all
+    let is_left = |one: &StatedMoney| !is_denied(one) && links.inputs.is_read(one.time.day);
+    // `filter_map` collects in place.
+    let mut stated: Vec<StatedMoney> = of_shops.into_iter().filter_map(|one| one.filter(is_left)).collect();
+    stated.splice(..0, all);
+    stated
 }
 
 fn find_fee(line: &ProviderLine) -> Option<MoneyAmount> {

@@ -1,5 +1,10 @@
 //! Compares each sale and its credits with its invoices and credit notes.
 
+mod parts;
+
+use std::collections::HashMap;
+
+use jiff::civil::Date;
 use rust_decimal::Decimal;
 
 use super::MonthInputs;
@@ -24,11 +29,18 @@ struct SaleDocuments<'f> {
     inputs: MonthInputs<'f>,
     place: usize,
     sale: &'f StatedSale,
+    /// The days on which the ledger has transfers for it.
+    transfers: &'f [Date],
 }
 
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     let inputs = links.inputs;
-    let mut unstated = 0;
+    let (mut unstated, mut transfers) = (0, HashMap::<usize, Vec<Date>>::new());
+    for (place, entry) in
+        links.list_others().filter(|(_, entry)| entry.sum(AccountKind::Bank) > Decimal::ZERO)
+    {
+        links.list_sales(place).for_each(|sale| transfers.entry(sale).or_default().push(entry.day));
+    }
     for (place, (sale, documents)) in inputs.facts.sales.iter().zip(&links.documents).enumerate() {
         if documents.is_empty() && inputs.plan.systems[sale.origin.system].part == SystemPart::SharedShop {
             continue;
@@ -40,7 +52,7 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
             .map(|credit| &credit.amount);
         let own = inputs.find_billing(sale).filter(|time| inputs.month.has(time.day)).map(|_| &sale.amount);
         unstated += credits.chain(own).filter(|amount| amount.taxes.is_none()).count();
-        SaleDocuments { inputs, place, sale }
+        SaleDocuments { inputs, place, sale, transfers: transfers.get(&place).map_or(&[], Vec::as_slice) }
             .list_groups(documents)
             .into_iter()
             .for_each(|group| sheet.add(group));
@@ -136,7 +148,20 @@ impl<'f> SaleDocuments<'f> {
     }
 
     fn list_groups(&self, documents: &[usize]) -> Vec<RecordGroup> {
-        let (sale, billed) = (self.sale, self.inputs.find_billing(self.sale));
+        let (mut left, billed) = (documents.to_vec(), self.find_billing(documents));
+        let (mut groups, rest) = self.take_parts(&mut left, billed);
+        groups.extend(self.list_final_groups(&left, billed, rest));
+        groups
+    }
+
+    /// `amount` is the sale without the shipments that have invoices of their own.
+    fn list_final_groups(
+        &self,
+        documents: &[usize],
+        billed: Option<FactTime>,
+        amount: TaxedAmount,
+    ) -> Vec<RecordGroup> {
+        let (sale, total) = (self.sale, amount.total.amount);
         let (void, posted): (Vec<usize>, Vec<usize>) =
             documents.iter().partition(|place| self.get_entry(**place).is_void);
         let (mut invoices, mut notes): (Vec<usize>, Vec<usize>) =
@@ -175,22 +200,25 @@ impl<'f> SaleDocuments<'f> {
             nearest.is_none()
         });
         // A document that only corrects another belongs with the invoice.
-        let is_correction = self.measure(&invoices) + self.measure(&notes) == sale.amount.total.amount;
+        let is_correction = self.measure(&invoices) + self.measure(&notes) == total;
         let is_cancellation = |note: &mut usize| self.get_entry(*note).kind == EntryKind::Cancellation;
         let is_cancelled = notes.iter_mut().any(is_cancellation) || (invoices.is_empty() && !void.is_empty());
-        let is_twice = invoices.len() > 1
-            && invoices.iter().any(|invoice| self.measure(&[*invoice]) == sale.amount.total.amount);
+        let is_twice =
+            invoices.len() > 1 && invoices.iter().any(|invoice| self.measure(&[*invoice]) == total);
         invoices.extend(notes.extract_if(.., |note| is_correction || is_cancellation(note)));
         if notes.is_empty() || credits.is_empty() {
             groups.extend(
                 credits.iter().map(|credit| self.build_group(FindingSubject::Credit, &[credit], &[])),
             );
-            groups.extend(notes.iter().map(|note| self.build_unsourced(*note)));
+            let most =
+                sale.amount.total.amount * Decimal::new(self.inputs.plan.rules.discounts_up_to.into(), 2);
+            let is_discount = !self.transfers.is_empty()
+                && -self.measure(&notes) <= sale.amount.total.with_amount(most).round().amount;
+            groups.extend(notes.iter().map(|note| self.build_unsourced(*note, is_discount)));
         } else {
             groups.push(self.build_group(FindingSubject::Credit, &Vec::from_iter(&credits), &notes));
         }
-        let due =
-            DueDocument { record: RecordKey::Sale(self.place), time: billed, amount: sale.amount.clone() };
+        let due = DueDocument { record: RecordKey::Sale(self.place), time: billed, amount };
         let is_due = self.inputs.is_read(billed.day) || self.measure(&invoices) > Decimal::ZERO;
         let mut group = self.build_group(FindingSubject::Order, is_due.then_some(&due).as_slice(), &invoices);
         group.cause = if is_cancelled && is_due {
@@ -222,13 +250,16 @@ impl<'f> SaleDocuments<'f> {
         groups
     }
 
-    fn build_unsourced(&self, note: usize) -> RecordGroup {
+    fn build_unsourced(&self, note: usize, is_discount: bool) -> RecordGroup {
         let mut group = self.build_group(FindingSubject::Credit, &[], &[note]);
         let repeats =
             self.sale.credits.iter().any(|credit| self.measure(&[note]) == -credit.amount.total.amount);
         group.cause = repeats.then_some(FindingCause::Twice);
         if !repeats {
             group.records.insert(0, RecordKey::Sale(self.place));
+            if is_discount {
+                group.excuse = GroupExcuse::OtherBusiness("cash discounts and small differences".to_owned());
+            }
         }
         group
     }
@@ -257,17 +288,17 @@ impl<'f> SaleDocuments<'f> {
         }
         let tax: Decimal = taxes.iter().map(|(_, tax)| tax).sum();
         let gross = amount.total.amount + if sale.is_untaxed { tax } else { Decimal::ZERO };
-        // A source does not say how much of a refund is for gift cards.
-        let returned = || {
-            entries()
-                .map(|entry| entry.sum(AccountKind::GiftCards))
-                .sum::<Decimal>()
-                .clamp(Decimal::ZERO, sale.gift_cards.max(Decimal::ZERO))
+        // A source does not say how much of a refund or of a partial shipment is for gift cards and tips.
+        let is_whole = subject == FindingSubject::Order && amount.total == sale.amount.total;
+        let find_share = |account, all: Decimal| {
+            let booked = entries().map(|entry| entry.sum(account) * -sign).sum::<Decimal>();
+            if is_whole { all } else { booked.clamp(Decimal::ZERO, all.max(Decimal::ZERO)) }
         };
-        let gift_cards = if subject == FindingSubject::Order { sale.gift_cards } else { returned() };
+        let (gift_cards, tips) =
+            (find_share(AccountKind::GiftCards, sale.gift_cards), find_share(AccountKind::Other, sale.tips));
         let rows = [
             (RowKind::Orders, gross),
-            (RowKind::Revenue, gross - tax - gift_cards),
+            (RowKind::Revenue, gross - tax - gift_cards - tips),
             (RowKind::GiftCards, gift_cards),
         ]
         .into_iter();

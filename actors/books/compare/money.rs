@@ -32,12 +32,17 @@ pub(super) fn list_booked(links: &EntryLinks<'_>, account: AccountKind) -> Vec<B
         let amount = entry.list_lines(account).next()?.amount.with_amount(sum_money(entry, account));
         (!amount.amount.is_zero()).then_some(BookedMoney { entry: place, day: entry.day, amount })
     };
-    links.list_others().filter_map(to_money).collect()
+    let mut all = Vec::with_capacity(links.list_others().filter(|(_, entry)| entry.has(account)).count());
+    all.extend(links.list_others().filter_map(to_money));
+    all
 }
 
 /// Returns the payments of one tender as the shops state them. Those of a sale that another company has booked are left out.
 pub(super) fn list_payments(links: &EntryLinks<'_>, via: Tender, row: &RowKind) -> Vec<StatedMoney> {
-    let (MonthInputs { facts, plan, .. }, mut all) = (links.inputs, Vec::new());
+    let MonthInputs { facts, plan, .. } = links.inputs;
+    // A list that grows is copied, which for a large month is the peak of memory.
+    let count = facts.sales.iter().flat_map(|sale| &sale.payments).filter(|one| one.via == via).count();
+    let mut all = Vec::with_capacity(count);
     for (sale, stated) in facts.sales.iter().enumerate() {
         if plan.systems[stated.origin.system].part == SystemPart::SharedShop
             && links.documents[sale].is_empty()

@@ -2,6 +2,7 @@
 
 use jiff::ToSpan as _;
 use jiff::civil::Date;
+use syncline_model::value::SmolStr;
 
 use super::books::{PostingKind, SalePosting};
 use super::difference::{OrderDifference, find_difference};
@@ -11,6 +12,13 @@ use super::{QuestionTopic, SalePlan, SalePlanner};
 
 /// The note of a person who has released a sale from before the go-live.
 const RELEASED: &str = "released";
+
+/// The lines that the next invoice would have, and the goods that it would set off.
+struct UnbilledLines {
+    lines: Vec<SaleLine>,
+    set_off: Vec<SaleLine>,
+    edition: SmolStr,
+}
 
 impl FoundDocument {
     /// Returns the fact of the note that says that it is to be passed over.
@@ -33,7 +41,8 @@ impl<'p> SalePlanner<'p> {
     pub(super) fn is_dormant(self) -> bool {
         let sale = self.sale;
         let money = sale.payments.iter().map(|one| one.day).chain(sale.refunds.iter().map(|one| one.day));
-        let mut days = money.chain(sale.shipped).chain(sale.cancelled).chain([sale.placed]);
+        let goods = sale.shipments.iter().map(|one| one.day).chain(sale.shipped);
+        let mut days = money.chain(sale.prepaid).chain(goods).chain(sale.cancelled).chain([sale.placed]);
         self.books.0.is_empty() && days.all(|day| self.is_before_go_live(day))
     }
 
@@ -99,20 +108,17 @@ impl<'p> SalePlanner<'p> {
         if self.erp.customer.is_empty() {
             return Some(SalePlan::Identify);
         }
+        let (unknown, unbilled) = (self.select_part(&unknown))
+            .unwrap_or_else(|| (unknown, self.find_unbilled_lines(&self.sale.lines, &self.sale.edition)));
         let (invoices, orders): (Vec<&FoundDocument>, Vec<&FoundDocument>) =
             unknown.iter().partition(|one| one.is_invoice);
-        let (lines, goods) = self.list_unbilled_lines();
-        let wanted = add_up(&lines);
-        let fits = |found: &FoundDocument| {
-            let has_tax = !found.is_invoice || !self.sale.is_taxed || found.total.amount == wanted.gross();
-            found.net == self.sale.to_money(wanted.net) && has_tax && !lines.is_empty()
-        };
-        let answer = self.draft_adoption(&orders, &invoices, &lines, &goods);
+        let (wanted, fits) = (add_up(&unbilled.lines), |found: &FoundDocument| self.fits(found, &unbilled));
+        let answer = self.draft_adoption(&orders, &invoices, &unbilled);
         let is_customers = unknown.iter().all(|found| found.customer == self.erp.customer);
         match (&orders[..], &invoices[..]) {
             // Our own sales order is finished by posting it again, or is closed like any other that an edit has outdated.
             ([order], []) if is_customers && self.is_own(&order.reference) => {
-                let edition = if fits(order) { &*self.sale.edition } else { "" };
+                let edition = if fits(order) { &*unbilled.edition } else { "" };
                 let posting = answer.into_iter().next()?.for_fact(edition);
                 Some(if fits(order) { SalePlan::post(posting) } else { SalePlan::Record(vec![posting]) })
             }
@@ -136,15 +142,30 @@ impl<'p> SalePlanner<'p> {
         }
     }
 
-    /// Returns the lines that the next invoice would have, and the goods that it would set off.
-    fn list_unbilled_lines(self) -> (Vec<SaleLine>, Vec<SaleLine>) {
-        if !self.books.is_invoiced() {
-            return (self.sale.lines.clone(), Vec::new());
-        }
-        match find_difference(&self.sale.lines, &self.books.list_invoiced(), &self.sale.total) {
+    fn fits(self, found: &FoundDocument, unbilled: &UnbilledLines) -> bool {
+        let wanted = add_up(&unbilled.lines);
+        let has_tax = !found.is_invoice || !self.sale.is_taxed || found.total.amount == wanted.gross();
+        found.net == self.sale.to_money(wanted.net) && has_tax && !unbilled.lines.is_empty()
+    }
+
+    /// Returns the documents with our oldest reference, if they are those of the partial shipment that is due.
+    fn select_part(self, unknown: &[&'p FoundDocument]) -> Option<(Vec<&'p FoundDocument>, UnbilledLines)> {
+        let due = Some(self.find_due()).filter(|due| due.is_part)?;
+        let own = unknown.iter().map(|found| &found.reference).filter(|reference| self.is_own(reference));
+        let oldest = own.min_by_key(|reference| (reference.len(), *reference))?;
+        let first: Vec<&FoundDocument> =
+            unknown.iter().copied().filter(|found| found.reference == *oldest).collect();
+        let unbilled = self.find_unbilled_lines(&due.lines, &due.edition);
+        first.iter().all(|found| self.fits(found, &unbilled)).then_some((first, unbilled))
+    }
+
+    fn find_unbilled_lines(self, due: &[SaleLine], edition: &SmolStr) -> UnbilledLines {
+        let (lines, set_off) = match find_difference(due, &self.books.list_invoiced(), &self.sale.total) {
+            _ if !self.books.is_invoiced() => (due.to_vec(), Vec::new()),
             Some(OrderDifference::More { lines, set_off }) => (lines, set_off),
             _ => (Vec::new(), Vec::new()),
-        }
+        };
+        UnbilledLines { lines, set_off, edition: edition.clone() }
     }
 
     /// Returns the postings by which documents stand for the lines that are not invoiced yet. The first of each kind gets all of them.
@@ -152,8 +173,7 @@ impl<'p> SalePlanner<'p> {
         self,
         orders: &[&FoundDocument],
         invoices: &[&FoundDocument],
-        lines: &[SaleLine],
-        goods: &[SaleLine],
+        UnbilledLines { lines, set_off, edition }: &UnbilledLines,
     ) -> Vec<SalePosting> {
         // An invoice has the reference of its sales order.
         let own = orders.iter().chain(invoices).map(|found| &*found.reference).find(|one| self.is_own(one));
@@ -166,9 +186,9 @@ impl<'p> SalePlanner<'p> {
                 id: found.id.clone(),
                 number: found.number.clone(),
                 key: found.reference.clone(),
-                lines: if place == 0 { lines.to_vec() } else { Vec::new() },
-                goods: if place == 0 && found.is_invoice { goods.to_vec() } else { Vec::new() },
-                ..posting.for_fact(&self.sale.edition)
+                lines: if place == 0 { lines.clone() } else { Vec::new() },
+                goods: if place == 0 && found.is_invoice { set_off.clone() } else { Vec::new() },
+                ..posting.for_fact(edition)
             }
         };
         orders.iter().enumerate().chain(invoices.iter().enumerate()).map(to_posting).collect()

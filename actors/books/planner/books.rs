@@ -14,7 +14,10 @@ pub(super) enum PostingKind {
     Closing,
     /// Takes goods off a sales order before its delivery.
     Reduction,
+    /// Takes all goods out of stock that a sales order has left.
     Delivery,
+    /// Takes some of them out.
+    PartDelivery,
     /// Takes all goods of a sales order back into stock.
     Return,
     /// Takes some of them back.
@@ -55,7 +58,7 @@ pub(super) struct SalePosting {
     pub(super) amount: MoneyAmount,
     pub(super) lines: Vec<SaleLine>,
     /// Of a credit note, the goods at their invoiced prices. Of an invoice, the goods that it sets off. Of a reduction, what is left of
-    /// its goods; of a return, all that has come back of them.
+    /// its goods; of a delivery or a return, all that has left or come back of them.
     pub(super) goods: Vec<SaleLine>,
 }
 
@@ -133,12 +136,30 @@ impl SaleBooks {
         self.list(PostingKind::SalesOrder).filter(|order| !self.has_for(PostingKind::Closing, order))
     }
 
+    pub(super) fn is_billed(&self, order: &SalePosting) -> bool {
+        self.list(PostingKind::Invoice).any(|invoice| invoice.reference == order.reference)
+    }
+
     /// Returns the sales order that waits for its invoice.
     pub(super) fn find_unbilled(&self) -> Option<&SalePosting> {
-        let is_billed = |order: &SalePosting| {
-            self.list(PostingKind::Invoice).any(|invoice| invoice.reference == order.reference)
-        };
-        self.list_sales_orders().find(|order| !is_billed(order))
+        self.list_sales_orders().find(|order| !self.is_billed(order))
+    }
+
+    /// Returns true if an invoice was posted after this posting.
+    pub(super) fn is_overtaken(&self, posting: &SalePosting) -> bool {
+        let mut later = self.0.iter().skip_while(|one| !std::ptr::eq(*one, posting));
+        later.any(|one| one.kind == PostingKind::Invoice)
+    }
+
+    pub(super) fn count_delivered(&self, order: &SalePosting) -> GoodsCount {
+        if self.has_for(PostingKind::Delivery, order) {
+            return self.count_ordered(order);
+        }
+        count_goods(self.list_for(PostingKind::PartDelivery, order).flat_map(|one| &one.lines))
+    }
+
+    pub(super) fn count_undelivered(&self, order: &SalePosting) -> GoodsCount {
+        subtract(&self.count_ordered(order), &self.count_delivered(order))
     }
 
     /// Returns the goods that a sales order delivers.

@@ -7,15 +7,18 @@ use syncline_model::value::{SmolStr, Value};
 
 use super::books::{PostingKind, SaleBooks, SalePosting};
 use super::lines::{LineGroup, LineKind, NetAndTax, SaleLine, add_up};
-use super::sale::{ErpView, FoundDocument, GoodsFate, GoodsWithdrawal, SaleFacts, SalePayment, SaleRefund};
+use super::sale::{
+    ErpView, FoundDocument, GoodsFate, GoodsWithdrawal, SaleFacts, SalePayment, SaleRefund, SaleShipment,
+};
 use super::{QuestionTopic, SalePlan};
 use crate::record::PageRecord;
 
-const KINDS: [(&str, PostingKind); 16] = [
+const KINDS: [(&str, PostingKind); 17] = [
     ("sales_order", PostingKind::SalesOrder),
     ("closing", PostingKind::Closing),
     ("reduction", PostingKind::Reduction),
     ("delivery", PostingKind::Delivery),
+    ("part_delivery", PostingKind::PartDelivery),
     ("return", PostingKind::Return),
     ("part_return", PostingKind::PartReturn),
     ("invoice", PostingKind::Invoice),
@@ -118,6 +121,9 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
             fate: one.read_word("fate", &FATES)?,
         })
     };
+    let read_shipment = |one: &PageRecord<'_>| {
+        Ok(SaleShipment { day: one.read_day("date")?, goods: read_lines(one, "goods", &total)? })
+    };
     let is_unnamed = facts.is_set("incomplete") && facts.get("withdrawn").is_none();
     Ok(SaleFacts {
         reference: facts.read_text("reference"),
@@ -127,6 +133,8 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
         placed,
         changed: facts.read_day("changed_on")?,
         shipped: facts.read_optional("shipped_on", PageRecord::read_day)?,
+        shipments: facts.read_all("shipments", read_shipment)?,
+        prepaid: facts.read_optional("prepaid_on", PageRecord::read_day)?,
         cancelled: facts.read_optional("cancelled_on", PageRecord::read_day)?,
         payments: facts.read_all("payments", read_payment)?,
         refunds: facts.read_all("refunds", read_refund)?,
@@ -174,6 +182,7 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
         can_search: erp.is_set("find_documents"),
         has_sales_orders: erp.is_set("book_order"),
         can_reduce: erp.is_set("reduce_order"),
+        can_deliver_some: erp.is_set("deliver_goods"),
         can_return_all: erp.is_set("return_order"),
         can_return_some: erp.is_set("return_goods"),
         found: erp.get("found").map(|_| erp.read_all("found", read_found)).transpose()?,

@@ -87,7 +87,7 @@ impl<'p> SalePlanner<'p> {
     }
 
     /// Divides a credit among the invoices: a refund first among those that owe money, and any other first among those that are open.
-    /// Then come those with its goods, and then the newest.
+    /// Then come those that existed on its day, so that it meets the same ones after a restore; those with its goods; and the newest.
     ///
     /// Returns `None` if they have too little left at its rates or of the money that it pays back, and if one would then owe money while
     /// another is open.
@@ -97,7 +97,8 @@ impl<'p> SalePlanner<'p> {
         let (skus, mut balances) = (count_goods(&credit.goods), self.list_balances());
         balances.reverse();
         balances.sort_by_key(|one| {
-            (find_claim(one).is_zero(), !one.invoice.lines.iter().any(|line| skus.contains_key(&line.sku)))
+            let has_goods = one.invoice.lines.iter().any(|line| skus.contains_key(&line.sku));
+            (find_claim(one).is_zero(), one.invoice.day > credit.day, !has_goods)
         });
         let mut later_claims: Decimal = balances.iter().map(find_claim).sum();
         // Money that is owed has its credit note, so the refund's own rates no longer say what is still to be credited.
@@ -108,7 +109,8 @@ impl<'p> SalePlanner<'p> {
             later_claims -= find_claim(balance);
             let most = rest.min(if is_paid_back { balance.paid } else { balance.left });
             let room = (rest - later_claims).max(find_claim(balance)).min(most);
-            let share = SalePosting { goods: Vec::new(), ..credit.clone().concerning(balance.invoice) };
+            let day = credit.day.max(balance.invoice.day);
+            let share = SalePosting { day, goods: Vec::new(), ..credit.clone().concerning(balance.invoice) };
             let share = if has_parts {
                 share.with_lines(self.take_parts(&mut parts, balance, room))
             } else {

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 
-use super::lines::{GoodsCount, GroupSums, NetAndTax, SaleLine, add_up, count_goods, subtract, sum_groups};
+use super::lines::{
+    GoodsCount, GroupSums, NetAndTax, SaleLine, add_up, count_goods, find_slack, subtract, sum_groups,
+};
 
 /// An edit, as the documents that book it. At most one invoice is needed, and then at most one credit note.
 #[derive(Debug)]
@@ -79,7 +81,7 @@ pub(super) fn take_goods(
 
 /// Adds a rest of up to a cent for each line of the order to an added line of its group, instead of giving it a line of its own.
 fn absorb_rounding(added: &mut [SaleLine], rests: &mut GroupSums, line_count: usize, currency: &MoneyAmount) {
-    let slack = Decimal::from(line_count) * Decimal::new(1, currency.decimals());
+    let slack = find_slack(line_count, currency);
     let last_lines: BTreeMap<_, _> = added.iter_mut().map(|line| (line.group, line)).collect();
     for (group, line) in last_lines {
         let is_rounding = |rest: &&mut NetAndTax| {

@@ -5,14 +5,19 @@ use jiff::civil::Date;
 use super::books::{PostingKind, SalePosting};
 use super::difference::{OrderDifference, find_difference};
 use super::lines::{SaleLine, add_up, count_goods};
+use super::shipments::DueLines;
 use super::{QuestionTopic, SalePlan, SalePlanner};
 
 pub(super) const CHANGED: &str = "Order changed after booking";
 
 impl SalePlanner<'_> {
     pub(super) fn plan_documents(self) -> Option<SalePlan> {
-        let Self { sale, books, .. } = self;
-        let is_stale = |order: &&SalePosting| order.fact != sale.edition || sale.is_withdrawn();
+        let (Self { sale, books, .. }, due) = (self, self.find_due());
+        let is_part_due =
+            due.is_part && find_difference(&due.lines, &books.list_invoiced(), &sale.total).is_some();
+        let edition = if is_part_due { &due.edition } else { &sale.edition };
+        let is_stale =
+            |order: &&SalePosting| order.fact != *edition || sale.is_withdrawn() || books.is_overtaken(order);
         if let Some(order) = books.find_unbilled().filter(is_stale) {
             return Some(SalePlan::post(
                 self.draft(PostingKind::Closing, "", sale.changed).concerning(order),
@@ -22,11 +27,23 @@ impl SalePlanner<'_> {
             return None;
         }
         if books.is_invoiced() {
-            return self.plan_edit();
+            return self.plan_edit(&due).or_else(|| due.is_part.then(|| self.plan_remainder())?);
         }
+        let ordered_on = due.day.filter(|_| due.is_part).unwrap_or(sale.placed);
         self.ask_about_go_live()
-            .or_else(|| self.plan_sales_order(&sale.lines, sale.placed))
-            .or_else(|| Some(self.plan_invoice(sale.lines.clone(), Vec::new(), sale.find_billing_day()?)))
+            .or_else(|| self.plan_sales_order(&due.lines, &due.edition, ordered_on))
+            .or_else(|| Some(self.plan_invoice(due.lines.clone(), Vec::new(), &due.edition, due.day?)))
+    }
+
+    /// Books a sales order for the goods that wait after a partial shipment.
+    fn plan_remainder(self) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        match find_difference(&sale.lines, &books.list_invoiced(), &sale.total)? {
+            OrderDifference::More { lines, .. } if sale.cancelled.is_none() => {
+                self.plan_sales_order(&lines, &sale.edition, self.follow_invoices(sale.placed))
+            }
+            _ => None,
+        }
     }
 
     /// Returns the reference for a new document: the sale's own, and then that with `/2`, `/3` and so on.
@@ -42,16 +59,16 @@ impl SalePlanner<'_> {
         }
     }
 
-    fn plan_sales_order(self, lines: &[SaleLine], day: Date) -> Option<SalePlan> {
+    fn plan_sales_order(self, lines: &[SaleLine], edition: &str, day: Date) -> Option<SalePlan> {
         (self.erp.has_sales_orders && self.books.find_unbilled().is_none()).then(|| {
             let order = self.draft(PostingKind::SalesOrder, &self.choose_reference(), day);
-            SalePlan::post(order.for_fact(&self.sale.edition).with_lines(lines.to_vec()))
+            SalePlan::post(order.for_fact(edition).with_lines(lines.to_vec()))
         })
     }
 
-    fn plan_invoice(self, lines: Vec<SaleLine>, goods: Vec<SaleLine>, day: Date) -> SalePlan {
+    fn plan_invoice(self, lines: Vec<SaleLine>, goods: Vec<SaleLine>, edition: &str, day: Date) -> SalePlan {
         let invoice = self.draft(PostingKind::Invoice, &self.choose_reference(), day);
-        let invoice = SalePosting { goods, ..invoice.for_fact(&self.sale.edition).with_lines(lines) };
+        let invoice = SalePosting { goods, ..invoice.for_fact(edition).with_lines(lines) };
         SalePlan::post(match self.books.find_unbilled() {
             Some(order) => invoice.concerning(order),
             None => invoice,
@@ -63,14 +80,14 @@ impl SalePlanner<'_> {
         self.books.list(PostingKind::Invoice).map(|invoice| invoice.day).fold(day, Date::max)
     }
 
-    fn plan_edit(self) -> Option<SalePlan> {
+    fn plan_edit(self, due: &DueLines) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
-        let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(sale.changed));
+        let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(due.day.unwrap_or(sale.changed)));
         let by_hand = |why: &str| {
-            let lines = sale.lines.iter().cloned().chain(invoiced.iter().map(SaleLine::negate)).collect();
+            let lines = due.lines.iter().cloned().chain(invoiced.iter().map(SaleLine::negate)).collect();
             let reason =
                 format!("was edited, and has {} now; {why}: book the difference in the ERP", sale.total);
-            let edit = self.draft(PostingKind::Edit, "", day).for_fact(&sale.edition).with_lines(lines);
+            let edit = self.draft(PostingKind::Edit, "", day).for_fact(&due.edition).with_lines(lines);
             Some(SalePlan::ask(QuestionTopic::Change, CHANGED, reason, vec![edit]))
         };
         let last =
@@ -86,14 +103,14 @@ impl SalePlanner<'_> {
                     .eq(count_goods(&sale.lines));
             return if is_same { None } else { by_hand("its system states no tax") };
         }
-        match find_difference(&sale.lines, &invoiced, &sale.total)? {
+        match find_difference(&due.lines, &invoiced, &sale.total)? {
             OrderDifference::More { .. } if self.owes_money() => {
                 by_hand("an earlier credit note is not paid back yet")
             }
             OrderDifference::More { lines, set_off } => {
                 let has_goods = lines.iter().any(|line| !line.sku.is_empty());
-                let order = has_goods.then(|| self.plan_sales_order(&lines, day)).flatten();
-                order.or_else(|| Some(self.plan_invoice(lines, set_off, day)))
+                let order = has_goods.then(|| self.plan_sales_order(&lines, &due.edition, day)).flatten();
+                order.or_else(|| Some(self.plan_invoice(lines, set_off, &due.edition, day)))
             }
             OrderDifference::Less { lines, goods } if lines.is_empty() => {
                 Some(SalePlan::Record(vec![SalePosting { goods, ..self.draft(PostingKind::Edit, "", day) }]))
@@ -103,9 +120,9 @@ impl SalePlanner<'_> {
             }
             OrderDifference::Less { lines, goods } => {
                 let credit =
-                    self.draft(PostingKind::Credit, "", day).for_fact(&sale.edition).with_lines(lines);
+                    self.draft(PostingKind::Credit, "", day).for_fact(&due.edition).with_lines(lines);
                 // An order can return to an earlier edition, whose credit note must not stand for this one.
-                let key = format!("{}/{}", sale.edition, books.list(PostingKind::Invoice).count()).into();
+                let key = format!("{}/{}", due.edition, books.list(PostingKind::Invoice).count()).into();
                 let credits = self.divide_credit(&SalePosting { key, goods, ..credit }, false);
                 credits
                     .map(SalePlan::Post)

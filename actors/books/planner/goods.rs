@@ -15,10 +15,8 @@ impl<'p> SalePlanner<'p> {
         if !erp.has_sales_orders || !books.is_invoiced() {
             return None;
         }
-        if let (Some(day), None) = (sale.cancelled, sale.shipped)
-            && let Some(order) = self.list_undelivered().next()
-        {
-            return Some(SalePlan::post(self.draft(PostingKind::Closing, "", day).concerning(order)));
+        if let Some(plan) = self.plan_shipment().or_else(|| self.plan_ending(sale.cancelled?)) {
+            return Some(plan);
         }
         if sale.withdrawals.is_none() {
             return self.ask_about_unnamed_goods(sale.shipped?);
@@ -29,7 +27,7 @@ impl<'p> SalePlanner<'p> {
             .or_else(|| self.ask_about_return())
     }
 
-    fn list_undelivered(self) -> impl DoubleEndedIterator<Item = &'p SalePosting> {
+    fn list_undelivered(self) -> impl Iterator<Item = &'p SalePosting> {
         self.books.list_sales_orders().filter(|order| !self.books.has_for(PostingKind::Delivery, order))
     }
 
@@ -62,41 +60,98 @@ impl<'p> SalePlanner<'p> {
         subtract(&self.count_booked_out(&[Return, PartReturn, Waiver]), &self.count_wanted(fates))
     }
 
-    fn plan_reduction(self) -> Option<SalePlan> {
-        // Goods that the source has taken back have left first.
-        let surplus = self.count_surplus(&[GoodsFate::Unsent]);
-        self.list_undelivered().rev().find_map(|order| {
-            let ordered = self.books.count_ordered(order);
-            let taken = intersect(&ordered, &surplus);
-            let left = taken.iter().map(|(sku, quantity)| (sku.clone(), ordered[sku] - quantity)).collect();
-            let reason = format!(
-                "does not ship {}: take that off sales order {} in the ERP",
-                describe_goods(&taken),
-                order.number
-            );
-            let reduction = self.draft(PostingKind::Reduction, "", self.sale.changed).concerning(order);
-            let reduction = SalePosting { goods: to_lines(left), ..reduction.with_lines(to_lines(taken)) };
-            (!reduction.lines.is_empty()).then(|| {
-                if self.erp.can_reduce {
-                    SalePlan::post(reduction)
+    /// Returns the goods that have left, by our postings.
+    fn count_delivered(self) -> GoodsCount {
+        let delivered =
+            self.books.list_sales_orders().flat_map(|order| to_lines(self.books.count_delivered(order)));
+        count_goods(
+            &delivered.chain(to_lines(self.count_posted(&[PostingKind::OwnDelivery]))).collect::<Vec<_>>(),
+        )
+    }
+
+    /// Posts goods that have left, or records them if that was before the go-live.
+    fn post_since_go_live(self, day: Date, posting: SalePosting) -> SalePlan {
+        if self.is_before_go_live(day) { SalePlan::Record(vec![posting]) } else { SalePlan::post(posting) }
+    }
+
+    /// Delivers what has left before the day of the last shipment. If the ERP cannot deliver a part, it waits for that day.
+    fn plan_shipment(self) -> Option<SalePlan> {
+        let Self { sale, books, erp } = self;
+        sale.withdrawals.as_ref()?;
+        self.list_shipped_before(sale.shipped).into_iter().find_map(|(day, shipped)| {
+            let due = subtract(&shipped, &self.count_delivered());
+            self.list_undelivered().filter(|order| books.is_billed(order)).find_map(|order| {
+                let waiting = books.count_undelivered(order);
+                let taken = Some(intersect(&waiting, &due)).filter(|taken| !taken.is_empty())?;
+                let draft = |kind| self.draft(kind, "", day.max(order.day)).concerning(order);
+                let posting = if taken == waiting {
+                    draft(PostingKind::Delivery)
                 } else {
-                    SalePlan::ask(QuestionTopic::Stock, STOCK, reason, vec![reduction])
-                }
+                    let so_far = [to_lines(books.count_delivered(order)), to_lines(taken.clone())].concat();
+                    let part = erp.can_deliver_some.then(|| draft(PostingKind::PartDelivery))?;
+                    SalePosting { goods: to_lines(count_goods(&so_far)), ..part.with_lines(to_lines(taken)) }
+                };
+                Some(self.post_since_go_live(day, posting))
             })
         })
     }
 
-    fn plan_delivery(self, day: Date) -> Option<SalePlan> {
-        if let Some(order) = self.list_undelivered().next() {
-            let delivery = self.draft(PostingKind::Delivery, "", day.max(order.day)).concerning(order);
-            return Some(if self.is_before_go_live(day) {
-                SalePlan::Record(vec![delivery])
-            } else {
-                SalePlan::post(delivery)
-            });
+    /// Ends the sales orders of a sale that was cancelled before all of it had left.
+    fn plan_ending(self, day: Date) -> Option<SalePlan> {
+        self.sale.shipped.is_none().then_some(())?;
+        let Some(order) = self.list_undelivered().next() else {
+            let (day, shipped) =
+                self.list_shipped_before(None).pop().filter(|_| self.sale.withdrawals.is_some())?;
+            return self.ask_about_delivery(subtract(&shipped, &self.count_delivered()), day);
+        };
+        if self.books.has_for(PostingKind::PartDelivery, order) {
+            return self
+                .reduce(order, self.books.count_undelivered(order))
+                .or_else(|| self.plan_delivery(day));
         }
-        // Its sales order was closed before it shipped, or a clerk has invoiced it without one.
-        let missing = subtract(&self.count_wanted(&[GoodsFate::Unsent]), &self.count_booked_out(&[]));
+        Some(SalePlan::post(self.draft(PostingKind::Closing, "", day).concerning(order)))
+    }
+
+    fn plan_reduction(self) -> Option<SalePlan> {
+        // Goods that the source has taken back have left first.
+        let surplus = self.count_surplus(&[GoodsFate::Unsent]);
+        // The oldest comes first, so that a reduction that a restore has lost meets the same sales order again.
+        let mut orders = self.list_undelivered();
+        orders.find_map(|order| self.reduce(order, intersect(&self.books.count_undelivered(order), &surplus)))
+    }
+
+    fn reduce(self, order: &SalePosting, taken: GoodsCount) -> Option<SalePlan> {
+        let ordered = self.books.count_ordered(order);
+        let left = taken.iter().map(|(sku, quantity)| (sku.clone(), ordered[sku] - quantity)).collect();
+        let reason = format!(
+            "does not ship {}: take that off sales order {} in the ERP",
+            describe_goods(&taken),
+            order.number
+        );
+        let reduction = self.draft(PostingKind::Reduction, "", self.sale.changed).concerning(order);
+        let reduction = SalePosting { goods: to_lines(left), ..reduction.with_lines(to_lines(taken)) };
+        (!reduction.lines.is_empty()).then(|| {
+            if self.erp.can_reduce {
+                SalePlan::post(reduction)
+            } else {
+                SalePlan::ask(QuestionTopic::Stock, STOCK, reason, vec![reduction])
+            }
+        })
+    }
+
+    fn plan_delivery(self, day: Date) -> Option<SalePlan> {
+        let Some(order) = self.list_undelivered().next() else {
+            // Its sales order was closed before it shipped, or a clerk has invoiced it without one.
+            let missing = subtract(&self.count_wanted(&[GoodsFate::Unsent]), &self.count_booked_out(&[]));
+            return self.ask_about_delivery(missing, day);
+        };
+        let delivery = self.draft(PostingKind::Delivery, "", day.max(order.day)).concerning(order);
+        let is_done = self.books.has_for(PostingKind::PartDelivery, order)
+            && self.books.count_undelivered(order).is_empty();
+        Some(if is_done { SalePlan::Record(vec![delivery]) } else { self.post_since_go_live(day, delivery) })
+    }
+
+    fn ask_about_delivery(self, missing: GoodsCount, day: Date) -> Option<SalePlan> {
         let reason = format!(
             "has shipped {} without a sales order: take that out of stock in the ERP",
             describe_goods(&missing)
@@ -112,7 +167,7 @@ impl<'p> SalePlanner<'p> {
     }
 
     fn plan_return(self) -> Option<SalePlan> {
-        use PostingKind::{Delivery, GoodsBack, PartReturn, Return, Waiver};
+        use PostingKind::{GoodsBack, PartReturn, Return, Waiver};
         let (said, stated) =
             (self.count_posted(&[GoodsBack]), count_goods(self.list_withdrawn(&[GoodsFate::Returned])));
         // A person and the source may speak of the same goods.
@@ -128,12 +183,16 @@ impl<'p> SalePlanner<'p> {
             .flatten()
             .filter(|one| one.fate == GoodsFate::Returned && due.contains_key(&one.line.sku));
         let day = days.map(|one| one.day).chain(self.books.list(GoodsBack).map(|one| one.day)).max()?;
-        let delivered = self.books.list_sales_orders().filter(|order| self.books.has_for(Delivery, order));
-        let planned = delivered.rev().find_map(|order| {
+        // Goods come back to a sales order that existed when they were refunded, which a restore does not change.
+        let refunded = self.sale.withdrawals.iter().flatten().filter(|one| due.contains_key(&one.line.sku));
+        let (refunded_on, mut orders) =
+            (refunded.map(|one| one.day).max(), self.books.list_sales_orders().rev().collect::<Vec<_>>());
+        orders.sort_by_key(|order| refunded_on.is_some_and(|day| order.day > day));
+        let planned = orders.into_iter().find_map(|order| {
             let returns = || self.books.list_for(Return, order).chain(self.books.list_for(PartReturn, order));
             let (ordered, returned) =
                 (self.books.count_ordered(order), count_goods(returns().flat_map(|one| &one.lines)));
-            let taken = intersect(&subtract(&ordered, &returned), &due);
+            let taken = intersect(&subtract(&self.books.count_delivered(order), &returned), &due);
             let so_far = taken
                 .iter()
                 .map(|(sku, now)| (sku.clone(), now + returned.get(sku).copied().unwrap_or_default()));
@@ -159,7 +218,7 @@ impl<'p> SalePlanner<'p> {
     /// Returns the goods that are delivered and not back in stock.
     fn count_out_for_good(self) -> GoodsCount {
         let waiting: Vec<SaleLine> =
-            self.list_undelivered().flat_map(|order| to_lines(self.books.count_ordered(order))).collect();
+            self.list_undelivered().flat_map(|order| to_lines(self.books.count_undelivered(order))).collect();
         subtract(
             &self.count_booked_out(&[PostingKind::Return, PostingKind::PartReturn]),
             &count_goods(&waiting),

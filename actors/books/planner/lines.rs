@@ -125,6 +125,17 @@ pub(super) fn intersect(count: &GoodsCount, other: &GoodsCount) -> GoodsCount {
     subtract(count, &subtract(count, other))
 }
 
+/// Returns the larger quantity of each SKU.
+pub(super) fn unite(count: &GoodsCount, other: &GoodsCount) -> GoodsCount {
+    let larger = |sku: &SmolStr| count.get(sku).max(other.get(sku)).copied().unwrap_or_default();
+    count.keys().chain(other.keys()).map(|sku| (sku.clone(), larger(sku))).collect()
+}
+
+/// Returns the most by which the rounding of so many lines can move their sum.
+pub(super) fn find_slack(line_count: usize, currency: &MoneyAmount) -> Decimal {
+    Decimal::from(line_count) * Decimal::new(1, currency.decimals())
+}
+
 pub(super) fn to_lines(count: GoodsCount) -> Vec<SaleLine> {
     count.into_iter().map(SaleLine::of_goods).collect()
 }

@@ -4,7 +4,7 @@ use rust_decimal::Decimal;
 
 use super::books::{PostingKind, SalePosting};
 use super::documents::CHANGED;
-use super::lines::add_up;
+use super::lines::{add_up, find_slack};
 use super::sale::SaleRefund;
 use super::{QuestionTopic, SalePlan, SalePlanner};
 
@@ -77,7 +77,7 @@ impl SalePlanner<'_> {
             let posting = books.list(PostingKind::Refund).find(|one| one.fact == refund.id)?;
             let (whole, tax) = (add_up(&sale.lines), add_up(&refund.parts).tax);
             let credited = whole.share(refund.amount.min(whole.gross()), whole.gross(), &sale.total).tax;
-            let slack = Decimal::from(sale.lines.len()) * Decimal::new(1, sale.total.decimals());
+            let slack = find_slack(sale.lines.len(), &sale.total);
             let fact = format!("restated/{}", refund.id);
             (posting.lines.is_empty() && (tax - credited).abs() > slack && !books.has_note(&fact)).then(|| {
                 let reason = format!(
@@ -126,7 +126,7 @@ impl SalePlanner<'_> {
             let amount =
                 self.sum_payments(&payment.id) - self.books.sum_for_fact(PostingKind::Payment, &payment.id);
             (amount > Decimal::ZERO).then(|| {
-                // What a payment grows by is a payment of its own.
+                // If a booked payment has grown, the increase needs a key of its own.
                 let key = match self
                     .books
                     .list(PostingKind::Payment)
@@ -148,12 +148,13 @@ impl SalePlanner<'_> {
         // A refund grows if it is paid in parts, and the tax of its growth is not known.
         let is_whole = booked.is_zero() && stated == refund.amount;
         let earlier = self.books.list(PostingKind::Refund).filter(|one| one.fact == refund.id).count();
+        let invoiced_on = self.books.list(PostingKind::Invoice).next()?.day;
         (stated > booked).then(|| SalePosting {
             key: format!("{}/{earlier}", refund.id).into(),
             amount: self.sale.to_money(stated - booked),
             lines: if is_whole { refund.parts.clone() } else { Vec::new() },
             goods: if is_whole { refund.goods.clone() } else { Vec::new() },
-            ..self.draft(PostingKind::Refund, "", self.follow_invoices(refund.day)).for_fact(&refund.id)
+            ..self.draft(PostingKind::Refund, "", refund.day.max(invoiced_on)).for_fact(&refund.id)
         })
     }
 

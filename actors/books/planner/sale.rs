@@ -19,7 +19,12 @@ pub(super) struct SaleFacts {
     pub(super) lines: Vec<SaleLine>,
     pub(super) placed: Date,
     pub(super) changed: Date,
+    /// The day from which nothing is left to ship.
     pub(super) shipped: Option<Date>,
+    /// Empty if the source does not name their goods.
+    pub(super) shipments: Vec<SaleShipment>,
+    /// The day of a transfer that has named the order before it had an invoice.
+    pub(super) prepaid: Option<Date>,
     pub(super) cancelled: Option<Date>,
     pub(super) payments: Vec<SalePayment>,
     pub(super) refunds: Vec<SaleRefund>,
@@ -27,6 +32,12 @@ pub(super) struct SaleFacts {
     pub(super) withdrawals: Option<Vec<GoodsWithdrawal>>,
     /// The go-live, if the sale was placed before it.
     pub(super) since: Option<Date>,
+}
+
+#[derive(Debug)]
+pub(super) struct SaleShipment {
+    pub(super) day: Date,
+    pub(super) goods: Vec<SaleLine>,
 }
 
 /// Money that the shop has taken itself.
@@ -74,6 +85,7 @@ pub(super) struct ErpView {
     pub(super) can_search: bool,
     pub(super) has_sales_orders: bool,
     pub(super) can_reduce: bool,
+    pub(super) can_deliver_some: bool,
     pub(super) can_return_all: bool,
     pub(super) can_return_some: bool,
     /// `None` until it has been searched since the last report.
@@ -102,9 +114,14 @@ impl SaleFacts {
         self.total.with_amount(amount)
     }
 
-    /// Returns the day of its invoice: that of its first payment or of its shipment.
+    /// Returns the day from which all of it is to be invoiced: that of its first payment or of its last shipment.
+    pub(super) fn find_whole_day(&self) -> Option<Date> {
+        self.payments.iter().map(|payment| payment.day).chain(self.prepaid).chain(self.shipped).min()
+    }
+
+    /// Returns the first day on which money or goods moved.
     pub(super) fn find_billing_day(&self) -> Option<Date> {
-        self.payments.iter().map(|payment| payment.day).chain(self.shipped).min()
+        self.shipments.iter().map(|shipment| shipment.day).chain(self.find_whole_day()).min()
     }
 
     /// Returns true if it was cancelled before money or goods moved.

@@ -3,11 +3,11 @@
 use futures::future::try_join_all;
 use syncline_actors::entity::State;
 use syncline_actors::value::Value;
-use syncline_books::{ReadingPeriod, TieOutFacts, TieOutPlan};
+use syncline_books::{LedgerChanges, ReadingPeriod, TieOutFacts, TieOutPlan};
 use syncline_journal::JournalHead;
 use syncline_model::builtin::STATEMENT_CHAIN;
 
-use super::{TieOutError, TieOutRunner, read_list};
+use super::{TieOutError, TieOutRunner, read_began, read_list};
 use crate::sync::read_text;
 
 /// Number of heads read from the store at once.
@@ -24,34 +24,77 @@ fn split_page(file: &[u8]) -> Option<(&str, &str, &[u8])> {
 }
 
 impl TieOutRunner {
+    /// Lists the files of a reading in their order, each with its system's place. Returns `None` if one is no longer stored.
+    async fn list_files(
+        &self,
+        plan: &TieOutPlan,
+        last: &str,
+    ) -> Result<Option<Vec<(usize, String)>>, TieOutError> {
+        let (mut files, mut next) = (Vec::new(), last.to_owned());
+        while !next.is_empty() {
+            let file = self.read_file(&next).await?.unwrap_or_default();
+            let Some((before, name, _)) = split_page(&file) else { return Ok(None) };
+            files.extend(
+                plan.systems.iter().position(|system| system.name == name).map(|at| (at, next.clone())),
+            );
+            before.clone_into(&mut next);
+        }
+        files.reverse();
+        Ok(Some(files))
+    }
+
+    /// Reads one page at a time, so that only one is in memory.
+    async fn read_page(&self, name: &str) -> Result<Result<Value, String>, TieOutError> {
+        let file = self.read_file(name).await?.unwrap_or_default();
+        Ok(Value::from_json(split_page(&file).unwrap_or_default().2, usize::MAX)
+            .map_err(|error| error.to_string()))
+    }
+
+    /// Adds the unchanged entries of earlier readings. Returns false if one is gone, or the ledger does not confirm the result.
+    async fn add_unchanged(
+        &self,
+        plan: &TieOutPlan,
+        readings: &[Value],
+        changes: &mut LedgerChanges,
+        facts: &mut TieOutFacts,
+    ) -> Result<bool, TieOutError> {
+        for reading in readings.iter().rev() {
+            if !changes.step_back() {
+                break;
+            }
+            let last = reading.get("last").map(Value::to_plain_text).unwrap_or_default();
+            let Some(files) = self.list_files(plan, &last).await? else { return Ok(false) };
+            for (_, name) in files.into_iter().filter(|(system, _)| *system == 0) {
+                let page = self.read_page(&name).await?;
+                if page.and_then(|page| facts.add_page(plan, 0, &changes.select(page))).is_err() {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(changes.is_confirmed())
+    }
+
+    /// Returns the facts, and whether the next run can build on this reading of the ledger; `None` if the ledger must be read whole.
     pub(super) async fn gather_facts(
         &self,
         plan: &TieOutPlan,
         run: &State,
         period: &ReadingPeriod,
-    ) -> Result<TieOutFacts, TieOutError> {
-        let mut facts = TieOutFacts::new(plan);
+    ) -> Result<Option<(TieOutFacts, bool)>, TieOutError> {
+        let (mut facts, mut changes) = (TieOutFacts::new(plan), LedgerChanges::default());
         let find_system = |name: &str| plan.systems.iter().position(|system| system.name == name);
         let mut unread: Vec<Option<String>> =
             vec![Some("it was added while the others were read".to_owned()); plan.systems.len()];
-        // The files are listed first, so that they are read in their order, and only one is in memory.
-        let (mut files, mut next) = (Vec::new(), read_text(run, "last"));
-        while !next.is_empty() {
-            let file = self.read_file(&next).await?.unwrap_or_default();
-            let Some((before, system, _)) = split_page(&file) else {
-                facts.set_unread(0, "its pages are no longer stored".to_owned());
-                return Ok(facts);
-            };
-            files.extend(find_system(system).map(|system| (system, next.clone())));
-            before.clone_into(&mut next);
-        }
+        let Some(files) = self.list_files(plan, &read_text(run, "last")).await? else {
+            facts.set_unread(0, "its pages are no longer stored".to_owned());
+            return Ok(Some((facts, false)));
+        };
         for (system, _) in &files {
             unread[*system] = None;
         }
-        for (system, name) in files.into_iter().rev() {
-            let file = self.read_file(&name).await?.unwrap_or_default();
-            let page = Value::from_json(split_page(&file).unwrap_or_default().2, usize::MAX)
-                .map_err(|error| error.to_string());
+        for (system, name) in files {
+            let page = self.read_page(&name).await?;
+            let page = page.map(|page| if system == 0 { changes.select(page) } else { page });
             if let Err(why) = page.and_then(|page| facts.add_page(plan, system, &page)) {
                 unread[system].get_or_insert(why);
             }
@@ -61,6 +104,14 @@ impl TieOutRunner {
             if let Some(system) = find_system(&text("system")) {
                 unread[system] = Some(text("why"));
             }
+        }
+        let (readings, can_build_on) =
+            (read_list(run, "readings"), unread[0].is_none() && changes.is_offered());
+        if let Some(whole_at) = readings.first().and_then(read_began).filter(|_| unread[0].is_none()) {
+            if !self.add_unchanged(plan, readings, &mut changes, &mut facts).await? {
+                return Ok(None);
+            }
+            facts.set_read_in_parts(plan, whole_at);
         }
         for (place, (system, why)) in
             plan.systems.iter().zip(unread).enumerate().filter(|(_, (system, _))| system.is_readable)
@@ -72,7 +123,7 @@ impl TieOutRunner {
         }
         self.add_statements(plan, period, &mut facts).await?;
         facts.drop_repeats();
-        Ok(facts)
+        Ok(Some((facts, can_build_on)))
     }
 
     /// Adds the lines as they arrived, whatever has become of them since.

@@ -1,7 +1,7 @@
 //! The smallest input for each kind of finding.
 
 use serde_json::{Value as Json, json};
-use syncline_books::{BookedByHand, RowStatus};
+use syncline_books::{BookMonth, BookedByHand, RowStatus, list_open_orders};
 
 use crate::company::{
     Company, assert_adds_up, entry, euros, invoice, line, list_findings, order, paid_order, payment,
@@ -555,4 +555,80 @@ fn a_shortened_report_keeps_its_counts_and_sums() {
         (report.findings.len(), groups[0].describe(), &*groups[0].amount),
         (11, "30 sales not in the ledger".to_owned(), "553.35")
     );
+}
+
+/// An order of 119.00 whose first half leaves in November, and its second in December.
+fn build_shipped_in_parts(entries: &[Json]) -> Company {
+    let parts = [DAY, "2026-12-02"].map(|day| json!({"at": day, "amount": euros(5_950)}));
+    Company::new(
+        &[with(order("7", DAY, 10_000), &json!({"shipped_at": "2026-12-02", "parts": parts}))],
+        entries,
+    )
+}
+
+#[test]
+fn each_partial_shipment_is_compared_with_its_own_invoice() {
+    let [first, second] =
+        [invoice("INV-7", "shop-7/2", DAY, 5_000), invoice("INV-8", "shop-7/3", "2026-12-02", 5_000)];
+    let right = build_shipped_in_parts(&[first.clone(), second.clone()]);
+    assert_eq!((right.list_findings().len(), right.tie_out("2026-12").findings.len()), (0, 0));
+    assert_eq!(show_row(&right.tie_out("2026-11"), "revenue:EUR"), "50.00 50.00 equal");
+    assert_eq!(
+        build_shipped_in_parts(std::slice::from_ref(&second)).list_findings(),
+        ["open missing 59.50: 7"]
+    );
+    let late = with(first, &json!({"day": "2026-12-01"}));
+    assert_eq!(build_shipped_in_parts(&[late, second]).list_findings(), ["open other_month 59.50: 7 INV-7"]);
+    assert_eq!(build_shipped_in_parts(&[invoice("INV-9", "7", "2026-12-02", 10_000)]).list_findings(), NONE);
+}
+
+#[test]
+fn an_invoice_is_due_on_the_day_of_a_prepayment() {
+    let unshipped = with(order("7", DAY, 10_000), &json!({"shipped_at": null}));
+    let entries = [invoice("INV-7", "shop-7", DAY, 10_000), payment("P-7", "INV-7", DAY, "bank", 11_900)];
+    assert_eq!(
+        Company::new(std::slice::from_ref(&unshipped), &entries)
+            .receive("L1", DAY, 11_900, "Order 7")
+            .list_findings(),
+        NONE
+    );
+    assert_eq!(Company::new(&[unshipped], &entries[..1]).list_findings(), ["open no_source 119.00: 7 INV-7"]);
+}
+
+#[test]
+fn a_cash_discount_is_explained_only_within_the_declared_percent() {
+    let note = with(invoice("CN-7", "shop-7", DAY, -200), &json!({"corrects": "INV-7"}));
+    let entries =
+        [invoice("INV-7", "shop-7", DAY, 10_000), payment("P-7", "INV-7", DAY, "bank", 11_662), note];
+    let company = build_unpaid(&entries).receive("L1", DAY, 11_662, "INV-7");
+    let find_status = |rules| Company { rules, ..company.clone() }.tie_out("2026-11").find_status();
+    let found = ["{}", "{discounts_up_to: 1}", "{discounts_up_to: 2}"].map(find_status);
+    assert_eq!(found, [RowStatus::Different, RowStatus::Different, RowStatus::Explained]);
+}
+
+#[test]
+fn a_tip_is_no_revenue() {
+    let sale = with(order("7", DAY, 10_000), &json!({"total": euros(12_400), "tips": euros(500)}));
+    let book_tip = |account| {
+        let mut booked = invoice("INV-7", "shop-7", DAY, 10_000);
+        booked["lines"].as_array_mut().unwrap().extend([line("receivable", 500), line(account, -500)]);
+        Company::new(std::slice::from_ref(&sale), &[booked]).list_findings()
+    };
+    assert_eq!(book_tip("other"), NONE);
+    assert_eq!(book_tip("revenue"), ["open other_account 5.00: 7 INV-7"]);
+}
+
+#[test]
+fn a_go_live_meets_the_orders_that_are_not_shipped_not_invoiced_or_not_paid() {
+    let change = |number, members: Json| with(order(number, DAY, 10_000), &members);
+    let mut company = build_paid();
+    company
+        .sales
+        .extend([change("1", json!({"shipped_at": null})), change("5", json!({"cancelled_at": DAY}))]);
+    company.sales.extend(["2", "3", "4"].map(|number| order(number, DAY, 10_000)));
+    company.entries.extend([invoice("INV-2", "2", DAY, 10_000), invoice("INV-3", "3", DAY, 9_000)]);
+    let (plan, facts, period) = company.read(BookMonth::parse("2026-12").unwrap());
+    let open = list_open_orders(&plan, &facts, &period);
+    let found: Vec<String> = open.iter().map(|one| format!("{} {:?}", one.number, one.outlook)).collect();
+    assert_eq!(found, ["4 Uninvoiced", "3 OtherAmount", "2 Invoiced", "1 NotDue"]);
 }

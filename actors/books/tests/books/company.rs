@@ -3,8 +3,8 @@
 use rust_decimal::Decimal;
 use serde_json::{Value as Json, json};
 use syncline_books::{
-    BookMonth, BookedByHand, SystemPart, TieOutFacts, TieOutPlan, TieOutReport, TieOutRules, TieOutSystem,
-    compare, conceal_customers,
+    BookMonth, BookedByHand, ReadingPeriod, SystemPart, TieOutFacts, TieOutPlan, TieOutReport, TieOutRules,
+    TieOutSystem, compare, conceal_customers,
 };
 use syncline_model::document::{Item, Problems, Reader};
 use syncline_model::time::Timestamp;
@@ -159,9 +159,8 @@ impl Company {
         }
     }
 
-    /// Ties a month out, and checks that the findings of each row add up to its difference.
-    pub(crate) fn tie_out(&self, month: &str) -> TieOutReport {
-        let (plan, month) = (self.plan(), BookMonth::parse(month).expect("a month"));
+    pub(crate) fn read(&self, month: BookMonth) -> (TieOutPlan, TieOutFacts, ReadingPeriod) {
+        let plan = self.plan();
         let period = plan.choose_period(month, month, Timestamp::parse(self.now).expect("a time"));
         let [from, until] = period.to_days();
         let is_read =
@@ -189,6 +188,13 @@ impl Company {
             facts.set_unread(system, "it answered 503".to_owned());
         }
         facts.drop_repeats();
+        (plan, facts, period)
+    }
+
+    /// Ties a month out, and checks that the findings of each row add up to its difference.
+    pub(crate) fn tie_out(&self, month: &str) -> TieOutReport {
+        let month = BookMonth::parse(month).expect("a month");
+        let (plan, facts, period) = self.read(month);
         let report = compare(&plan, &facts, &period, month, &self.by_hand);
         assert_adds_up(&report);
         report

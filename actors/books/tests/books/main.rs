@@ -1,6 +1,7 @@
 //! Tests of the comparison, through the pages that connectors return, and of the planner, through the values that a process gives it.
 
 mod cases;
+mod changes;
 mod company;
 mod histories;
 mod planner;

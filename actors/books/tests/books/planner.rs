@@ -29,6 +29,7 @@ fn play(seed: u64, bug: Option<Bug>) -> Result<(Ending, bool), String> {
     if chance.random_bool(0.1) {
         process.ledger.book_as_clerk(&shop);
         shop.is_unseen_news_unsafe = true;
+        shop.shipments = None;
     }
     let (may_restore, mut backups, mut was_restored) =
         (chance.random_bool(0.3), vec![process.memory.clone()], false);
@@ -64,7 +65,8 @@ fn play(seed: u64, bug: Option<Bug>) -> Result<(Ending, bool), String> {
 #[test]
 fn every_history_ends_in_the_shops_own_balances_or_with_a_question() {
     let mut endings: BTreeMap<(Ending, bool), u64> = BTreeMap::new();
-    for seed in 0..HISTORIES {
+    // The last two have a refund and a return that a restore loses, and then a further invoice for the same goods.
+    for seed in (0..HISTORIES).chain([14_726, 16_560]) {
         *endings.entry(play(seed, None).unwrap_or_else(|why| panic!("seed {seed}: {why}"))).or_default() += 1;
     }
     let count = |ending, was_restored| endings.get(&(ending, was_restored)).copied().unwrap_or_default();

@@ -257,3 +257,46 @@ fn an_amount_in_another_currency_is_refused_with_its_place() {
         plan_sale(&to_value(&facts), &Value::list([]), &Value::Null).expect_err("the currencies differ");
     assert!(error.starts_with("payments pi_1: `amount`"), "{error}");
 }
+
+fn ship(day: &str, quantity: i64) -> Json {
+    json!({"date": day, "goods": [{"sku": "MUG", "quantity": quantity}]})
+}
+
+#[test]
+fn each_shipment_of_an_unpaid_order_has_an_invoice_of_its_day() {
+    let mut sale = Sale::new().with_erp(&json!({"book_order": true}));
+    sale.report(&json!({}));
+    let wanted = [
+        "closing shop-7 2026-11-30 0.00",
+        "sales_order shop-7/2 2026-11-30 59.50",
+        "invoice shop-7/2 2026-11-30 59.50",
+        "sales_order shop-7/3 2026-11-30 59.50",
+        "delivery shop-7/2 2026-11-30 0.00",
+    ];
+    assert_eq!(sale.report(&json!({"shipments": [ship(DAY, 1)]})), wanted);
+    let news =
+        json!({"changed_on": "2026-12-30", "shipped_on": LATER, "shipments": [ship(DAY, 1), ship(LATER, 1)]});
+    assert_eq!(
+        sale.report(&news),
+        ["invoice shop-7/3 2026-12-02 59.50", "delivery shop-7/3 2026-12-02 0.00"]
+    );
+}
+
+#[test]
+fn a_clerks_invoice_for_the_whole_order_covers_its_partial_shipments() {
+    let found = json!({"find_documents": true, "found": [find("invoice", "7", "1", 10_000)]});
+    let mut sale = Sale::new().with_erp(&found);
+    assert_eq!(
+        sale.report(&json!({"shipments": [ship(DAY, 1)]})),
+        ["known invoice shop-7 2026-11-30 119.00"]
+    );
+    assert_eq!(
+        sale.report(&json!({"shipped_on": LATER, "shipments": [ship(DAY, 1), ship(LATER, 1)]})),
+        [""; 0]
+    );
+}
+
+#[test]
+fn a_prepayment_makes_the_invoice_due_on_its_day() {
+    assert_eq!(Sale::new().report(&json!({"prepaid_on": LATER})), ["invoice shop-7 2026-12-02 119.00"]);
+}

@@ -22,6 +22,7 @@ struct Document {
     paid: i64,
     /// Of a sales order.
     goods: Balances,
+    delivered: Balances,
     returned: Balances,
     is_delivered: bool,
     is_closed: bool,
@@ -201,22 +202,31 @@ impl Ledger {
     fn change_order(&mut self, kind: &str, place: usize, goods: &Balances) -> Result<(), String> {
         let order = &mut self.documents[place];
         match kind {
-            "delivery" if order.is_closed => return Err("the sales order is closed".to_owned()),
-            "delivery" if !order.is_delivered => {
-                order.is_delivered = true;
-                let goods = order.goods.clone();
-                self.move_stock(&goods, -1);
+            "delivery" | "part_delivery" if order.is_closed => {
+                return Err("the sales order is closed".to_owned());
             }
-            "closing" if order.is_delivered => return Err("the sales order is delivered".to_owned()),
+            "delivery" | "part_delivery" => {
+                order.is_delivered |= kind == "delivery";
+                let wanted = if kind == "delivery" { &order.goods } else { goods };
+                let more = wanted
+                    .iter()
+                    .map(|(sku, all)| (sku.clone(), (all - order.delivered.get(sku).unwrap_or(&0)).max(0)));
+                let more: Balances = more.collect();
+                for (sku, count) in &more {
+                    *order.delivered.entry(sku.clone()).or_default() += count;
+                    assert!(order.delivered[sku] <= order.goods[sku]);
+                }
+                self.move_stock(&more, -1);
+            }
+            "closing" if order.is_delivered || !order.delivered.is_empty() => {
+                return Err("the sales order is delivered".to_owned());
+            }
             "closing" => order.is_closed = true,
-            "reduction"
-                if order.is_delivered && goods.iter().any(|(sku, left)| order.goods[sku] != *left) =>
-            {
+            "reduction" if goods.iter().any(|(sku, left)| order.delivered.get(sku) > Some(left)) => {
                 return Err("the sales order is delivered".to_owned());
             }
             "reduction" => order.goods.extend(goods.clone()),
             "part_return" => {
-                assert!(order.is_delivered);
                 let more = goods
                     .iter()
                     .map(|(sku, all)| (sku.clone(), (all - order.returned.get(sku).unwrap_or(&0)).max(0)));
@@ -224,12 +234,12 @@ impl Ledger {
                 for (sku, count) in &more {
                     *order.returned.entry(sku.clone()).or_default() += count;
                 }
-                if order.returned.iter().any(|(sku, count)| *count > order.goods[sku]) {
+                if order.returned.iter().any(|(sku, count)| Some(count) > order.delivered.get(sku)) {
                     return Err("more comes back than has left".to_owned());
                 }
                 self.move_stock(&more, 1);
             }
-            _ => assert_eq!(kind, "delivery"),
+            _ => panic!("{kind} is unknown"),
         }
         Ok(())
     }
@@ -294,7 +304,7 @@ impl Ledger {
             return Err(format!("{booked:?} are booked for the payments {paid:?}"));
         }
         let invoices = self.documents.iter().filter(|one| one.is_invoice).count();
-        if invoices > 1 + shop.edition as usize {
+        if invoices > 1 + shop.edition as usize + shop.shipments.as_ref().map_or(0, Vec::len) {
             Err(format!("there are {invoices} invoices"))
         } else {
             Ok(())
@@ -324,7 +334,8 @@ impl Ledger {
         let waiting = self
             .documents
             .iter()
-            .filter(|one| !one.is_invoice && !one.is_closed && !one.is_delivered)
+            .filter(|one| !one.is_invoice && !one.is_closed)
+            .filter(|one| one.goods.iter().any(|(sku, count)| count > one.delivered.get(sku).unwrap_or(&0)))
             .count();
         if shop.cancelled.is_some() && waiting > 0 {
             Err("a sales order still reserves stock".to_owned())

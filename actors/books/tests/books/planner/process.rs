@@ -23,7 +23,7 @@ pub(super) enum Bug {
     GoodsForgotten,
 }
 
-/// What a restore turns back.
+/// The postings that the process has stored. A restore replaces them with earlier ones.
 pub(super) type Memory = Vec<Value>;
 
 pub(super) struct Process {
@@ -69,7 +69,7 @@ impl Process {
         let facts = self.read_facts(shop);
         let can_search = self.bug != Some(Bug::NoSearch);
         let mut erp = to_value(
-            &json!({"find_documents": can_search, "book_order": true, "reduce_order": true, "return_goods": true}),
+            &json!({"find_documents": can_search, "book_order": true, "reduce_order": true, "deliver_goods": true, "return_goods": true}),
         );
         for _ in 0..ROUNDS_MAX {
             let plan =

@@ -58,6 +58,8 @@ pub(super) struct Shop {
     withdrawn: Vec<Json>,
     pub(super) first_shipped: Option<i64>,
     shipped: Option<i64>,
+    /// `None` if it ships only whole orders, and does not name their goods.
+    pub(super) shipments: Option<Vec<Json>>,
     pub(super) cancelled: Option<i64>,
     /// The goods that have left and are not back.
     out: Balances,
@@ -73,6 +75,7 @@ pub(super) struct Shop {
 impl Shop {
     pub(super) fn open(chance: &mut StdRng) -> Self {
         let mut shop = Self { is_total_the_payment: chance.random_bool(0.2), ..Self::default() };
+        shop.shipments = chance.random_bool(0.5).then(Vec::new);
         (0..chance.random_range(1..4)).for_each(|_| shop.add_goods(chance));
         shop.add(&Item { sku: None, rate: 19, quantity: 1, price: 490 });
         shop
@@ -154,8 +157,40 @@ impl Shop {
         for item in kept.iter().filter(|item| item.sku.is_some() && self.shipped.is_some()) {
             *self.out.entry(item.sku.unwrap_or_default().to_owned()).or_default() -= item.quantity;
         }
+        if self.shipped.is_none() {
+            self.out.clear();
+        }
         self.cancelled = Some(self.day);
         self.reductions += 1;
+    }
+
+    fn ship(&mut self, chance: &mut StdRng) {
+        let (is_part, mut goods) = (self.shipments.is_some() && chance.random_bool(0.6), Vec::new());
+        for (sku, waiting) in &mut self.waiting {
+            let count = if is_part { chance.random_range(0..=*waiting) } else { *waiting };
+            *waiting -= count;
+            *self.out.entry(sku.clone()).or_default() += count;
+            goods.extend((count > 0).then(|| json!({"sku": sku, "quantity": count})));
+        }
+        self.shipped = self.waiting.values().all(|count| *count == 0).then_some(self.day);
+        if self.shipped.is_some() || !goods.is_empty() {
+            self.first_shipped.get_or_insert(self.day);
+            self.shipments
+                .iter_mut()
+                .for_each(|all| all.push(json!({"date": write_day(self.day), "goods": goods})));
+            self.is_unseen_news_unsafe = true;
+        }
+    }
+
+    /// Returns what the customer keeps. Of an order that is not paid and has left in part, it is only what has left.
+    fn list_invoiced(&self) -> Vec<Item> {
+        let is_part = self.shipments.is_some() && self.payments.is_empty();
+        let count_waiting =
+            |item: &Item| item.sku.and_then(|sku| self.waiting.get(sku)).filter(|_| is_part).copied();
+        self.kept
+            .iter()
+            .map(|item| Item { quantity: item.quantity - count_waiting(item).unwrap_or(0), ..item.clone() })
+            .collect()
     }
 
     /// Lets some days pass, and does one thing that is possible.
@@ -164,6 +199,7 @@ impl Shop {
         let due = add_up(&self.kept) - self.sum_paid();
         let is_half_shipped = self.first_shipped.is_some() && self.shipped.is_none();
         let may_remove = self.first_shipped.is_none() && self.refunds.is_empty();
+        let may_cancel = !is_half_shipped || self.shipments.is_some() && self.refunds.is_empty();
         let edition = self.edition;
         match chance.random_range(0..12) {
             _ if self.cancelled.is_some() => {}
@@ -172,13 +208,7 @@ impl Shop {
                 self.payments.push((self.day, due));
                 self.is_unseen_news_unsafe = true;
             }
-            3 | 4 if self.shipped.is_none() => {
-                for (sku, count) in std::mem::take(&mut self.waiting) {
-                    *self.out.entry(sku).or_default() += count;
-                }
-                (self.shipped, self.first_shipped) = (Some(self.day), self.first_shipped.or(Some(self.day)));
-                self.is_unseen_news_unsafe = true;
-            }
+            3 | 4 if self.shipped.is_none() => self.ship(chance),
             5 => {
                 (self.edition, self.additions, ()) =
                     (edition + 1, self.additions + 1, self.add_goods(chance));
@@ -194,7 +224,7 @@ impl Shop {
                 (self.edition, self.additions) = (edition + 1, self.additions + 1);
             }
             9 | 10 if due == 0 && !is_half_shipped => self.refund_goods(chance),
-            11 if (due == 0 || self.payments.is_empty()) && !is_half_shipped => self.cancel(),
+            11 if (due == 0 || self.payments.is_empty()) && may_cancel => self.cancel(),
             _ => {}
         }
     }
@@ -215,6 +245,7 @@ impl Shop {
             "reference": "shop-7", "edition": self.edition.to_string(), "order": self.write_order(), "changed_on": write_day(self.day),
             "shipped_on": self.shipped.map(write_day), "cancelled_on": self.cancelled.map(write_day), "refunds": self.refunds,
             "payments": self.payments.iter().enumerate().map(write_payment).collect::<Vec<_>>(), "withdrawn": self.withdrawn,
+            "shipments": self.shipments,
         })
     }
 
@@ -222,7 +253,7 @@ impl Shop {
     pub(super) fn list_balances(&self, is_invoiced: bool) -> Balances {
         let mut balances: Balances =
             self.out.iter().map(|(sku, count)| (format!("stock {sku}"), -count)).collect();
-        for item in self.kept.iter().filter(|_| is_invoiced) {
+        for item in self.list_invoiced().iter().filter(|_| is_invoiced) {
             *balances.entry(format!("sales {}", item.rate)).or_default() -= item.net() + item.tax();
             *balances.entry("receivable".to_owned()).or_default() += item.net() + item.tax();
         }
@@ -233,6 +264,6 @@ impl Shop {
     }
 
     pub(super) fn sum_tax(&self) -> i64 {
-        self.kept.iter().map(Item::tax).sum()
+        self.list_invoiced().iter().map(Item::tax).sum()
     }
 }

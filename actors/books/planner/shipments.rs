@@ -1,0 +1,80 @@
+//! Says how much of an order is due for invoicing while it leaves in parts.
+//!
+//! An order that is not paid gets an invoice for each day on which some of it is shipped. Each such invoice has a sales order of its own,
+//! and a last one holds the rest, so that an edit or a cancellation never meets a sales order that is invoiced in part.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_model::value::SmolStr;
+
+use super::SalePlanner;
+use super::books::PostingKind;
+use super::difference::take_goods;
+use super::lines::{GoodsCount, SaleLine, count_goods, intersect, subtract, sum_groups, unite};
+
+/// Divides the edition of a part from its count of goods.
+const PART: &str = "/part-";
+
+/// The lines that the invoices of a sale must add up to.
+#[derive(Debug)]
+pub(super) struct DueLines {
+    pub(super) lines: Vec<SaleLine>,
+    pub(super) edition: SmolStr,
+    /// The day of the payment or shipment that makes them due; `None` before it, and if only an edit has changed them.
+    pub(super) day: Option<Date>,
+    pub(super) is_part: bool,
+}
+
+impl SalePlanner<'_> {
+    /// Returns each day of a shipment before `end`, with all goods that have left by then.
+    pub(super) fn list_shipped_before(self, end: Option<Date>) -> Vec<(Date, GoodsCount)> {
+        let shipments = &self.sale.shipments;
+        let mut days: Vec<Date> = shipments.iter().map(|one| one.day).collect();
+        days.retain(|day| end.is_none_or(|end| *day < end));
+        days.sort_unstable();
+        days.dedup();
+        let count =
+            |day| count_goods(shipments.iter().filter(|one| one.day <= day).flat_map(|one| &one.goods));
+        days.into_iter().map(|day| (day, count(day))).collect()
+    }
+
+    /// Returns these goods with all lines that have no product, such as shipping; `None` if a discount among those outweighs the goods.
+    fn take_part(self, goods: GoodsCount) -> Option<Vec<SaleLine>> {
+        let mut lines = take_goods(&self.sale.lines, goods, &self.sale.total);
+        lines.extend(self.sale.lines.iter().filter(|line| line.sku.is_empty()).cloned());
+        sum_groups(&lines).values().all(|sum| sum.gross() >= Decimal::ZERO).then_some(lines)
+    }
+
+    pub(super) fn find_due(self) -> DueLines {
+        let Self { sale, books, .. } = self;
+        let whole =
+            |day| DueLines { lines: sale.lines.clone(), edition: sale.edition.clone(), day, is_part: false };
+        let whole_day = sale.find_whole_day();
+        let shipped = if sale.is_taxed { self.list_shipped_before(whole_day) } else { Vec::new() };
+        if shipped.is_empty() {
+            return whole(whole_day.filter(|_| !books.is_invoiced()));
+        }
+        let (ordered, billed) = (count_goods(&sale.lines), count_goods(&books.list_invoiced()));
+        let is_unbilled = |goods: &GoodsCount| !subtract(goods, &billed).is_empty();
+        let last = shipped.len() - 1;
+        let stages =
+            shipped.into_iter().map(|(day, goods)| (day, intersect(&ordered, &unite(&goods, &billed))));
+        for (place, (day, goods)) in stages.enumerate() {
+            if !is_unbilled(&goods) && (place < last || whole_day.is_some()) {
+                continue;
+            }
+            let day = Some(day).filter(|_| is_unbilled(&goods) || !books.is_invoiced());
+            if goods == ordered {
+                return whole(day);
+            }
+            let edition =
+                format!("{}{PART}{}", sale.edition, goods.values().sum::<Decimal>().normalize()).into();
+            if let Some(lines) = self.take_part(goods) {
+                return DueLines { lines, edition, day, is_part: true };
+            }
+        }
+        let follows_part =
+            books.list(PostingKind::Invoice).next_back().is_none_or(|one| one.fact.contains(PART));
+        whole(whole_day.filter(|_| follows_part || sale.payments.is_empty() && is_unbilled(&ordered)))
+    }
+}
