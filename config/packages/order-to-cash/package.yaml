@@ -17,6 +17,28 @@ settings:
       When the last wait has passed once more, a person decides. An empty list turns off both.
     type: [duration]
     default: [7d, 7d, 7d]
+  cash_discount:
+    about: >-
+      The percent that a customer may take off a transfer within `cash_discount_within`. It gets a credit note. An invoice's own terms in
+      Odoo come first.
+    type: number
+    default: 0
+  cash_discount_within:
+    about: The time for that, from the day of the invoice.
+    type: duration
+    default: 14d
+  tolerance:
+    about: For each currency, the most by which a transfer may fall short. The rest gets a credit note.
+    type: [money]
+    default: []
+  own_shops:
+    about: The beginnings of the keys of orders from sources of your own, such as `shop` for `shop-1001`, so that a transfer can name them.
+    type: [text]
+    default: []
+  end_after:
+    about: How long a settled order, invoice or payment waits before it ends, and can be archived. A later report of its system reopens it.
+    type: duration
+    default: 400d
   finance_group:
     about: The group that may decide about money, besides admins.
     type: text
@@ -63,11 +85,16 @@ hooks:
     takes: {text: text}
     returns: [text]
     default: find_invoice_numbers(text)
+  order_numbers:
+    about: The words in a transfer's text that may be numbers of orders. An order takes it only if the amount or the payer fits.
+    takes: {text: text}
+    returns: [text]
+    default: find_order_numbers(text)
   is_provider:
-    about: True if a payer on the bank statement is the payment provider, so that the line is a payout.
+    about: True if a payer on the bank statement is a payment provider, so that the line is a payout.
     takes: {name: text}
     returns: bool
-    default: "name.upper().matches('^STRIPE($|[ ,])')"
+    default: "name.upper().matches('^(STRIPE|SHOPIFY)($|[ ,])')"
 
 changes:
   - version: 2
@@ -82,3 +109,8 @@ changes:
     note: >-
       Documents have the day of their fact instead of the day of processing, and their references survive a restore. Edits after the invoice
       are booked, and a partial refund has the shop's own sales tax.
+  - version: 2
+    fixes: money
+    note: >-
+      A debt that is written off in Odoo or Tryton no longer counts as paid. An unpaid order gets an invoice for each partial shipment, and a
+      transfer may name its order.

@@ -4,6 +4,13 @@ kind: system
 about: Orders, payments, refunds, customers and items of a Shopify shop.
 
 settings:
+  book_payouts:
+    about: >-
+      Whether the payouts, fees and chargebacks of Shopify Payments are booked. The app then needs the scopes read_shopify_payments_payouts
+      and read_shopify_payments_disputes.
+    with: order-to-cash
+    type: bool
+    default: false
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

@@ -23,6 +23,11 @@ settings:
     with: order-to-cash
     type: bool
     default: false
+  tip_fees:
+    about: The names of the fees that a plugin adds for tips. Without tax, they are booked as a liability.
+    with: order-to-cash
+    type: [text]
+    default: []
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

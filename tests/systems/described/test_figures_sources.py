@@ -177,6 +177,20 @@ def test_shopify_states_refunds_exchanges_edits_and_gift_cards(shopify_shop):
     assert re.findall(r"#\d+", " ".join(figures["limits"])) == ["#7"]
 
 
+def test_shopify_states_the_worth_of_a_partial_shipment_that_is_not_paid(shopify_shop):
+    chairs = shopify.line(quantity=3, originalTotalSet=bag(300))
+    shipment = {
+        "status": "SUCCESS",
+        "createdAt": PLACED,
+        "fulfillmentLineItems": connection([{"quantity": 1, "lineItem": chairs}]),
+    }
+    parted = {"displayFulfillmentStatus": "PARTIALLY_FULFILLED", "fulfillments": [shipment], "lineItems": connection([chairs])}
+    parted |= {"totalPriceSet": bag(362), "totalTipReceivedSet": bag(5), "current": 362}
+    shopify_shop.orders = [shopify_order(1, 3, transactions=[], **parted), shopify_order(2, 3, **parted)]
+    unpaid, paid = read_figures(shopify_shop.integration, "shopify")["sales"]
+    assert (list_amounts(unpaid["parts"]), unpaid["tips"], paid.get("parts")) == ([(119,), (5,)], money("5"), None)
+
+
 def test_shopify_needs_a_query_of_its_own_only_for_a_large_order(shopify_shop):
     shipped = connection([{"quantity": 1, "lineItem": shopify.line()}] * 60)
     large = shopify_order(900, 60, fulfillments=[{"status": "SUCCESS", "createdAt": PLACED, "fulfillmentLineItems": shipped}])

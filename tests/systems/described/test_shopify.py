@@ -107,6 +107,7 @@ def order(number, chairs=1, **more):
         "displayFulfillmentStatus": "UNFULFILLED",
         "totalPriceSet": bag(119 * chairs),
         "totalTaxSet": bag(19 * chairs),
+        "totalTipReceivedSet": bag(0),
         "currentTotalPriceSet": bag(119 * chairs),
         "customer": {"legacyResourceId": "7", "firstName": "Anna", "lastName": "Berger"},
         "billingAddress": {"name": "Anna Berger", "address1": "Hafenstr. 1", "countryCodeV2": "DE"},
@@ -125,6 +126,7 @@ def order(number, chairs=1, **more):
 class Shopify:
     def __init__(self):
         self.orders, self.scopes, self.errors = [], ["read_orders", "read_customers"], None
+        self.payments = None
 
     def handle(self, request):
         if request.path == "/admin/oauth/access_token":
@@ -138,6 +140,7 @@ class Shopify:
             "shop": {"ianaTimezone": "Etc/UTC"},
             "currentAppInstallation": {"accessScopes": [{"handle": scope} for scope in self.scopes]},
             "orders": self.find_orders,
+            "shopifyPaymentsAccount": self.payments,
             "order": lambda _, id: next((one for one in self.orders if one["id"] == id), None),
         }
         query = parse_query(request.json["query"])
@@ -191,6 +194,8 @@ def test_orders_are_reported_with_their_payments_edits_and_refunds(shop):
     removal = {"edited": True, "currentTotalPriceSet": bag(119), "refunds": [refund(1)]}
     unpaid = {"displayFinancialStatus": "PENDING", "transactions": [transaction(238, "Bank Deposit", status="PENDING")]}
     paid = [{"amount": money("119")}]
+    shipment = {"status": "SUCCESS", "createdAt": to_text(PLACED)}
+    shipment["fulfillmentLineItems"] = connection([{"quantity": 1, "lineItem": line()}])
     # What differs from a paid order of one chair, and its report or the reason for its quarantine.
     cases = {
         "a gift card and a card are a payment each, and a failed attempt is none": (
@@ -217,6 +222,23 @@ def test_orders_are_reported_with_their_payments_edits_and_refunds(shop):
                 "transactions": [transaction(131)],
             },
             {"order": {"lines": [{"net": money("100")}, {"net": money("10")}, {"description": "Import fee", "net": money("2")}]}},
+        ),
+        "each gateway has a payment of its own": (
+            {"transactions": [transaction(100), transaction(19, "paypal")]},
+            {"payments": [{"provider": "shopify_payments"}, {"provider": "paypal", "amount": money("19")}]},
+        ),
+        "a tip is a liability": (
+            {
+                "lineItems": connection([line(), line(2, sku=None, name="Tip", originalUnitPriceSet=bag(5), taxLines=[])]),
+                "totalTipReceivedSet": bag(5),
+                "totalPriceSet": bag(124),
+                "transactions": [transaction(124)],
+            },
+            {"order": {"lines": [{"liability": None}, {"liability": "tip", "net": money("5")}]}},
+        ),
+        "a partial shipment has its goods": (
+            {"chairs": 2, **unpaid, "displayFulfillmentStatus": "PARTIALLY_FULFILLED", "fulfillments": [shipment]},
+            {"shipped": False, "shipments": [{"goods": [{"sku": "CHAIR-1", "quantity": 1}]}]},
         ),
         "lines beyond the first page are read": (
             {"chairs": 251, "lineItems": connection([line(number) for number in range(251)])},
@@ -281,6 +303,36 @@ def test_orders_are_reported_with_their_payments_edits_and_refunds(shop):
     run_cases(
         shop.integration, "shopify_poll", [{"name": name, "type": "order", "body": body} | then for name, body, then in found]
     )
+
+
+def test_payouts_and_chargebacks_are_read_once_they_are_switched_on(shop):
+    def euros(amount):
+        return {"amount": str(amount), "currencyCode": "EUR"}
+
+    def read(operation):
+        return [one for page in read_pages(shop.integration, "shopify", operation, CURSOR) for one in page["items"]]
+
+    summary = dict.fromkeys(load_schema().type_map["ShopifyPaymentsPayoutSummary"].fields, euros(0))
+    summary |= {"chargesGross": euros(1100), "refundsFeeGross": euros(-100), "chargesFee": euros("29.5")}
+    payout = {"legacyResourceId": "5", "issuedAt": to_text(PLACED), "status": "PAID", "transactionType": "DEPOSIT"}
+    payouts = [payout | {"net": euros(net), "summary": summary} for net in ("970.5", "920.5")]
+    dispute = {"legacyResourceId": "8", "initiatedAt": to_text(PLACED), "status": "LOST", "type": "CHARGEBACK"}
+    dispute |= {"amount": euros(119), "reasonDetails": {"reason": "FRAUDULENT"}, "order": order(1)}
+    assert read("list_payouts") == []
+    shop.integration.adapt("shopify", settings={"book_payouts": True})
+    with pytest.raises(Refused, match="does not use Shopify Payments"):
+        shop.integration.check("shopify")
+    shop.payments = {"payouts": connection(payouts), "disputes": connection([dispute])}
+    shop.integration.check("shopify")
+    cases = [
+        {"name": other, "type": "payout", "body": body, "then": [{"data": {"fees": money("29.50"), "other": money(other)}}]}
+        for other, body in zip(("0", "-50"), read("list_payouts"), strict=True)
+    ]
+    cases[0]["then"][0]["to"] = f"payout/EUR-97050-{PLACED.date()}"
+    run_cases(shop.integration, "shopify_payouts", cases)
+    lost = {"to": "payment/shopify-1", "data": {"status": "lost", "amount": money("119")}}
+    case = {"name": "lost", "type": "dispute", "body": read("list_disputes")[0], "then": [lost]}
+    run_cases(shop.integration, "shopify_disputes", [case])
 
 
 def test_lines_beyond_the_last_page_are_not_dropped(shop):

@@ -4,6 +4,8 @@ scripts/systems tests/systems/real/edits_test.py
 """
 
 import json
+import subprocess
+import time
 from datetime import UTC, datetime
 from decimal import Decimal
 
@@ -13,21 +15,22 @@ from tests.systems.company import overlay, set_key
 
 from . import tryton
 from .common import find_ports
-from .plan_test import HOME, NUMBERS, Integration, Site
+from .plan_test import HOME, NUMBERS, PROGRAM, Integration, Node, Site
+from .tie_out import list_numbers
 from .vendure import ERROR, Shop
-from .vendure_catalog import CARD, RETAIL, VARIANTS
+from .vendure_catalog import CARD, RETAIL, TRANSFER, VARIANTS
 
 FIELDS = """id code state total totalWithTax lines { id quantity proratedUnitPriceWithTax productVariant { id } }
-    payments { id amount refunds { id state total } }"""
+    payments { id method amount refunds { id state total } }"""
 
 
 class Order:
-    def __init__(self, shop, **quantities):
+    def __init__(self, shop, method=CARD, **quantities):
         self.shop, self.admin = shop, shop.admin
         buyer = {"registered": False, "firstName": "Buyer", "lastName": str(next(NUMBERS))}
         buyer["emailAddress"] = f"b{buyer['lastName']}@example.test"
         cart = shop.open_cart(buyer, RETAIL, "EUR", list(quantities.items()))
-        self.id = shop.check_out(cart, buyer, RETAIL, "EUR", [], "Parcel", CARD)["id"]
+        self.id = shop.check_out(cart, buyer, RETAIL, "EUR", [], "Parcel", method)["id"]
 
     def read(self):
         return self.admin.ask(f"query($id: ID!) {{ order(id: $id) {{ {FIELDS} }} }}", {"id": self.id})
@@ -81,6 +84,13 @@ class Order:
         order = self.read()
         self.shop.ship(order | {"lines": [line for line in order["lines"] if line["quantity"]]})
 
+    def ship_part(self, name, quantity):
+        self.shop.ship(self.read() | {"lines": [self.find_line(name) | {"quantity": quantity}]})
+
+    def cancel_rest(self, name, quantity):
+        lines = [{"orderLineId": self.find_line(name)["id"], "quantity": quantity}]
+        self.admin.change("cancelOrder", "CancelOrderInput", {"orderId": self.id, "lines": lines}, ERROR)
+
     def cancel(self):
         self.shop.cancel({"id": self.id})
         for payment in self.read()["payments"]:
@@ -95,6 +105,11 @@ HISTORIES = {
     "goods are added, and all is cancelled": ({"Mug": 2}, [("modify", ["Book"]), ("cancel",)]),
     "a line is raised, and some come back": ({"Mug": 3, "Book": 1}, [("modify", ["Mug"]), ("ship",), ("take_back", "Mug", 2)]),
     "added goods come back": ({"Lamp": 1}, [("modify", ["Book"]), ("ship",), ("take_back", "Book", 1)]),
+    "it leaves in parts": ({"Mug": 3, "Tea": 1}, [("ship_part", "Mug", 2), ("ship_part", "Tea", 1), ("ship_part", "Mug", 1)]),
+    "an unpaid one does, and its rest is cancelled": (
+        {"method": TRANSFER, "Mug": 3, "Tea": 3},
+        [("ship_part", "Mug", 3), ("ship_part", "Tea", 1), ("cancel_rest", "Tea", 2)],
+    ),
     "a negative surcharge": ({"Lamp": 1, "Tea": 3}, [("modify", [], [], -1000), ("ship",)]),
 }
 
@@ -116,7 +131,7 @@ def site(tmp_path_factory):
         erp.configure(integration.folder)
         overlay(integration.folder, "connectors", "tryton", limits={"rate": "1000/s", "concurrency": 1})
         overlay(integration.folder, "sources", "vendure", poll={"every": "1h"})
-        set_key(integration.folder, "tie_out", {"at": "never"})
+        set_key(integration.folder, "tie_out", {"at": "never", "booked_within": "0s"})
         site = Site(erp, integration)
         site.shop = shop
         yield site
@@ -157,14 +172,53 @@ def test_the_books_end_with_the_shops_totals_and_stock(site, is_watched):
         assert site.list_questions() == []
     totals = [order.read() for order in orders]
     net, gross = (Decimal(sum(one[name] for one in totals)) / 100 for name in ("total", "totalWithTax"))
+    unpaid = Decimal(sum(one["totalWithTax"] for one in totals if one["payments"][0]["method"] == TRANSFER)) / 100
     after = site.read_sums()
     change = {name: after[name] - before[name] for name in ("revenue", "tax", "clearing", "receivables", "drafts")}
     assert (change["revenue"] + change["tax"], change["clearing"], change["receivables"], change["drafts"]) == (
         gross,
-        gross,
-        0,
+        gross - unpaid,
+        unpaid,
         0,
     )
     # The shop rounds the tax of what is left of a line anew.
     assert abs(change["revenue"] - net) <= Decimal("0.03"), json.dumps(totals)
     assert site.erp.read_books()["stock"] == site.shop.read_stock()
+
+
+def test_the_tie_out_agrees_with_the_invoice_of_a_partial_shipment(site):
+    def list_causes():
+        command = [PROGRAM, "tie-out", "--json", "--config-dir", site.integration.folder, "--to", site.erp.work]
+        [report] = json.loads(subprocess.run(command, env=site.integration.env, capture_output=True).stdout)
+        code = order.read()["code"]
+        return [one["cause"] for one in report["findings"] if code in list_numbers(one)]
+
+    order = Order(site.shop, TRANSFER, Mug=3, Book=1)
+    order.ship_part("Mug", 2)
+    assert list_causes() == ["missing", "missing"]
+    with site.node:
+        book(site)
+    assert list_causes() == []
+
+
+def test_an_order_from_before_the_go_live_is_previewed_and_booked_when_it_ships(site):
+    waiting, untouched = Order(site.shop, TRANSFER, Mug=1), Order(site.shop, Mug=1)
+    preview = site.integration.run_program("tie-out", "--go-live", "--config-dir", site.integration.folder)
+    places = [
+        preview.index(text)
+        for text in ("without an invoice", untouched.read()["code"], "Not invoiced yet", waiting.read()["code"])
+    ]
+    assert places == sorted(places), preview
+    time.sleep(2)
+    set_key(site.integration.folder, "since", f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
+    site.node = Node(site.integration, name="later")
+    waiting.ship()
+    before = site.read_sums()
+    with site.node:
+        book(site)
+        assert site.list_questions() == []
+    after = site.read_sums()
+    assert (after["invoices"] - before["invoices"], (after["receivables"] - before["receivables"]) * 100) == (
+        1,
+        waiting.read()["totalWithTax"],
+    )

@@ -18,9 +18,10 @@ from tests.systems.company import overlay, set_key
 
 from . import odoo, tryton
 from .common import find_ports
+from .proxy import Proxy
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
-from kit import Integration, Node, money  # noqa: E402
+from kit import PROGRAM, Integration, Node, money  # noqa: E402, F401
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
 TODAY = datetime.datetime.now(datetime.UTC).date()
@@ -58,8 +59,13 @@ class Sale:
         self.facts["payments"].append(paid | {"amount": money(amount) if amount else self.order["total"]} | more)
         return self
 
-    def ship(self):
-        self.facts |= {"shipped": True, "shipped_on": {"date": self.day}}
+    def ship(self, day=None):
+        self.facts |= {"shipped": True, "shipped_on": {"date": str(day or self.day)}}
+        return self
+
+    def ship_part(self, day, **quantities):
+        goods = [{"sku": sku, "quantity": quantity} for sku, quantity in quantities.items()]
+        self.facts.setdefault("shipments", []).append({"date": str(day), "goods": goods})
         return self
 
     def refund(self, sku, quantity, fate):
@@ -108,7 +114,7 @@ class Site:
         ]
 
     def decide(self, sale, *words):
-        [question] = (one for one in self.node.list_exceptions() if one["entity"] == sale.entity)
+        [question] = (one for one in self.node.list_exceptions() if one["entity"] == getattr(sale, "entity", sale))
         self.node.run_program("exceptions", "decide", question["id"], *words, "--reason", "Checked")
         self.wait_until_idle()
 
@@ -152,19 +158,25 @@ class Site:
 
 @pytest.fixture(scope="module", params=[tryton, odoo], ids=["tryton", "odoo"])
 def site(request, tmp_path_factory):
-    work, port = tmp_path_factory.mktemp("plan"), find_ports(1)
+    work, port = tmp_path_factory.mktemp("plan"), find_ports(2)
     erp = request.param.Erp(HOME / request.param.Erp.system, work)
     erp.install()
     try:
         erp.start(port)
         erp.add_products([{"sku": sku, "name": sku, "stock": 1000, "tax_rate": rate} for sku, (_, rate) in PRODUCTS.items()])
-        integration = Integration(work / "integration", erp.system, env=erp.environment(f"http://127.0.0.1:{port}"))
+        proxy = Proxy(port + 1, port, 0)
+        integration = Integration(work / "integration", erp.system, env=erp.environment(proxy.url))
         erp.configure(integration.folder)
         overlay(integration.folder, "connectors", erp.system, limits={"rate": "1000/s", "concurrency": 1})
         set_key(integration.folder, "tie_out", {"at": "never"})
+        overlay(integration.folder, "sources", "erp", poll={"every": "1h"})
+        settings = {"cash_discount": 2, "tolerance": ["0.05 EUR"], "own_shops": ["shop"]}
+        set_key(integration.folder, "uses", {"order-to-cash": {"settings": settings}})
         site = Site(erp, integration)
+        site.proxy = proxy
         with site.node:
             yield site
+        proxy.stop()
     finally:
         erp.stop()
 
@@ -322,3 +334,163 @@ def test_a_gift_card_is_a_liability_until_it_is_spent(site):
         sold.pay().report("awaiting_shipment")
         spent.pay("50.00", gift_card=True).pay("69.00").report("awaiting_shipment")
     assert [line["balance"] for line in site.search("account.move.line", [["account_id", "=", account]], "balance")] == [-50, 50]
+
+
+def list_invoices(site, sale):
+    """Returns the day and the total of each invoice."""
+    like = f"shop-{sale.number}%"
+    if site.is_odoo:
+        rows = site.search("account.move", [["invoice_origin", "=like", like]], "date", "amount_total")
+        return sorted((row["date"], f"{row['amount_total']:.2f}") for row in rows)
+    rows = site.search("account.invoice", [["reference", "like", like]], "move.date", "total_amount")
+    return [(row["move."]["date"], str(row["total_amount"])) for row in rows]
+
+
+def receive(site, payer, amount, text, day=TODAY):
+    """Imports a line of the bank statement, and returns its record."""
+    line, path = f"L{next(NUMBERS)}", site.integration.folder.parent / "statement.csv"
+    path.write_text(f"id,date,amount,currency,name,text\n{line},{day},{amount},EUR,{payer},{text}\n")
+    site.node.run_program("batch", path, "--source", "bank")
+    site.wait_until_idle()
+    return f"payment/{line}"
+
+
+def locate_invoice(number):
+    return f"invoice/{number.replace('/', '-')}"
+
+
+def read_invoice(site, number):
+    return site.node.read_entity(locate_invoice(number))
+
+
+def restart(site):
+    site.node.stop()
+    site.node.start()
+
+
+def test_each_shipment_of_an_unpaid_order_has_its_own_invoice_also_after_a_restore(site, tmp_path):
+    sale = Sale(site, LAST_MONTH, MUG=5, BOOK=1)
+    sale.report("awaiting_shipment")
+    site.node.run_program("store", "backup", tmp_path / "backup")
+    with site.expect_changes(revenue=20, tax="3.80", receivables="23.80", MUG=-2, invoices=1):
+        sale.ship_part(LAST_MONTH, MUG=2).report("awaiting_payment")
+    site.restore(tmp_path / "backup")
+    with site.expect_changes(revenue=40, tax="5.20", receivables="45.20", MUG=-2, BOOK=-1, invoices=1):
+        sale.edit(MUG=4, BOOK=1).ship_part(TODAY, MUG=2, BOOK=1).ship(TODAY).report("awaiting_payment")
+    site.node.run_program("store", "confirm-restore", "--reason", "The shop has reported all again")
+    assert list_invoices(site, sale) == [(str(LAST_MONTH), "23.80"), (str(TODAY), "45.20")]
+
+
+def test_a_paid_order_leaves_the_stock_shipment_by_shipment_and_its_rest_is_refunded(site):
+    sale = Sale(site, LAST_MONTH, MUG=5, BOOK=1).pay()
+    with site.expect_changes(revenue=70, tax="10.90", clearing="80.90", MUG=-2, invoices=1):
+        sale.ship_part(LAST_MONTH, MUG=2).report("awaiting_shipment")
+    assert site.list_days(sale)[-1] == str(LAST_MONTH)
+    with site.expect_changes(revenue=-10, tax="-1.90", clearing="-11.90", MUG=-2, BOOK=-1):
+        sale.refund("MUG", 1, "unsent").report("awaiting_shipment")
+        sale.ship_part(TODAY, MUG=2, BOOK=1).ship(TODAY).report("paid")
+
+
+def test_an_order_that_is_cancelled_after_its_first_shipment_gets_that_back(site):
+    sale = Sale(site, MUG=3).pay().ship_part(TODAY, MUG=1)
+    with site.expect_changes(invoices=1):
+        sale.report("awaiting_shipment")
+        sale.pay_back("35.70").facts |= {"cancelled": True, "incomplete": True}
+        sale.report("returning")
+        site.decide(sale, "The goods are back")
+
+
+def test_a_backorder_without_stock_is_not_forced(site):
+    sale = Sale(site, LAST_MONTH, LAMP=2000).pay().ship_part(LAST_MONTH, LAMP=1)
+    sale.report("awaiting_shipment")
+    with site.expect_changes():
+        sale.ship_part(TODAY, LAMP=1999).ship(TODAY).report("refused")
+        assert "too few" in site.list_questions()[0]
+        site.decide(sale, "It is booked by hand")
+
+
+def test_a_transfer_may_name_its_order_before_or_after_the_invoice(site):
+    prepaid, delivered = Sale(site, MUG=1), Sale(site, MUG=2).ship()
+    with site.expect_changes(revenue=30, tax="5.70", MUG=-3, invoices=2):
+        prepaid.report("awaiting_shipment")
+        delivered.report("awaiting_payment")
+        receive(site, "Somebody else", "11.90", f"Bestellung {prepaid.number}")
+        receive(site, "Parcel service", "23.80", f"Cash on delivery for order {delivered.number}")
+        prepaid.ship().report("paid")
+    assert site.node.read_entity(delivered.entity)["status"] == "paid"
+    stray = receive(site, "Somebody else", "5.00", f"Order 7 and {prepaid.number}")
+    assert "fit no invoice" in site.list_questions()[0]
+    site.decide(stray, "It is booked by hand")
+    assert "order/shop-7" not in site.node.run_program("entity", "list", "order")
+
+
+def test_a_discount_and_a_small_difference_are_credited_and_another_deduction_is_asked_about(site):
+    sales = [Sale(site, day, LAMP=2).ship() for day in (TODAY, LAST_MONTH.replace(day=1), TODAY)]
+    numbers = [sale.report("awaiting_payment")["fields"]["invoice"] for sale in sales]
+    with site.expect_changes(revenue=-2, tax="-0.38", receivables=-119):
+        receive(site, sales[0].customer["name"], "116.62", f"{numbers[0]} less 2 %")
+    with site.expect_changes(revenue="-0.03", tax="-0.01", receivables=-119):
+        receive(site, sales[1].customer["name"], "118.96", numbers[1])
+    with site.expect_changes(revenue=-4, tax="-0.76", receivables=-119):
+        receive(site, sales[2].customer["name"], "114.24", numbers[2])
+        assert "4.76 EUR" in site.list_questions()[0]
+        site.decide(locate_invoice(numbers[2]), "Write it off")
+    assert [read_invoice(site, number)["fields"]["status"] for number in numbers] == ["paid", "paid", "written off"]
+
+
+@pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
+def test_odoos_own_terms_decide_about_a_discount(site):
+    terms = {"name": "3/7 net 30", "early_discount": True, "discount_percentage": 3, "discount_days": 7}
+    terms = site.erp.call("account.payment.term", "create", terms | {"early_pay_discount_computation": "included"})
+    sale = Sale(site, LAMP=2)
+    customer = {"name": sale.customer["name"], "email": sale.customer["email"], "property_payment_term_id": terms}
+    site.erp.call("res.partner", "create", customer)
+    number = sale.ship().report("awaiting_payment")["fields"]["invoice"]
+    with site.expect_changes(revenue=-3, tax="-0.57", receivables=-119):
+        receive(site, sale.customer["name"], "115.43", number)
+
+
+def test_a_debt_that_a_clerk_writes_off_is_not_paid_and_cannot_be_paid_out(site):
+    sales = [Sale(site, MUG=1).ship() for _ in range(2)]
+    lost, paid = (sale.report("awaiting_payment")["fields"]["invoice"] for sale in sales)
+    site.erp.sabotage([{"kind": "write_off", "invoice": lost, "order": sales[0].number, "amount": "0"}])
+    site.erp.pay(paid, "11.90")
+    for number in (lost, paid):
+        site.node.send(locate_invoice(number), "invoice.changed", {"id": read_invoice(site, number)["fields"]["id"]})
+    site.wait_until_idle()
+    assert [read_invoice(site, number)["fields"]["status"] for number in (lost, paid)] == ["written off", "paid"]
+    assert [site.node.read_entity(sale.entity)["status"] for sale in sales] == ["reversed", "paid"]
+
+
+def test_a_paid_and_shipped_order_of_a_known_customer_keeps_to_its_requests(site):
+    first, second = Sale(site, MUG=1).pay().ship(), Sale(site, MUG=2)
+    second.customer |= first.customer
+    first.report("paid")
+    before = site.proxy.requests
+    second.pay().ship().report("paid")
+    assert site.proxy.requests - before == (29 if site.is_odoo else 31)
+
+
+def test_a_provider_has_its_own_clearing_account_which_its_payout_clears(site):
+    if site.is_odoo:
+        journal = site.erp.call("account.journal", "create", {"code": "PP", "name": "PayPal", "type": "bank"})
+        account = site.erp.find_journal("PP")["default_account_id"][0]
+        methods = site.erp.call("account.payment.method.line", "search", [["journal_id", "=", journal]])
+        site.erp.call("account.payment.method.line", "write", methods, {"payment_account_id": account})
+        site.integration.edit("tables/odoo.csv", "fees_account,", "clearing_journal_paypal,PP,\nfees_account,")
+    else:
+        [shared] = site.search("account.account", [["code", "=", "1.1.3"]], "id")
+        [account] = site.erp.call("account.account", "copy", [shared["id"]], {"code": "1.1.9"})
+        site.integration.edit("tables/tryton.csv", "fees_account,", "clearing_account_paypal,1.1.9,\nfees_account,")
+    restart(site)
+
+    def list_amounts():
+        lines = site.search("account.move.line", [["account_id" if site.is_odoo else "account", "=", account]], "debit", "credit")
+        return [Decimal(str(line["debit"])) - Decimal(str(line["credit"])) for line in lines]
+
+    sale = Sale(site, MUG=3).pay(provider="paypal").ship()
+    sale.refund("MUG", 1, "kept").report("paid")
+    assert list_amounts() == [Decimal("35.70"), Decimal("-11.90")]
+    payout = receive(site, "PayPal Europe", "23.00", "Withdrawal")
+    site.decide(payout, "It is a payout", "--data", "fees=0.80", "--data", "provider=PayPal")
+    assert (sum(list_amounts()), site.list_questions()) == (0, [])

@@ -39,7 +39,7 @@ class Proxy(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{port}"
         self.erp_port = erp_port
         self.share = 0.0
-        self.writes = 0
+        self.requests = self.writes = 0
         self.cuts: list[str] = []
         self.chance = random.Random(seed)
         self.lock = threading.Lock()
@@ -47,6 +47,7 @@ class Proxy(ThreadingHTTPServer):
 
     def should_cut(self, write: str | None) -> bool:
         with self.lock:
+            self.requests += 1
             if write is None or not self.share:
                 return False
             self.writes += 1

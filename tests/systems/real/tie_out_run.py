@@ -3,6 +3,7 @@
   1. The undisturbed orders have no finding, and tests/systems/real/books.py agrees.
   2. Seven differences are planted. The close names each with its document and amount, and cannot be signed without a note.
   3. A saboteur makes random changes, among them pairs that cancel out. `syncline tie-out` finds each, and nothing else.
+     So does the node, which reads only the entries that have changed.
 
 It needs what scripts/real-order needs, and reads the same variables.
 """
@@ -212,7 +213,6 @@ class TieOutRun(Run):
         say(f"all seven are named, in {len(findings)} findings and {len(held)} exceptions, though the node was killed in the run")
 
     def check_saboteur(self) -> None:
-        self.node.kill()
         say(f"a saboteur makes {len(self.kinds)} changes of {len(set(self.kinds))} kinds")
         changes: list[Json] = []
         for kind in self.kinds:
@@ -226,6 +226,11 @@ class TieOutRun(Run):
         code, report = run_alone(self.node)
         self.check_findings(self.changes + changes, report["findings"])
         require(code == 1, "the command exits with 0")
+        own = ask_close(self.node, "--run")[1]["tie_outs"][0]["report"]
+        require(any("last read whole" in limit for limit in own["limits"]), "the node has read the whole ledger again")
+        whole, in_parts = ({one["id"] for one in each["findings"] if one["documents"]} for each in (report, own))
+        differing = [one for one in report["findings"] + own["findings"] if one["id"] in whole ^ in_parts]
+        require(not differing, "the node and the command differ in these findings", differing)
         say(f"all {len(changes)} are found, in {len(report['findings'])} findings; seed {self.arguments.seed}")
 
 

@@ -108,3 +108,36 @@ functions:
       : cel.bind(shares, allocate(net, goods.map(one, one.net)), goods.transformList(i, one, merge(one, {'net': shares[i]})))
     examples:
       - {goods: [{sku: MUG, quantity: 2, net: 100 EUR}], net: 40 EUR, is: [{sku: MUG, quantity: 2, net: 40 EUR}]}
+
+  # The row of an ERP's table for a provider's money. Providers share the row `base` until one has a row of its own; then each needs one.
+  name_clearing:
+    takes: {rows: list, base: text, provider?: text}
+    returns: text
+    is: "provider != null && rows.exists(row, row.name.matches('^' + base + '_[a-z]')) ? base + '_' + provider : base"
+    examples:
+      - {rows: [{name: clearing}, {name: clearing_USD}], base: clearing, provider: paypal, is: clearing}
+      - {rows: [{name: clearing_stripe}], base: clearing, provider: paypal, is: clearing_paypal}
+
+  # The key of a payout that a shop reports, under which its line of the bank statement finds it.
+  payout_key:
+    takes: {amount: money, day: date}
+    returns: text
+    is: "amount.currency + '-' + string(to_minor(amount)) + '-' + day"
+    examples:
+      - {amount: 970.50 EUR, day: 2027-01-31, is: EUR-97050-2027-01-31}
+
+  # The numbers after a word such as "order", or the whole text if it is one word.
+  find_order_numbers:
+    takes: {text: text}
+    returns: [text]
+    let:
+      listed: >-
+        regex.extractAll(text.upper(),
+        '(?:\\b(?:ORDERS?|BESTELLUNG(?:EN)?|BESTELL|AUFTRAG|COMMANDES?|BESTELLING|PEDIDO|ORDINE)[ .:#-]*(?:(?:N[OR]|NUMBER|NUMMER)\\b[ .:#]*)?|#)((?:[A-Z0-9-]+ ?(?:[,;+&]|AND|UND)[ #]*)*[A-Z0-9-]+)')
+      words: "regex.extractAll(text.trim().contains(' ') ? listed.join(' ') : text.upper(), '[A-Z0-9][A-Z0-9-]*')"
+    is: "distinct(words.filter(one, one.matches('[0-9]') || size(one) >= 12))"
+    examples:
+      - {text: Nachnahme Bestellung 53, is: ["53"]}
+      - {text: "Orders #1001 and #1002 of 3 May", is: ["1001", "1002"]}
+      - {text: xscyhjrcnqjc2w3a, is: [XSCYHJRCNQJC2W3A]}
+      - {text: Standing order for 2027, is: []}

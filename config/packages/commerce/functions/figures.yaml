@@ -15,3 +15,13 @@ functions:
       - {rows: [{country: AT, code: A}, {country: "*", code: A}, {country: FR, code: F}], code: A, home: DE, is: [DE, AT]}
       - {rows: [{country: "*", code: A}, {country: FR, code: F}], code: F, home: DE, is: [FR]}
       - {rows: [{country: "*", code: A}], code: B, home: DE, is: []}
+
+  # The ids up to `last` of the records that are not among `changed`.
+  list_unchanged:
+    takes: {all: list, changed: list, last?: number}
+    returns: [text]
+    let:
+      known: "index_by(changed, 'id')"
+    is: "all.map(row, (last == null || row.id <= last) && !(string(row.id) in known), string(row.id))"
+    examples:
+      - {all: [{id: 1}, {id: 2}, {id: 3}], changed: [{id: 2}], last: 2, is: ["1"]}

@@ -53,6 +53,7 @@ types:
     cancelled_on?: moment      # without it, the day of the first report that says so; likewise `shipped_on`
     shipped?: bool             # true once nothing is left to ship; absent if the system does not track shipping
     shipped_on?: moment        # of the last shipment
+    shipments?: [shipment]     # if the system names their goods
     incomplete?: bool          # some goods were cancelled or came back; without `withdrawn`, a person books the stock
     withdrawn?: [withdrawal]
     collect?: bool             # false if the shop or the carrier collects what is open, so that we do not ask the customer
@@ -64,6 +65,8 @@ types:
   # `date` is the day in the system's own zone. If the company has a zone, the day is that of the time `at` there.
   moment: {date: date, at?: text}
 
+  shipment: {date: date, at?: text, goods: [{sku: text, quantity: number}]}
+
   # Goods of the order's lines that were refunded or cancelled. `fate` is unsent, returned (into stock), kept, or unknown.
   withdrawal: {sku: text, quantity: number, fate: text, date: date, at?: text}
 
@@ -73,6 +76,7 @@ types:
     at?: text
     amount: money
     assumed?: bool             # the shop records no amount, so this is the order's total, and only the first report of it counts
+    provider?: text            # who holds the money, in lower case, such as stripe or paypal
     gift_card?: bool           # it is taken from a gift card, and no money moves
 
   refund:
@@ -105,6 +109,8 @@ types:
     tax: money
     open: money                # what is still owed; zero if it is cancelled
     credited?: money           # by the credit notes that the ERP links to it
+    written_off?: money        # settled in the ERP against an expense, without money and without a credit note
+    discount?: {until: date, amount: money}      # by its payment terms, if the tax falls with it
     booked?: money             # on it under the `reference` that `read_invoice` was asked for
     applied?: money            # of that, if it is a credit note, against this invoice
     cancelled: bool

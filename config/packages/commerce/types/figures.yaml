@@ -6,7 +6,8 @@
 
 types:
   # The days are those of `zone`, and both count. `cursor` is the `next` of the page before.
-  figures_request: {from: date, until: date, zone: text, cursor?: any}
+  # A node gives `since` once the ERP has stated a `basis`. The ERP may then list the entries that have not changed since as `unchanged`.
+  figures_request: {from: date, until: date, zone: text, since?: text, cursor?: any}
 
   # A record may come twice; the later one counts.
   figures_page:
@@ -16,6 +17,9 @@ types:
     provider_lines?: [provider_line]   # of a payment provider: all since `from`, also after `until`
     balances?: [money]                 # what the provider holds now, also what is not available yet
     entries?: [ledger_entry]           # of an ERP: all from `from` to `until` that touch an account other than `other`
+    unchanged?: [text]                 # the ids of those that are left out because of `since`. It may have ids that were never entries
+    basis?: any                        # the accounts and taxes by which entries are translated. If it changes, all are read again
+    turnover?: number                  # with `since`, the ERP's own sum of the entries' `turnover`. If it differs, all are read again
     open_items?: [open_item]           # its customers' items from before `from` that are open now
     clearing_before?: [money]          # the clearing account's balance before `from`; empty for zero
     stock_moves?: [stock_move]         # to and from customers; an ERP without stock never has this member
@@ -38,6 +42,8 @@ types:
     taxes?: [stated_tax]               # absent if the system does not state them
     rates?: [number]                   # without `taxes`: the rates that may occur
     gift_cards?: money                 # the part of the total that is gift cards sold
+    tips?: money                       # and the part that is tips
+    parts?: [{at: text, amount: money}]    # if it leaves in parts: the worth of each shipment, the first with all that is no goods
     credits?: [{id: text, at: text, amount: money, taxes?: [stated_tax], rates?: [number]}]    # what refunds take off the sale; positive
     payments?: [stated_payment]
     goods?: [{sku: text, quantity: number, at: text}]     # shipped; negative if they came back. Absent if the system does not know
@@ -71,6 +77,7 @@ types:
     journal?: text
     customer?: stated_party
     corrects?: text                    # the id of the entry that it credits or reverses
+    turnover?: number                  # its debits plus its credits on customers' accounts, in the company's currency
     lines: [ledger_line]
 
   ledger_line:

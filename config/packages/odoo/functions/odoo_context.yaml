@@ -15,5 +15,5 @@ functions:
   odoo_context:
     returns: map
     is: >-
-      merge({'skip_sms': true, 'disable_cancel_warning': true, 'mail_create_nosubscribe': true, 'mail_auto_subscribe_no_notify': true},
-      default(odoo_company_context(), {}))
+      merge({'skip_sms': true, 'skip_backorder': true, 'disable_cancel_warning': true, 'mail_create_nosubscribe': true,
+      'mail_auto_subscribe_no_notify': true}, default(odoo_company_context(), {}))

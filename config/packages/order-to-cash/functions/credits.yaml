@@ -96,14 +96,46 @@ functions:
     examples:
       - {part: {tax_rate: 19, net: 100 EUR, tax: 19 EUR}, amount: 59.50 EUR, is: {tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}}
 
-  # What is left to credit of an invoice, after our credit notes and those that somebody has written in the ERP.
+  # What is left to credit of an invoice, after our credit notes and what somebody has credited or written off in the ERP.
   creditable:
     takes: {invoice: invoice, credited: [part]}
     returns: money
     is: >-
-      invoice.cancelled ? invoice.total * 0 : invoice.total - math.greatest(gross(credited), default(invoice.credited, 0))
+      invoice.cancelled ? invoice.total * 0 : invoice.total - math.greatest(gross(credited), default(invoice.credited, 0)) - default(invoice.written_off, 0)
     examples:
       - {invoice: {cancelled: false, total: 226 EUR, credited: 200 EUR}, credited: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}], is: 26 EUR}
+      - {invoice: {cancelled: false, total: 226 EUR, written_off: 226 EUR}, credited: [], is: 0 EUR}
+
+  all_written_off:
+    takes: {invoice: invoice_progress}
+    returns: money
+    is: "invoice.open * 0 + default(invoice.written_off, 0) + default(invoice.erp.written_off, 0)"
+
+  # True if the last payment was a transfer that has left a rest, about which nothing is decided.
+  is_paid_short:
+    takes: {invoice: invoice_progress}
+    returns: bool
+    is: >-
+      invoice.open > 0 && invoice.back == 0 && size(invoice.payments) > 0 && last(invoice.payments).channel == 'transfer'
+      && last(invoice.payments).reference != default(invoice.judged, '')
+
+  # The invoice's own terms, or else those of the setting.
+  find_discount:
+    takes: {invoice: invoice_progress}
+    returns?: {until: date, amount: money}
+    is: >-
+      has(invoice.erp.discount) ? invoice.erp.discount : !has(invoice.issued_on) || cash_discount() <= 0 ? null
+      : {'until': date(timestamp(invoice.issued_on) + cash_discount_within()), 'amount': round(invoice.erp.total * cash_discount() / 100)}
+
+  # The reason for which the rest of an invoice is credited without a person; empty if there is none. A payer may round by a cent.
+  find_allowance:
+    takes: {invoice: invoice_progress}
+    returns: text
+    let:
+      discount: "is_paid_short(invoice) ? find_discount(invoice) : null"
+    is: >-
+      discount != null && last(invoice.payments).date <= discount.until && to_minor(invoice.open) <= to_minor(discount.amount) + 1 ? 'Cash discount'
+      : is_paid_short(invoice) && tolerance().exists(most, most.currency == invoice.open.currency && invoice.open <= most) ? 'Small difference' : ''
 
   # The question before a credit note. What exceeds the open amount was paid, and is paid back.
   describe_credit:

@@ -19,7 +19,7 @@ functions:
     let:
       cards: "payments.filter(one, one.channel != 'transfer')"
       from: "last(cards + cards.filter(one, one.amount == amount) + cards.filter(one, one.payment == named))"
-    is: "{'amount': math.least(amount, from.amount), 'account': default(from.account, 'clearing'), 'payment': from.payment}"
+    is: "{'amount': math.least(amount, from.amount), 'account': default(from.account, 'clearing'), 'provider': default(from.provider, null), 'payment': from.payment}"
     examples:
       - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
         amount: 5 EUR

@@ -60,6 +60,37 @@ functions:
       - {shares: [{number: A1, amount: 4}, {number: A2, amount: 6}], most: 10 EUR, is: true}
       - {shares: [{number: A1, amount: 4.005}], most: 10 EUR, is: false}
 
+  # The shares of a transfer that takes the same discount off each of several invoices: a multiple of 0.5 %, and at most 5 %.
+  share_discount:
+    takes: {found: [invoice_match], amount: money}
+    returns: [payment_share]
+    let:
+      open: "size(found) < 2 || found.exists(one, one.open.currency != amount.currency || one.open <= 0) ? amount : sum(found.map(one, one.open))"
+      rate: "open <= amount ? 0 : round((open - amount).amount * 200 / open.amount, 0) / 200"
+    is: >-
+      rate == 0 || rate > 0.05 || abs(to_minor(round(open * (1 - rate)) - amount)) > size(found) ? []
+      : allocate(amount, found.map(one, one.open)).transformList(i, share, {'number': found[i].number, 'amount': share.amount})
+    examples:
+      - found: [{number: A1, open: 1200 EUR}, {number: A2, open: 600 EUR}]
+        amount: 1764 EUR
+        is: [{number: A1, amount: 1176}, {number: A2, amount: 588}]
+      - {found: [{number: A1, open: 1200 EUR}, {number: A2, open: 600 EUR}], amount: 1770 EUR, is: []}
+
+  # The keys of the orders that a text may name: each of its first numbers, in each system that fills no role.
+  list_order_keys:
+    takes: {text: text}
+    returns: [text]
+    let:
+      fillers: "[system_for('receivables'), system_for('payments'), system_for('tax'), system_for('mail')]"
+      shops: "systems_of('order-to-cash').filter(name, !(name in fillers)) + own_shops()"
+    is: "flatten(order_numbers(text).transformList(i, number, i < 10, shops.map(shop, shop + '-' + to_key(number))))"
+
+  # The keys under which a shop may have reported a payout in the week before the bank had it.
+  list_payout_keys:
+    takes: {amount: money, day: date}
+    returns: [text]
+    is: "[0, 1, 2, 3, 4, 5, 6, 7].map(days, payout_key(amount, date(add_days(day, -days))))"
+
   why_left_over:
     takes: {stated: [text], found: [text]}
     returns: text

@@ -40,7 +40,7 @@ functions:
     takes: {order: order_progress, has_warehouse: bool}
     returns: bool
     is: >-
-      order.left_warehouse || default(order.report.shipped, false) || (is_called_off(order) ? default(order.report.incomplete, false)
+      order.left_warehouse || default(order.report.shipped, false) || (is_called_off(order) ? default(order.report.incomplete, false) && !has(order.report.shipments)
       : !has(order.report.shipped) && !(has_warehouse && has_goods(order.sale)))
     examples:
       - {order: {left_warehouse: false, report: {shipped: false}}, has_warehouse: false, is: false}
@@ -50,7 +50,9 @@ functions:
   is_withdrawn:
     takes: {order: order_progress}
     returns: bool
-    is: "is_called_off(order) && size(default(order.report.payments, [])) == 0 && !has_left(order, true)"
+    is: >-
+      is_called_off(order) && size(default(order.report.payments, [])) + size(default(order.report.shipments, [])) == 0 && !has(order.prepaid_on)
+      && !has_left(order, true)
     examples:
       - {order: {left_warehouse: false, report: {cancelled: true}}, is: true}
       - {order: {report: {cancelled: true, payments: [{id: a}]}}, is: false}
@@ -91,6 +93,8 @@ functions:
       order: order.sale
       changed_on: "change_day(order.report, today)"
       shipped_on: "is_shipped ? shipping_day(order, today) : null"
+      shipments: "has(order.report.shipments) && has(order.report.order.tax) ? with_days(order.report.shipments) : null"
+      prepaid_on?: order.prepaid_on
       cancelled_on?: order.cancelled_on
       payments: "with_days(default(order.report.payments, []))"
       refunds: "with_days(default(order.report.refunds, []))"
@@ -107,6 +111,7 @@ functions:
       reduce_order: "can[2]"
       return_order: "can[3]"
       return_goods: "can[4]"
+      deliver_goods: "can[5]"
       found?: order.found
       customer_id?: order.customer_id
       not_before: not_before
@@ -124,7 +129,7 @@ functions:
       closed: "books.map(one, one.kind == 'closing', [one.id, one.reference])"
     is: "(books.filter(one, one.kind == 'sales_order' && !([one.id, one.reference] in closed)) + [null])[0]"
 
-  # The order that the plan's sales order or invoice has: all of it, or what an edit has added.
+  # The order that the plan's sales order or invoice has: all of it, a partial shipment, or what an edit has added.
   planned_order:
     takes: {order: order_progress}
     returns: order
@@ -218,7 +223,22 @@ functions:
       taken: "take_quantities(paid.map(one, one.amount.amount), back)"
     is: >-
       paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
-      'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null})
+      'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null,
+      'provider': default(one.provider, null)})
+
+  # A transfer that names an order is for it if its amount or its payer fits. A digit may be mistyped.
+  fits_transfer:
+    takes: {order: order_progress, amount: money, payer: text}
+    returns: bool
+    is: >-
+      amount.currency == order.sale.total.currency && !is_called_off(order)
+      && (amount in [order.sale.total] + list_postings(order.books, 'invoice').map(one, one.amount)
+      || name_words(payer).exists(word, word in name_words(order.sale.customer.name)))
+
+  list_invoice_matches:
+    takes: {books: [posting]}
+    returns: [invoice_match]
+    is: "list_postings(books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
 
   with_status:
     takes: {order: order_progress, sender?: text, status: text}
@@ -273,12 +293,13 @@ functions:
         closing: "'the ERP has refused to close its sales order'"
         reduction: "'the ERP has refused to take goods off its sales order'"
         delivery: "'the ERP has refused the delivery'"
+        part_delivery: "'the ERP has refused the delivery'"
     is: "default(steps[step], 'the ERP has refused the return')"
 
   is_about_stock:
     takes: {step: text}
     returns: bool
-    is: "step in ['closing', 'reduction', 'delivery', 'return', 'part_return']"
+    is: "step in ['closing', 'reduction', 'delivery', 'part_delivery', 'return', 'part_return']"
 
   order_rests:
     takes: {state: text}

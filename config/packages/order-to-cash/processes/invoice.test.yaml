@@ -38,8 +38,8 @@ cases:
       - {when: read.ok, then: {calls: {tell_order: {to: order/shop-1, data: {status: paid}}, read: {}}}}
       - {when: read.ok, then: {state: settled, calls: {answer_payment: {to: payment/pi_1, data: {amount: 0 EUR, why: invoice INV9 is paid}}}}}
       - {wait: 400d, then: {ended: completed}}
-      - {when: invoice.pay, then: {verdict: ignored, exceptions: []}}
       - {when: invoice.issued, then: {exceptions: [{summary: had no effect}]}}
+      - {when: invoice.pay, from: payment/L2, then: {calls: [read]}}
 
   - name: a refund after two years reopens the invoice, and is booked
     steps:
@@ -424,3 +424,47 @@ cases:
         then:
           calls: [explain_refund, explain_refund, read]
           fields: {losses: [{amount: 67 EUR}, {amount: 52 EUR}], payments: [{payment: payment/L1, amount: 833 EUR}]}
+
+  - name: a discount that is taken in time is credited with its tax, on the day of the payment
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1, amount: 932.96 EUR, date: "2025-11-24"}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - when: book_payment.ok
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 19.04 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}], discount: {until: "2025-11-24", amount: 19.04 EUR}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 19.04 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}], discount: {until: "2025-11-24", amount: 19.04 EUR}}
+        then: {calls: {write_credit: {date: "2025-11-24", purpose: discount, apply: 19.04 EUR, parts: [{net: 16 EUR, tax: 3.04 EUR}]}}}
+
+  - name: one that is taken too late is asked about at once, and only once
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: invoice.pay, from: payment/L1, data: {channel: transfer, reference: L1-1, amount: 932.96 EUR, date: "2025-11-25"}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - when: book_payment.ok
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 19.04 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}], discount: {until: "2025-11-24", amount: 19.04 EUR}}
+        then: {exceptions: [{summary: 19.04 EUR of invoice INV9 were deducted from its payment}]}
+      - {decide: Wait again, then: {state: open, exceptions: []}}
+
+  - name: a write-off is a credit note for what is open, and the invoice is not paid
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}}
+      - {when: invoice.write_off, data: {reason: Insolvent}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}]}
+        then: {calls: {write_credit: {purpose: write_off, total: 952 EUR, apply: 952 EUR}}}
+      - {when: write_credit.ok, result: {id: 3, number: CN3, total: 952 EUR, tax: 152 EUR}}
+      - {when: read.ok, then: {fields: {status: written off}, calls: {tell_order: {data: {status: credited}}}}}
+
+  - name: what is written off in the ERP cannot be paid out
+    steps:
+      - when: invoice.issued
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}], written_off: 952 EUR}
+        then: {fields: {status: written off}}
+      - {when: invoice.credit, then: {verdict: rejected}}

@@ -12,12 +12,13 @@ fields:
   number: {type: text, search: true}
   customer: {type: text, search: true}
   open: money
-  status: text                 # open, paid, credited or cancelled
+  status: text                 # open, paid, credited, written off or cancelled
   id: text
   erp: invoice                 # as it was last read
   stale: bool                  # it has changed in the ERP since
   order: text                  # the entity that has issued it; null if somebody has in the ERP
   told: text                   # the status that the order knows
+  issued_on: date
   email: text
   collect: bool                # the customer is asked to pay it
   remind: bool                 # false if somebody else collects it
@@ -25,7 +26,7 @@ fields:
   link: {type: {id: text, url: text, amount: money}}
   links: number
   reminders: number
-  offer: {type: {payment: text, reference: text, channel: text, account?: text, date: date, amount: money, text: text}}
+  offer: {type: {payment: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   taken: money                 # of that offer
   payments: [booked_payment]
   earlier: [text]              # those of them from before the go-live, which have no record here
@@ -37,6 +38,8 @@ fields:
   applied: money               # of it, against the invoice
   credit_note_id: text
   credited: [part]             # by all our credit notes
+  written_off: money           # of that, as a bad debt
+  judged: text                 # the booking of the last transfer that fell short and was dealt with
   bookings: number             # credit notes and refunds
   mark: {type: {text: text, from: number}}     # of the fact that the newest of them are for; see `booking_mark`
   back: money                  # what the customer is still owed of the credit note
@@ -59,10 +62,10 @@ messages:
   invoice.issued:
     is: event
     starts: true
-    data: {id: text, email?: text, collect: bool, remind?: bool, tax_document?: text, earlier?: [booked_payment]}
+    data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, tax_document?: text, earlier?: [booked_payment]}
     out_of_turn: hold
   invoice.changed: {is: event, starts: true, data: {id: text}}
-  invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, date: date, amount: money, text: text}}
+  invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money}}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
   invoice.credit_due:
@@ -71,12 +74,14 @@ messages:
     out_of_turn: hold
   # Without an amount, all that is left. What was paid for it is paid back.
   invoice.credit: {is: command, data: {amount?: number, reason?: text}}
+  invoice.write_off: {is: command, data: {reason: text}}      # all that is open
 
 head:
   Customer: invoice.customer
   Total: invoice.erp.total
   Paid: "invoice.erp.cancelled ? null : math.greatest(creditable(invoice.erp, invoice.credited) - invoice.open + owed_to_customer(invoice), invoice.open * 0)"
-  Credited: "invoice.erp.total - creditable(invoice.erp, invoice.credited)"
+  Credited: "invoice.erp.total - creditable(invoice.erp, invoice.credited) - all_written_off(invoice)"
+  Written off: "all_written_off(invoice) > 0 ? all_written_off(invoice) : null"
   Open: invoice.open
   Owed to the customer: "owed_to_customer(invoice) > 0 ? owed_to_customer(invoice) : null"
   Due: invoice.erp.due
@@ -85,7 +90,7 @@ head:
 
 page:
   number: invoice.number
-  status: "entity.status in ['overdue', 'unpaid'] ? 'overdue' : invoice.status"
+  status: "entity.status in ['overdue', 'unpaid'] && invoice.reminders > 0 ? 'overdue' : invoice.status"
   party: invoice.customer
   total: invoice.erp.total
   open: invoice.open
@@ -134,6 +139,14 @@ actions:
       books: [write_credit, pay_back, book_refund]
       amount: money(data.amount, invoice.open.currency)
       text: "describe_credit(system, amount, invoice)"
+  Write off:
+    when: "invoice_rests(entity.status) && invoice.back == 0 && invoice.open > 0"
+    command: invoice.write_off
+    ask: reason
+    confirm:
+      books: [write_credit]
+      amount: invoice.open
+      text: "system + ' will write ' + amount + ' off with a credit note, which also takes back the tax. Nothing is paid back.'"
 
 effects:
   read:
@@ -143,6 +156,7 @@ effects:
       reference: >-
         invoice.offer != null ? invoice.offer.reference : invoice.wanted != null ? company_prefix() + entity.key + '-C' + booking_mark(invoice) : null
       amount?: invoice.offer.amount
+      expected: "has(invoice.erp) ? open_by_us(invoice) : null"
   book_payment:
     call: receivables.book_payment
     with:
@@ -150,6 +164,7 @@ effects:
       customer_id: invoice.erp.customer_id
       invoice_id: invoice.id
       account: "default(invoice.offer.account, invoice.offer.channel == 'transfer' ? 'bank' : 'clearing')"
+      provider?: invoice.offer.provider
       date: invoice.offer.date
       amount: invoice.taken
       text: invoice.offer.text
@@ -181,7 +196,11 @@ effects:
       total: invoice.credit
       apply: invoice.applied
       goods: "default(invoice.wanted.amount, invoice.erp.total) == invoice.credit ? default(invoice.wanted.goods, null) : null"
-    keep: {credit_note_id: result.id, credited: "invoice.credited + invoice.credit_parts"}
+      purpose?: invoice.wanted.purpose
+    keep:
+      credit_note_id: result.id
+      credited: "invoice.credited + invoice.credit_parts"
+      written_off: "default(invoice.written_off, 0) + invoice.credit * (default(invoice.wanted.purpose, '') == 'write_off' ? 1 : 0)"
   refund_tax:
     when: "has_role('tax') && default(invoice.tax_document, '') != ''"
     call: tax.refund_tax
@@ -202,6 +221,7 @@ effects:
       credit_note_id: invoice.credit_note_id
       customer_id: invoice.erp.customer_id
       account: invoice.refund.account
+      provider?: invoice.refund.provider
       date: invoice.refunded_on
       amount: invoice.refund.amount
     failure: exception
@@ -213,7 +233,7 @@ effects:
   tell_order:
     when: "invoice.order != null"
     send: {to: {entity: invoice.order}, event: invoice.status_changed}
-    with: {status: invoice.status}
+    with: {status: "invoice.status != 'written off' ? invoice.status : size(invoice.payments) == 0 ? 'credited' : 'paid'"}
     failure: exception
   create_link:
     call: payments.create_pay_link
@@ -256,7 +276,7 @@ states:
           back: "default(invoice.back, result.open * 0)"
           foreseen: "default(invoice.foreseen, result.open * 0)"
           status: >-
-            result.cancelled ? 'cancelled' : result.open > 0 ? 'open'
+            result.cancelled ? 'cancelled' : result.open > 0 ? 'open' : all_written_off(invoice) > 0 ? 'written off'
             : result.total > 0 && math.greatest(gross(invoice.credited), default(result.credited, 0)) >= result.total ? 'credited' : 'paid'
         to: deciding
       read.failed: {set: {trouble: error.detail}, to: unreadable}
@@ -284,10 +304,18 @@ states:
       - {when: "invoice.release != null", to: releasing}
       - {when: "invoice.wanted != null", to: credit_wanted}
       - {when: invoice.stale, to: reading}
+      - when: "find_allowance(invoice) != ''"
+        set:
+          wanted: {amount: invoice.open, date: last(invoice.payments).date, reason: find_allowance(invoice), refunded: false, confirmed: true, purpose: "'discount'"}
+          judged: last(invoice.payments).reference
+          bookings: "invoice.bookings + 1"
+          mark: "mark_fact(invoice.judged, invoice.bookings)"
+        to: reading
       - {when: "invoice.order != null && invoice.told != invoice.status", set: {told: invoice.status}, call: [tell_order], to: deciding}
       - {when: "invoice.link != null && invoice.link.amount != invoice.open", call: [close_link], to: unlinked}
       - {when: "invoice.back > 0", to: refund_due}
       - {when: "invoice.status != 'open'", to: settled}
+      - {when: "invoice.order != null && size(remind_after()) > 0 && is_paid_short(invoice) && invoice.open * 20 <= invoice.erp.total", to: unpaid}
       - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", set: {links: "invoice.links + 1"}, to: linking}
       - {when: "invoice.reminders > size(remind_after())", to: unpaid}
       - {when: "invoice.reminders > 0", to: overdue}
@@ -312,7 +340,8 @@ states:
         set:
           payments: >-
             invoice.payments + [{'payment': invoice.offer.payment, 'channel': invoice.offer.channel, 'amount': invoice.taken,
-            'reference': invoice.offer.reference, 'date': invoice.offer.date, 'account': default(invoice.offer.account, null)}]
+            'reference': invoice.offer.reference, 'date': invoice.offer.date, 'account': default(invoice.offer.account, null),
+            'provider': default(invoice.offer.provider, null)}]
         to: answered
       book_payment.failed: {set: {trouble: "'the ERP has refused it: ' + error.detail"}, to: payment_refused}
 
@@ -488,6 +517,7 @@ states:
         invoice.back + ' of invoice ' + invoice.number + ' must be paid back: '
         + (invoice.refusal != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
         : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it')
+        + (invoice.back > sum(invoice.payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')
       owner: treasury
       choices:
         It is transferred:
@@ -568,9 +598,11 @@ states:
 
   unpaid:
     hold:
-      cause: "'Long overdue'"
-      reason: "invoice.open + ' of invoice ' + invoice.number + ' are overdue' + (has(invoice.erp.due) ? ' since ' + invoice.erp.due : '')"
-      missing: "['a payment, or a write-off in the ERP']"
+      cause: "invoice.reminders > size(remind_after()) ? 'Long overdue' : 'Paid short'"
+      reason: >-
+        invoice.open + ' of invoice ' + invoice.number + (invoice.reminders <= size(remind_after()) ? ' were deducted from its payment, and no terms allow that'
+        : ' are overdue' + (has(invoice.erp.due) ? ' since ' + invoice.erp.due : ''))
+      missing: "['a payment, a credit note or a write-off']"
       choices:
         Wait again: {retry: true}
         Write a credit note:
@@ -581,14 +613,20 @@ states:
             books: [write_credit]
             amount: invoice.open
             text: "describe_credit(system, amount, invoice)"
+        Write it off:
+          command: invoice.write_off
+          ask: reason
+          confirm:
+            books: [write_credit]
+            amount: invoice.open
+            text: "system + ' will write ' + amount + ' off with a credit note, which also takes back the tax.'"
     on:
-      retry: {set: {reminders: 1}, to: overdue}
+      retry: {set: {reminders: "math.least(invoice.reminders, 1)", judged: "default(last(invoice.payments).reference, null)"}, to: deciding}
 
   settled:
-    after:
-      400d: {to: closed}
+    at: [{time: "now + end_after()", to: closed}]
 
-  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled}}
+  closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled, invoice.pay: settled, invoice.changed: settled}}
 
   other_invoice:
     hold:
@@ -602,7 +640,7 @@ anywhere:
   invoice.issued:
     - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", to: other_invoice}
     - when: "invoice_rests(entity.status)"
-      set: {id: data.id, order: message.sender, email?: data.email, collect: data.collect, remind?: data.remind,
+      set: {id: data.id, order: message.sender, issued_on?: data.date, email?: data.email, collect: data.collect, remind?: data.remind,
             tax_document?: data.tax_document, payments: "default(data.earlier, []) + invoice.payments",
             earlier?: "data.earlier.map(one, one.payment)"}
       to: reading
@@ -616,8 +654,8 @@ anywhere:
       set:
         id: data.id
         offered_by: "distinct(invoice.offered_by + [message.sender])"
-        offer: {payment: message.sender, reference: data.reference, channel: data.channel, account?: data.account, date: data.date,
-                amount: data.amount, text: data.text}
+        offer: {payment: message.sender, reference: data.reference, channel: data.channel, account?: data.account, provider?: data.provider,
+                date: data.date, amount: data.amount, text: data.text}
       to: reading
   invoice.release:
     when: "invoice_rests(entity.status)"
@@ -641,6 +679,13 @@ anywhere:
         reason: "default(data.reason, 'Credit note')"
         refunded: false
         by_person: true
+      bookings: "invoice.bookings + 1"
+      mark: "mark_fact(message.id, invoice.bookings)"
+    to: reading
+  invoice.write_off:
+    when: "invoice_rests(entity.status) && invoice.back == 0 && invoice.open > 0"
+    set:
+      wanted: {date: "date(now, company_zone())", reason: "'Written off: ' + data.reason", refunded: false, purpose: "'write_off'"}
       bookings: "invoice.bookings + 1"
       mark: "mark_fact(message.id, invoice.bookings)"
     to: reading

@@ -443,3 +443,15 @@ cases:
           Order 1 of Ada over 952.00 EUR will be cancelled in the ERP, and what is open of invoice INV/9 will be credited. That cannot be undone.
           Nothing is paid back, and the shop or CRM is not told: cancel it there too.
         then: {state: returning, calls: [pass_credit]}
+
+  - name: a transfer that names an order gets its invoice, if the amount or the payer fits
+    key: shop-1
+    steps:
+      - when: order.reported
+      - run: true
+      - {when: order.claim, from: payment/L1, data: {amount: 900 EUR, payer: Grace, date: "2025-11-25"}, then: {verdict: ignored}}
+      - when: order.claim
+        from: payment/L2
+        data: {amount: 952 EUR, payer: Grace, date: "2025-11-25"}
+        then: {calls: {issue_invoice: {date: "2025-11-25"}}}
+      - {run: true, then: {calls: {open_invoice: {data: {collect: false}}, answer_claims: {to: payment/L2, data: {found: [{id: "9"}]}}}}}

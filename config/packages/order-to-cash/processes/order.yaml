@@ -37,6 +37,9 @@ fields:
   left_warehouse: bool         # as the warehouse system says
   shipped: bool                # as anybody has said
   shipped_on: date
+  prepaid_on: date             # of a transfer that has named it before it had an invoice
+  claims: [text]               # the transfers that wait to be told its invoices
+  answered: [text]             # those that were told last
   invoice: {type: text, search: true}          # the first
   country: text                # whose tax that has
   statuses: map                # of its invoices, by their keys: open, paid, credited or cancelled
@@ -56,6 +59,7 @@ messages:
   order.reported: {is: event, starts: true, data: order_report, revision: data.changed_at, out_of_turn: hold}
   order.cancel: {is: command, data: {reason: text}}
   order.recheck: {is: command, data: {reason?: text}}
+  order.claim: {is: command, data: {amount: money, payer: text, date: date}, out_of_turn: ignore}      # from a transfer that names it
   order.shipped: {is: event, out_of_turn: ignore}
   customer.lookup: {is: event, data: {record: text, id: text}, out_of_turn: ignore}
   debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
@@ -109,6 +113,8 @@ page:
       size(new) == 0 ? null : system + ' has ' + new.join(' and ') + ' with its number already.'))
     book_order.ok: "system + ' booked sales order ' + result.number + '.'"
     deliver_order.ok: "system + ' took the goods out of stock.'"
+    deliver_goods.ok: "system + ' took some of the goods out of stock.'"
+    order.claim: "'A transfer of ' + data.amount + ' named it.'"
     issue_invoice.ok: "system + ' issued invoice ' + result.number + ' for ' + result.total + '.'"
     cancel_order.ok: "system + ' cancelled the sales order.'"
     reduce_order.ok: "system + ' took goods off the sales order.'"
@@ -193,6 +199,10 @@ effects:
     when: "has_role('sales_orders') && order.step == 'delivery'"
     call: sales_orders.deliver_order
     with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference", date: "order.plan.postings[0].date"}
+  deliver_goods:
+    when: "has_role('sales_orders.deliver_goods') && order.step == 'part_delivery'"
+    call: sales_orders.deliver_goods
+    with: {id: "order.plan.postings[0].id", date: "order.plan.postings[0].date", goods: "order.plan.postings[0].goods"}
   return_order:
     when: "has_role('sales_orders.return_order') && order.step == 'return'"
     call: sales_orders.return_order
@@ -216,15 +226,16 @@ effects:
       sales_order_id: "default(order.plan.postings[0].id, null)"
     keep:
       plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})"
-      total: "order.invoice == null ? result.total : order.total"
+      total: "order.invoice == null && !has(order.plan.order) ? result.total : order.total"
       trouble: "find_misbooking(result, planned_order(order))"
   open_invoice:
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.issued}
     each: "list_postings(order.plan.postings, 'invoice')"
     with:
       id: item.id
+      date: item.date
       email?: order.sale.customer.email
-      collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0"
+      collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on)"
       remind?: order.report.collect
       earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
       tax_document: "has_role('tax') && !has(order.report.order.tax) ? item.reference : null"
@@ -241,12 +252,18 @@ effects:
     with:
       channel: "'shop'"
       account: "order.report.payments.exists(one, one.id == item.fact && default(one.gift_card, false)) ? 'gift_card' : null"
+      provider: "default(order.report.payments.filter(one, one.id == item.fact)[0].provider, null)"
       payer: order.customer
       text: "'Order ' + order.number"
       date: item.date
       amount: item.amount
       invoices: "list_postings(order.books, 'invoice').map(one, one.number)"
-      found: "list_postings(order.books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
+      found: list_invoice_matches(order.books)
+    failure: exception
+  answer_claims:
+    send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}
+    each: order.answered
+    with: {found: list_invoice_matches(order.books)}
     failure: exception
   pass_credit:
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.credit_due}
@@ -278,7 +295,7 @@ states:
       plan: >-
         plan_sale(list_facts(order, entity.key, has_left(order, has_role('warehouse')), date(now, company_zone())), order.books,
         describe_erp(order, default(order.not_before, null), [has_role('receivables.find_documents'), has_role('sales_orders'), has_role('sales_orders.reduce_order'),
-        has_role('sales_orders.return_order'), has_role('sales_orders.return_goods')]))
+        has_role('sales_orders.return_order'), has_role('sales_orders.return_goods'), has_role('sales_orders.deliver_goods')]))
     always:
       - {when: "has(order.report.left_out) && size(order.books) == 0", set: {hook_reason: order.report.left_out}, to: skipped}
       - {when: "order.plan.next == 'leave_out'", set: {hook_reason: "'It was placed before the go-live.'"}, to: skipped}
@@ -292,6 +309,10 @@ states:
         to: posting
       - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", set: {step: "'ship_order'"}, to: posting}
       - {when: is_taxed_elsewhere(order), set: {plan: ask_for_tax(order)}, to: asking}
+      - when: "size(default(order.claims, [])) > 0 && order.invoice != null && !(order.plan.next in ['search', 'record', 'closing', 'sales_order', 'invoice'])"
+        set: {answered: order.claims, claims: []}
+        call: [answer_claims]
+        to: planning
       - {when: "order.plan.next in ['credit', 'refund', 'rest']", call: [pass_credit], to: recording}
       - {when: "order.plan.next == 'record'", to: recording}
       - {when: "order.plan.next == 'ask' && order.plan.topic == 'return'", to: returning}
@@ -312,7 +333,7 @@ states:
   # A refund or a cancellation needs the payment to be in the books first, so the order waits for it.
   posting:
     call: [ask_debtor, find_documents, calculate_tax, void_tax, ship_order, stop_shipment, book_order, cancel_order, reduce_order,
-           deliver_order, return_order, return_goods, issue_invoice, pass_payment]
+           deliver_order, deliver_goods, return_order, return_goods, issue_invoice, pass_payment]
     waits_for: [debtor.found, debtor.refused, payment.booked]
     on:
       debtor.found: {when: "order.step == 'identify'", set: {customer_id: data.id}, to: planning}
@@ -325,6 +346,7 @@ states:
       cancel_order.ok: {to: recording}
       reduce_order.ok: {to: recording}
       deliver_order.ok: {to: recording}
+      deliver_goods.ok: {to: recording}
       return_order.ok: {to: recording}
       return_goods.ok: {to: recording}
       issue_invoice.ok:
@@ -343,6 +365,8 @@ states:
       reduce_order.dead: {set: {trouble: error.detail}, to: refused}
       deliver_order.failed: {set: {trouble: error.detail}, to: refused}
       deliver_order.dead: {set: {trouble: error.detail}, to: refused}
+      deliver_goods.failed: {set: {trouble: error.detail}, to: refused}
+      deliver_goods.dead: {set: {trouble: error.detail}, to: refused}
       return_order.failed: {set: {trouble: error.detail}, to: refused}
       return_order.dead: {set: {trouble: error.detail}, to: refused}
       return_goods.failed: {set: {trouble: error.detail}, to: refused}
@@ -413,8 +437,7 @@ states:
     on:
       order.reported: {set: {report: data, found: null}, to: editing}
       order.recheck: {to: editing}
-    after:
-      400d: {to: left_out}
+    at: [{time: "now + end_after()", to: left_out}]
 
   # Only the sync creates a customer that it keeps, or the ERP could get one from each.
   identifying:
@@ -550,22 +573,19 @@ states:
       choices:
         We keep the money: {to: completed, ask: reason}
 
-  # Refunds and returns come late. One that comes after the end opens an exception.
+  # Refunds and returns come late. One that comes after the end reopens the order.
   paid:
-    after:
-      400d: {to: completed}
+    at: [{time: "now + end_after()", to: completed}]
   reversed:
-    after:
-      400d: {to: cancelled}
+    at: [{time: "now + end_after()", to: cancelled}]
   withdrawn:
     on:
       order.reported: {set: {report: data, found: null}, to: planning}
-    after:
-      400d: {to: cancelled}
+    at: [{time: "now + end_after()", to: cancelled}]
 
   completed: {end: completed, reopen: {order.reported: paid, invoice.status_changed: paid}}
   booked_by_hand: {end: completed}
-  cancelled: {end: cancelled}
+  cancelled: {end: cancelled, reopen: {order.reported: reversed, invoice.status_changed: reversed}}
   left_out: {end: cancelled, reopen: {order.reported: skipped}}
 
 # An order that waits plans again. One that is busy notes the news for its next plan, and a question stays open unless its report changes.
@@ -577,6 +597,12 @@ anywhere:
   order.reported:
     - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
     - {set: {report: data, found: null}}
+  order.claim:
+    - when: "order_rests(entity.status) && fits_transfer(order, data.amount, data.payer)"
+      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, order.invoice == null ? data.date : null)", found: null}
+      to: planning
+    - when: "!(entity.status in ['new', 'skipped']) && fits_transfer(order, data.amount, data.payer)"
+      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, order.invoice == null ? data.date : null)"}
   customer.lookup:
     when: "entity.status in ['awaiting_customer', 'customer_missing'] && data.record == record_id(order.sale.customer)"
     set: {known_id: data.id, step: "'identify'"}

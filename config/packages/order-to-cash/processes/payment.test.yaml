@@ -80,7 +80,7 @@ cases:
     steps:
       - when: payment.received
       - when: find_invoices.ok
-      - {when: offer.ok, result: {verdict: ignored, status: closed}, then: {exceptions: [{summary: more than 400 days ago}]}}
+      - {when: offer.ok, result: {verdict: ignored, status: closed}, then: {exceptions: [{summary: invoice INV1 has ended}]}}
       - {decide: It is booked by hand, reason: in the ERP, then: {state: applied, fields: {by_hand: 119 EUR}}}
 
   - name: a transfer that is taken back is left to a person
@@ -189,8 +189,31 @@ cases:
   - name: if it fits no payout, a person may name an invoice
     steps:
       - {when: payment.received, data: {invoices: [], payout: true}}
-      - {when: find_payouts.ok, result: {payouts: []}, then: {exceptions: [{summary: it fits no payout}]}}
+      - {when: find_payouts.ok, result: {payouts: []}, then: {calls: {confirm_payout: {to: payout/EUR-11900-2025-11-24}}}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}, then: {exceptions: [{summary: it fits no payout}]}}
       - {decide: Apply it, set: {named: INV1}, then: {calls: [find_invoices]}}
+
+  - name: a shop's payout is found by its amount, also on a later day
+    roles: {payments: false}
+    steps:
+      - {when: payment.received, data: {invoices: [], payout: true}}
+      - {when: confirm_payout.ok, result: {verdict: ignored}, then: {calls: {confirm_payout: {to: payout/EUR-11900-2025-11-23, data: {date: "2025-11-24"}}}}}
+      - {when: confirm_payout.ok, then: {state: paid_out}}
+
+  - name: a transfer that takes the same discount off two invoices is divided between them
+    steps:
+      - {when: payment.received, data: {amount: 2352 EUR, invoices: [INV1, INV2]}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, open: 1200 EUR}, {id: 2, number: INV2, open: 1200 EUR}]}
+        then: {calls: {offer: {to: invoice/INV1, data: {amount: 1176 EUR}}}}
+      - {when: invoice.taken, data: {amount: 1176 EUR}, then: {calls: {offer: {to: invoice/INV2, data: {amount: 1176 EUR}}}}}
 
   - name: a person divides a payment among invoices, and gets back what the ERP has reversed
     key: L1

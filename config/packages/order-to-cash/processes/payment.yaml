@@ -1,5 +1,6 @@
-# Money that has come in: by transfer, through the payment provider, or in the shop. It is offered to the invoices that it names, in their
-# order, and each books its share. What fits no invoice waits for a person, and so does money that goes back without a credit note.
+# Money that has come in: by transfer, through the payment provider, or in the shop. It is offered to the invoices that it names, or else to
+# those of the orders that it names, and each books its share. What fits no invoice waits for a person, and so does money that goes back
+# without a credit note.
 
 process: payment
 version: 3
@@ -15,6 +16,8 @@ fields:
   date: date
   channel: text                # transfer, provider or shop
   account: text                # gift_card if no money has moved
+  provider: text               # who holds the money, or has paid it out
+  orders: [text]               # the keys of the orders that are still to be asked
   invoices: [text]             # the numbers that it may name
   found: [invoice_match]       # the invoices that are still to be asked
   offers: number
@@ -35,7 +38,9 @@ fields:
   suggested: {type: [text], search: true}        # their numbers, so that each one's page shows this payment
   named: text                  # by a person
   checked: bool                # a person has said which invoices it is for
-  payouts: [text]              # those that this line of the statement may be
+  payouts: [text]              # those of the provider that this line of the statement may be
+  shop_payouts: [text]         # and those of a shop
+  fees: money                  # of the payout that a person has said it is
   returns: [{id: text, amount: money, date: date}]     # refunds and lost chargebacks, as the provider reports them
   revoked: [text]              # those that failed or were won
   explained: money             # the refunds that are booked
@@ -58,10 +63,12 @@ messages:
     is: event
     starts: true
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [payment_share], account?: text}
+           shares?: [payment_share], account?: text, provider?: text}
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
+  order.invoiced: {is: event, data: {found: [invoice_match]}}
+  payment.book_payout: {is: command, data: {provider?: text, fees: number}}
   payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
   payment.reopen: {is: command, data: {reason?: text}}                      # takes back "It is booked by hand"
@@ -83,6 +90,7 @@ page:
   related: payment.asked
   summary: >-
     entity.status == 'expecting' ? 'Waiting up to an hour for an order to name it.'
+    : entity.status == 'claiming' ? 'Waiting up to an hour for the invoice of the order that it names.'
     : entity.status in ['offering', 'releasing'] ? 'Waiting for the booking on the invoice.'
     : entity.status == 'awaiting_credit' ? 'Waiting up to an hour for the credit note to its refund.'
     : entity.status == 'awaiting_refund' ? 'Waiting for the payment provider to report the refund.' : ''
@@ -146,6 +154,7 @@ effects:
       reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       channel: payment.channel
       account?: payment.account
+      provider?: payment.provider
       date: payment.date
       amount: next_offer(payment)
       text: payment.text
@@ -160,6 +169,7 @@ effects:
       reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
       customer_id: payment.customer_id
       account: "default(payment.account, payment.channel == 'transfer' ? 'bank' : 'clearing')"
+      provider?: payment.provider
       date: payment.date
       amount: payment.loose
       text: payment.text
@@ -176,7 +186,18 @@ effects:
       refunded: true
     failure: exception
   find_payouts: {call: payments.find_payouts, with: {amount: payment.amount, date: payment.date}, failure: exception}
-  tell_payout: {send: {to: {process: payout, key: "payment.payouts[0]"}, command: payout.received}, with: {amount: payment.amount, date: payment.date}}
+  claim:
+    send: {to: {process: order, key: "payment.orders[0]"}, command: order.claim}
+    with: {amount: payment.loose, payer: payment.payer, date: payment.date}
+  tell_payout:
+    when: "size(payment.payouts) > 0"
+    send: {to: {process: payout, key: "payment.payouts[0]"}, command: payout.received}
+    with: {amount: payment.amount, date: payment.date, provider?: payment.provider, fees?: payment.fees}
+  confirm_payout:
+    when: "size(payment.payouts) == 0"
+    send: {to: {process: payout, key: "payment.shop_payouts[0]"}, command: payout.confirm}
+    with: {date: payment.date}
+    failure: exception
 
 states:
   new:
@@ -189,6 +210,8 @@ states:
           date: data.date
           channel: data.channel
           account?: data.account
+          provider?: data.provider
+          orders: "data.channel == 'transfer' && !has(data.shares) ? list_order_keys(data.text) : []"
           shares: "default(data.shares, [])"
           stated?: data.shares
           invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
@@ -220,7 +243,8 @@ states:
   received:
     always:
       - {when: "payment.amount < 0", to: withdrawn}
-      - {when: "has_role('payments.find_payouts') && payment.payouts != null", to: finding_payout}
+      - {when: "has_role('payments.find_payouts') && payment.payouts != null", set: {shop_payouts: "list_payout_keys(payment.amount, payment.date)"}, to: finding_payout}
+      - {when: "payment.payouts != null", set: {shop_payouts: "list_payout_keys(payment.amount, payment.date)"}, to: matching_payout}
       - {when: "size(payment.found) == 0 && size(payment.invoices) > 0", to: finding}
       - to: deciding
 
@@ -230,6 +254,7 @@ states:
       find_invoices.ok:
         set:
           found: "as_named(result.invoices, payment.invoices)"
+          shares: "size(payment.shares) > 0 || payment.channel != 'transfer' ? payment.shares : share_discount(payment.found, payment.rest)"
           trouble: "size(default(payment.stated, [])) == 0 ? payment.trouble : why_left_over(payment.invoices, payment.found.map(one, one.number.upper()))"
         to: checking
 
@@ -256,6 +281,7 @@ states:
       - {when: "payment.rest > 0 && size(payment.found) > 0", set: {offers: "payment.offers + 1"}, to: offering}
       - {when: "payment.order != null", call: [tell_order], to: order_told}
       - {when: "payment.dispute != null", to: contested}
+      - {when: "payment.loose > 0 && size(default(payment.orders, [])) > 0", to: claiming}
       - {when: "payment.loose > 0 && !payment.waited", to: expecting}
       - {when: "payment.loose > 0 && has_role('receivables.suggest_invoices')", to: suggesting}
       - {when: "payment.loose > 0", to: unapplied}
@@ -280,7 +306,7 @@ states:
         to: deciding
       offer.ok:
         - when: "result.verdict == 'ignored'"
-          set: {trouble: "'invoice ' + payment.found[0].number + ' was settled more than 400 days ago'", found: "all_but_first(payment.found)"}
+          set: {trouble: "'invoice ' + payment.found[0].number + ' has ended'", found: "all_but_first(payment.found)"}
           to: deciding
         - {}
 
@@ -292,13 +318,13 @@ states:
         set: {applied: "add_to(payment.applied, message.sender, -data.amount)", rest: "payment.rest + data.amount", trouble: data.why}
         to: released
       release.ok:
-        - {when: "result.verdict == 'ignored'", set: {trouble: "'that invoice was settled more than 400 days ago'"}, to: not_released}
+        - {when: "result.verdict == 'ignored'", set: {trouble: "'that invoice has ended'"}, to: not_released}
         - {}
 
   released:
     always:
       - {when: "payment.trouble != ''", to: not_released}
-      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], trouble: "'it was unapplied'", customer_id: null}
+      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], orders: [], trouble: "'it was unapplied'", customer_id: null}
         to: deciding
 
   not_released:
@@ -313,6 +339,16 @@ states:
   order_told:
     always:
       - {set: {order: null}, to: deciding}
+
+  # An order that takes the transfer gets its invoice first, if it has none.
+  claiming:
+    call: [claim]
+    on:
+      claim.ok: [{when: "result.verdict == 'ignored'", set: {orders: all_but_first(payment.orders)}, to: deciding}, {}]
+      claim.failed: {set: {orders: all_but_first(payment.orders)}, to: deciding}
+      order.invoiced: {set: {orders: all_but_first(payment.orders), found: data.found}, to: deciding}
+    after:
+      1h: {set: {trouble: "'its order ' + payment.orders[0] + ' has no invoice yet'", orders: []}, to: deciding}
 
   # A shop's order names its payment a little later than the provider does.
   expecting:
@@ -352,10 +388,23 @@ states:
             books: [book_on_account]
             amount: payment.loose
             text: "system + ' will book ' + amount + ' from ' + payment.payer + ' without an invoice.'"
+        It is a payout:
+          command: payment.book_payout
+          ask:
+            fees: {label: Fees that the provider has kept, currency: payment.amount.currency}
+            provider: {label: Provider, help: "As in the ERP's table, such as paypal."}
+          confirm:
+            amount: payment.amount
+            text: "'The ERP will move ' + amount + ' from the clearing account to the bank, and book ' + money(data.fees, amount.currency) + ' of fees.'"
         It is booked by hand: {to: settled_by_hand, ask: reason}
     on:
+      payment.book_payout:
+        when: "payment.channel == 'transfer' && payment.loose == payment.amount && data.fees >= 0"
+        set: {payouts: "[entity.key]", shop_payouts: [], fees: "money(data.fees, payment.amount.currency)", provider: "or_null(default(data.provider, '').lower())"}
+        to: telling_payout
       retry:
         set:
+          orders: "or_null(payment.named) == null && size(payment.asked) == 0 && payment.channel == 'transfer' ? list_order_keys(payment.text) : []"
           stated: "or_null(payment.named) != null ? [] : default(payment.stated, []).filter(one, !('invoice/' + to_key(one.number) in payment.applied))"
           shares: payment.stated
           invoices: >-
@@ -392,8 +441,7 @@ states:
         when: "payment.by_hand > 0"
         set: {rest: "payment.rest + payment.by_hand", by_hand: "payment.by_hand * 0", trouble: "'it was reopened'"}
         to: deciding
-    after:
-      400d: {to: closed}
+    at: [{time: "now + end_after()", to: closed}]
 
   contested:
     hold:
@@ -470,21 +518,24 @@ states:
 
   matching_payout:
     always:
-      - {when: "size(payment.payouts) > 0", to: telling_payout}
-      - to: unapplied
+      - {when: "size(payment.payouts + default(payment.shop_payouts, [])) > 0", to: telling_payout}
+      - {when: "has_role('payments.find_payouts') || size(payment.invoices) == 0", to: unapplied}
+      - to: finding
 
   # A payout that has its line of the statement refuses a second one.
   telling_payout:
-    call: [tell_payout]
+    call: [tell_payout, confirm_payout]
     on:
       tell_payout.ok: {set: {rest: "payment.rest * 0", loose: payment.rest, by_hand: payment.amount}, to: paid_out}
       tell_payout.failed: {set: {payouts: "all_but_first(payment.payouts)"}, to: matching_payout}
+      confirm_payout.ok:
+        - {when: "result.verdict == 'ignored'", set: {shop_payouts: "all_but_first(payment.shop_payouts)"}, to: matching_payout}
+        - {set: {rest: "payment.rest * 0", loose: payment.rest, by_hand: payment.amount}, to: paid_out}
 
   paid_out:
-    after:
-      400d: {to: closed}
+    at: [{time: "now + end_after()", to: closed}]
 
-  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied}}
+  closed: {end: completed, reopen: {payment.refunded: applied, payment.refund_booked: applied, payment.disputed: applied, payment.refund_failed: applied}}
 
 # While a booking is under way, messages wait for their turn. The shop and the provider may both report one payment.
 anywhere:
@@ -497,9 +548,12 @@ anywhere:
       set: {other: "data.amount + ' of ' + data.date", order: "data.channel == 'shop' ? message.sender : null", found: "default(data.found, [])"}
       to: reported_twice
     - when: "payment_rests(entity.status) && data.channel == 'shop'"
-      set: {channel: data.channel, payer: data.payer, date: data.date, order: message.sender, found: "default(data.found, [])", waited: true}
+      set: {channel: data.channel, provider?: data.provider, payer: data.payer, date: data.date, order: message.sender, found: "default(data.found, [])", waited: true}
       to: deciding
     - {when: "!is_other_payment(data, message.id, payment) && data.channel != 'shop'", set: {by_provider: "data.channel == 'provider'"}}
+  order.invoiced:
+    - {when: "entity.status == 'unapplied'", set: {found: data.found}, to: deciding}
+    - {when: "payment_rests(entity.status)"}
   payment.refunded:
     - {when: "data.id in payment.revoked + payment.returns.map(one, one.id)"}
     - {when: "payment_rests(entity.status)", set: {returns: "payment.returns + [data]"}, to: deciding}
@@ -545,6 +599,7 @@ close:
   unsettled:
     offering: {with: erp, why: it is not booked yet, amount: payment.rest}
     expecting: {with: erp, why: no order has named it yet, amount: payment.loose}
+    claiming: {with: erp, why: its order has no invoice yet, amount: payment.loose}
     unapplied: {with: erp, why: it fits no invoice, amount: payment.loose}
     reported_twice: {with: erp, why: it was reported again with another amount or day}
     withdrawn: {with: erp, why: money went back and is not booked}

@@ -68,3 +68,12 @@ cases:
       - {when: payout.paid, then: {verdict: ignored}}
       - {when: payout.received, then: {verdict: rejected}}
       - {decide: It is dealt with, reason: new account, then: {ended: cancelled}}
+
+  - name: a shop states the fees itself, and what else its payout has is left to a person
+    steps:
+      - {when: payout.confirm, data: {date: "2025-11-26"}, then: {verdict: ignored}}
+      - {when: payout.paid, data: {provider: shopify_payments, fees: 29.50 EUR, other: -50 EUR}}
+      - {when: payout.confirm, data: {date: "2025-11-26"}, then: {calls: [], exceptions: [{summary: -50.00 EUR of others}]}}
+      - decide: Book it with its fees; the others are booked by hand
+        reason: a reserve
+        then: {calls: {book_payout: {date: "2025-11-26", amount: 970.50 EUR, fees: 29.50 EUR, provider: shopify_payments}}}

@@ -1,4 +1,4 @@
-# A payout of the payment provider. Once the bank has it and its lines add up, it is moved from the clearing account, less the fees.
+# A payout of a payment provider. Once the bank has it and its lines add up, it is moved from the clearing account, less the fees.
 
 process: payout
 version: 2
@@ -13,29 +13,40 @@ fields:
   gross: money                 # payments, less refunds and chargebacks
   fees: money
   other: money                 # lines that are neither, such as reserves
+  provider: text
+  is_stated: bool              # a shop or a person has said what its fees are
   next: text                   # where the next page of its lines begins
   reason: text
 
 messages:
-  payout.paid: {is: event, starts: true, data: {amount: money, date: date}, out_of_turn: ignore}
-  payout.received: {is: command, starts: true, data: {amount: money, date: date}}      # from its line of the bank statement
+  payout.paid: {is: event, starts: true, data: {amount: money, date: date, provider?: text, fees?: money, other?: money}, out_of_turn: ignore}
+  # From its line of the bank statement. The second is only for a payout that is reported already.
+  payout.received: {is: command, starts: true, data: {amount: money, date: date, provider?: text, fees?: money}}
+  payout.confirm: {is: command, data: {date: date}, out_of_turn: ignore}
   payout.failed: {is: event, starts: true, data: {reason: text}, out_of_turn: hold}
 
 effects:
   sum_lines:
     call: payments.sum_payout
     with: {id: entity.key, currency: payout.amount.currency, after?: payout.next}
-    keep: {gross: "payout.gross + result.gross", fees: "payout.fees + result.fees", other: "payout.other + result.other", next: "default(result.next, null)"}
+    keep:
+      gross: "payout.gross + result.gross"
+      fees: "payout.fees + result.fees"
+      other: "payout.other + result.other"
+      provider?: result.provider
+      next: "default(result.next, null)"
     failure: exception
   book_payout:
     call: receivables.book_payout
-    with: {reference: "company_prefix() + entity.key", date: payout.date, amount: payout.amount, fees: payout.fees}
+    with: {reference: "company_prefix() + entity.key", date: payout.date, amount: payout.amount, fees: payout.fees, provider?: payout.provider}
     failure: exception
 
 states:
   new:
     on:
-      payout.paid: {set: {amount: data.amount, date: data.date}, to: expected}
+      payout.paid:
+        set: {amount: data.amount, date: data.date, provider?: data.provider, fees?: data.fees, other?: data.other, is_stated: has(data.fees)}
+        to: expected
 
   expected:
     after:
@@ -50,21 +61,23 @@ states:
         It is booked by hand: {to: booked_by_hand, ask: reason}
 
   received:
-    set: {gross: "payout.amount * 0", fees: payout.gross, other: payout.gross, next: null}
     always:
-      - {when: "has_role('payments.sum_payout')", to: summing}
+      - {when: "default(payout.is_stated, false)", set: {other: "default(payout.other, payout.amount * 0)", gross: "payout.amount + payout.fees - payout.other"}, to: checking}
+      - {when: "has_role('payments.sum_payout')", set: {gross: "payout.amount * 0", fees: payout.gross, other: payout.gross, next: null}, to: summing}
       - {set: {reason: "'its fees are not known'"}, to: unbooked}
 
   summing:
     call: [sum_lines]
     on:
-      sum_lines.ok:
-        - {when: "has(result.next)", to: summing}
-        - when: "payout.other != 0 || payout.gross - payout.fees != payout.amount"
-          set: {reason: "'its lines are ' + payout.gross + ' of payments, ' + payout.fees + ' of fees and ' + payout.other + ' of others'"}
-          to: unbooked
-        - {when: "has_role('receivables.book_payout')", to: booking}
-        - {set: {reason: "'the connector of the ERP books no payouts; the fees are ' + payout.fees"}, to: unbooked}
+      sum_lines.ok: [{when: "has(result.next)", to: summing}, {to: checking}]
+
+  checking:
+    always:
+      - when: "payout.other != 0 || payout.gross - payout.fees != payout.amount"
+        set: {reason: "'its lines are ' + payout.gross + ' of payments, ' + payout.fees + ' of fees and ' + payout.other + ' of others'"}
+        to: unbooked
+      - {when: "has_role('receivables.book_payout')", to: booking}
+      - {set: {reason: "'the connector of the ERP books no payouts; the fees are ' + payout.fees"}, to: unbooked}
 
   unbooked:
     hold:
@@ -72,7 +85,10 @@ states:
       reason: "'the bank has ' + payout.amount + ' of payout ' + entity.key + ', which is not booked: ' + payout.reason"
       choices:
         Read it again: {to: received}
+        Book it with its fees; the others are booked by hand: {retry: true, ask: reason}
         It is booked by hand: {to: booked_by_hand, ask: reason}
+    on:
+      retry: [{when: "has(payout.fees) && has_role('receivables.book_payout')", to: booking}, {to: received}]
 
   booking:
     call: [book_payout]
@@ -91,7 +107,11 @@ states:
   given_up: {end: cancelled}
 
 anywhere:
-  payout.received: {when: "entity.status in ['new', 'expected', 'missing']", set: {amount: data.amount, date: data.date}, to: received}
+  payout.received:
+    when: "entity.status in ['new', 'expected', 'missing']"
+    set: {amount: data.amount, date: data.date, provider?: data.provider, fees?: data.fees, is_stated: has(data.fees)}
+    to: received
+  payout.confirm: {when: "entity.status in ['expected', 'missing']", set: {date: data.date}, to: received}
   payout.failed: {except: [summing, booking], set: {reason: data.reason}, to: failed}
 
 milestones:

@@ -30,7 +30,7 @@ operations:
   sum_payout:
     optional: true
     input: {id: text, currency: text, after?: text}
-    returns: {gross: money, fees: money, other: money, next?: text}
+    returns: {gross: money, fees: money, other: money, provider?: text, next?: text}
 
 # With `--set payment=…`, the id of a test payment, one unit of the currency is paid back.
 verify:

@@ -3,6 +3,7 @@
 # Each `reference` is unique, and stays the same when a call is repeated. An operation that gets a known reference completes what is
 # missing and returns the same result. Amounts are booked exactly as given, tax as tax; if the system would book others, the operation
 # fails before anything is posted. `account` is `bank`, `clearing` for money that a payment provider holds, or `gift_card` for the liability.
+# `provider` says which provider that is, for a system that keeps an account for each.
 # An operation fails if the period of its `date` is locked.
 
 role: receivables
@@ -21,9 +22,9 @@ operations:
     returns: invoice
 
   # With `reference`, which is that of a payment of `amount` or else of a credit note, it may say what is `booked` under it. A restore has
-  # then lost that booking, and it is taken over. Otherwise a person is asked.
+  # then lost that booking, and it is taken over. Otherwise a person is asked. Unless `expected` or more is open, it may say what is `written_off`.
   read_invoice:
-    input: {id: text, reference?: text, amount?: money}
+    input: {id: text, reference?: text, amount?: money, expected?: money}
     returns: invoice
 
   # Returns the posted invoices, and the sales orders if they are asked for, that have this reference, also with `/2` and so on, or that
@@ -52,7 +53,7 @@ operations:
 
   # Books money for one invoice, or without one on the customer's account.
   book_payment:
-    input: {reference: text, customer_id: text, account: text, date: date, amount: money, invoice_id?: text, text?: text}
+    input: {reference: text, customer_id: text, account: text, provider?: text, date: date, amount: money, invoice_id?: text, text?: text}
     returns: {id: text}
 
   # Takes back what `book_payment` has booked for an invoice under `reference`, as of its own `date`: the invoice is open again, and the
@@ -64,20 +65,21 @@ operations:
 
   # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.
   # `goods` are among the parts. A system with products gives them lines of their own, at a lower price if their part is smaller.
+  # `purpose` is discount or write_off. A system that has an account for it books the net amount there.
   credit_invoice:
     input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money,
-            goods?: [credited_goods]}
+            goods?: [credited_goods], purpose?: text}
     returns: {id: text, number: text, total: money, tax: money}
 
   # Books money that went back to the customer for a credit note.
   book_refund:
-    input: {reference: text, credit_note_id: text, customer_id: text, account: text, date: date, amount: money}
+    input: {reference: text, credit_note_id: text, customer_id: text, account: text, provider?: text, date: date, amount: money}
     returns: {id: text}
 
   # Moves `amount` from the clearing account to the bank, and `fees` from it to the expenses.
   book_payout:
     optional: true
-    input: {reference: text, date: date, amount: money, fees: money}
+    input: {reference: text, date: date, amount: money, fees: money, provider?: text}
     returns: {id: text}
 
   # Shows a link for paying on the invoice.

@@ -16,7 +16,13 @@ operations:
     input: {id: text, goods: [{sku: text, quantity: number}]}
     returns: {}
 
-  # Takes all its goods out of stock. An order of services has none, and succeeds.
+  # Takes goods out of stock, until `goods` have left of these SKUs in all. Without it, a paid order is delivered with its last shipment.
+  deliver_goods:
+    optional: true
+    input: {id: text, date: date, goods: [{sku: text, quantity: number}]}
+    returns: {}
+
+  # Takes all its remaining goods out of stock. An order of services has none, and succeeds.
   deliver_order:
     input: {id: text, reference: text, date: date}
     returns: {}

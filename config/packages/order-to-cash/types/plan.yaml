@@ -8,6 +8,8 @@ types:
     order: order
     changed_on: date
     shipped_on?: date
+    shipments?: [shipment]
+    prepaid_on?: date          # of a transfer that has named it before it had an invoice
     cancelled_on?: date
     payments: [payment]
     refunds: [refund]
@@ -20,6 +22,7 @@ types:
     find_documents: bool
     book_order: bool
     reduce_order: bool
+    deliver_goods: bool
     return_order: bool
     return_goods: bool
     found?: [found_document]   # absent until it is searched
@@ -29,8 +32,8 @@ types:
   # The amounts are in the currency of its posting.
   posted_line: {sku?: text, quantity: number, net?: number, tax?: number, tax_rate?: number, shipping?: bool, liability?: text}
 
-  # The kinds that the ERP gets are sales_order, closing, reduction, delivery, return, part_return, invoice, credit (for an edit), refund,
-  # rest (the credit note of a cancellation) and payment. The kinds edit, waiver, goods_back, own_delivery and note are only remembered.
+  # The kinds that the ERP gets are sales_order, closing, reduction, delivery, part_delivery, return, part_return, invoice, credit (for an
+  # edit), refund, rest (for a cancellation) and payment. The kinds edit, waiver, goods_back, own_delivery and note are only remembered.
   posting:
     kind: text
     date: date
@@ -47,7 +50,7 @@ types:
   plan:
     next: text
     postings: [posting]        # of a question: what is recorded if the person agrees
-    order?: map                # for the documents of an edit: their date, lines, tax and total
+    order?: map                # for the documents of an edit or of a partial shipment: their date, lines, tax and total
     topic?: text               # of a question: change, stock, return, documents or go_live
     cause?: text
     reason?: text

@@ -14,6 +14,7 @@ types:
     shipment_id?: text
     left_warehouse: bool
     shipped_on?: date
+    prepaid_on?: date
     cancelled_on?: date
     invoice?: text
     country?: text
@@ -34,6 +35,9 @@ types:
     back: money
     on_account?: money
     bookings: number
+    issued_on?: date
+    judged?: text
+    written_off?: money
     mark?: {text: text, from: number}
 
   payment_progress:
@@ -49,10 +53,10 @@ types:
     explained: money
     transferred?: money
 
-  booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text}
+  booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text, provider?: text}
   payment_share: {number: text, amount: number}
   payment_loss: {payment: text, amount: money}
-  refund_booking: {amount: money, account: text, payment?: text}
+  refund_booking: {amount: money, account: text, provider?: text, payment?: text}
   credit_request:
     {amount?: money, keeps?: money, parts?: [part], goods?: [credited_goods], date: date, reason: text, refunded: bool, payment?: text,
-     fact?: text, by_person?: bool, confirmed?: bool}
+     fact?: text, by_person?: bool, confirmed?: bool, purpose?: text}

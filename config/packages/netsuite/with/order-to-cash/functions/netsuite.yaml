@@ -12,6 +12,12 @@ functions:
     returns?: map
     is: "netsuite_setting(name) == '' ? null : {'id': netsuite_setting(name)}"
 
+  # The row of tables/netsuite.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
+  netsuite_row:
+    takes: {account: text, booking: map}
+    returns: text
+    is: "name_clearing(table('netsuite'), account, account == 'clearing' ? default(booking.provider, null) : null)"
+
   netsuite_account:
     takes: {name: text, currency: text}
     returns: text

@@ -6,6 +6,18 @@ functions:
     returns: text
     is: "lookup('odoo', name, 'value')"
 
+  # The row of tables/odoo.csv with the journal of `bank`, `clearing` or `gift_card`.
+  odoo_journal_row:
+    takes: {account: text, provider?: text}
+    returns: text
+    is: "name_clearing(table('odoo'), account + '_journal', account == 'clearing' ? provider : null)"
+
+  # The rows with the journals of `bank`, of `clearing`, or of `bank|clearing`.
+  odoo_money_journals:
+    takes: {accounts: text}
+    returns: list
+    is: "table('odoo').filter(row, has(row.value) && row.name.matches('^(' + accounts + ')_journal'))"
+
   # Fields and methods whose names depend on the version.
   odoo_names:
     returns: odoo_names
@@ -277,6 +289,32 @@ functions:
       customer: row.invoice_partner_display_name
       open: "odoo_money(row.amount_residual, row.currency_id[1])"
 
+  # The moves of the transfers that wait for no other, each with the `part` that is to be validated, and what its step has `done` before.
+  odoo_open_moves:
+    takes: {moves: list, returns: bool, wanted?: map}
+    returns: list
+    let:
+      waiting: "distinct(moves.map(move, move.state == 'waiting', move.picking_id[0]))"
+      own: "moves.filter(move, (odoo_id(move.origin_returned_move_id) != null) == returns)"
+      steps: "index_by(own.map(move, merge(move, {'step': string([odoo_id(move.product_id), odoo_id(move.location_id)]), 'picking': move.picking_id[0]})), 'step')"
+    is: "flatten(steps.transformList(step, same, odoo_move_parts(same, waiting, wanted)))"
+
+  odoo_move_parts:
+    takes: {moves: list, waiting: list, wanted?: map}
+    returns: list
+    let:
+      open: "moves.filter(move, move.state != 'done' && !(move.picking in waiting))"
+      done: "sum(moves.map(move, move.state == 'done', move[odoo_names().moved]))"
+      all: "open.map(move, move.product_uom_qty)"
+      parts: "wanted == null ? all : take_quantities(all, default(wanted[string(moves[0].product_id[0])], 0) - done)"
+    is: "open.transformList(i, move, merge(move, {'part': parts[i], 'done': done}))"
+
+  # Since Odoo 17, a move's quantity is what is reserved for it.
+  odoo_lacks_stock:
+    takes: {move: map}
+    returns: bool
+    is: "move.done > 0 && move.state != 'assigned' && move[odoo_names().moved] < move.part"
+
   # What is left to return of each move to the customer.
   odoo_returnable:
     takes: {moves: list}
@@ -317,3 +355,9 @@ functions:
     let:
       taken: "take_quantities(lines.map(line, line.product_uom_qty), sum(lines.map(line, line.product_uom_qty)) - left)"
     is: "lines.transformList(i, line, taken[i] > 0, {'line': line, 'keeps': line.product_uom_qty - taken[i]})"
+
+  # True if a day is over in the company's zone or in UTC. The ERP's own today may be either.
+  odoo_is_past:
+    takes: {day: date, at: time}
+    returns: bool
+    is: "day < date(at) || day < date(at, company_zone())"

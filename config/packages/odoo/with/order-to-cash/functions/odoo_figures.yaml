@@ -54,8 +54,8 @@ functions:
     returns: list
     let:
       banks: "journals.filter(row, row.type in ['bank', 'cash', 'credit'])"
-      named: "index_by(odoo_named(['bank_journal', 'clearing_journal']), 'value')"
-      uses: "index_by(banks, 'id').transformMap(id, rows, default(named[rows[0].code][0].name, 'other').replace('_journal', ''))"
+      named: "index_by(odoo_money_journals('bank|clearing'), 'value')"
+      uses: "index_by(banks, 'id').transformMap(id, rows, default(named[rows[0].code][0].name, 'other').split('_')[0])"
       pairs: >-
         banks.map(row, [row.id, row.default_account_id, false]) + banks.map(row, [row.id, row.suspense_account_id, true])
         + methods.map(row, [row.journal_id[0], row.payment_account_id, false])
@@ -122,6 +122,7 @@ functions:
       move: "row.move_id[0]"
       label: row.name
       is_exchange: is_exchange
+      turnover: "row.account_type == 'asset_receivable' && row.parent_state == 'posted' ? round(abs(row.balance), 3) : 0"
       partner: "account == 'receivable' ? odoo_id(row.partner_id) : null"
       matches: "account == 'receivable' && row.move_type in ['entry', 'out_refund'] ? row.matched_debit_ids + row.matched_credit_ids : []"
       line: {account: account, amount: "odoo_money(row.amount_currency, row.currency_id[1])", tax?: tax}
@@ -206,7 +207,7 @@ functions:
       lines: "flatten(items.map(item, size(item.matches) == 0 ? [item.line] : odoo_split_item(item, kind, matches)))"
     is: >-
       merge(odoo_heading(move, items, details, labels), {'kind': kind, 'void': move.state == 'posted' ? null : true,
-      'corrects': move.reversed_entry_id == false ? null : string(move.reversed_entry_id[0]),
+      'corrects': move.reversed_entry_id == false ? null : string(move.reversed_entry_id[0]), 'turnover': sum(items.map(item, item.turnover)),
       'lines': move.statement_line_id == false ? lines : odoo_net_statement(lines)})
 
   # An entry is one open item. If it is open in further currencies, each of these has an id of its own.

@@ -6,10 +6,16 @@ functions:
     returns: text
     is: "lookup('quickbooks', name, 'value')"
 
+  # The row of tables/quickbooks.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
+  quickbooks_row:
+    takes: {account: text, booking: map}
+    returns: text
+    is: "name_clearing(table('quickbooks'), account, account == 'clearing' ? default(booking.provider, null) : null)"
+
   quickbooks_account:
     takes: {name: text, currency: text}
     returns: text
-    is: "default(lookup('quickbooks', name + '_' + currency, 'value'), quickbooks_setting(name))"
+    is: "coalesce(lookup('quickbooks', name + '_' + currency, 'value'), lookup('quickbooks', name, 'value'), '(the row ' + name + ')')"
 
   quickbooks_quote:
     takes: {text: text}

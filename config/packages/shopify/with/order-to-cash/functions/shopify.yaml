@@ -65,7 +65,7 @@ functions:
     returns: line
     is:
       sku: "default(item.gift_card, false) ? null : item.sku"
-      liability: "default(item.gift_card, false) && tax == 0 ? 'gift_card' : null"
+      liability: "default(item.gift_card, false) && tax == 0 ? 'gift_card' : default(item.tip, false) && tax == 0 ? 'tip' : null"
       description: item.description
       shipping: item.shipping
       quantity: item.quantity
@@ -142,7 +142,7 @@ functions:
       paid >= sale.total || paid <= total && sum(sale.refunds.map(refund, shopify_set_off(refund, sale))) == shopify_unpaid(sale)
       && (sale.edited_total == null || sale.refunds.exists(refund, !shopify_is_removal(refund, sale)) || sale.edited_total == total)
 
-  # All that the shop took is one payment, which grows with each charge. Stripe's keep their own ids, and gift cards are one of their own.
+  # All that one gateway took is one payment, which grows with each charge. Stripe's keep their own ids, and gift cards are one of their own.
   shopify_payments:
     takes: {sale: shopify_sale}
     returns: [payment]
@@ -150,14 +150,17 @@ functions:
       taken: "sale.charges.map(one, shopify_paid_to(one.gateway) != 'bank' && one.amount != 0, merge(one, {'id': shopify_payment_id(one, sale)}))"
     is: >-
       index_by(taken, 'id').transformList(id, charges, {'id': id, 'date': last(charges).date, 'at': last(charges).at,
-      'amount': money(sum(charges.map(one, one.amount)), sale.currency), 'gift_card': shopify_is_gift_card(charges[0].gateway) ? true : null})
+      'amount': money(sum(charges.map(one, one.amount)), sale.currency), 'gift_card': shopify_is_gift_card(charges[0].gateway) ? true : null,
+      'provider': shopify_is_gift_card(charges[0].gateway) ? null : shopify_paid_to(charges[0].gateway) == 'stripe' ? 'stripe' : charges[0].gateway.lower()})
 
   shopify_payment_id:
     takes: {charge: shopify_charge, sale: shopify_sale}
     returns: text
+    let:
+      first: "sale.charges.map(one, shopify_paid_to(one.gateway) != 'bank' && !shopify_is_gift_card(one.gateway), one.gateway) + [charge.gateway]"
     is: >-
-      shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0]
-      : system_name() + '-' + string(sale.id) + (shopify_is_gift_card(charge.gateway) ? '-gift' : '')
+      shopify_paid_to(charge.gateway) == 'stripe' && size(charge.intents) > 0 ? charge.intents[0] : system_name() + '-' + string(sale.id)
+      + (shopify_is_gift_card(charge.gateway) ? '-gift' : charge.gateway == first[0] ? '' : '-' + to_key(charge.gateway))
 
   # The payment that a refund pays back; null unless its gateways fit exactly one.
   shopify_refunded_payment:
@@ -254,6 +257,21 @@ functions:
       shopify_refunded_goods(refund, sale).map(one, {'sku': one.sku, 'quantity': one.quantity, 'date': refund.date, 'at': refund.at,
       'fate': has_left ? default(fates[default(one.restock, '')], 'unknown') : 'unsent'})
 
+  # `lines` have a `sku`, a `quantity` and `gift_card`.
+  shopify_shipment:
+    takes: {time: moment, lines: list}
+    returns: shipment
+    is: "merge(time, {'goods': lines.map(line, or_null(line.sku) != null && !line.gift_card, {'sku': line.sku.trim(), 'quantity': line.quantity})})"
+
+  # Shopify does not mark the line of a tip. It has no product, and the amount of `totalTipReceivedSet`.
+  shopify_mark_tip:
+    takes: {items: [shopify_item], tip: number}
+    returns: [shopify_item]
+    let:
+      places: >-
+        tip == 0 ? [] : items.transformList(i, item, default(item.sku, null) == null && !item.shipping && !default(item.gift_card, false) && item.amount == tip, i)
+    is: "size(places) == 0 ? items : items.transformList(i, item, i == last(places) ? merge(item, {'tip': true}) : item)"
+
   shopify_has_channel_tax:
     takes: {items: [shopify_item]}
     returns: bool
@@ -294,6 +312,7 @@ functions:
         && size(sale.refunds) == 0
       cancelled_on?: sale.cancelled_on
       shipped_on: "size(sale.shipments) == 0 ? null : last(sale.shipments)"
+      shipments?: sale.shipped_goods
       withdrawn: "flatten(sale.refunds.map(refund, size(removed) == 0 || !shopify_is_removal(refund, sale), shopify_withdrawals(refund, sale)))"
       # Only a pending order waits for the customer's transfer. The carrier collects cash on delivery.
       collect: "sale.financial_status == 'pending' && sale.gateways.all(name, shopify_paid_to(name) == 'bank' && !name.lower().matches('^cash.on.delivery'))"

@@ -8,7 +8,7 @@ functions:
     let:
       always:
         - "'Test orders, draft orders, abandoned checkouts and deleted orders of Shopify are left out.'"
-        - "'The fees, chargebacks and payouts of Shopify Payments are not read.'"
+        - "'The fees, chargebacks and payouts of Shopify Payments are not compared.'"
         - "'A tax that a marketplace pays for a Shopify order counts like any other tax of that order.'"
         - "'Goods count as returned only if the refund in Shopify has restocked them.'"
       recent: "'Shopify hides orders that are older than 60 days from this app, so their refunds and shipments are not seen.'"
@@ -19,7 +19,8 @@ functions:
     is: >-
       '''fragment Sale on Order { id legacyResourceId name test edited processedAt cancelledAt email presentmentCurrencyCode
         displayFulfillmentStatus billingAddress { name company countryCodeV2 } shippingAddress { name countryCodeV2 }
-        totalPriceSet { ...Money } currentTotalPriceSet { ...Money } totalTaxSet { ...Money } taxLines { rate priceSet { ...Money } }
+        totalPriceSet { ...Money } currentTotalPriceSet { ...Money } totalTaxSet { ...Money } totalTipReceivedSet { ...Money }
+        taxLines { rate priceSet { ...Money } }
         lineItems(first: $lines) { pageInfo { hasNextPage } nodes { isGiftCard taxLines { rate } } } transactions { ...Payment }
         fulfillments { status createdAt
           fulfillmentLineItems(first: $lines) { pageInfo { hasNextPage } nodes { quantity lineItem { sku isGiftCard } } } }
@@ -57,6 +58,44 @@ functions:
     is: >-
       'query($id: ID!, $lines: Int = 250, $changes: Int = 33) { order(id: $id) { ...Sale ...Agreements } } '
       + shopify_sale_fragment() + shopify_agreements_fragment() + shopify_money_fragment()
+
+  shopify_shipments_query:
+    returns: text
+    is: >-
+      '''query($id: ID!) { order(id: $id) { id taxesIncluded presentmentCurrencyCode totalPriceSet { ...Money }
+      lineItems(first: 250) { nodes { id sku isGiftCard quantity originalTotalSet { ...Money } taxLines { priceSet { ...Money } }
+        discountAllocations { allocatedAmountSet { ...Money } } } }
+      fulfillments { status createdAt fulfillmentLineItems(first: 250) { nodes { quantity lineItem { id } } } } } } ''' + shopify_money_fragment()
+
+  # True for an order that has begun to leave in parts before a provider took money for it.
+  shopify_is_billed_in_parts:
+    takes: {order: map}
+    returns: bool
+    let:
+      times: "order.fulfillments.map(one, one.status == 'SUCCESS', timestamp(one.createdAt))"
+    is: >-
+      size(times) > (order.displayFulfillmentStatus == 'FULFILLED' ? 1 : 0) && !order.transactions.exists(one,
+      !one.manualPaymentGateway && shopify_moved_amount(one) > 0 && timestamp(one.processedAt) <= math.least(times))
+
+  shopify_line_worth:
+    takes: {line: map, has_tax: bool}
+    returns: number
+    is: >-
+      dec(line.originalTotalSet.presentmentMoney.amount) - sum(line.discountAllocations.map(one, dec(one.allocatedAmountSet.presentmentMoney.amount)))
+      + (has_tax ? 0 : sum(line.taxLines.map(tax, dec(tax.priceSet.presentmentMoney.amount))))
+
+  shopify_stated_parts:
+    takes: {order: map}
+    returns: list
+    let:
+      goods: "order.lineItems.nodes.filter(line, default(line.sku, '').trim() != '' && !line.isGiftCard && line.quantity > 0)"
+      prices: "index_by(goods, 'id').transformMap(id, same, shopify_line_worth(same[0], order.taxesIncluded) / same[0].quantity)"
+      others: "dec(order.totalPriceSet.presentmentMoney.amount) - sum(goods.map(line, shopify_line_worth(line, order.taxesIncluded)))"
+      shipments: "order.fulfillments.filter(one, one.status == 'SUCCESS')"
+      first: "string(math.least(shipments.map(one, timestamp(one.createdAt))))"
+      worth: >-
+        shipments.map(one, [one.createdAt, sum(one.fulfillmentLineItems.nodes.map(line, default(prices[line.lineItem.id], 0) * default(line.quantity, 0)))])
+    is: "(worth + [[first, others]]).map(part, {'at': part[0], 'amount': round(price(round(part[1], 6), order.presentmentCurrencyCode))})"
 
   shopify_id_searches:
     takes: {ids: [text]}
@@ -254,6 +293,8 @@ functions:
       total: "money(dec(order.totalPriceSet.presentmentMoney.amount) - sum(changes.removed.map(row, row.amount)), currency)"
       taxes: "shopify_stated_taxes((by_rate ? parts : [{'rate': 0, 'amount': tax}]) + removed_taxes, by_rate, currency)"
       gift_cards: "changes.gift_cards == 0 ? null : money(changes.gift_cards, currency)"
+      tips: "money(default(order.totalTipReceivedSet.presentmentMoney.amount, 0), currency)"
+      parts?: order.parts
       credits: >-
         size(changes.credited) == 0 ? []
         : shopify_stated_credits(changes.credited, by_rate ? distinct(parts.map(part, part.rate * 100)) : null, by_rate, currency)

@@ -24,7 +24,8 @@ functions:
         note tags customAttributes { key value } lineItems(first: 250) { ...Lines }
         shippingLines(first: 20, includeRemovals: true) { pageInfo { hasNextPage } nodes {
           id title originalPriceSet { ...Money } discountAllocations { allocatedAmountSet { ...Money } } taxLines { ...Tax } } }
-        fulfillments { createdAt status } additionalFees { id name price { ...Money } taxLines { ...Tax } }
+        fulfillments { createdAt status fulfillmentLineItems(first: 100) { pageInfo { hasNextPage } nodes { quantity lineItem { sku isGiftCard } } } }
+        totalTipReceivedSet { ...Money } additionalFees { id name price { ...Money } taxLines { ...Tax } }
         transactions { kind status gateway processedAt paymentId receiptJson amountSet { ...Money } }
         refunds { legacyResourceId processedAt note
           refundLineItems(first: 250) { pageInfo { hasNextPage } nodes { lineItem { id } quantity restockType subtotalSet { ...Money } totalTaxSet { ...Money } } }
@@ -120,6 +121,14 @@ functions:
        'amount': one.kind == 'CHANGE' ? -abs(shopify_polled_amount(one.amountSet)) : shopify_polled_amount(one.amountSet),
        'intents': regex.extractAll(string([one.paymentId, one.receiptJson]), '\\bpi_[A-Za-z0-9]+')})
 
+  shopify_polled_shipments:
+    takes: {fulfillments: list, timezone: text}
+    returns?: [shipment]
+    is: >-
+      fulfillments.exists(one, default(one.fulfillmentLineItems.pageInfo.hasNextPage, true)) ? null
+      : fulfillments.map(one, shopify_shipment(shopify_polled_moment(one.createdAt, timezone), one.fulfillmentLineItems.nodes.map(line,
+      {'sku': line.lineItem.sku, 'gift_card': line.lineItem.isGiftCard, 'quantity': default(line.quantity, 0)})))
+
   shopify_polled_sale:
     takes: {polled: map}
     returns: shopify_sale
@@ -136,6 +145,7 @@ functions:
       test: "default(order.test, false)"
       gateways: "order.transactions.map(one, default(one.gateway, ''))"
       shipments: "default(order.fulfillments, []).map(one, one.status == 'SUCCESS', shopify_polled_moment(one.createdAt, polled.timezone))"
+      shipped_goods: "shopify_polled_shipments(default(order.fulfillments, []).filter(one, one.status == 'SUCCESS'), polled.timezone)"
       purchase_order: order.poNumber
       financial_status: order.displayFinancialStatus.lower()
       fulfillment_status: order.displayFulfillmentStatus.lower()
@@ -150,6 +160,8 @@ functions:
         order.email, shopify_polled_address(order.billingAddress), shopify_polled_address(order.shippingAddress))
       extra: "order_extra(shopify_raw_order(order, default(order.tags, []), default(order.customAttributes, [])))"
       ship_to: shopify_polled_address(order.shippingAddress)
-      items: "shopify_polled_items(order, order.lineItems.nodes + default(polled.more_lines.nodes, []))"
+      items: >-
+        shopify_mark_tip(shopify_polled_items(order, order.lineItems.nodes + default(polled.more_lines.nodes, [])),
+        shopify_polled_amount(default(order.totalTipReceivedSet, null)))
       charges: "shopify_polled_charges(order.transactions, polled.timezone)"
       refunds: "order.refunds.map(refund, shopify_polled_refund(refund, order.taxesIncluded, polled.timezone))"

@@ -8,6 +8,7 @@ functions:
     returns: bool
     is: >-
       distinct(default(order.payment_gateway_names, []).map(name, shopify_is_gift_card(name) ? '' : shopify_paid_to(name))) in [[], ['shop'], ['bank']]
+      && size(distinct(default(order.payment_gateway_names, []))) <= 1 && dec(default(order.total_tip_received, 0)) == 0
       && (order.financial_status in ['pending', 'authorized', 'voided']
         || order.financial_status in ['paid', 'partially_refunded', 'refunded'] && dec(default(order.total_outstanding, 0)) == 0)
       && default(order.refunds, []).all(refund, size(refund.transactions) > 0) && default(order.original_total_additional_fees_set, null) == null
@@ -103,6 +104,9 @@ functions:
       test: "default(order.test, false)"
       gateways: "default(order.payment_gateway_names, [])"
       shipments: "default(order.fulfillments, []).map(one, one.status == 'success', shopify_webhook_moment(one.created_at))"
+      shipped_goods: >-
+        default(order.fulfillments, []).map(one, one.status == 'success', shopify_shipment(shopify_webhook_moment(one.created_at),
+        default(one.line_items, []).map(line, {'sku': default(line.sku, null), 'gift_card': default(line.gift_card, false), 'quantity': line.quantity})))
       purchase_order: "default(order.po_number, null)"
       financial_status: order.financial_status
       fulfillment_status: "default(order.fulfillment_status, 'unfulfilled')"

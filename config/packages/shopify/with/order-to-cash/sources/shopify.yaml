@@ -3,7 +3,7 @@
 #   SHOPIFY_WEBHOOK_SECRET   shown under Settings, Notifications, Webhooks. There, send "Order payment" and "Order update" as JSON
 #                            to https://<your node>/hooks/shopify, which ends with the system's name in company.yaml
 #
-# A webhook that does not say enough is left to the poll: payments in parts or by Stripe, removed items, import fees.
+# A webhook that does not say enough is left to the poll: payments in parts or by Stripe, removed items, import fees, tips.
 # Written from the vendor's documentation; a test compares a webhook's order with that of the poll.
 
 source: shopify

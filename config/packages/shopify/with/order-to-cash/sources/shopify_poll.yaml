@@ -2,8 +2,8 @@
 # order from before `since` in company.yaml is reported once it is paid, shipped, refunded or cancelled after that.
 # tables/shopify_gateways.csv says where each gateway's money arrives.
 #
-# Gift cards are a liability, both when they are sold and when they pay. Tips, duties and import fees are lines without a product, and are
-# booked as revenue. Shopify's payouts, fees and chargebacks are not read.
+# Gift cards are a liability, both when they are sold and when they pay. So are tips. Duties and import fees are lines without a
+# product, and are booked as revenue.
 # Not checked with a real shop: how edits and exchanges show in the totals. An order whose amounts do not add up waits for a person.
 
 source: shopify_poll

@@ -25,6 +25,7 @@ types:
     test: bool
     gateways: [text]
     shipments: [moment]
+    shipped_goods?: [shipment] # absent if a shipment has too many lines
     purchase_order?: text
     financial_status: text
     fulfillment_status: text
@@ -46,6 +47,7 @@ types:
     description: text
     shipping: bool
     gift_card?: bool
+    tip?: bool
     quantity: number
     amount: number             # before the discount
     discount: number

@@ -34,6 +34,7 @@ messages:
         time: timestamp(body.created)
         map:
           channel: "'provider'"
+          provider: "'stripe'"
           payer: "coalesce(body.data.object.billing_details.name, body.data.object.billing_details.email, '')"
           text: "default(body.data.object.description, '')"
           date: "date(timestamp(body.created), company_zone())"

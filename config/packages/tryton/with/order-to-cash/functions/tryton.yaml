@@ -74,11 +74,11 @@ functions:
       - {number: 0.135, places: 2, is: 0.14}
 
   tryton_account:
-    takes: {kind: text, currency: text}
+    takes: {kind: text, currency: text, provider?: text}
     returns: text
-    is: >-
-      coalesce(lookup('tryton', kind + '_account_' + currency, 'value'), lookup('tryton', kind + '_account', 'value'),
-      '(the row ' + kind + '_account of tables/tryton.csv)')
+    let:
+      name: "name_clearing(table('tryton'), kind + '_account', kind == 'clearing' ? provider : null)"
+    is: "coalesce(lookup('tryton', name + '_' + currency, 'value'), lookup('tryton', name, 'value'), '(the row ' + name + ' of tables/tryton.csv)')"
 
   # Searches. A draft that was cancelled counts as absent.
   tryton_is_live:
@@ -166,3 +166,15 @@ functions:
   tryton_balance_fields:
     returns: text
     is: "'state party currency amount_to_pay lines_to_pay.reconciliation'"
+
+  tryton_settling_fields:
+    returns: text
+    let:
+      line: "'debit credit currency.code amount_second_currency second_currency.code ' + tryton_fields('move.lines.', 'account.type.expense account.type.receivable tax_lines')"
+    is: "tryton_fields('payment_lines.', line) + ' ' + tryton_fields('reconciliation_lines.', line)"
+
+  # True if a day is over in the company's zone or in UTC. The ERP's own today may be either.
+  tryton_is_past:
+    takes: {day: date, at: time}
+    returns: bool
+    is: "day < date(at) || day < date(at, company_zone())"

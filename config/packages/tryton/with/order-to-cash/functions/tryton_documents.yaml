@@ -187,6 +187,23 @@ functions:
         'net': tryton_money(sum(group.lines.map(line, tryton_number(line.amount))), currency),
         'tax': tryton_money(sum(group.rows.map(one, tryton_number(one.amount))), currency)})
 
+  # A move that has only expenses and their tax beside the customer's account has brought no money.
+  tryton_is_write_off:
+    takes: {lines: list}
+    returns: bool
+    is: >-
+      lines.exists(line, tryton_is_set(line.account.type.expense))
+      && lines.all(line, tryton_is_set(line.account.type.expense) || tryton_is_set(line.account.type.receivable) || size(line.tax_lines) > 0)
+
+  tryton_written_off:
+    takes: {row: map, invoice: invoice}
+    returns: money
+    let:
+      lines: "index_by(row.payment_lines + row.reconciliation_lines, 'id').transformList(id, same, same[0])"
+      amounts: "lines.map(line, tryton_is_write_off(line.move.lines), tryton_line_amount(line))"
+      total: "invoice.total * 0 - sum(amounts.filter(amount, amount.currency == invoice.total.currency))"
+    is: "math.greatest(invoice.total * 0, math.least(total, invoice.total - invoice.open - invoice.credited))"
+
   tryton_match:
     takes: {row: map}
     returns: invoice_match

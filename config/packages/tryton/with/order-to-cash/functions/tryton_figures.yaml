@@ -21,6 +21,30 @@ functions:
         'kind': default(named[default(row.code, '')], tryton_is_set(row.type.receivable) ? 'receivable' : 'revenue')})
     is: "index_by(of_taxes + others, 'id').transformMap(id, same, same[0].kind)"
 
+  tryton_accounts_of:
+    takes: {kinds: map, kind: text}
+    returns: [number]
+    is: "keys(kinds).map(id, kinds[id] == kind, int(id))"
+
+  # `rows` are lines or accounts.
+  tryton_turnover:
+    takes: {rows: list}
+    returns: number
+    is: "sum(rows.map(row, tryton_number(row.debit) + tryton_number(row.credit)))"
+
+  # A payment that is taken off its invoice keeps its time of change. It is not reconciled then, so open lines count as changed.
+  tryton_changed_moves:
+    takes: {since: text, debts: [number]}
+    returns: list
+    let:
+      at: timestamp(since)
+      time: >-
+        {'__class__': 'datetime', 'year': at.getFullYear(), 'month': at.getMonth() + 1, 'day': at.getDate(),
+         'hour': at.getHours(), 'minute': at.getMinutes(), 'second': at.getSeconds(), 'microsecond': 0}
+    is: >-
+      ['OR', ['origin.write_date', '>=', time, 'account.invoice'], ['lines', 'where', [['account', 'in', debts], ['reconciliation', '=', null]]]]
+      + ['create_date', 'write_date', 'lines.create_date', 'lines.write_date', 'lines.party.write_date'].map(name, [name, '>=', time])
+
   # A part of a tax has the countries of the whole.
   tryton_taxes_by_id:
     takes: {taxes: list, home?: text}
@@ -66,6 +90,7 @@ functions:
       journal?: move.journal.code
       customer: "invoice == null ? null : {'name': invoice.party.name, 'email': invoice.party.email}"
       corrects: "is_credit && size(invoice.origin_invoices) > 0 ? string(invoice.origin_invoices[0].move) : cancelled"
+      turnover: "tryton_turnover(move.lines.filter(line, default(chart.kinds[string(line.account)], '') == 'receivable'))"
       lines: lines
 
   tryton_stock_move:
@@ -87,7 +112,7 @@ functions:
     is: >-
       list == 'services' ? [['type', '=', 'service'], ['code', '!=', null]]
       : [['move.date', '<', tryton_date(from)], ['move.company', '=', tryton_company()]] + (list == 'invoices' ? [['type', '=', 'out'], ['state', '=', 'posted']]
-      : [['account', 'in', keys(kinds).map(id, kinds[id] == 'receivable', int(id))], ['reconciliation', '=', null], ['invoice_payments', '=', null],
+      : [['account', 'in', tryton_accounts_of(kinds, 'receivable')], ['reconciliation', '=', null], ['invoice_payments', '=', null],
          ['move.journal.type', '!=', 'revenue']])
 
   # `row` is an invoice or a line.

@@ -30,9 +30,26 @@ functions:
     takes: {cut: map}
     returns: list
     let:
-      moves: "cut.moves.filter(move, move.shipment != null && move.state != 'cancelled')"
+      moves: "cut.moves.filter(move, move.state == 'done') + cut.moves.filter(move, move.shipment != null && !(move.state in ['done', 'cancelled']))"
       kept: "take_quantities(moves.map(move, move.quantity), cut.keeps)"
     is: "moves.transformList(i, move, kept[i] < move.quantity, {'move': move, 'keeps': kept[i]})"
+
+  # The quantities by SKU that are still to leave until `goods` have. A service has no moves.
+  tryton_due_goods:
+    takes: {moves: list, goods: list}
+    returns: map
+    let:
+      by_sku: "index_by(moves.map(move, move.product.code != null, merge(move, {'sku': move.product.code})), 'sku')"
+      due: "goods.map(one, one.sku in by_sku, {'sku': one.sku, 'left': one.quantity - sum(by_sku[one.sku].map(move, move.state == 'done', move.quantity))})"
+    is: "index_by(due.filter(one, one.left > 0), 'sku').transformMap(sku, same, same[0].left)"
+
+  # What each move of a shipment `keeps`, so that it has just the `due` quantities.
+  tryton_move_parts:
+    takes: {moves: list, due: map}
+    returns: list
+    is: >-
+      flatten(index_by(moves.map(move, merge(move, {'sku': default(move.product.code, '')})), 'sku').transformList(sku, same,
+      take_quantities(same.map(move, move.quantity), default(due[sku], 0)).transformList(i, keeps, {'move': same[i], 'keeps': keeps})))
 
   tryton_dropped_move:
     takes: {cut: map}

@@ -40,6 +40,19 @@ functions:
       parse_time(math.greatest(([order] + order.payments + order.fulfillments + flatten(order.payments.map(payment, payment.refunds)))
       .map(record, format_time(timestamp(record.updatedAt), 'epoch_ms'))), 'epoch_ms')
 
+  vendure_is_old:
+    takes: {time: text}
+    returns: bool
+    is: "timestamp(time) < timestamp('1999-12-31T00:00:00Z')"
+
+  # An order from before the go-live counts once something has happened to it since. Its delivery to the door does not count.
+  vendure_is_reported:
+    takes: {order: map}
+    returns: bool
+    let:
+      records: "order.payments + flatten(order.payments.map(payment, payment.refunds)) + order.lines.filter(line, line.quantity < line.orderPlacedQuantity)"
+    is: "([order.orderPlacedAt] + records.map(one, one.updatedAt) + order.fulfillments.map(one, one.createdAt)).exists(time, !vendure_is_old(time))"
+
   # Where a pass over the orders goes on after a page.
   vendure_next_place:
     takes: {place: map, orders: [vendure_order], began: any}
@@ -302,6 +315,16 @@ functions:
     takes: {order: vendure_order}
     returns: map
     is: "index_by(flatten(order.fulfillments.filter(one, one.state in ['Shipped', 'Delivered']).map(one, one.lines)), 'orderLineId')"
+
+  # A fulfilment's `updatedAt` moves on when it is delivered.
+  vendure_shipments:
+    takes: {order: vendure_order}
+    returns: [shipment]
+    let:
+      skus: "index_by(order.lines, 'id').transformMap(id, same, or_null(same[0].productVariant.sku))"
+    is: >-
+      order.fulfillments.map(one, one.state in ['Shipped', 'Delivered'], merge(vendure_latest([default(one.createdAt, one.updatedAt)]),
+      {'goods': one.lines.map(part, default(skus[part.orderLineId], null) != null, {'sku': skus[part.orderLineId], 'quantity': part.quantity})}))
 
   # A cancelled order counts as shipped if all of it had left before.
   vendure_is_shipped:

@@ -46,6 +46,15 @@ functions:
       order.lines.map(line, cel.bind(own, default(parts[line.id], []),
       {'line': line, 'parts': own, 'sent': sum(own.map(part, part.quantity))}))
 
+  vendure_stated_parts:
+    takes: {order: map, lines: list}
+    returns: list
+    let:
+      worth: "flatten(lines.map(one, one.parts.map(part, {'at': part.at, 'amount': part.quantity * one.line.proratedUnitPriceWithTax})))"
+      others: "order.totalWithTax - sum(order.lines.map(line, line.proratedLinePriceWithTax))"
+      first: "string(math.least(worth.map(part, timestamp(part.at))))"
+    is: "(worth + [{'at': first, 'amount': others}]).map(part, {'at': part.at, 'amount': vendure_stated_money(part.amount, order)})"
+
   vendure_stated_sale:
     takes: {order: map}
     returns: stated_sale
@@ -80,6 +89,8 @@ functions:
         before != null ? null : !is_split ? [{'tax': vendure_stated_money(order.totalWithTax - order.total, order)}]
         : order.taxSummary.map(row, {'rate': row.taxRate, 'tax': vendure_stated_money(row.taxTotal, order)})
       rates: "distinct(order.lines.map(line, line.taxRate) + order.taxSummary.map(row, row.taxRate))"
+      parts: >-
+        size(times) > 0 && (size(order.fulfillments) > 1 || lines.exists(one, one.sent < one.line.quantity)) ? vendure_stated_parts(order, lines) : null
       credits: >-
         refunds.map(one, {'id': one.id, 'at': one.updatedAt, 'amount': vendure_stated_money(one.total, order)})
         + (unrefunded > 0 ? [{'id': 'cancelled', 'at': string(lowered_at), 'amount': vendure_stated_money(unrefunded, order)}] : [])

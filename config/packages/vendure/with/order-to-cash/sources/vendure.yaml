@@ -4,7 +4,8 @@
 # is (connectors/vendure/orders.yaml). In a larger shop these arrive some runs later.
 #
 # An order that is modified in the shop is reported with its new lines and total. Payments by the methods that
-# tables/vendure_payment_methods.csv marks `bank` are left out, as the bank statement has them.
+# tables/vendure_payment_methods.csv marks `bank` are left out, as the bank statement has them. An order of the 180 days before `since` in
+# company.yaml is reported once it is paid, shipped, refunded or cancelled after that.
 
 source: vendure
 title: Vendure
@@ -14,9 +15,9 @@ poll:
   call: vendure.list_changed_orders
   every: 1m
   pages: 20
-  # Orders placed before `from` are never read. `since` and `swept` say when the last complete passes began, `turn` which is next.
+  # `from` is the go-live. `since` and `swept` say when the last complete passes began, `turn` which is next.
   start: {from: "1999-12-31T00:00:00Z", since: "1999-12-31T00:00:00Z", swept: "1999-12-31T00:00:00Z", recent: {}, sweep: {}, turn: recent}
-  items: result.orders
+  items: "result.orders.filter(order, vendure_is_reported(order))"
   cursor: result.next
   more: result.more
   message: order.changed
@@ -42,13 +43,15 @@ messages:
           cancelled_on: "body.state == 'Cancelled' ? vendure_latest(body.lines.map(line, default(line.updatedAt, body.updatedAt))) : null"
           shipped: vendure_is_shipped(body)
           shipped_on: "vendure_latest(body.fulfillments.map(one, one.state in ['Shipped', 'Delivered'], default(one.createdAt, one.updatedAt)))"
+          shipments: vendure_shipments(body)
           withdrawn: "flatten(vendure_edited(body).lines.map(line, or_null(line.productVariant.sku) != null, vendure_withdrawals(line, body)))"
           collect: "body.payments.exists(payment, payment.state == 'Authorized' && vendure_route(payment.method) == 'shop') ? false : null"
+          since: "vendure_is_old(body.orderPlacedAt) ? '1999-12-31T00:00:00Z' : null"
           incomplete: vendure_is_incomplete(vendure_edited(body))
           payments: >-
             body.payments.filter(payment, payment.state == 'Settled' && !vendure_is_by_bank(payment)).map(payment,
             {'id': vendure_id(payment, 'pi_'), 'date': vendure_date(payment.updatedAt), 'at': payment.updatedAt,
-            'amount': vendure_money(payment.amount, body)})
+            'amount': vendure_money(payment.amount, body), 'provider': vendure_id(payment, 'pi_').startsWith('pi_') ? 'stripe' : payment.method.lower()})
           refunds: >-
             flatten(body.payments.map(payment,
             payment.refunds.filter(refund, refund.state == 'Settled').map(refund, vendure_refund(refund, payment, body))))

@@ -149,6 +149,7 @@ functions:
       {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
        'unit_price': unit_price(net, item.quantity), 'stocked': item.sku == null && '_reduced_stock' in woocommerce_all_meta(item.line) ? true : null,
        'extra': has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null,
+       'liability': !has(item.line.quantity) && item.tax == 0 && item.description in tip_fees() ? 'tip' : null,
        'discount': discount > 0 ? discount : null, 'net': net, 'tax': money(taxes[i], order.currency), 'tax_rate': item.rate})))
 
   # The refund by tax rate; null unless its lines, which are negative, explain all of the amount.
@@ -210,7 +211,8 @@ functions:
       own_id: "system_name() + '-' + string(order.id)"
       of_stripe: "woocommerce_paid_to(order) != 'stripe' ? null : coalesce(woocommerce_meta(order, '_stripe_intent_id'), or_null(order.transaction_id), null)"
       gift_card: "{'id': own_id + '-gift', 'amount': money(gap, order.currency), 'gift_card': true}"
-      rest: "{'id': default(of_stripe, own_id), 'amount': money(order.total, order.currency), 'assumed': true}"
+      provider: "woocommerce_paid_to(order) == 'stripe' ? 'stripe' : or_null(default(order.payment_method, '').lower())"
+      rest: "{'id': default(of_stripe, own_id), 'amount': money(order.total, order.currency), 'assumed': true, 'provider': provider}"
     is: >-
       (gap == 0 ? [] : [merge(woocommerce_moment(order, order.date_paid == null ? 'date_created' : 'date_paid'), gift_card)])
       + (order.date_paid == null || order.status == 'failed' || dec(order.total) == 0 || woocommerce_paid_to(order) == 'bank' ? []

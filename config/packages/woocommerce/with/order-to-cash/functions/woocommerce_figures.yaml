@@ -138,6 +138,7 @@ functions:
       cancelled_at: "stage == 'cancelled' ? order.date_modified_gmt + 'Z' : null"
       total: "money(dec(order.total) + redeemed, currency)"
       taxes: taxes
+      tips: "money(sum(order.fee_lines.map(line, default(line.name, '') in tip_fees() && dec(line.total_tax) == 0, dec(line.total))), currency)"
       credits: "refunds.map(refund, dec(refund.amount) != 0, woocommerce_stated_credit(refund, taxes, places, currency))"
       payments: >-
         (order.date_paid_gmt == null ? [] : woocommerce_stated_payments(order, refunds)) + (redeemed == 0 ? []

@@ -6,12 +6,18 @@ functions:
     returns: text
     is: "lookup('xero', name, 'value')"
 
+  # The row of tables/xero.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
+  xero_row:
+    takes: {account: text, booking: map}
+    returns: text
+    is: "name_clearing(table('xero'), account, account == 'clearing' ? default(booking.provider, null) : null)"
+
   xero_account:
     takes: {name: text, currency: text}
     returns: text
     is: >-
       name == 'gift_card' ? default(lookup('xero', 'gift_card_account', 'value'), '')
-      : default(lookup('xero', name + '_' + currency, 'value'), xero_setting(name))
+      : coalesce(lookup('xero', name + '_' + currency, 'value'), lookup('xero', name, 'value'), '')
 
   # A reference that fits into a filter and into `length` characters. Filters cannot escape quotes (XeroAPI/Xero-Java, issue 347).
   xero_reference:

@@ -19,7 +19,7 @@ checks:
     fix: Write its internal id into tables/netsuite.csv, or leave the value empty if the account has none.
 
   accounts:
-    each: "table('netsuite').filter(row, row.name.matches('^(bank|clearing|fees)(_[A-Z]{3})?$'))"
+    each: "table('netsuite').filter(row, row.name.matches('^(bank|clearing|fees)(_|$)'))"
     call: find_account
     with: {name: "default(item.value, '')"}
     fix: Create it under Setup, Accounting, Chart of Accounts (the clearing account with the type Bank), or correct tables/netsuite.csv.

@@ -89,7 +89,7 @@ operations:
     steps:
       named:
         result: >-
-          table('netsuite').map(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_[A-Z]{3})?|gift_card_account)$'),
+          table('netsuite').map(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'),
           merge(row, {'use': row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0]}))
       accounts:
         each: "netsuite_lists(steps.named.map(row, row.value))"

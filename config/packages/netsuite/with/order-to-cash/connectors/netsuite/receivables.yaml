@@ -201,7 +201,7 @@ operations:
       known: {call: find, with: {type: "'customerPayment'", key: steps.key}, result: result.id}
       currency: {call: find_currency, with: {code: input.amount.currency}}
       supported: {expect: [{that: "input.account != 'gift_card'", else: "'this connector cannot book a payment by gift card'"}]}
-      account: {call: find_account, with: {name: "netsuite_account(input.account, input.amount.currency)"}}
+      account: {call: find_account, with: {name: "netsuite_account(netsuite_row(input.account, input), input.amount.currency)"}}
       open:
         when: "steps.known == null && has(input.invoice_id)"
         call: read
@@ -235,7 +235,7 @@ operations:
           - that: "result.record.payment == input.amount.amount && result.record.currency.id == steps.currency.id"
             else: "'the payment ' + result.record.tranId + ' is of ' + string(result.record.payment) + ', not of ' + input.amount"
           - that: "steps.created == null || default(result.record.account.id, '') == steps.account.id"
-            else: "'the payment ' + result.record.tranId + ' is on another account than ' + netsuite_account(input.account, input.amount.currency)"
+            else: "'the payment ' + result.record.tranId + ' is on another account than ' + netsuite_account(netsuite_row(input.account, input), input.amount.currency)"
           - that: "steps.open == null || netsuite_applied(result.record, input.invoice_id) == math.least(steps.open, input.amount).amount"
             else: "'the payment ' + result.record.tranId + ' is not applied to its invoice: apply it in NetSuite'"
         result: result.record.id
@@ -311,7 +311,7 @@ operations:
       key: {result: "netsuite_key('refund', input.reference)"}
       known: {call: find, with: {type: "'customerRefund'", key: steps.key}, result: result.id}
       currency: {call: find_currency, with: {code: input.amount.currency}}
-      account: {call: find_account, with: {name: "netsuite_account(input.account, input.amount.currency)"}}
+      account: {call: find_account, with: {name: "netsuite_account(netsuite_row(input.account, input), input.amount.currency)"}}
       memo:
         when: "steps.known == null"
         call: read
@@ -353,7 +353,7 @@ operations:
         each: "[['bank', input.amount], ['fees', input.fees], ['clearing', -input.amount - input.fees]]"
         when: "item[1] != 0"
         call: find_account
-        with: {name: "netsuite_account(item[0], input.amount.currency)"}
+        with: {name: "netsuite_account(netsuite_row(item[0], input), input.amount.currency)"}
         result: "merge({'account': {'id': result.id}}, item[1] > 0 ? {'debit': item[1].amount} : {'credit': -item[1].amount})"
       created:
         unless: "steps.known != null"

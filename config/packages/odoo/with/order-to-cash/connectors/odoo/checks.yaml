@@ -66,14 +66,15 @@ checks:
       The Community edition shows that column only to the group Show Full Accounting Features (Settings, Groups, in developer mode).
 
   clearing journal:
+    each: "odoo_money_journals('clearing')"
     call: search
     with:
       model: "'account.payment.method.line'"
-      domain: "[['journal_id.code', '=', odoo_setting('clearing_journal')], ['journal_id.active', '=', true], ['code', '=', 'manual']]"
+      domain: "[['journal_id.code', '=', item.value], ['journal_id.active', '=', true], ['code', '=', 'manual']]"
       fields: "['payment_type', 'payment_account_id']"
     expect:
       - that: "size(distinct(result.rows.map(row, row.payment_type))) == 2"
-        else: "'there is no journal ' + odoo_setting('clearing_journal') + ' with manual incoming and outgoing payments'"
+        else: "'there is no journal ' + item.value + ' with manual incoming and outgoing payments'"
       - that: "result.rows.all(row, odoo_id(row.payment_account_id) != null && row.payment_account_id == result.rows[0].payment_account_id)"
         else: "'its incoming and outgoing payments do not have one outstanding account'"
     fix: >-

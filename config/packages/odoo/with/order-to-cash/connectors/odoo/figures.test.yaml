@@ -59,16 +59,16 @@ cases:
       - step: entries.lines
         answer:
           body:
-            - {id: 21, move_id: [2, PBNK1/1], account_id: [22, Outstanding], account_type: asset_current, amount_currency: 120.0,
+            - {id: 21, move_id: [2, PBNK1/1], account_id: [22, Outstanding], account_type: asset_current, amount_currency: 120.0, balance: 120.0,
                currency_id: [1, EUR], move_type: entry, parent_state: posted, journal_id: [6, Bank], partner_id: [7, Acme], name: false,
                tax_ids: [], tax_line_id: false, group_tax_id: false, matched_debit_ids: [], matched_credit_ids: []}
-            - {id: 22, move_id: [2, PBNK1/1], account_id: [14, Debtors], account_type: asset_receivable, amount_currency: -120.0,
+            - {id: 22, move_id: [2, PBNK1/1], account_id: [14, Debtors], account_type: asset_receivable, amount_currency: -120.0, balance: -120.0,
                currency_id: [1, EUR], move_type: entry, parent_state: posted, journal_id: [6, Bank], partner_id: [7, Acme], name: false,
                tax_ids: [], tax_line_id: false, group_tax_id: false, matched_debit_ids: [8], matched_credit_ids: []}
-            - {id: 31, move_id: [3, BNK1/1], account_id: [20, Bank], account_type: asset_cash, amount_currency: 120.0,
+            - {id: 31, move_id: [3, BNK1/1], account_id: [20, Bank], account_type: asset_cash, amount_currency: 120.0, balance: 120.0,
                currency_id: [1, EUR], move_type: entry, parent_state: posted, journal_id: [6, Bank], partner_id: [7, Acme], name: false,
                tax_ids: [], tax_line_id: false, group_tax_id: false, matched_debit_ids: [], matched_credit_ids: []}
-            - {id: 32, move_id: [3, BNK1/1], account_id: [22, Outstanding], account_type: asset_current, amount_currency: -120.0,
+            - {id: 32, move_id: [3, BNK1/1], account_id: [22, Outstanding], account_type: asset_current, amount_currency: -120.0, balance: -120.0,
                currency_id: [1, EUR], move_type: entry, parent_state: posted, journal_id: [6, Bank], partner_id: [7, Acme], name: false,
                tax_ids: [], tax_line_id: false, group_tax_id: false, matched_debit_ids: [], matched_credit_ids: []}
       - step: entries.matches.found

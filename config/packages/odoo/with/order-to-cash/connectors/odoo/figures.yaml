@@ -56,7 +56,7 @@ operations:
               + ': give the system ' + system_name() + ' one of these ids as its setting company_id in company.yaml'
         result: result.rows
       named_journals:
-        each: "odoo_named(['bank_journal', 'clearing_journal'])"
+        each: "odoo_money_journals('bank|clearing')"
         expect:
           - that: "steps.journals.exists(row, row.code == item.value && row.type in ['bank', 'cash', 'credit'])"
             else: "'Odoo has no bank journal ' + item.value + ': correct ' + item.name + ' in tables/odoo.csv, or leave its value empty'"
@@ -140,6 +140,7 @@ operations:
     result:
       limits: "odoo_limits(steps.money, steps.payments.rows, steps.taxes, 'bom_count' in steps.apps)"
       clearing_before: odoo_totals(steps.clearing)
+      basis: {books: steps.books, taxes: odoo_ledger_taxes(steps.books)}
       next: {list: "'entries'", after: 0, books: steps.books, has_stock: "'stock_move_ids' in steps.apps", has_sales: "'sales_count' in steps.apps"}
 
   read_entry_figures:
@@ -148,14 +149,26 @@ operations:
       # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
       wanted:
         result: >-
-          ['|', ['move_type', 'in', odoo_sales_types()], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
+          [['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until],
+           '|', ['move_type', 'in', odoo_sales_types()], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
            '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']],
            ['line_ids.account_id', 'in', keys(steps.books.accounts).map(id, int(id))]]
+      ids:
+        when: has(input.since)
+        call: search
+        with: {model: "'account.move'", domain: steps.wanted, fields: "['id']", limit: 5000}
+        result: result.rows
+      # Computed fields, such as what is open of an item, set its time of change too.
+      changed:
+        when: has(input.since)
+        result: >-
+          [['id', '<=', default(last(steps.ids).id, 0)], '|', '|', '|']
+          + ['', 'line_ids.', 'line_ids.partner_id.', 'partner_id.'].map(path, [path + 'write_date', '>=', odoo_time(timestamp(input.since))])
       found:
         call: search
         with:
           model: "'account.move'"
-          domain: "[['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until]] + steps.wanted"
+          domain: "steps.wanted + default(steps.changed, [])"
           fields: "odoo_move_fields() + ['move_type', 'state', 'reversed_entry_id', 'statement_line_id', 'line_ids']"
           limit: 2500
         result: result.rows
@@ -169,6 +182,21 @@ operations:
           - that: size(steps.fitting) > 0
             else: "'the entry ' + string(steps.found[0].name) + ' in Odoo has more than 9,000 lines, which is more than the tie-out can read'"
       moves: {result: "steps.found.transformList(i, move, i < steps.fitting[0], move)"}
+      end:
+        result: >-
+          size(steps.found) == 2500 || size(steps.moves) < size(steps.found) ? last(steps.moves).id
+          : size(default(steps.ids, [])) == 5000 ? last(steps.ids).id : null
+      turnover:
+        when: "has(input.since) && steps.end == null"
+        call: sum_records
+        with:
+          model: "'account.move.line'"
+          domain: >-
+            [['parent_state', '=', 'posted'], ['date', '>=', input.from], ['date', '<=', input.until],
+             ['account_id.account_type', '=', 'asset_receivable'], ['move_id.tax_cash_basis_origin_move_id', '=', false]]
+          by: "['company_id']"
+          sums: "['debit', 'credit']"
+        result: "round(sum(result.rows.map(row, coalesce(row['debit:sum'], row.debit) + coalesce(row['credit:sum'], row.credit))), 3)"
       lines:
         when: size(steps.moves) > 0
         call: search
@@ -177,7 +205,7 @@ operations:
           domain: "[['move_id', 'in', steps.moves.map(move, move.id)], ['account_id', '!=', false]]"
           fields: >-
             ['move_id', 'move_type', 'parent_state', 'journal_id', 'account_id', 'account_type', 'partner_id', 'name', 'amount_currency',
-             'currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids']
+             'balance', 'currency_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'matched_debit_ids', 'matched_credit_ids']
       taxes: {result: odoo_ledger_taxes(steps.books)}
       # With `each`, every record has the budget of a whole expression.
       items: {each: "default(steps.lines.rows, [])", result: "odoo_ledger_item(item, steps.books, steps.taxes)"}
@@ -193,8 +221,10 @@ operations:
         result: "odoo_entry(item, default(steps.by_move[string(item.id)], []), steps.matches, steps.details, steps.books)"
     result:
       entries: "steps.entries.filter(entry, entry.kind in ['invoice', 'credit_note'] || entry.lines.exists(line, line.account != 'other'))"
+      unchanged: "list_unchanged(default(steps.ids, []), steps.moves, steps.end)"
+      turnover?: steps.turnover
       next: >-
-        size(steps.found) == 2500 || size(steps.moves) < size(steps.found) ? merge(input.cursor, {'after': last(steps.moves).id})
+        steps.end != null ? merge(input.cursor, {'after': steps.end})
         : {'list': 'open_items', 'after': 0, 'has_stock': input.cursor.has_stock, 'has_sales': input.cursor.has_sales}
 
   # Returns partial reconciliations by their ids, and the journal items on both of their sides. `rows` are the items that are known.

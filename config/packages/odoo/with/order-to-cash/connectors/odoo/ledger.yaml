@@ -28,7 +28,7 @@ operations:
           odoo_version() < 18 ? ['fiscalyear_lock_date', 'period_lock_date'] + (input.is_taxed ? ['tax_lock_date'] : [])
           : ['user_fiscalyear_lock_date', 'user_hard_lock_date'] + (input.is_taxed ? ['user_tax_lock_date', 'user_sale_lock_date'] : [])
       locks:
-        when: "input.date < date(now)"
+        when: "odoo_is_past(input.date, now)"
         call: search
         with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: steps.fields}
         result: "flatten(result.rows.map(row, steps.fields.map(name, row[name] != false && row[name] >= input.date, row[name])))"
@@ -155,7 +155,7 @@ operations:
       method:
         when: steps.found.row == null
         call: find_method
-        with: {account: input.account, type: steps.type}
+        with: {account: input.account, provider?: input.provider, type: steps.type}
       created:
         unless: steps.found.row != null
         call: create
@@ -251,7 +251,7 @@ operations:
         with:
           model: "'account.move.line'"
           domain: >-
-            [['move_id.ref', '=', input.reference], ['journal_id.code', '=', odoo_setting('clearing_journal')], ['payment_id', '=', false],
+            [['move_id.ref', '=', input.reference], ['journal_id.code', 'in', odoo_money_journals('clearing').map(row, row.value)], ['payment_id', '=', false],
              ['move_id.statement_line_id', '=', false]]
           fields: "['move_id', 'parent_state', 'amount_currency', 'balance', 'currency_id']"
         expect:

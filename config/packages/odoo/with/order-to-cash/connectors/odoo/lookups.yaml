@@ -8,6 +8,7 @@ operations:
     steps:
       found:
         call: search
+        cache: 10m
         with: {model: "'res.currency'", domain: "[['name', '=', input.code]]", fields: "['is_current_company_currency', 'date']"}
         expect:
           - that: size(result.rows) == 1
@@ -22,11 +23,13 @@ operations:
       country:
         when: has(input.address.country)
         call: search
+        cache: 10m
         with: {model: "'res.country'", domain: "[['code', '=', input.address.country.upper()]]", fields: "['id']"}
         expect: [{that: "size(result.rows) == 1", else: "'Odoo has no country ' + input.address.country"}]
       region:
         when: "steps.country != null && has(input.address.region)"
         call: search
+        cache: 10m
         with:
           model: "'res.country.state'"
           domain: "[['country_id', '=', steps.country.rows[0].id], '|', ['code', '=', input.address.region], ['name', '=', input.address.region]]"
@@ -117,6 +120,7 @@ operations:
       products:
         when: steps.sold == null
         call: search
+        cache: 10m
         with: {model: "'product.product'", domain: "[['default_code', 'in', steps.codes]]", fields: "['default_code']"}
         result: "index_by(result.rows, 'default_code')"
       known_products:
@@ -151,6 +155,7 @@ operations:
       named: {result: "input.rows.filter(row, has(row.code))"}
       found:
         call: search
+        cache: 10m
         with:
           model: "'account.tax'"
           domain: "[['type_tax_use', '=', 'sale'], ['name', 'in', steps.named.map(row, row.code)]]"
@@ -174,6 +179,7 @@ operations:
     steps:
       found:
         call: search
+        cache: 10m
         with: {model: "'product.product'", domain: "[['default_code', 'in', input.skus], ['active', 'in', [true, false]]]", fields: "['default_code']"}
     result: {skus: "index_by(steps.found.rows, 'id').transformMap(id, same, same[0].default_code)"}
 
@@ -182,6 +188,7 @@ operations:
     steps:
       found:
         call: search
+        cache: 10m
         with: {model: "'account.account'", domain: "[['code', 'in', input.codes]]", fields: "['code']"}
         result: "index_by(result.rows, 'code')"
       known:
@@ -192,11 +199,12 @@ operations:
   # Returns the manual payment method of `bank`, `clearing` or `gift_card`, for `inbound` or `outbound` money, and the account that it books on.
   find_method:
     steps:
-      code:
-        result: "default(lookup('odoo', input.account + '_journal', 'value'), '')"
-      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + input.account + '_journal'"}]}
+      row: {result: "odoo_journal_row(input.account, default(input.provider, null))"}
+      code: {result: "default(lookup('odoo', steps.row, 'value'), '')"}
+      named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + steps.row"}]}
       found:
         call: search
+        cache: 10m
         with:
           model: "'account.payment.method.line'"
           domain: "[['journal_id.code', '=', steps.code], ['journal_id.active', '=', true], ['code', '=', 'manual'], ['payment_type', '=', input.type]]"

@@ -7,6 +7,7 @@ operations:
     steps:
       journals:
         call: search
+        cache: 10m
         with: {model: "'account.journal'", domain: "[['type', '=', 'sale']]", fields: "['company_id']"}
         expect:
           - that: "size(distinct(result.rows.map(row, row.company_id[0]))) <= 1"

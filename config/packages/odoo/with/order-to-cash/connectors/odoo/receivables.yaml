@@ -128,21 +128,50 @@ operations:
              '&', '&', ['reversed_entry_id', '=', int(input.id)], ['move_type', '=', 'out_refund'], ['state', '=', 'posted']]
           fields: >-
             ['name', 'state', 'posted_before', 'partner_id', 'invoice_partner_display_name', 'invoice_date_due', 'currency_id',
-             'amount_total', 'amount_tax', 'amount_residual', 'invoice_origin']
+             'amount_total', 'amount_tax', 'amount_residual', 'invoice_origin', 'invoice_payment_term_id']
         expect:
           - that: "result.rows.exists(row, row.id == int(input.id) && row.posted_before)"
             else: "'Odoo has no posted invoice with the id ' + string(input.id)"
       row: {result: "steps.found.rows.filter(row, row.id == int(input.id))[0]"}
       currency: {result: "steps.row.currency_id[1]"}
-      parts:
+      # A payment does not change the lines. `edition` is not sent, and tells an invoice that was edited from its cached lines.
+      lines:
         call: search
+        cache: 10m
         with:
           model: "'account.move.line'"
-          domain: "[['move_id', '=', int(input.id)], ['display_type', 'in', ['product', 'tax', 'rounding']]]"
-          fields: odoo_ledger_fields()
-        result: "odoo_parts(odoo_items(result.rows, 'out_invoice', steps.currency), steps.currency)"
+          domain: "[['move_id', '=', int(input.id)], ['display_type', 'in', ['product', 'tax', 'rounding', 'payment_term']]]"
+          fields: "odoo_ledger_fields() + ['display_type', 'discount_date', 'discount_amount_currency']"
+          edition: "[steps.row.amount_total, steps.row.amount_tax, steps.row.invoice_date_due]"
+        result: result.rows
+      parts:
+        result: "odoo_parts(odoo_items(steps.lines.filter(row, default(row.display_type, '') != 'payment_term'), 'out_invoice', steps.currency), steps.currency)"
+      early: {result: "steps.lines.filter(row, default(row.discount_date, false) != false && row.discount_amount_currency > 0)"}
+      # Only `included` lowers the tax with the payment (account_payment_term.py). Odoo 16 has that field elsewhere.
+      discount:
+        when: "size(steps.early) == 1 && odoo_version() >= 17"
+        call: search
+        cache: 10m
+        with:
+          model: "'account.payment.term'"
+          domain: "[['id', '=', odoo_id(steps.row.invoice_payment_term_id)], ['early_pay_discount_computation', '=', 'included']]"
+          fields: "['id']"
+        result: >-
+          size(result.rows) == 0 ? null
+          : {'until': steps.early[0].discount_date, 'amount': odoo_money(steps.row.amount_total - steps.early[0].discount_amount_currency, steps.currency)}
+      written_off:
+        when: "steps.row.state == 'posted' && steps.row.amount_residual < default(input.expected.amount, steps.row.amount_total) - 0.0001"
+        call: search
+        with:
+          model: "'account.partial.reconcile'"
+          domain: >-
+            [['debit_move_id.move_id', '=', int(input.id)], ['credit_move_id.journal_id.type', '=', 'general'],
+             ['credit_move_id.move_id.line_ids.account_id.account_type', '=like', 'expense%']]
+          fields: "['debit_amount_currency']"
+        result: "size(result.rows) == 0 ? null : odoo_money(sum(result.rows.map(row, row.debit_amount_currency)), steps.currency)"
       taxes:
         call: search
+        cache: 10m
         with:
           model: "'account.tax'"
           domain: "[['id', 'in', flatten(steps.parts.map(part, part.booking.taxes))], ['active', 'in', [true, false]]]"
@@ -172,6 +201,8 @@ operations:
         result: "odoo_money(sum(result.rows.map(row, row.debit_amount_currency)), steps.currency)"
     result:
       applied?: steps.applied
+      discount?: steps.discount
+      written_off?: steps.written_off
       booked?: "size(steps.booked) == 0 ? null : odoo_money(sum(steps.booked), steps.currency)"
       id: steps.row.id
       number: steps.row.name
@@ -340,6 +371,12 @@ operations:
         when: steps.found.row == null
         call: find_currency
         with: {code: input.total.currency}
+      code: {result: "has(input.purpose) ? default(lookup('odoo', input.purpose + '_account', 'value'), '') : ''"}
+      account:
+        when: "steps.code != '' && steps.found.row == null"
+        call: find_accounts
+        with: {codes: "[steps.code]"}
+        result: "result[steps.code][0].id"
       created:
         unless: steps.found.row != null
         call: create
@@ -354,7 +391,7 @@ operations:
             invoice_date: input.date
             invoice_payment_term_id: false
             invoice_line_ids: >-
-              steps.lines.map(line, [0, 0, merge({'name': input.reason, 'account_id': line.account_id, 'quantity': line.quantity,
+              steps.lines.map(line, [0, 0, merge({'name': input.reason, 'account_id': default(steps.account, line.account_id), 'quantity': line.quantity,
               'price_unit': line.price, 'tax_ids': [[6, 0, line.tax_ids]]}, default(line.values, {}))])
       posted:
         unless: steps.is_posted
@@ -413,7 +450,7 @@ operations:
     steps:
       company: {when: odoo_relies_on_user(), call: confirm_company}
       found: {call: find_payout, with: input}
-      clearing: {when: steps.found.row == null, call: find_method, with: {account: "'clearing'", type: "'inbound'"}}
+      clearing: {when: steps.found.row == null, call: find_method, with: {account: "'clearing'", provider?: input.provider, type: "'inbound'"}}
       bank: {when: steps.found.row == null, call: find_method, with: {account: "'bank'", type: "input.amount < 0 ? 'outbound' : 'inbound'"}}
       fees: {when: "steps.found.row == null && input.fees != 0", call: find_accounts, with: {codes: "[odoo_setting('fees_account')]"}}
       currency: {when: steps.found.row == null, call: find_currency, with: {code: input.amount.currency}}

@@ -2,7 +2,7 @@
 #
 # Syncline's reference is the order's Source Document. A line's SKU is the product's Internal Reference, and its quantity is in the product's
 # own unit. An order in a foreign currency needs a price list in that currency, whose prices are not used.
-# Goods leave the stock even if Odoo has too few. Lots are those that Odoo has reserved.
+# Goods leave the stock even if Odoo has too few, except those of a backorder. Lots are those that Odoo has reserved.
 
 extends: odoo
 
@@ -27,6 +27,7 @@ operations:
       price_list:
         when: steps.found.row == null
         call: search
+        cache: 10m
         with: {model: "'product.pricelist'", domain: "[['currency_id', '=', steps.currency.id]]", fields: "['id']", order: "'sequence, id'", limit: 1}
         expect:
           - that: "size(result.rows) == 1 || steps.currency.own"
@@ -87,6 +88,26 @@ operations:
         expect:
           - that: "size(default(steps.third.left, [])) == 0"
             else: "'Odoo has not delivered ' + steps.third.left.join(', ') + ': finish the transfers of the sales order there'"
+      dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
+    result: {}
+
+  deliver_goods:
+    steps:
+      products: {call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
+      asked:
+        result:
+          id: input.id
+          returns: false
+          wanted: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"
+      first: {call: validate_transfers, with: steps.asked}
+      second: {when: "size(steps.first.transfers) > 0", call: validate_transfers, with: steps.asked}
+      third: {when: "size(default(steps.second.transfers, [])) > 0", call: validate_transfers, with: steps.asked}
+      delivered:
+        call: read_moves
+        with: {id: input.id}
+        expect:
+          - that: "odoo_open_moves(result.moves, false, steps.asked.wanted).all(move, move.part == 0)"
+            else: "'Odoo has not delivered these goods: finish the transfers of the sales order there'"
       dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
     result: {}
 

@@ -42,34 +42,43 @@ operations:
           fields: "['picking_id', 'picking_code', 'state', 'product_id', 'location_id', 'origin_returned_move_id', 'product_uom_qty', odoo_names().moved]"
     result: {moves: steps.found.rows}
 
-  # Validates in full the order's transfers that wait for no other: its returns, or else the others.
+  # Validates the order's transfers that wait for no other: its returns, or else the others. With `wanted`, only so much of each product,
+  # by its id, has then passed each step, and Odoo makes a backorder of the rest. A backorder is not forced if its goods are not in stock.
   validate_transfers:
     steps:
       found: {call: read_moves, with: {id: input.id}}
-      open:
-        result: >-
-          cel.bind(waiting, distinct(steps.found.moves.filter(move, move.state == 'waiting').map(move, move.picking_id[0])),
-          steps.found.moves.filter(move, move.state != 'done' && !(move.picking_id[0] in waiting)
-            && (odoo_id(move.origin_returned_move_id) != null) == input.returns)
-          .map(move, merge(move, {'picking': move.picking_id[0]})))
-      transfers: {result: "index_by(steps.open, 'picking')"}
+      open: {result: "odoo_open_moves(steps.found.moves, input.returns, default(input.wanted, null))"}
+      transfers: {result: "index_by(steps.open, 'picking').transformMap(id, moves, moves.exists(move, move.part > 0), moves)"}
+      ids: {result: "keys(steps.transfers).map(key, int(key))"}
+      reserved:
+        unless: "input.returns || !steps.open.exists(move, odoo_lacks_stock(move))"
+        call: run
+        with: {model: "'stock.picking'", method: "'action_assign'", ids: steps.ids}
+      in_stock:
+        when: steps.reserved != null
+        call: read_moves
+        with: {id: input.id}
+        result: "odoo_open_moves(result.moves, false, default(input.wanted, null)).map(move, odoo_lacks_stock(move), move.product_id[1])"
+      unforced:
+        expect:
+          - that: "size(default(steps.in_stock, [])) == 0"
+            else: "'Odoo has too few of ' + steps.in_stock.join(', ') + ' for the backorder: book their receipt, or correct the stock'"
       filled:
         each: keys(steps.transfers)
-        when: "steps.transfers[item].exists(move, move[odoo_names().moved] != move.product_uom_qty)"
+        when: "steps.transfers[item].exists(move, move[odoo_names().moved] != move.part)"
         call: write
         with:
           model: "'stock.picking'"
           ids: "[int(item)]"
           values:
             move_ids: >-
-              steps.transfers[item].map(move,
-              [1, move.id, merge({odoo_names().moved: move.product_uom_qty}, odoo_version() < 17 ? {} : {'picked': true})])
+              steps.transfers[item].map(move, [1, move.id, merge({odoo_names().moved: move.part}, odoo_version() < 17 ? {} : {'picked': move.part > 0})])
       validated:
-        unless: size(steps.open) == 0
+        unless: size(steps.ids) == 0
         call: run
-        with: {model: "'stock.picking'", method: "'button_validate'", ids: "keys(steps.transfers).map(key, int(key))"}
+        with: {model: "'stock.picking'", method: "'button_validate'", ids: steps.ids}
     result:
-      transfers: "keys(steps.transfers).map(key, int(key))"
+      transfers: steps.ids
       was_returned: "size(steps.open) == 0 && steps.found.moves.exists(move, odoo_id(move.origin_returned_move_id) != null && move.state == 'done')"
 
   # Returns the names of the products that are left to deliver.
@@ -92,7 +101,7 @@ operations:
   date_transfers:
     steps:
       transfers:
-        when: "input.date < date(now) && size(input.transfers) > 0"
+        when: "odoo_is_past(input.date, now) && size(input.transfers) > 0"
         call: write
         with: {model: "'stock.picking'", ids: input.transfers, values: {date_done: "input.date + ' 12:00:00'"}}
     result: {}

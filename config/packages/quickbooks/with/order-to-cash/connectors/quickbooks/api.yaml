@@ -58,6 +58,7 @@ operations:
       name: {result: "quickbooks_account(input.account, input.currency)"}
       found:
         call: query
+        cache: 10m
         with: {kind: "'Account'", where: "'FullyQualifiedName = ' + quickbooks_quote(steps.name)"}
         expect: [{that: "size(result.rows) == 1", else: "'QuickBooks has no account named ' + steps.name + ': correct tables/quickbooks.csv'"}]
     result: {value: "steps.found.rows[0].Id"}
@@ -67,6 +68,7 @@ operations:
     steps:
       preferences:
         call: query
+        cache: 10m
         with: {kind: "'Preferences'"}
         expect:
           - that: "result.rows[0].CurrencyPrefs.HomeCurrency.value == input.currency || result.rows[0].CurrencyPrefs.MultiCurrencyEnabled"
@@ -84,11 +86,12 @@ operations:
   # Returns the company's settings, its two items, and its tax codes with their rates.
   read_setup:
     steps:
-      company: {call: query, with: {kind: "'CompanyInfo'"}, result: "result.rows[0]"}
-      preferences: {call: query, with: {kind: "'Preferences'"}, result: "result.rows[0]"}
+      company: {call: query, cache: 10m, with: {kind: "'CompanyInfo'"}, result: "result.rows[0]"}
+      preferences: {call: query, cache: 10m, with: {kind: "'Preferences'"}, result: "result.rows[0]"}
       names: {result: "[quickbooks_setting('item'), quickbooks_setting('shipping_item')]"}
       items:
         call: query
+        cache: 10m
         with: {kind: "'Item'", where: "quickbooks_in('FullyQualifiedName', steps.names)"}
         result: "steps.names.map(name, result.rows.filter(row, row.FullyQualifiedName.lower() == name.lower() && row.Type in ['Service', 'NonInventory']))"
       known:
@@ -96,8 +99,8 @@ operations:
           - that: "steps.items.all(rows, size(rows) == 1)"
             else: "'QuickBooks has no service named ' + steps.names[size(steps.items[0]) == 1 ? 1 : 0] + ': correct tables/quickbooks.csv'"
       uses_tax: {result: "default(steps.preferences.TaxPrefs.UsingSalesTax, false)"}
-      codes: {when: steps.uses_tax, call: query, with: {kind: "'TaxCode'"}, result: result.rows}
-      rates: {when: "steps.uses_tax && steps.company.Country != 'US'", call: query, with: {kind: "'TaxRate'"}, result: "index_by(result.rows, 'Id')"}
+      codes: {when: steps.uses_tax, call: query, cache: 10m, with: {kind: "'TaxCode'"}, result: result.rows}
+      rates: {when: "steps.uses_tax && steps.company.Country != 'US'", call: query, cache: 10m, with: {kind: "'TaxRate'"}, result: "index_by(result.rows, 'Id')"}
     result:
       is_us: "steps.company.Country == 'US'"
       revision: "default(steps.preferences.SyncToken, '')"

@@ -122,7 +122,7 @@ operations:
         result: result.rows
       currency: {result: steps.preferences.CurrencyPrefs.HomeCurrency.value}
       named:
-        result: "table('quickbooks').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_[A-Z]{3})?|gift_card_account)$'))"
+        result: "table('quickbooks').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'))"
       uses:
         result: >-
           steps.lists[0].map(row, {'id': row.Id, 'name': row.FullyQualifiedName.lower(), 'use': quickbooks_account_use(row, steps.named),

@@ -172,7 +172,7 @@ operations:
           - that: "steps.invoice.CurrencyRef.value == input.amount.currency && steps.invoice.Balance >= input.amount.amount"
             else: "'the payment is ' + input.amount + ', but ' + quickbooks_match(steps.invoice).open + ' of ' + quickbooks_number(steps.invoice) + ' are open'"
       currency: {when: "steps.found == null", call: read_currency, with: {currency: input.amount.currency, date: input.date}}
-      account: {when: "steps.found == null", call: find_account, with: {account: input.account, currency: input.amount.currency}}
+      account: {when: "steps.found == null", call: find_account, with: {account: "quickbooks_row(input.account, input)", currency: input.amount.currency}}
       created:
         unless: "steps.found != null"
         call: save
@@ -277,7 +277,7 @@ operations:
               'the refund is ' + input.amount + ', but ' + money(steps.memo.RemainingCredit, steps.memo.CurrencyRef.value) + ' of '
               + quickbooks_number(steps.memo) + ' are left'
       currency: {when: "steps.found == null", call: read_currency, with: {currency: input.amount.currency, date: input.date}}
-      account: {when: "steps.found == null", call: find_account, with: {account: input.account, currency: input.amount.currency}}
+      account: {when: "steps.found == null", call: find_account, with: {account: "quickbooks_row(input.account, input)", currency: input.amount.currency}}
       # Sales go to the first account for receivables in their currency.
       receivables:
         when: "steps.found == null"
@@ -339,7 +339,7 @@ operations:
         each: steps.debits
         when: "steps.found == null"
         call: find_account
-        with: {account: "item[0]", currency: input.amount.currency}
+        with: {account: "quickbooks_row(item[0], input)", currency: input.amount.currency}
         result:
           DetailType: "'JournalEntryLineDetail'"
           Amount: "abs(item[1].amount)"

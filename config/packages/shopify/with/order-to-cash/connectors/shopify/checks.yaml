@@ -23,3 +23,10 @@ checks:
       - that: "size(shopify_unknown_gateways(flatten(result.orders.nodes.map(one, one.paymentGatewayNames)))) == 0"
         else: "'recent orders were paid by ' + shopify_unknown_gateways(flatten(result.orders.nodes.map(one, one.paymentGatewayNames))).join(', ')"
     fix: Add each to tables/shopify_gateways.csv.
+
+  Shopify Payments:
+    when: book_payouts()
+    call: query
+    with: {query: "'{ shopifyPaymentsAccount { payouts(first: 1) { nodes { id } } disputes(first: 1) { nodes { id } } } }'"}
+    expect: [{that: "result.shopifyPaymentsAccount != null", else: "'the shop does not use Shopify Payments'"}]
+    fix: Give the app the scopes read_shopify_payments_payouts and read_shopify_payments_disputes, or turn the setting book_payouts off.

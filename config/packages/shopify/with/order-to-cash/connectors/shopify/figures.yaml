@@ -2,7 +2,7 @@
 # to customers' names and addresses. It also needs read_all_orders, because the tie-out reads months that began more than 60 days ago.
 #
 # A page has 250 orders. Those with refunds, edits or gift cards are read again with their sales agreements, 33 in a query. Only an order
-# with more than 50 lines, or with many changes, takes a query of its own.
+# with more than 50 lines, with many changes, or that leaves in parts before it is paid, takes a query of its own.
 #
 # A query may cost 1,000 points (shopify.dev/docs/api/usage/limits). Shopify says that a connection costs by the logarithm of its size, but
 # keeps the formula to itself (community.shopify.dev/t/24364). These queries cost under 900 by an estimate that fits a published answer
@@ -52,8 +52,15 @@ operations:
         result: >-
           cel.bind(large, index_by(steps.large, 'id'), steps.orders.map(order, order.id in large ? large[order.id][0]
           : order.id in steps.agreements ? merge(order, steps.agreements[order.id][0]) : order))
+      parted:
+        each: "steps.whole.map(order, shopify_is_billed_in_parts(order), order.id)"
+        call: query
+        with: {query: shopify_shipments_query(), variables: {id: item}}
+        expect: [{that: "result.order != null", else: "'an order was deleted while it was read: run the tie-out again'"}]
+        result: {id: item, parts: shopify_stated_parts(result.order)}
+      parts: {result: "index_by(steps.parted, 'id')"}
     result:
-      sales: "steps.whole.map(order, shopify_stated_sale(order))"
+      sales: "steps.whole.map(order, shopify_stated_sale(order.id in steps.parts ? merge(order, steps.parts[order.id][0]) : order))"
       limits: >-
         (default(input.cursor, null) == null ? shopify_figures_limits(steps.sees_all) : [])
         + flatten(steps.whole.map(order, has(order.agreements), shopify_order_limits(order)))

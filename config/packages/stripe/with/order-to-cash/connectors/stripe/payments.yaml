@@ -111,4 +111,5 @@ operations:
       gross: "stripe_money(sum(steps.lines.map(line, stripe_line_kind(line) == 'gross', line.amount)), input.currency)"
       fees: "stripe_money(sum(steps.lines.map(line, line.fee - (stripe_line_kind(line) == 'fee' ? line.amount : 0))), input.currency)"
       other: "stripe_money(sum(steps.lines.map(line, stripe_line_kind(line) == 'other', line.amount)), input.currency)"
+      provider: "'stripe'"
       next?: "steps.page.more ? last(steps.page.items).id : null"

@@ -9,6 +9,7 @@ operations:
       country:
         when: has(input.address.country)
         call: find
+        cache: 10m
         with: {model: "'country.country'", domain: "[['code', '=', input.address.country.upper()]]", fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton has no country ' + input.address.country"}]
     result: "merge(tryton_address(input.address), {'country': steps.country == null ? null : steps.country.rows[0].id})"
@@ -70,6 +71,7 @@ operations:
     steps:
       currency:
         call: find
+        cache: 10m
         with: {model: "'currency.currency'", domain: "[['code', '=', input.order.total.currency]]", fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton has no currency ' + input.order.total.currency"}]
       skus:
@@ -77,6 +79,7 @@ operations:
       products:
         when: "size(steps.skus) > 0"
         call: search_read
+        cache: 10m
         with: {model: "'product.product'", domain: "[['code', 'in', steps.skus]]", fields: tryton_product_fields()}
         result: "index_by(result.rows, 'code')"
       unknown: {result: "steps.skus.filter(sku, !(sku in steps.products) || size(steps.products[sku]) > 1)"}
@@ -96,6 +99,7 @@ operations:
       found:
         when: "size(steps.rates) > 0"
         call: find
+        cache: 10m
         with:
           model: "'account.tax'"
           domain: "tryton_tax_domain(steps.rates.map(rate, tryton_tax_name(steps.place, rate)))"
@@ -141,6 +145,7 @@ operations:
     steps:
       open:
         call: find
+        cache: 10m
         with: {model: "'account.period'", domain: tryton_period_domain(input.date), fields: "'id'"}
         expect: [{that: "size(result.rows) > 0", else: "'Tryton has no open period for ' + input.date"}]
     result: {}
@@ -163,9 +168,11 @@ operations:
       party: {call: prepare_customer, with: {id: input.customer_id, order: input.order}}
       defaults:
         call: read
+        cache: 10m
         with: {model: "'account.configuration'", id: "1", fields: "'default_account_receivable default_category_account_revenue'"}
       journal:
         call: find
+        cache: 10m
         with:
           model: "'account.journal'"
           domain: "[['type', '=', 'revenue']]"

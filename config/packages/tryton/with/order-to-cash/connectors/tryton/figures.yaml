@@ -47,7 +47,13 @@ operations:
           - that: "keys(steps.named).all(code, result.rows.exists(row, row.code == code))"
             else: "'tables/tryton.csv names accounts that Tryton lacks: ' + keys(steps.named).filter(code, !result.rows.exists(row, row.code == code)).join(', ')"
       kinds: {result: "tryton_account_kinds(steps.accounts.rows, steps.taxes.rows, steps.named, steps.settings)"}
-      clearing: {result: "keys(steps.kinds).filter(id, steps.kinds[id] == 'clearing').map(id, int(id))"}
+      clearing: {result: "tryton_accounts_of(steps.kinds, 'clearing')"}
+      chart:
+        result:
+          kinds: steps.kinds
+          currency: steps.company.currency
+          exchange: "default(steps.settings.currency_exchange_journal, 0)"
+          taxes: "tryton_taxes_by_id(steps.taxes.rows, size(distinct(steps.company.homes)) == 1 ? steps.company.homes[0] : null)"
       foreign:
         call: find
         with:
@@ -67,28 +73,42 @@ operations:
     result:
       clearing_before?: steps.balances
       limits: "['Tryton\\'s exchange differences, and its amounts in the company\\'s currency for documents in another one, are not compared.']"
-      next:
-        list: "'entries'"
-        after: "0"
-        kinds: steps.kinds
-        currency: steps.company.currency
-        exchange: "default(steps.settings.currency_exchange_journal, 0)"
-        taxes: "tryton_taxes_by_id(steps.taxes.rows, size(distinct(steps.company.homes)) == 1 ? steps.company.homes[0] : null)"
+      basis: steps.chart
+      next: "merge(steps.chart, {'list': 'entries', 'after': 0})"
 
   list_entries:
     steps:
+      wanted:
+        result: >-
+          [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['period.type', '=', 'standard'],
+           ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)]]
+      debts: {result: "tryton_accounts_of(input.cursor.kinds, 'receivable')"}
+      ids:
+        when: has(input.since)
+        call: find
+        with: {model: "'account.move'", domain: steps.wanted, limit: "5000", fields: "'id'"}
+        result: result.rows
+      changed: {when: has(input.since), result: "[['id', '<=', default(last(steps.ids).id, 0)], tryton_changed_moves(input.since, steps.debts)]"}
       moves:
         call: find
         with:
           model: "'account.move'"
-          domain: >-
-            [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['period.type', '=', 'standard'],
-             ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)]]
+          domain: "steps.wanted + default(steps.changed, [])"
           limit: "400"
           fields: >-
             'number date description origin journal.code ' + tryton_fields('lines.', 'account debit credit amount_second_currency '
             + 'second_currency.code reconciliation invoice_payment.move tax_lines.tax')
         result: result.rows
+      end: {result: "size(steps.moves) == 400 ? last(steps.moves).id : size(default(steps.ids, [])) == 5000 ? last(steps.ids).id : null"}
+      turnover:
+        when: "has(input.since) && steps.end == null"
+        call: find
+        with:
+          model: "'account.account'"
+          domain: "[['id', 'in', steps.debts]]"
+          context: {from_date: tryton_date(input.from), to_date: tryton_date(input.until), active_test: "false"}
+          fields: "'debit credit'"
+        result: "tryton_turnover(result.rows)"
       invoices:
         when: "size(steps.moves) > 0"
         call: find
@@ -102,7 +122,9 @@ operations:
         steps.moves.map(move, default(steps.invoices[string(move.id)][0].type, 'out') == 'out'
         && move.lines.exists(line, string(line.account) in input.cursor.kinds),
         tryton_entry(move, default(steps.invoices[string(move.id)][0], null), input.cursor))
-      next: "size(steps.moves) == 400 ? merge(input.cursor, {'after': last(steps.moves).id}) : merge(input.cursor, {'list': 'stock', 'after': 0, 'taxes': {}})"
+      unchanged: "list_unchanged(default(steps.ids, []), steps.moves, steps.end)"
+      turnover?: steps.turnover
+      next: "merge(input.cursor, steps.end != null ? {'after': steps.end} : {'list': 'stock', 'after': 0, 'taxes': {}})"
 
   list_stock_moves:
     steps:

@@ -1,5 +1,5 @@
-# Takes goods off a sale before its delivery, and some of them back after it. Both are given what must hold in the end, so a repeat finds
-# nothing left to do.
+# Takes goods off a sale, delivers some of them, and takes some back. Each is given what must hold in the end, so a repeat finds nothing
+# left to do.
 
 extends: tryton
 
@@ -53,6 +53,41 @@ operations:
         with: {model: "'sale.sale'", id: input.id, button: "'process'"}
     result: {}
 
+  # Lowers the open shipment to what has left. Once that is done, the sale makes a back order of the rest.
+  deliver_goods:
+    steps:
+      sale: {call: read_sale, with: {id: input.id, fields: "tryton_goods_fields() + ' shipments.warehouse_storage shipments.warehouse_output'"}}
+      moves: {result: "flatten(steps.sale.line_lines.map(line, line.moves)).filter(move, move.shipment != null && move.state != 'cancelled')"}
+      due: {result: "tryton_due_goods(steps.moves, input.goods)"}
+      shipment:
+        when: "size(steps.due) > 0"
+        expect: [{that: "steps.moves.exists(move, move.state != 'done' && move.product.code in steps.due)", else: "'the sale ' + steps.sale.number + ' has no open shipment'"}]
+        result: >-
+          cel.bind(key, steps.moves.filter(move, move.state != 'done' && move.product.code in steps.due)[0].shipment,
+          steps.sale.shipments.filter(one, 'stock.shipment.out,' + string(one.id) == key)[0])
+      parts:
+        result: "steps.shipment == null ? [] : tryton_move_parts(steps.moves.filter(move, move.shipment == 'stock.shipment.out,' + string(steps.shipment.id)), steps.due)"
+      lowered: {result: "steps.parts.filter(one, one.keeps < one.move.quantity)"}
+      possible:
+        expect:
+          - that: "keys(steps.due).all(sku, sum(steps.parts.map(one, one.move.product.code == sku, one.keeps)) == steps.due[sku])"
+            else: "'the goods that have left are in several shipments of the sale ' + steps.sale.number"
+          - that: "size(steps.lowered) == 0 || steps.shipment.state in ['draft', 'waiting']"
+            else: "'other goods of the sale ' + steps.sale.number + ' are picked already'"
+      opened:
+        unless: "size(steps.lowered) == 0 || steps.shipment.state == 'draft'"
+        call: press
+        with: {model: "'stock.shipment.out'", id: steps.shipment.id, button: "'draft'"}
+      written: {each: steps.lowered, call: write, with: {model: "'stock.move'", id: item.move.id, values: {quantity: item.keeps}}}
+      shipped:
+        when: "steps.shipment != null"
+        call: finish_shipment
+        with:
+          shipment: "merge(steps.shipment, steps.opened == null ? {} : {'state': 'draft'})"
+          date: input.date
+          is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"
+    result: {}
+
   return_goods:
     steps:
       sale: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
@@ -73,7 +108,7 @@ operations:
           model: "'stock.shipment.out.return'"
           values:
             reference: input.reference
-            effective_date: "input.date < date(now) ? tryton_date(input.date) : null"
+            effective_date: "tryton_is_past(input.date, now) ? tryton_date(input.date) : null"
             customer: steps.sale.shipments[0].customer
             warehouse: steps.sale.shipments[0].warehouse.id
             warehouse_input: steps.sale.shipments[0].warehouse.input_location

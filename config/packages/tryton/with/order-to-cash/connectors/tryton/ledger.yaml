@@ -28,6 +28,7 @@ operations:
       period:
         when: steps.new
         call: find
+        cache: 10m
         with:
           model: "'account.period'"
           domain: tryton_period_domain(input.date)
@@ -38,6 +39,7 @@ operations:
       foreign:
         when: "steps.new && steps.period.company.currency.code != input.currency"
         call: find
+        cache: 10m
         with: {model: "'currency.currency'", domain: "[['code', '=', input.currency]]", context: {date: tryton_date(input.date)}, fields: "'rate'"}
         expect:
           - that: "size(result.rows) == 1 && tryton_number(result.rows[0].rate) > 0 && tryton_number(steps.period.company.currency.rate) > 0"
@@ -47,6 +49,7 @@ operations:
       accounts:
         when: "steps.new && size(steps.codes) > 0"
         call: find
+        cache: 10m
         with: {model: "'account.account'", domain: tryton_account_domain(steps.codes), fields: "'code'"}
         expect:
           - that: "size(result.rows) == size(steps.codes) && steps.codes.all(code, result.rows.exists(row, row.code == code))"
@@ -55,6 +58,7 @@ operations:
       journal:
         when: "steps.new && type(input.journal) == string"
         call: find
+        cache: 10m
         with: {model: "'account.journal'", domain: "[['code', '=', input.journal]]", fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton does not have exactly one journal with the code ' + input.journal"}]
         result: result.rows[0].id

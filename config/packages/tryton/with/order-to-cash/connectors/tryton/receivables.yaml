@@ -136,7 +136,13 @@ operations:
           - that: "result.rows.exists(row, row.id == int(input.id) && row.number != null)"
             else: "'Tryton has no posted invoice with the id ' + input.id"
       notes: {result: "steps.found.rows.filter(row, row.id != int(input.id))"}
-      invoice: {result: "tryton_invoice(steps.found.rows.filter(row, row.id == int(input.id))[0], steps.notes)"}
+      plain: {result: "tryton_invoice(steps.found.rows.filter(row, row.id == int(input.id))[0], steps.notes)"}
+      written_off:
+        when: "!steps.plain.cancelled && steps.plain.open < default(input.expected, steps.plain.total)"
+        call: read
+        with: {model: "'account.invoice'", id: input.id, fields: tryton_settling_fields()}
+        result: "tryton_written_off(result, steps.plain)"
+      invoice: {result: "default(steps.written_off, 0) == 0 ? steps.plain : merge(steps.plain, {'written_off': steps.written_off})"}
       paid:
         when: "has(input.amount) && input.amount.amount > steps.invoice.open.amount"
         call: find
@@ -258,7 +264,7 @@ operations:
           origin?: "'account.invoice,' + input.invoice_id"
           obstacle: "input.amount < 0 && has(input.invoice_id) ? 'Tryton takes no negative payment for an invoice' : ''"
           lines: >-
-            [{'account': tryton_account(input.account, input.amount.currency), 'amount': input.amount.amount, 'text': default(input.text, null)},
+            [{'account': tryton_account(input.account, input.amount.currency, default(input.provider, null)), 'amount': input.amount.amount, 'text': default(input.text, null)},
              merge(steps.owed, {'amount': -steps.applied, 'text': default(steps.invoice.number, null)}),
              merge(steps.owed, {'amount': steps.applied - input.amount.amount, 'text': 'On account'})]
       settled:
@@ -346,6 +352,13 @@ operations:
       known: {result: "steps.found.rows.filter(row, row.number != null)"}
       possible: {expect: [{that: "size(steps.known) > 0 || steps.obstacle == ''", else: steps.obstacle}]}
       period: {when: "size(steps.known) == 0", call: confirm_period, with: {date: input.date}}
+      code: {result: "has(input.purpose) ? default(lookup('tryton', input.purpose + '_account', 'value'), '') : ''"}
+      account:
+        when: "steps.code != '' && size(steps.found.rows) == 0"
+        call: find
+        with: {model: "'account.account'", domain: "tryton_account_domain([steps.code]) + [['type.revenue', '=', true]]", fields: "'id'"}
+        expect: [{that: "size(result.rows) == 1", else: "'Tryton has no account ' + steps.code + ' of a type for revenue, which a credit note needs'"}]
+        result: {account: "result.rows[0].id"}
       created:
         unless: "size(steps.found.rows) > 0"
         call: create
@@ -362,7 +375,8 @@ operations:
             currency: steps.invoice.currency.id
             lines: >-
               [['create', flatten(steps.parts.map(part,
-              tryton_credit_part(part.net, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))]]
+              tryton_credit_part(part.net, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
+              .map(line, merge(line, default(steps.account, {})))]]
       posted:
         when: "size(steps.known) == 0"
         call: post_invoice
@@ -417,7 +431,7 @@ operations:
             input.amount > 0 && input.amount.amount <= -steps.note.open ? ''
             : money(-steps.note.open, input.amount.currency) + ' of ' + steps.note.number + ' are open, so ' + input.amount + ' cannot be refunded'
           lines: >-
-            [{'account': tryton_account(input.account, input.amount.currency), 'amount': -input.amount.amount},
+            [{'account': tryton_account(input.account, input.amount.currency, default(input.provider, null)), 'amount': -input.amount.amount},
              {'account': steps.note.account, 'party': steps.note.party, 'amount': input.amount.amount, 'text': steps.note.number}]
       settled: {call: settle, with: {id: input.credit_note_id, lines: "tryton_lines_for(steps.move, steps.note, 1)"}}
     result: {id: steps.move.id}
@@ -433,7 +447,7 @@ operations:
           currency: input.amount.currency
           lines: >-
             [['bank', input.amount], ['fees', input.fees], ['clearing', -(input.amount + input.fees)]].map(side,
-            {'account': tryton_account(side[0], input.amount.currency), 'amount': side[1].amount})
+            {'account': tryton_account(side[0], input.amount.currency, default(input.provider, null)), 'amount': side[1].amount})
     result: {id: steps.move.id}
 
   # The link becomes a note of the invoice. It is not on the printed invoice, which Tryton stores when it posts.

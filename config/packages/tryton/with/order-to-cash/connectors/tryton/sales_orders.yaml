@@ -26,6 +26,7 @@ operations:
       warehouse:
         when: "steps.new && default(lookup('tryton', 'warehouse', 'value'), '') != ''"
         call: find
+        cache: 10m
         with: {model: "'stock.location'", domain: tryton_warehouse_domain(), fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton does not have exactly one warehouse with the code in tables/tryton.csv'"}]
         result: result.rows[0]
@@ -87,15 +88,15 @@ operations:
       shipped:
         each: "steps.sale.shipments.filter(one, !(one.state in ['done', 'cancelled']))"
         call: finish_shipment
-        with: {shipment: item, date: input.date}
+        with: {shipment: item, date: input.date, is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"}
     result: {}
 
-  # Takes a shipment from any state to Done. The goods have left, so they are booked even if Tryton counts too few.
+  # Takes a shipment from any state to Done. The goods have left, so they are booked even if Tryton counts too few, except in a back order.
   finish_shipment:
     steps:
       start: {result: input.shipment}
       dated:
-        when: "input.date < date(now)"        # otherwise Tryton takes its own today, which in its time zone may be our yesterday
+        when: "tryton_is_past(input.date, now)"        # otherwise Tryton takes its own today, which in its time zone may be our yesterday
         call: write
         with: {model: "'stock.shipment.out'", id: steps.start.id, values: {effective_date: tryton_date(input.date)}}
       waiting:
@@ -106,6 +107,10 @@ operations:
         unless: "default(steps.waiting, steps.start).state != 'waiting'"
         call: press
         with: {model: "'stock.shipment.out'", id: steps.start.id, button: "'assign_try'"}
+      in_stock:
+        expect:
+          - that: "input.is_first || default(steps.assigned, steps.start).state != 'waiting'"
+            else: "'Tryton has too few goods for the rest of the sale: book their receipt, or correct the stock'"
       forced:
         unless: "default(steps.assigned, steps.start).state != 'waiting'"
         call: press
@@ -209,7 +214,7 @@ operations:
           model: "'stock.shipment.out.return'"
           values:
             reference: input.reference
-            effective_date: "input.date < date(now) ? tryton_date(input.date) : null"
+            effective_date: "tryton_is_past(input.date, now) ? tryton_date(input.date) : null"
             customer: steps.sale.shipments[0].customer
             warehouse: steps.sale.shipments[0].warehouse.id
             warehouse_input: steps.sale.shipments[0].warehouse.input_location

@@ -35,7 +35,8 @@ operations:
         'query($filter: OrderFilterParameter, $skip: Int) { orders(options: {filter: $filter, take: 100, skip: $skip, sort: {id: ASC}}) { items {
         id code state orderPlacedAt currencyCode total totalWithTax taxSummary { taxRate taxTotal } modifications { priceChange }
         customer { firstName lastName emailAddress } billingAddress { company countryCode } shippingAddress { countryCode }
-        lines { id updatedAt quantity orderPlacedQuantity taxRate productVariant { sku } } fulfillments { createdAt state lines { orderLineId quantity } }
+        lines { id updatedAt quantity orderPlacedQuantity taxRate proratedUnitPriceWithTax proratedLinePriceWithTax productVariant { sku } }
+        fulfillments { createdAt state lines { orderLineId quantity } }
         payments { id updatedAt state method amount transactionId refunds { id updatedAt state total transactionId } } } } }'
       variables: {filter: {type: {notEq: "'Seller'"}, orderPlacedAt: {after: input.after}}, skip: input.skip}
     result: {orders: body.data.orders.items}

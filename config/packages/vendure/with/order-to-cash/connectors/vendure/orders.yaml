@@ -2,7 +2,7 @@
 #
 # A refund, a later payment and the shipping of an unpaid order leave the order's `updatedAt` as it is, and the Admin API has no list of
 # them. So there are two passes over the orders. Each run begins with `recent`, over those with a new `updatedAt`. Then `sweep` goes on
-# through all that were placed since `from`, 500 at a time, and reads only the times of their payments, refunds and fulfilments.
+# through all that were placed since half a year before `from`, 500 at a time, and reads only the times of their payments, refunds and fulfilments.
 #
 # Both go by `orderPlacedAt`, which never changes, so no order moves between pages. Ids can only be filtered by lists; `seen` has those
 # of the last time that was read. A pass looks for what changed since the one before it began, by the shop's clock, less `overlap`.
@@ -23,7 +23,7 @@ operations:
           take: "steps.sweeping ? 500 : 100"
           filter:
             type: {notEq: "'Seller'"}                 # a seller's share repeats lines of the customer's order
-            orderPlacedAt: {after: "parse_time(default(steps.place.at, format_time(timestamp(input.cursor.from), 'epoch_ms')) - 1, 'epoch_ms')"}
+            orderPlacedAt: {after: "parse_time(default(steps.place.at, format_time(timestamp(input.cursor.from) - duration('180d'), 'epoch_ms')) - 1, 'epoch_ms')"}
             id: {notIn: "default(steps.place.seen, [])"}
             updatedAt: {after: "steps.sweeping ? timestamp(0) : steps.since"}
       ids:

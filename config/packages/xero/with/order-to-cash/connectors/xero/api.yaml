@@ -76,6 +76,7 @@ operations:
       code: {result: "xero_account(input.account, input.currency)"}
       accounts:
         call: search
+        cache: 10m
         with: {kind: "'Accounts'", where: "'Type==\"BANK\"'"}
         expect:
           - that: "result.rows.exists(row, default(row.Code, '') == steps.code && row.CurrencyCode == input.currency)"

@@ -89,7 +89,7 @@ operations:
       organisation: {call: read_organisation}
       accounts: {call: search, with: {kind: "'Accounts'"}, result: result.rows}
       rates: {call: search, with: {kind: "'TaxRates'"}, result: result.rows}
-      named: {result: "table('xero').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_[A-Z]{3})?|gift_card_account)$'))"}
+      named: {result: "table('xero').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'))"}
       uses:
         result: >-
           steps.accounts.map(row, {'id': row.AccountID, 'code': default(row.Code, ''), 'use': xero_account_use(row, steps.named),

@@ -186,7 +186,7 @@ operations:
       positive:
         expect:
           - {that: "input.amount > 0", else: "'a payment of ' + input.amount + ' cannot be booked'"}
-          - {that: "xero_account(input.account, input.amount.currency) != ''", else: "'tables/xero.csv has no gift_card_account'"}
+          - {that: "xero_account(xero_row(input.account, input), input.amount.currency) != ''", else: "'tables/xero.csv has no ' + xero_row(input.account, input).replace('gift_card', 'gift_card_account')"}
       paid: {when: "has(input.invoice_id)", call: pay_invoice, with: input}
       overpaid: {when: "!has(input.invoice_id)", call: pay_on_account, with: input}
     result: "coalesce(steps.paid, steps.overpaid)"
@@ -210,7 +210,7 @@ operations:
           kind: "'Payments'"
           record:
             Invoice: {InvoiceID: input.invoice_id}
-            Account: {Code: "xero_account(input.account, input.amount.currency)"}
+            Account: {Code: "xero_account(xero_row(input.account, input), input.amount.currency)"}
             Date: input.date
             Amount: input.amount.amount
             Reference: steps.reference
@@ -239,7 +239,7 @@ operations:
       account:
         when: "size(steps.found) == 0"
         call: find_bank_account
-        with: {account: input.account, currency: input.amount.currency}
+        with: {account: "xero_row(input.account, input)", currency: input.amount.currency}
       created:
         unless: "size(steps.found) > 0"
         call: create
@@ -357,7 +357,7 @@ operations:
           kind: "'Payments'"
           record:
             CreditNote: {CreditNoteID: input.credit_note_id}
-            Account: {Code: "xero_account(input.account, input.amount.currency)"}
+            Account: {Code: "xero_account(xero_row(input.account, input), input.amount.currency)"}
             Date: input.date
             Amount: input.amount.amount
             Reference: steps.reference
@@ -372,7 +372,7 @@ operations:
   book_payout:
     steps:
       reference: {result: "xero_reference(input.reference, 255)"}
-      clearing: {call: find_bank_account, with: {account: "'clearing'", currency: input.amount.currency}}
+      clearing: {call: find_bank_account, with: {account: "xero_row('clearing', input)", currency: input.amount.currency}}
       bank: {call: find_bank_account, with: {account: "'bank'", currency: input.amount.currency}}
       transfers:
         call: search
@@ -403,7 +403,7 @@ operations:
           kind: "'BankTransactions'"
           record:
             Type: "input.fees > 0 ? 'SPEND' : 'RECEIVE'"
-            Contact: {Name: "xero_setting('provider')"}
+            Contact: {Name: "default(input.provider, 'stripe') == 'stripe' ? xero_setting('provider') : input.provider"}
             BankAccount: {Code: steps.clearing.code}
             Date: input.date
             Reference: steps.reference
