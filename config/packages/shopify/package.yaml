@@ -43,3 +43,8 @@ changes:
     note: >-
       Exchanges, partial payments and fees on free shipping are read rightly, and only a pending transfer is asked for. Gift cards are a
       liability, which needs its account in the ERP's table; a running order that one has paid in part is asked about once.
+  - version: 2
+    fixes: money
+    note: >-
+      Tips are a liability, which needs `tip_account` in the ERP's table. Each gateway's money is a payment of its own; a running order that
+      two gateways have paid is asked about once.

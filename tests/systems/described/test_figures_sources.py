@@ -188,7 +188,7 @@ def test_shopify_states_the_worth_of_a_partial_shipment_that_is_not_paid(shopify
     parted |= {"totalPriceSet": bag(362), "totalTipReceivedSet": bag(5), "current": 362}
     shopify_shop.orders = [shopify_order(1, 3, transactions=[], **parted), shopify_order(2, 3, **parted)]
     unpaid, paid = read_figures(shopify_shop.integration, "shopify")["sales"]
-    assert (list_amounts(unpaid["parts"]), unpaid["tips"], paid.get("parts")) == ([(119,), (5,)], money("5"), None)
+    assert (list_amounts(unpaid["parts"]), unpaid["tips"], paid.get("parts")) == ([(5,), (119,)], money("5"), None)
 
 
 def test_shopify_needs_a_query_of_its_own_only_for_a_large_order(shopify_shop):

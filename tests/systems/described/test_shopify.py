@@ -319,19 +319,20 @@ def test_payouts_and_chargebacks_are_read_once_they_are_switched_on(shop):
     dispute = {"legacyResourceId": "8", "initiatedAt": to_text(PLACED), "status": "LOST", "type": "CHARGEBACK"}
     dispute |= {"amount": euros(119), "reasonDetails": {"reason": "FRAUDULENT"}, "order": order(1)}
     assert read("list_payouts") == []
-    shop.integration.adapt("shopify", settings={"book_payouts": True})
-    with pytest.raises(Refused, match="does not use Shopify Payments"):
+    with shop.integration.adapt("shopify", settings={"book_payouts": True}):
+        with pytest.raises(Refused, match="does not use Shopify Payments"):
+            shop.integration.check("shopify")
+        shop.payments = {"payouts": connection(payouts), "disputes": connection([dispute])}
         shop.integration.check("shopify")
-    shop.payments = {"payouts": connection(payouts), "disputes": connection([dispute])}
-    shop.integration.check("shopify")
+        payouts, [dispute] = read("list_payouts"), read("list_disputes")
     cases = [
         {"name": other, "type": "payout", "body": body, "then": [{"data": {"fees": money("29.50"), "other": money(other)}}]}
-        for other, body in zip(("0", "-50"), read("list_payouts"), strict=True)
+        for other, body in zip(("0", "-50"), payouts, strict=True)
     ]
     cases[0]["then"][0]["to"] = f"payout/EUR-97050-{PLACED.date()}"
     run_cases(shop.integration, "shopify_payouts", cases)
     lost = {"to": "payment/shopify-1", "data": {"status": "lost", "amount": money("119")}}
-    case = {"name": "lost", "type": "dispute", "body": read("list_disputes")[0], "then": [lost]}
+    case = {"name": "lost", "type": "dispute", "body": dispute, "then": [lost]}
     run_cases(shop.integration, "shopify_disputes", [case])
 
 

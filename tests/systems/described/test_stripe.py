@@ -134,8 +134,8 @@ def test_the_pages_of_a_payout_add_up_to_it(integration, fake):
     data = {"id": payout["id"], "currency": "EUR"}
     first = integration.call("stripe", "sum_payout", data)
     second = integration.call("stripe", "sum_payout", {**data, "after": first.pop("next")})
-    assert first == {"gross": money("1000.00"), "fees": money("40.00"), "other": money("0.00")}
-    assert second == {"gross": money("-15.00"), "fees": money("17.00"), "other": money("-3.00")}
+    assert first == {"gross": money("1000.00"), "fees": money("40.00"), "other": money("0.00"), "provider": "stripe"}
+    assert second == {"gross": money("-15.00"), "fees": money("17.00"), "other": money("-3.00"), "provider": "stripe"}
     payout["automatic"] = False
     with pytest.raises(Refused, match="manual payout"):
         integration.call("stripe", "sum_payout", data)

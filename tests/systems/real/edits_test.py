@@ -108,7 +108,7 @@ HISTORIES = {
     "it leaves in parts": ({"Mug": 3, "Tea": 1}, [("ship_part", "Mug", 2), ("ship_part", "Tea", 1), ("ship_part", "Mug", 1)]),
     "an unpaid one does, and its rest is cancelled": (
         {"method": TRANSFER, "Mug": 3, "Tea": 3},
-        [("ship_part", "Mug", 3), ("ship_part", "Tea", 1), ("cancel_rest", "Tea", 2)],
+        [("ship_part", "Mug", 2), ("ship_part", "Mug", 1), ("cancel_rest", "Tea", 3)],
     ),
     "a negative surcharge": ({"Lamp": 1, "Tea": 3}, [("modify", [], [], -1000), ("ship",)]),
 }

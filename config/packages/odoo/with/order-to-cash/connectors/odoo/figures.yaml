@@ -220,7 +220,7 @@ operations:
         each: steps.moves
         result: "odoo_entry(item, default(steps.by_move[string(item.id)], []), steps.matches, steps.details, steps.books)"
     result:
-      entries: "steps.entries.filter(entry, entry.kind in ['invoice', 'credit_note'] || entry.lines.exists(line, line.account != 'other'))"
+      entries: "steps.entries.filter(entry, entry.kind in ['invoice', 'credit_note'] || entry.turnover != 0 || entry.lines.exists(line, line.account != 'other'))"
       unchanged: "list_unchanged(default(steps.ids, []), steps.moves, steps.end)"
       turnover?: steps.turnover
       next: >-

@@ -27,6 +27,6 @@ checks:
   Shopify Payments:
     when: book_payouts()
     call: query
-    with: {query: "'{ shopifyPaymentsAccount { payouts(first: 1) { nodes { id } } disputes(first: 1) { nodes { id } } } }'"}
+    with: {query: "'{ shopifyPaymentsAccount { payouts(first: 1) { nodes { status } } disputes(first: 1) { nodes { status } } } }'"}
     expect: [{that: "result.shopifyPaymentsAccount != null", else: "'the shop does not use Shopify Payments'"}]
     fix: Give the app the scopes read_shopify_payments_payouts and read_shopify_payments_disputes, or turn the setting book_payouts off.
