@@ -25,6 +25,7 @@ mod store;
 mod tables;
 mod templates;
 mod terminal;
+mod tie_out;
 mod top;
 mod update;
 mod verify;

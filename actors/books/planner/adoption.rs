@@ -42,8 +42,8 @@ impl<'p> SalePlanner<'p> {
         let sale = self.sale;
         let money = sale.payments.iter().map(|one| one.day).chain(sale.refunds.iter().map(|one| one.day));
         let goods = sale.shipments.iter().map(|one| one.day).chain(sale.shipped);
-        let mut days = money.chain(sale.prepaid).chain(goods).chain(sale.cancelled).chain([sale.placed]);
-        self.books.0.is_empty() && days.all(|day| self.is_before_go_live(day))
+        let mut days = money.chain(sale.prepaid).chain(goods).chain(sale.cancelled);
+        sale.since.is_some() && self.books.0.is_empty() && days.all(|day| self.is_before_go_live(day))
     }
 
     /// Asks before a sale from before the go-live gets an invoice that it may have already.

@@ -143,12 +143,21 @@ impl<'p> SalePlanner<'p> {
         let Some(order) = self.list_undelivered().next() else {
             // Its sales order was closed before it shipped, or a clerk has invoiced it without one.
             let missing = subtract(&self.count_wanted(&[GoodsFate::Unsent]), &self.count_booked_out(&[]));
-            return self.ask_about_delivery(missing, day);
+            return self.record_old_shipments(&missing).or_else(|| self.ask_about_delivery(missing, day));
         };
         let delivery = self.draft(PostingKind::Delivery, "", day.max(order.day)).concerning(order);
         let is_done = self.books.has_for(PostingKind::PartDelivery, order)
             && self.books.count_undelivered(order).is_empty();
         Some(if is_done { SalePlan::Record(vec![delivery]) } else { self.post_since_go_live(day, delivery) })
+    }
+
+    /// Records those of the `missing` goods that have left before the go-live.
+    fn record_old_shipments(self, missing: &GoodsCount) -> Option<SalePlan> {
+        let (day, shipped) = self.list_shipped_before(Some(self.sale.since?)).pop()?;
+        let old = Some(intersect(missing, &subtract(&shipped, &self.count_delivered())))
+            .filter(|old| !old.is_empty())?;
+        let delivery = self.draft(PostingKind::OwnDelivery, "", day).with_lines(to_lines(old));
+        self.is_before_go_live(day).then(|| SalePlan::Record(vec![delivery]))
     }
 
     fn ask_about_delivery(self, missing: GoodsCount, day: Date) -> Option<SalePlan> {

@@ -39,10 +39,13 @@ impl SalePlanner<'_> {
     }
 
     /// Returns these goods with all lines that have no product, such as shipping; `None` if a discount among those outweighs the goods.
-    fn take_part(self, goods: GoodsCount) -> Option<Vec<SaleLine>> {
+    fn take_part(self, goods: GoodsCount, day: Option<Date>) -> Option<DueLines> {
+        let edition =
+            format!("{}{PART}{}", self.sale.edition, goods.values().sum::<Decimal>().normalize()).into();
         let mut lines = take_goods(&self.sale.lines, goods, &self.sale.total);
         lines.extend(self.sale.lines.iter().filter(|line| line.sku.is_empty()).cloned());
-        sum_groups(&lines).values().all(|sum| sum.gross() >= Decimal::ZERO).then_some(lines)
+        let is_possible = sum_groups(&lines).values().all(|sum| sum.gross() >= Decimal::ZERO);
+        is_possible.then_some(DueLines { lines, edition, day, is_part: true })
     }
 
     pub(super) fn find_due(self) -> DueLines {
@@ -56,7 +59,15 @@ impl SalePlanner<'_> {
         }
         let (ordered, billed) = (count_goods(&sale.lines), count_goods(&books.list_invoiced()));
         let is_unbilled = |goods: &GoodsCount| !subtract(goods, &billed).is_empty();
-        let last = shipped.len() - 1;
+        let (last, kept) = (shipped.len() - 1, intersect(&ordered, &billed));
+        // Goods that come back get a credit note of their own before the next shipment is invoiced, as if each were reported alone.
+        if sale.payments.is_empty()
+            && kept != ordered
+            && !subtract(&billed, &ordered).is_empty()
+            && let Some(due) = self.take_part(kept, None)
+        {
+            return due;
+        }
         let stages =
             shipped.into_iter().map(|(day, goods)| (day, intersect(&ordered, &unite(&goods, &billed))));
         for (place, (day, goods)) in stages.enumerate() {
@@ -67,10 +78,8 @@ impl SalePlanner<'_> {
             if goods == ordered {
                 return whole(day);
             }
-            let edition =
-                format!("{}{PART}{}", sale.edition, goods.values().sum::<Decimal>().normalize()).into();
-            if let Some(lines) = self.take_part(goods) {
-                return DueLines { lines, edition, day, is_part: true };
+            if let Some(due) = self.take_part(goods, day) {
+                return due;
             }
         }
         let follows_part =

@@ -1,5 +1,6 @@
 //! Reads files of bank statements for a tie-out, as a node would read them.
 
+use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 use syncline_actors::format::{BodyFormat, FormatKind};
@@ -37,6 +38,7 @@ pub(super) async fn read_files(
         .ok_or_else(|| refuse(first, &format!("there is no source `{}`", plan.bank)))?;
     let rehearsal = Rehearsal::new(source, std::mem::take(&mut integration.schemas))
         .map_err(|why| refuse(first, &why))?;
+    let mut known = HashMap::new();
     for path in tables {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         for message in rehearsal.read_bytes(&name, &read_file(path)?).await.map_err(|why| {
@@ -45,7 +47,13 @@ pub(super) async fn read_files(
         })? {
             let added = match message {
                 RehearsedMessage::Sent { to, data, .. } => {
-                    facts.add_bank_line(plan, to.split_once('/').map_or(&*to, |(_, key)| key), &data)
+                    let id = to.split_once('/').map_or(&*to, |(_, key)| key);
+                    let line = ["date", "amount"].map(|name| data.get(name).cloned());
+                    if known.insert(id.to_owned(), line.clone()).is_some_and(|earlier| earlier != line) {
+                        Err(format!("two rows have the id `{id}`, with different amounts or days"))
+                    } else {
+                        facts.add_bank_line(plan, id, &data)
+                    }
                 }
                 RehearsedMessage::Quarantined(why) => Err(why),
             };

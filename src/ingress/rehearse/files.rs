@@ -46,6 +46,9 @@ pub enum RehearsedMessage {
     Quarantined(String),
 }
 
+/// Maximum number of a refused row's characters in the reason.
+const ROW_SHOWN_MAX: usize = 300;
+
 /// A stand-in for the node that collects messages instead of delivering them.
 #[derive(Debug, Default)]
 struct MessageCollector(Mutex<Vec<RehearsedMessage>>);
@@ -60,7 +63,10 @@ impl Deliver for MessageCollector {
         };
         let is_own = [STATEMENT_CHAIN, STATEMENT_DAY].contains(&message.subject.kind());
         let heard = if message.subject.kind() == QUARANTINE {
-            RehearsedMessage::Quarantined(data.get("reason").map(Value::to_plain_text).unwrap_or_default())
+            let reason = data.get("reason").map(Value::to_plain_text).unwrap_or_default();
+            let row = data.get("content").filter(|row| row.as_map().is_some()).map(Value::to_json);
+            let row = row.map(|row| format!(" (in {})", row.chars().take(ROW_SHOWN_MAX).collect::<String>()));
+            RehearsedMessage::Quarantined(reason + &row.unwrap_or_default())
         } else {
             RehearsedMessage::Sent { to: message.subject.to_string(), name, data }
         };

@@ -52,12 +52,21 @@ pub(crate) fn check_rows(expansion: &Expansion, tables: &Tables, prefix: &str) -
     problems
 }
 
-/// Returns the fix for a name that is none of `known`, nor one of them with a currency.
+/// Returns the fix for a name that is none of `known`, nor one of them with a currency, nor a clearing account with a provider.
 fn find_fix(name: &str, known: &[&str]) -> Option<String> {
     if known.contains(&name) {
         return None;
     }
     let split = name.rsplit_once('_').filter(|(_, code)| find_decimals(&code.to_uppercase()).is_some());
+    let is_of_provider = |own: &&str| {
+        let provider = name.strip_prefix(*own).and_then(|rest| rest.strip_prefix('_')).unwrap_or_default();
+        own.starts_with("clearing")
+            && provider.starts_with(|first: char| first.is_ascii_lowercase())
+            && find_decimals(&provider.to_uppercase()).is_none()
+    };
+    if known.iter().any(is_of_provider) {
+        return None;
+    }
     let (plain, ending) =
         split.map_or((name, String::new()), |(plain, code)| (plain, format!("_{}", code.to_uppercase())));
     let plain = plain.to_lowercase();

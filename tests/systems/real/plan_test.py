@@ -424,6 +424,52 @@ def test_a_transfer_may_name_its_order_before_or_after_the_invoice(site):
     assert "order/shop-7" not in site.node.run_program("entity", "list", "order")
 
 
+def test_a_transfer_that_names_orders_is_divided_among_their_invoices(site):
+    def ship_in_parts(sale):
+        sale.ship_part(TODAY, MUG=1).report("awaiting_payment")
+        return sale
+
+    parcels, twice, early = [Sale(site, MUG=1).ship(), Sale(site, MUG=2).ship()], Sale(site, MUG=1, LAMP=1), Sale(site, MUG=3)
+    with site.expect_changes(revenue="118.80", tax="22.57", MUG=-5, LAMP=-1, invoices=6):
+        for sale in parcels:
+            sale.report("awaiting_payment")
+        receive(site, "Parcel service", "35.70", f"Order {parcels[0].number} order {parcels[1].number}")
+        ship_in_parts(twice).ship_part(TODAY, LAMP=1).ship().report("awaiting_payment")
+        receive(site, twice.customer["name"], "69.97", f"Order {twice.number} less discount")
+        receive(site, "Somebody else", "35.70", f"Order {ship_in_parts(early).number}")
+
+
+def test_a_payment_on_the_day_of_the_go_live_counts_by_its_time(site):
+    sale = Sale(site, MUG=2).pay(at=f"{TODAY}T00:00:01Z")
+    call = lambda operation, **data: site.integration.call(site.erp.system, operation, data)  # noqa: E731
+    customer = call("ensure_customer", reference=sale.number, customer=sale.customer, currency="EUR")["id"]
+    by_hand = {"reference": sale.number, "customer_id": customer, "date": sale.day}
+    call("issue_invoice", order=sale.order, **by_hand)
+    call("book_payment", account="clearing", amount=sale.order["total"], **by_hand)
+    sale.facts["since"] = f"{TODAY}T00:00:02Z"
+    with site.expect_changes(revenue=-10, tax="-1.90", clearing="-11.90"):
+        sale.report("skipped")
+        sale.refund("MUG", 1, "kept").report("awaiting_payment")
+
+
+@pytest.mark.parametrize("site", [tryton], ids=["tryton"], indirect=True)
+def test_credits_and_set_offs_keep_goods_and_shipping_on_their_accounts(site):
+    def sum_accounts(sale):
+        lines = site.search("account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]]], "account", "amount")
+        return sorted(sum(Decimal(one["amount"]) for one in lines if one["account"] == key) for key in {one["account"] for one in lines})
+
+    cancelled, exchanged = Sale(site, LAMP=1).ship(), Sale(site, MUG=1).pay()
+    cancelled.order["lines"].append(cancelled.write_line("MUG", 1) | {"sku": None, "shipping": True})
+    cancelled.order |= {"tax": money("11.40"), "total": money("71.40")}
+    cancelled.report("awaiting_payment")
+    cancelled.facts["cancelled"] = True
+    cancelled.report("returning")
+    site.decide(cancelled, "The goods are back")
+    exchanged.report("awaiting_shipment")
+    exchanged.edit(LAMP=1).report("awaiting_payment")
+    assert (sum_accounts(cancelled), sum_accounts(exchanged)) == ([0, 0], [50])
+
+
 def test_a_discount_and_a_small_difference_are_credited_and_another_deduction_is_asked_about(site):
     sales = [Sale(site, day, LAMP=2).ship() for day in (TODAY, LAST_MONTH.replace(day=1), TODAY)]
     numbers = [sale.report("awaiting_payment")["fields"]["invoice"] for sale in sales]

@@ -20,13 +20,16 @@ impl SaleDocuments<'_> {
 
     /// Returns the time from which all of the sale must be invoiced. The ledger may have the invoice on the day of an earlier transfer.
     pub(super) fn find_billing(&self, documents: &[usize]) -> Option<FactTime> {
-        let days =
-            documents.iter().filter(|place| self.is_invoice(**place)).map(|place| self.get_entry(*place).day);
+        let invoices =
+            documents.iter().filter(|place| !self.transfers.is_empty() && self.is_invoice(**place));
         let is_prepaid = |day: &Date| {
+            let so_far: Vec<usize> =
+                invoices.clone().copied().filter(|place| self.get_entry(*place).day <= *day).collect();
             self.inputs.plan.rules.invoiced_when == InvoicedWhen::PaidOrShipped
                 && self.transfers.contains(day)
-                && self.sale.parts.iter().all(|(time, _)| *day < time.day)
+                && self.measure(&so_far) == self.sale.amount.total.amount
         };
+        let days = invoices.clone().map(|place| self.get_entry(*place).day);
         let prepaid = days.filter(is_prepaid).map(|day| FactTime { at: Timestamp(0), day });
         self.inputs.find_billing(self.sale).into_iter().chain(prepaid).min_by_key(|time| time.day)
     }
@@ -54,8 +57,13 @@ impl SaleDocuments<'_> {
             Decimal::new(1, rest.total.decimals()) * Decimal::from(sale.goods.as_ref().map_or(1, Vec::len));
         for (day, (time, stated)) in days {
             let fits = |found: &[usize]| (self.measure(found) - stated).abs() <= slack;
+            let has_return =
+                sale.parts.iter().any(|(time, amount)| time.day == day && *amount < Decimal::ZERO);
+            let counts = |place: usize| {
+                self.is_invoice(place) || has_return && self.get_entry(place).kind == EntryKind::CreditNote
+            };
             let mut found: Vec<usize> = documents
-                .extract_if(.., |place| self.is_invoice(*place) && self.get_entry(*place).day == day)
+                .extract_if(.., |place| counts(*place) && self.get_entry(*place).day == day)
                 .collect();
             let is_read = self.inputs.is_read(day);
             if found.is_empty() && is_read {

@@ -632,3 +632,12 @@ fn a_go_live_meets_the_orders_that_are_not_shipped_not_invoiced_or_not_paid() {
     let found: Vec<String> = open.iter().map(|one| format!("{} {:?}", one.number, one.outlook)).collect();
     assert_eq!(found, ["4 Uninvoiced", "3 OtherAmount", "2 Invoiced", "1 NotDue"]);
 }
+
+#[test]
+fn goods_that_come_back_before_the_rest_is_shipped_are_a_negative_part() {
+    let parts = [(DAY, 11_900), ("2026-11-12", -5_950)]
+        .map(|(day, cents)| json!({"at": day, "amount": euros(cents)}));
+    let sale = with(order("7", DAY, 20_000), &json!({"shipped_at": null, "parts": parts}));
+    let entries = [invoice("INV-7", "shop-7", DAY, 10_000), invoice("CN-7", "shop-7", "2026-11-12", -5_000)];
+    assert_eq!(Company::new(&[sale], &entries).list_findings(), NONE);
+}

@@ -9,6 +9,18 @@ functions:
     examples:
       - {found: [{number: A1}, {number: A2}], numbers: [a2, a1], is: [{number: A2}, {number: A1}]}
 
+  # The invoices of the orders that a transfer names: one with just its amount, or else all that are open, or else all.
+  by_amount:
+    takes: {found: [invoice_match], amount: money}
+    returns: [invoice_match]
+    let:
+      same: "found.filter(one, one.open == amount)"
+      open: "found.filter(one, one.open > 0)"
+    is: "size(same) > 0 ? [same[0]] : size(open) > 0 ? open : found"
+    examples:
+      - {found: [{open: 44 EUR}, {open: 58 EUR}], amount: 58 EUR, is: [{open: 58 EUR}]}
+      - {found: [{open: 0 EUR}, {open: 58 EUR}], amount: 50 EUR, is: [{open: 58 EUR}]}
+
   # The words that tell a name from others, as a bank writes them too.
   name_words:
     takes: {name: text}

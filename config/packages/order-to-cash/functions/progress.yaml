@@ -7,10 +7,24 @@ functions:
     returns: date
     is: "has(fact.at) && company_zone() != 'UTC' ? date(fact.at, company_zone()) : fact.date"
 
+  # The time before which facts count as booked; null for a later order, and once a person has had all of it booked.
+  find_go_live:
+    takes: {order: order_progress}
+    returns?: text
+    is: "has(order.report.since) && !order.books.exists(one, default(one.fact, '') == 'released') ? order.report.since : null"
+
+  # The planner knows only days. So a fact from before the go-live on its very day gets the day before, and is then only recorded.
+  planned_day:
+    takes: {fact: map, since?: text}
+    returns: date
+    is: >-
+      since != null && has(fact.at) && timestamp(fact.at) < timestamp(since) && fact_day(fact) >= date(since, company_zone())
+      ? date(add_days(date(since, company_zone()), -1)) : fact_day(fact)
+
   with_days:
-    takes: {facts: list}
+    takes: {facts: list, since?: text}
     returns: list
-    is: "company_zone() == 'UTC' ? facts : facts.map(fact, merge(fact, {'date': fact_day(fact)}))"
+    is: "company_zone() == 'UTC' && since == null ? facts : facts.map(fact, merge(fact, {'date': planned_day(fact, since)}))"
 
   # `changed_at` need not be a time.
   change_day:
@@ -87,18 +101,20 @@ functions:
   list_facts:
     takes: {order: order_progress, key: text, is_shipped: bool, today: date}
     returns: sale_facts
+    let:
+      since: find_go_live(order)
     is:
       reference: company_prefix() + key
       edition: order.edition
       order: order.sale
       changed_on: "change_day(order.report, today)"
-      shipped_on: "is_shipped ? shipping_day(order, today) : null"
-      shipments: "has(order.report.shipments) && has(order.report.order.tax) ? with_days(order.report.shipments) : null"
+      shipped_on: "!is_shipped ? null : has(order.report.shipped_on) ? planned_day(order.report.shipped_on, since) : shipping_day(order, today)"
+      shipments: "has(order.report.shipments) && has(order.report.order.tax) ? with_days(order.report.shipments, since) : null"
       prepaid_on?: order.prepaid_on
       cancelled_on?: order.cancelled_on
-      payments: "with_days(default(order.report.payments, []))"
-      refunds: "with_days(default(order.report.refunds, []))"
-      withdrawn: "has(order.report.withdrawn) ? with_days(order.report.withdrawn) : null"
+      payments: "with_days(default(order.report.payments, []), since)"
+      refunds: "with_days(default(order.report.refunds, []), since)"
+      withdrawn: "has(order.report.withdrawn) ? with_days(order.report.withdrawn, since) : null"
       incomplete?: order.report.incomplete
       since: "has(order.report.since) ? date(order.report.since, company_zone()) : null"
 
@@ -218,27 +234,25 @@ functions:
     returns: [booked_payment]
     let:
       since: "has(order.report.since) ? date(order.report.since, company_zone()) : ''"
-      paid: "default(order.report.payments, []).filter(one, fact_day(one) < since)"
-      back: "sum(default(order.report.refunds, []).map(one, fact_day(one) < since, one.amount.amount))"
+      paid: "default(order.report.payments, []).filter(one, planned_day(one, find_go_live(order)) < since)"
+      back: "sum(default(order.report.refunds, []).map(one, planned_day(one, find_go_live(order)) < since, one.amount.amount))"
       taken: "take_quantities(paid.map(one, one.amount.amount), back)"
     is: >-
       paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
       'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null,
       'provider': default(one.provider, null)})
 
-  # A transfer that names an order is for it if its amount or its payer fits. A digit may be mistyped.
-  fits_transfer:
+  # True if a transfer that names an order pays for what is not invoiced yet. A digit may be mistyped, so its amount or its payer must fit.
+  is_prepayment:
     takes: {order: order_progress, amount: money, payer: text}
     returns: bool
+    let:
+      invoiced: "sum(list_postings(order.books, 'invoice').map(one, one.amount.amount))"
+      rest: "has_left(order, true) && order.invoice != null ? 0 : order.sale.total.amount - invoiced"
     is: >-
-      amount.currency == order.sale.total.currency && !is_called_off(order)
-      && (amount in [order.sale.total] + list_postings(order.books, 'invoice').map(one, one.amount)
-      || name_words(payer).exists(word, word in name_words(order.sale.customer.name)))
-
-  list_invoice_matches:
-    takes: {books: [posting]}
-    returns: [invoice_match]
-    is: "list_postings(books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
+      rest > 0 && amount.currency == order.sale.total.currency && !is_called_off(order) && (amount.amount in [order.sale.total.amount, rest]
+      && !list_postings(order.books, 'invoice').exists(one, one.amount == amount)
+      || amount.amount > invoiced && name_words(payer).exists(word, word in name_words(order.sale.customer.name)))
 
   with_status:
     takes: {order: order_progress, sender?: text, status: text}

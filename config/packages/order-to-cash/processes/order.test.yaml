@@ -454,4 +454,4 @@ cases:
         from: payment/L2
         data: {amount: 952 EUR, payer: Grace, date: "2025-11-25"}
         then: {calls: {issue_invoice: {date: "2025-11-25"}}}
-      - {run: true, then: {calls: {open_invoice: {data: {collect: false}}, answer_claims: {to: payment/L2, data: {found: [{id: "9"}]}}}}}
+      - {run: true, then: {calls: {open_invoice: {data: {collect: false}}, answer_claims: {to: payment/L2, data: {numbers: [INV/9]}}}}}

@@ -258,12 +258,12 @@ effects:
       date: item.date
       amount: item.amount
       invoices: "list_postings(order.books, 'invoice').map(one, one.number)"
-      found: list_invoice_matches(order.books)
+      found: "list_postings(order.books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
     failure: exception
   answer_claims:
     send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}
     each: order.answered
-    with: {found: list_invoice_matches(order.books)}
+    with: {numbers: "list_postings(order.books, 'invoice').map(one, one.number)"}
     failure: exception
   pass_credit:
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.credit_due}
@@ -598,11 +598,12 @@ anywhere:
     - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
     - {set: {report: data, found: null}}
   order.claim:
-    - when: "order_rests(entity.status) && fits_transfer(order, data.amount, data.payer)"
-      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, order.invoice == null ? data.date : null)", found: null}
+    - when: "order_rests(entity.status) && is_prepayment(order, data.amount, data.payer)"
+      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)", found: null}
       to: planning
-    - when: "!(entity.status in ['new', 'skipped']) && fits_transfer(order, data.amount, data.payer)"
-      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, order.invoice == null ? data.date : null)"}
+    - when: "!(entity.status in ['new', 'skipped']) && is_prepayment(order, data.amount, data.payer)"
+      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)"}
+    - {when: "default(order.invoice, null) != null", set: {answered: "[message.sender]"}, call: [answer_claims]}
   customer.lookup:
     when: "entity.status in ['awaiting_customer', 'customer_missing'] && data.record == record_id(order.sale.customer)"
     set: {known_id: data.id, step: "'identify'"}

@@ -18,6 +18,8 @@ fields:
   account: text                # gift_card if no money has moved
   provider: text               # who holds the money, or has paid it out
   orders: [text]               # the keys of the orders that are still to be asked
+  by_orders: bool              # the orders have named its invoices, so their order says nothing
+  of_orders: [text]            # the numbers of the invoices that they have named
   invoices: [text]             # the numbers that it may name
   found: [invoice_match]       # the invoices that are still to be asked
   offers: number
@@ -67,7 +69,7 @@ messages:
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
-  order.invoiced: {is: event, data: {found: [invoice_match]}}
+  order.invoiced: {is: event, data: {numbers: [text]}}
   payment.book_payout: {is: command, data: {provider?: text, fees: number}}
   payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
@@ -253,7 +255,8 @@ states:
     on:
       find_invoices.ok:
         set:
-          found: "as_named(result.invoices, payment.invoices)"
+          found: "default(payment.by_orders, false) ? by_amount(result.invoices, payment.loose) : as_named(result.invoices, payment.invoices)"
+          by_orders: false
           shares: "size(payment.shares) > 0 || payment.channel != 'transfer' ? payment.shares : share_discount(payment.found, payment.rest)"
           trouble: "size(default(payment.stated, [])) == 0 ? payment.trouble : why_left_over(payment.invoices, payment.found.map(one, one.number.upper()))"
         to: checking
@@ -282,6 +285,9 @@ states:
       - {when: "payment.order != null", call: [tell_order], to: order_told}
       - {when: "payment.dispute != null", to: contested}
       - {when: "payment.loose > 0 && size(default(payment.orders, [])) > 0", to: claiming}
+      - when: "payment.loose > 0 && size(default(payment.of_orders, [])) > 0"
+        set: {invoices: payment.of_orders, of_orders: [], by_orders: true, checked: false}
+        to: finding
       - {when: "payment.loose > 0 && !payment.waited", to: expecting}
       - {when: "payment.loose > 0 && has_role('receivables.suggest_invoices')", to: suggesting}
       - {when: "payment.loose > 0", to: unapplied}
@@ -346,7 +352,7 @@ states:
     on:
       claim.ok: [{when: "result.verdict == 'ignored'", set: {orders: all_but_first(payment.orders)}, to: deciding}, {}]
       claim.failed: {set: {orders: all_but_first(payment.orders)}, to: deciding}
-      order.invoiced: {set: {orders: all_but_first(payment.orders), found: data.found}, to: deciding}
+      order.invoiced: {set: {orders: all_but_first(payment.orders), of_orders: "default(payment.of_orders, []) + data.numbers"}, to: deciding}
     after:
       1h: {set: {trouble: "'its order ' + payment.orders[0] + ' has no invoice yet'", orders: []}, to: deciding}
 
@@ -552,7 +558,7 @@ anywhere:
       to: deciding
     - {when: "!is_other_payment(data, message.id, payment) && data.channel != 'shop'", set: {by_provider: "data.channel == 'provider'"}}
   order.invoiced:
-    - {when: "entity.status == 'unapplied'", set: {found: data.found}, to: deciding}
+    - {when: "entity.status == 'unapplied'", set: {of_orders: data.numbers}, to: deciding}
     - {when: "payment_rests(entity.status)"}
   payment.refunded:
     - {when: "data.id in payment.revoked + payment.returns.map(one, one.id)"}

@@ -300,3 +300,23 @@ fn a_clerks_invoice_for_the_whole_order_covers_its_partial_shipments() {
 fn a_prepayment_makes_the_invoice_due_on_its_day() {
     assert_eq!(Sale::new().report(&json!({"prepaid_on": LATER})), ["invoice shop-7 2026-12-02 119.00"]);
 }
+
+#[test]
+fn a_return_gets_its_own_credit_note_also_if_the_next_shipment_is_reported_with_it() {
+    let mut sale = Sale::new();
+    sale.edit(&[("MUG", 2, 10_000), ("LAMP", 1, 20_000)]).report(&json!({"shipments": [ship(DAY, 2)]}));
+    let lamp = json!({"date": LATER, "goods": [{"sku": "LAMP", "quantity": 1}]});
+    let news = json!({"changed_on": LATER, "shipped_on": LATER, "shipments": [ship(DAY, 2), lamp]});
+    let steps = sale.edit(&[("MUG", 1, 5_000), ("LAMP", 1, 20_000)]).report(&news);
+    assert_eq!(steps, ["credit shop-7 2026-12-02 59.50", "invoice shop-7/2 2026-12-02 238.00"]);
+}
+
+#[test]
+fn goods_that_have_left_before_the_go_live_are_not_asked_about() {
+    let erp =
+        json!({"book_order": true, "find_documents": true, "found": [find("invoice", "7", "1", 10_000)]});
+    let news =
+        json!({"since": "2026-12-01", "shipped_on": LATER, "shipments": [ship(DAY, 1), ship(LATER, 1)]});
+    let steps = Sale::new().with_erp(&erp).report(&news);
+    assert!(steps.last().unwrap().starts_with("ask: has shipped 1 × MUG"), "{steps:?}");
+}

@@ -252,7 +252,11 @@ functions:
       sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
       own: "fit_goods(goods.filter(one, one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left))), part.net)"
       rest: "merge(part, {'net': part.net - sum(own.map(one, one.net)), 'tax': part.tax * 0})"
-      lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku]))) + (rest.net == 0 && size(own) > 0 ? [] : odoo_credit_lines(rest, booking))"
+      goods_lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku])))"
+      left: >-
+        booking.accounts.map(one, merge(one, {'net': round(one.net - sum(goods_lines.map(line, line.account_id == one.id, line.price * line.quantity)),
+        decimals(part.net.currency))})).filter(one, one.net != 0)
+      lines: "goods_lines + (rest.net == 0 && size(own) > 0 ? [] : odoo_credit_lines(rest, size(left) == 0 ? booking : merge(booking, {'accounts': left})))"
     is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
 
   # `row` is an invoice or a sales order.

@@ -164,6 +164,15 @@ functions:
       difference == 0 ? [] : [['create', [{'manual': true, 'tax': target.tax.id, 'account': target.account,
       'description': target.description + ', rounding', 'base': tryton_decimal(0), 'amount': tryton_decimal(difference)}]]]
 
+  # A negative line without a product is a discount on the goods, or goods that are set off. It belongs on their account, if they have one.
+  tryton_discount_writes:
+    takes: {lines: list}
+    returns: list
+    let:
+      accounts: "distinct(lines.map(line, line.product != null, line.account))"
+      ids: "lines.map(line, size(accounts) == 1 && line.product == null && tryton_number(line.amount) < 0 && line.account != accounts[0], line.id)"
+    is: "size(ids) == 0 ? [] : [['write', ids, {'account': accounts[0]}]]"
+
   # Tryton also calls an invoice cancelled that a credit note has settled in full. Here that one is credited.
   tryton_invoice:
     takes: {row: map, credit_notes: list}
@@ -256,9 +265,12 @@ functions:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
       own: "fit_goods(goods.filter(one, one.sku in sold), net)"
       rest: "net - sum(own.map(one, one.net))"
+      # What is credited beside goods is shipping or a fee, as far as the invoice has those.
+      others: "group.lines.filter(line, line.product == null)"
+      is_for_others: "size(own) > 0 && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
     is: >-
       flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, tryton_credit_goods(piece, sold[one.sku][0], group, invoice))))
-      + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, group, invoice, reason))
+      + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
 
   tryton_credit_goods:
     takes: {piece: list, line: map, group: tryton_group, invoice: map}

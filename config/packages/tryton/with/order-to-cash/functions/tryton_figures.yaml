@@ -76,13 +76,15 @@ functions:
         'tax': size(line.tax_lines) == 0 ? null : default(chart.taxes[string(line.tax_lines[0].tax)], null),
         'settles': default(line.invoice_payment.move, null), 'group': line.reconciliation})
       cancelled: "default(move.origin, '').startsWith('account.move,') ? move.origin.split(',')[1] : null"
+      # A clerk may also write debts off in that journal.
+      is_exchange: "move.journal.id == chart.exchange && move.lines.exists(line, line.second_currency != null) && lines.all(line, line.account != 'receivable' || line.amount == 0)"
       is_credit: "invoice != null && sum(lines.map(line, line.account == 'receivable', line.amount.amount)) < 0"
     is:
       id: string(move.id)
       number: "coalesce(invoice.number, move.number, 'draft ' + string(move.id))"
       link: "invoice == null ? tryton_link('account.move', move.id) : tryton_link('account.invoice', invoice.id)"
       kind: >-
-        is_credit ? 'credit_note' : invoice != null ? 'invoice' : move.journal.id == chart.exchange ? 'exchange' : cancelled != null ? 'cancellation' : 'other'
+        is_credit ? 'credit_note' : invoice != null ? 'invoice' : is_exchange ? 'exchange' : cancelled != null ? 'cancellation' : 'other'
       day: tryton_to_date(move.date)
       references: >-
         (invoice == null ? [move.description] : [invoice.reference, invoice.description] + default(invoice.sales, []).map(sale, sale.reference))

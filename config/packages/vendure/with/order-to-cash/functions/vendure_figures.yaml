@@ -47,13 +47,16 @@ functions:
       {'line': line, 'parts': own, 'sent': sum(own.map(part, part.quantity))}))
 
   vendure_stated_parts:
-    takes: {order: map, lines: list}
+    takes: {order: map, lines: list, is_lowered: bool}
     returns: list
     let:
       worth: "flatten(lines.map(one, one.parts.map(part, {'at': part.at, 'amount': part.quantity * one.line.proratedUnitPriceWithTax})))"
       others: "order.totalWithTax - sum(order.lines.map(line, line.proratedLinePriceWithTax))"
       first: "string(math.least(worth.map(part, timestamp(part.at))))"
-    is: "(worth + [{'at': first, 'amount': others}]).map(part, {'at': part.at, 'amount': vendure_stated_money(part.amount, order)})"
+      back: >-
+        lines.map(one, is_lowered && one.sent > one.line.quantity,
+        {'at': one.line.updatedAt, 'amount': (one.line.quantity - one.sent) * one.line.proratedUnitPriceWithTax})
+    is: "(worth + back + [{'at': first, 'amount': others}]).map(part, {'at': part.at, 'amount': vendure_stated_money(part.amount, order)})"
 
   vendure_stated_sale:
     takes: {order: map}
@@ -68,6 +71,8 @@ functions:
       is_cancelled: "order.state == 'Cancelled'"
       lowered_at: "before == null ? null : parse_time(math.greatest(order.lines.map(line, format_time(timestamp(line.updatedAt), 'epoch_ms'))), 'epoch_ms')"
       unrefunded: "before == null || is_cancelled ? 0 : before - sum(refunds.map(one, one.total)) - order.totalWithTax"
+      # The shop rounds the price of each piece, and the total of each line anew.
+      rounding: "sum(order.lines.map(line, math.greatest(0, line.orderPlacedQuantity - line.quantity)))"
       lines: vendure_stated_goods(order)
       times: "flatten(lines.map(one, one.parts.map(part, format_time(timestamp(part.at), 'epoch_ms'))))"
       is_split: "sum(order.taxSummary.map(row, row.taxTotal)) == order.totalWithTax - order.total"
@@ -90,10 +95,11 @@ functions:
         : order.taxSummary.map(row, {'rate': row.taxRate, 'tax': vendure_stated_money(row.taxTotal, order)})
       rates: "distinct(order.lines.map(line, line.taxRate) + order.taxSummary.map(row, row.taxRate))"
       parts: >-
-        size(times) > 0 && (size(order.fulfillments) > 1 || lines.exists(one, one.sent < one.line.quantity)) ? vendure_stated_parts(order, lines) : null
+        size(times) > 0 && (size(order.fulfillments) > 1 || lines.exists(one, one.sent < one.line.quantity))
+        ? vendure_stated_parts(order, lines, before == null) : null
       credits: >-
         refunds.map(one, {'id': one.id, 'at': one.updatedAt, 'amount': vendure_stated_money(one.total, order)})
-        + (unrefunded > 0 ? [{'id': 'cancelled', 'at': string(lowered_at), 'amount': vendure_stated_money(unrefunded, order)}] : [])
+        + (unrefunded > (size(refunds) > 0 ? rounding : 0) ? [{'id': 'cancelled', 'at': string(lowered_at), 'amount': vendure_stated_money(unrefunded, order)}] : [])
       payments: payments
       goods: >-
         flatten(lines.map(one, one.parts.map(part, {'sku': one.line.productVariant.sku, 'quantity': part.quantity, 'at': part.at})

@@ -226,6 +226,8 @@ operations:
             merge(input.values, {'invoice_date': tryton_date(steps.date), 'accounting_date': steps.date == input.date ? null : tryton_date(input.date),
             'payment_term_date': tryton_date(steps.today)})
           fields: tryton_invoice_fields()
+      discounts: {result: "input.net < 0 ? [] : tryton_discount_writes(steps.dated.line_lines)"}
+      moved: {when: "size(steps.discounts) > 0", call: write, with: {model: "'account.invoice'", id: input.id, values: {lines: steps.discounts}}}
       filled:
         when: default(input.fill_taxes, false)
         call: apply_default_taxes
