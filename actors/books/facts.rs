@@ -1,6 +1,7 @@
 //! The records that the systems have stated. `config/packages/commerce/types/figures.yaml` explains their members.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::num::NonZeroU64;
 use std::sync::Arc;
 
 use jiff::civil::Date;
@@ -51,7 +52,29 @@ pub(crate) struct RecordOrigin {
     pub(crate) system: usize,
     pub(crate) id: SmolStr,
     pub(crate) number: SmolStr,
-    pub(crate) link: SmolStr,
+    pub(crate) link: DocumentLink,
+}
+
+/// An address in the browser. It mostly ends with a number, and all records of a kind hold one copy of the rest.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct DocumentLink {
+    pub(crate) head: SmolStr,
+    tail: Option<NonZeroU64>,
+}
+
+impl DocumentLink {
+    pub(crate) fn new(text: SmolStr) -> Self {
+        let digits =
+            text[text.trim_end_matches(|last: char| last.is_ascii_digit()).len()..].trim_start_matches('0');
+        match digits.parse() {
+            Ok(tail) => Self { head: text[..text.len() - digits.len()].into(), tail: Some(tail) },
+            Err(_) => Self { head: text, tail: None },
+        }
+    }
+
+    pub(crate) fn to_text(&self) -> String {
+        self.tail.map_or_else(|| self.head.to_string(), |tail| format!("{}{tail}", self.head))
+    }
 }
 
 /// An amount with what its source says of its tax.

@@ -1,5 +1,6 @@
 //! Reads the pages of `read_figures`, and the lines of bank statements, into facts.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use rust_decimal::Decimal;
@@ -7,9 +8,9 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::facts::{
-    AccountKind, BookedEntry, BookedLine, BookedTax, EntryKind, OlderItem, ProviderLine, ProviderLineKind,
-    RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine, StockMove,
-    TaxedAmount, Tender, TieOutFacts,
+    AccountKind, BookedEntry, BookedLine, BookedTax, DocumentLink, EntryKind, OlderItem, ProviderLine,
+    ProviderLineKind, RecordOrigin, StatedCredit, StatedGoods, StatedPayment, StatedSale, StatementLine,
+    StockMove, TaxedAmount, Tender, TieOutFacts,
 };
 use crate::labels::{CustomerKeys, EntryLabels};
 use crate::plan::{SystemPart, TieOutPlan};
@@ -80,6 +81,7 @@ impl TieOutFacts {
     pub fn add_page(&mut self, plan: &TieOutPlan, system: usize, page: &Value) -> Result<(), String> {
         let page = PageRecord { value: page, system, zone: &plan.zone };
         self.limits.extend(page.read_texts("limits").iter().map(SmolStr::to_string));
+        let known = (self.sales.len(), self.entries.len(), self.stock_moves.as_ref().map_or(0, Vec::len));
         match plan.systems[system].part {
             SystemPart::Shop | SystemPart::SharedShop => {
                 self.sales.extend(page.read_all("sales", PageRecord::to_sale)?);
@@ -98,7 +100,31 @@ impl TieOutFacts {
                 page.extend_known("stock_moves", &mut self.stock_moves, PageRecord::to_stock_move)?;
             }
         }
+        self.share_texts(known);
         Ok(())
+    }
+
+    /// Lets the records after so many sales, entries and stock moves hold one copy of each long text.
+    fn share_texts(&mut self, (sales, entries, moves): (usize, usize, usize)) {
+        let entries = self.entries[entries..].iter_mut().map(|one| (&mut one.origin, &mut one.labels));
+        let moves = self
+            .stock_moves
+            .iter_mut()
+            .flat_map(|all| &mut all[moves..])
+            .map(|one| (&mut one.origin, &mut one.labels));
+        let booked = entries
+            .chain(moves)
+            .flat_map(|(origin, labels)| labels.references.iter_mut().chain([&mut origin.link.head]));
+        let (texts, mut seen) = (
+            self.sales[sales..].iter_mut().map(|one| &mut one.origin.link.head).chain(booked),
+            HashSet::new(),
+        );
+        for text in texts.filter(|text| text.is_heap_allocated()) {
+            match seen.get(text) {
+                Some(known) => text.clone_from(known),
+                None => drop(seen.insert(text.clone())),
+            }
+        }
     }
 
     /// Lets all lines with the same tax hold one copy of it.
@@ -158,7 +184,7 @@ impl PageRecord<'_> {
         let id = Some(self.read_text("id")).filter(|id| !id.is_empty()).ok_or("`id` is missing")?;
         let number =
             Some(self.read_text("number")).filter(|number| !number.is_empty()).unwrap_or_else(|| id.clone());
-        Ok(RecordOrigin { system: self.system, id, number, link: self.read_text("link") })
+        Ok(RecordOrigin { system: self.system, id, number, link: DocumentLink::new(self.read_text("link")) })
     }
 
     fn to_labels(&self) -> EntryLabels {

@@ -76,7 +76,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     }
     std::fs::create_dir_all(&args.to)
         .map_err(|error| CliError::input(format!("cannot write to {}: {error}", args.to.display())))?;
-    let mut reports = Vec::new();
+    let mut read = Vec::new();
     for plan in &plans {
         let month = args.choose_month(plan)?;
         let mut facts = TieOutFacts::new(plan);
@@ -92,8 +92,14 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
             }
         }
         facts.drop_repeats();
-        reports.push(compare(plan, &facts, &period, month, &[]));
+        read.push((plan, facts, period, month));
     }
+    // The comparison is the peak of memory.
+    drop(integration);
+    let mut reports: Vec<TieOutReport> = read
+        .into_iter()
+        .map(|(plan, facts, period, month)| compare(plan, &facts, &period, month, &[]))
+        .collect();
     let written = args.write_files(&reports);
     if out.is_csv() {
         let [rows, _] = write_tie_out_tables(&reports);

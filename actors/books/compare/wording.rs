@@ -7,7 +7,9 @@ use syncline_model::time::Timestamp;
 
 use super::group::{RecordGroup, RecordKey, RowKey, RowKind};
 use super::{MonthInputs, is_shop};
-use crate::facts::{AccountKind, BookedEntry, EntryKind, ProviderLineKind, RecordOrigin, Tender};
+use crate::facts::{
+    AccountKind, BookedEntry, DocumentLink, EntryKind, ProviderLineKind, RecordOrigin, Tender,
+};
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingDocument, FindingSubject, write_amount};
 
@@ -140,7 +142,10 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         day: day.to_string(),
         amount: money.map(|money| write_amount(money.amount, money.currency())).unwrap_or_default(),
         currency: money.map(|money| money.currency().to_owned()).unwrap_or_default(),
-        link: resolve_link(facts.addresses.get(&origin.system).map_or("", String::as_str), &origin.link),
+        link: resolve_link(
+            facts.addresses.get(&origin.system).map_or("", String::as_str),
+            &origin.link.to_text(),
+        ),
         text: list_texts(inputs, key).join(" · "),
     };
     let count = |document: FindingDocument, quantity: Decimal| FindingDocument {
@@ -201,8 +206,12 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Bank(place) => {
             let line = &facts.bank_lines[place];
-            let origin =
-                RecordOrigin { system: 0, id: line.id.clone(), number: line.id.clone(), link: "".into() };
+            let origin = RecordOrigin {
+                system: 0,
+                id: line.id.clone(),
+                number: line.id.clone(),
+                link: DocumentLink::default(),
+            };
             FindingDocument {
                 is_booked: false,
                 system: STATEMENTS.to_owned(),

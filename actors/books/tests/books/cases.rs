@@ -641,3 +641,12 @@ fn goods_that_come_back_before_the_rest_is_shipped_are_a_negative_part() {
     let entries = [invoice("INV-7", "shop-7", DAY, 10_000), invoice("CN-7", "shop-7", "2026-11-12", -5_000)];
     assert_eq!(Company::new(&[sale], &entries).list_findings(), NONE);
 }
+
+#[test]
+fn a_documents_link_is_kept_whatever_it_ends_with() {
+    for ending in ["7", "007", "0", "a", "99999999999999999999999"] {
+        let link = format!("https://erp.example.test/invoices/{ending}");
+        let stray = with(invoice("INV-7", "", DAY, 10_000), &json!({"link": link}));
+        assert_eq!(Company::new(&[], &[stray]).tie_out("2026-11").findings[0].documents[0].link, link);
+    }
+}
