@@ -318,10 +318,15 @@ class LaterReleaseTests(ReleaseTests):
     def test_a_folder_is_updated_while_its_node_is_stopped_and_orders_end_on_their_versions(self) -> None:
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
-        # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads.
+        # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads,
+        # and a payment also keeps the orders that it names.
         effects = {name: [group["effect"] for group in tally["groups"]] for name, tally in report["effect"].items()}
         del effects["order 2"]
-        self.assertEqual({name: one for name, one in effects.items() if one}, {"invoice 2": [["sends other content with read"]]})
+        expected = {
+            "invoice 2": [["sends other content with read"]],
+            "payment 3": [["has other fields: orders"], ["has other fields: by_orders, orders"]],
+        }
+        self.assertEqual({name: one for name, one in effects.items() if one}, expected)
         site.start_node(*self.list_upgrade_settings())
         self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
         self.check_orders_end(site, recorded)

@@ -197,6 +197,31 @@ def test_what_odoo_would_book_differently_is_not_posted(books):
     assert books.erp.call("account.move", "search_count", posted) == before
 
 
+@pytest.mark.parametrize("operation", ["book_order", "issue_invoice"])
+def test_a_contacts_fiscal_position_stops_only_the_taxes_that_it_replaces(books, operation):
+    def post(*row):
+        order = make_order(row)
+        dated = {"date": TODAY} if operation == "issue_invoice" else {}
+        return books.call(operation, reference=order["number"], customer_id=customer, order=order, **dated)
+
+    def set_position(position):
+        books.erp.call("res.partner", "write", [int(customer)], {"property_account_position_id": position})
+
+    customer = books.ensure_customer(name=f"Embassy {make_reference()}")
+    [full] = books.erp.search("account.tax", [["name", "=", "19%"], ["type_tax_use", "=", "sale"]], "id")
+    exempt = {"name": f"Exempt {customer}", "amount": 0, "original_tax_ids": [full["id"]]}
+    positions = [{"name": "Diplomats", "tax_ids": [[0, 0, exempt]]}, {"name": "Tax unit"}]
+    diplomats, unit = books.erp.call("account.fiscal.position", "create", positions)
+    set_position(diplomats)
+    with pytest.raises(Refused, match="fiscal position .*Diplomats"):
+        post("MUG", 1, "100.00", "19.00", 19)
+    assert post("BOOK", 1, "100.00", "7.00", 7)["id"]
+    set_position(unit)
+    with pytest.raises(Refused, match="fiscal position .*Tax unit"):
+        post("BOOK", 1, "100.00", "7.00", 7)
+    assert post("MUG", 1, "100.00")["id"]
+
+
 def test_the_rate_star_takes_the_tax_of_a_tax_engine(books):
     books.integration.edit("tables/odoo_taxes.csv", "DE,7,", "US,*,,19%,\nDE,7,")
     order = make_order(

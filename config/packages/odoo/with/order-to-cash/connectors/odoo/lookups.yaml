@@ -48,7 +48,7 @@ operations:
     steps:
       found:
         call: search
-        with: {model: "'res.partner'", domain: "[['id', '=', int(input.id)], ['active', 'in', [true, false]]]", fields: "['id']"}
+        with: {model: "'res.partner'", domain: "[['id', '=', int(input.id)], ['active', 'in', [true, false]]]", fields: "['property_account_position_id']"}
       note:
         when: size(steps.found.rows) == 0
         call: search
@@ -57,7 +57,38 @@ operations:
           domain: "[['model', '=', 'res.partner'], ['message_type', '=', 'notification'], ['body', 'like', '&gt; (ID ' + input.id + ')']]"
           fields: "['res_id']"
         expect: [{that: "size(result.rows) == 1", else: "'Odoo no longer has the contact ' + input.id + ': try again to look for the customer anew'"}]
-    result: {id: "steps.note == null ? input.id : string(steps.note.rows[0].res_id)"}
+    result:
+      id: "steps.note == null ? input.id : string(steps.note.rows[0].res_id)"
+      position: "default(steps.found.rows[0].property_account_position_id, false)"
+
+  # Refuses lines whose tax the fiscal position on their customer's contact would replace, as `map_tax` in account/models/partner.py does.
+  # From Odoo 19 on, a position lists the taxes that replace others, and one without any removes them all.
+  confirm_position:
+    steps:
+      ours: {result: "distinct(flatten(input.lines.map(line, line.tax_ids != null && line.tax.amount != 0, line.tax_ids)))"}
+      rules:
+        when: odoo_version() < 19
+        call: search
+        cache: 10m
+        with:
+          model: "'account.fiscal.position.tax'"
+          domain: "[['position_id', '=', input.position[0]]]"
+          fields: "['tax_src_id', 'tax_dest_id']"
+        result: "result.rows.map(row, {'from': [row.tax_src_id[0]], 'id': odoo_id(row.tax_dest_id)})"
+      taxes:
+        when: odoo_version() >= 19
+        call: search
+        cache: 10m
+        with: {model: "'account.tax'", domain: "[['fiscal_position_ids', 'in', [input.position[0]]]]", fields: "['original_tax_ids']"}
+        result: "size(result.rows) == 0 ? [{'from': steps.ours, 'id': null}] : result.rows.map(row, {'from': row.original_tax_ids, 'id': row.id})"
+      kept:
+        each: steps.ours
+        expect:
+          - that: "cel.bind(others, coalesce(steps.rules, steps.taxes).filter(rule, item in rule.from), size(others) == 0 || others.exists(rule, rule.id == item))"
+            else: >-
+              'the customer has the fiscal position "' + input.position[1] + '" in Odoo, which does not allow the tax that the order has. '
+              + 'Correct the order where it was placed, or the contact under Sales & Purchase'
+    result: {}
 
   # Returns the customer, or its delivery address, that is `order.ship_to`. Adds a delivery address if none is.
   ensure_ship_to:

@@ -73,6 +73,10 @@ operations:
         call: find_currency
         with: {code: input.order.total.currency}
       customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
+      position:
+        when: "odoo_id(default(steps.customer.position, false)) != null && !has(input.sales_order_id)"
+        call: confirm_position
+        with: {position: steps.customer.position, lines: steps.resolved.lines}
       ship_to:
         unless: steps.found.row != null
         call: ensure_ship_to

@@ -80,3 +80,25 @@ cases:
       - {step: ours.customer.found, answer: {body: [{id: 7}]}}
       - {step: ours.same, answer: {body: [{id: 7, commercial_partner_id: [7, Acme]}, {id: 8, commercial_partner_id: [8, Globex]}]}}
     failed: belongs to another customer
+
+  - name: an order whose tax the contact's fiscal position replaces is not booked
+    operation: book_order
+    input:
+      reference: shop-1001
+      customer_id: "7"
+      order:
+        number: "1001"
+        date: "2025-11-24"
+        customer: {name: Acme, address: {country: DE}}
+        lines: [{sku: MUG, description: Mug, quantity: 1, unit_price: 100.00 EUR, net: 100.00 EUR, tax: 19.00 EUR, tax_rate: 19}]
+        tax: 19.00 EUR
+        total: 119.00 EUR
+    calls:
+      - {step: found.found, answer: {body: []}}
+      - {step: resolved.products, answer: {body: [{id: 31, default_code: MUG}]}}
+      - {step: resolved.taxes.found, answer: {body: [{id: 4, name: 19%, amount: 19.0, amount_type: percent, price_include: false}]}}
+      - {step: currency.found, answer: {body: [{id: 1, is_current_company_currency: true, date: false}]}}
+      - {step: price_list, answer: {body: []}}
+      - {step: customer.found, answer: {body: [{id: 7, property_account_position_id: [3, Diplomats]}]}}
+      - {step: position.taxes, answer: {body: [{id: 9, original_tax_ids: [4]}]}}
+    failed: the fiscal position "Diplomats"

@@ -33,6 +33,10 @@ operations:
           - that: "size(result.rows) == 1 || steps.currency.own"
             else: "'Odoo has no price list in ' + input.order.total.currency + ': create one under Sales, Products, Pricelists'"
       customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
+      position:
+        when: "odoo_id(default(steps.customer.position, false)) != null"
+        call: confirm_position
+        with: {position: steps.customer.position, lines: steps.resolved.lines}
       ship_to:
         unless: steps.found.row != null
         call: ensure_ship_to

@@ -69,3 +69,10 @@ cases:
     calls:
       - answer: {body: {jsonrpc: "2.0", error: {code: 200, data: {name: builtins.ValueError, message: Invalid field}}}}
     failed: Invalid field
+
+  - name: a fiscal position that removes the order's tax is noticed
+    operation: confirm_position
+    input: {position: [3, Diplomats], lines: [{tax_ids: [4], tax: {amount: 19}}]}
+    calls:
+      - {step: rules, answer: {body: {jsonrpc: "2.0", result: [{id: 1, tax_src_id: [4, 19%], tax_dest_id: false}]}}}
+    failed: the fiscal position "Diplomats"
