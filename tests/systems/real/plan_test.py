@@ -456,7 +456,9 @@ def test_a_payment_on_the_day_of_the_go_live_counts_by_its_time(site):
 def test_credits_and_set_offs_keep_goods_and_shipping_on_their_accounts(site):
     def sum_accounts(sale):
         lines = site.search("account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]]], "account", "amount")
-        return sorted(sum(Decimal(one["amount"]) for one in lines if one["account"] == key) for key in {one["account"] for one in lines})
+        return sorted(
+            sum(Decimal(one["amount"]) for one in lines if one["account"] == key) for key in {one["account"] for one in lines}
+        )
 
     cancelled, exchanged = Sale(site, LAMP=1).ship(), Sale(site, MUG=1).pay()
     cancelled.order["lines"].append(cancelled.write_line("MUG", 1) | {"sku": None, "shipping": True})
