@@ -231,17 +231,17 @@ impl StepRun {
         loop {
             let advanced = match answer.take() {
                 Some(Err(reason)) => Err(reason),
-                Some(Ok(result)) => match self.frames.last_mut() {
-                    Some(frame) => frame.complete(result, &now, self.is_lenient).map(|unmet| {
+                Some(Ok(result)) => {
+                    let Some(frame) = self.frames.last_mut() else {
+                        self.update_caches(true);
+                        return StepTurn::Done(result);
+                    };
+                    frame.complete(result, &now, self.is_lenient).map(|unmet| {
                         let finding = |reason| StepFailure { path: String::new(), reason, fix: None };
                         self.findings.extend(unmet.map(finding));
                         StepAdvance::Moved
-                    }),
-                    None => {
-                        self.update_caches(true);
-                        return StepTurn::Done(result);
-                    }
-                },
+                    })
+                }
                 None => self.advance(&now, at),
             };
             match advanced {

@@ -131,6 +131,16 @@ fn list_texts(inputs: MonthInputs<'_>, key: RecordKey) -> Vec<&str> {
     [payer].into_iter().chain(texts).filter(|text| !text.is_empty()).collect()
 }
 
+fn name_provider_line(kind: ProviderLineKind) -> &'static str {
+    match kind {
+        ProviderLineKind::Charge => "charge",
+        ProviderLineKind::Refund => "refund",
+        ProviderLineKind::Fee => "fee",
+        ProviderLineKind::Payout => "payout",
+        ProviderLineKind::Other => "transaction",
+    }
+}
+
 pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDocument {
     let facts = inputs.facts;
     let build = |origin: &RecordOrigin, kind: &str, day: Date, money: Option<&MoneyAmount>| FindingDocument {
@@ -195,14 +205,7 @@ pub(super) fn to_document(inputs: MonthInputs<'_>, key: RecordKey) -> FindingDoc
         }
         RecordKey::Provider(place) => {
             let line = &facts.provider_lines[place];
-            let kind = match line.kind {
-                ProviderLineKind::Charge => "charge",
-                ProviderLineKind::Refund => "refund",
-                ProviderLineKind::Fee => "fee",
-                ProviderLineKind::Payout => "payout",
-                ProviderLineKind::Other => "transaction",
-            };
-            build(&line.origin, kind, line.time.day, Some(&line.amount))
+            build(&line.origin, name_provider_line(line.kind), line.time.day, Some(&line.amount))
         }
         RecordKey::Bank(place) => {
             let line = &facts.bank_lines[place];
