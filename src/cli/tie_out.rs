@@ -76,8 +76,11 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     }
     std::fs::create_dir_all(&args.to)
         .map_err(|error| CliError::input(format!("cannot write to {}: {error}", args.to.display())))?;
-    let mut read = Vec::new();
+    let to_report = |(plan, facts, period, month)| compare(plan, &facts, &period, month, &[]);
+    // The comparison is the peak of memory. So one company's facts are held at a time, and the last are compared without the integration.
+    let (mut reports, mut read) = (Vec::new(), None);
     for plan in &plans {
+        reports.extend(read.take().map(to_report));
         let month = args.choose_month(plan)?;
         let mut facts = TieOutFacts::new(plan);
         statements::read_files(&mut integration, plan, &args.statement, &mut facts).await?;
@@ -92,14 +95,10 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
             }
         }
         facts.drop_repeats();
-        read.push((plan, facts, period, month));
+        read = Some((plan, facts, period, month));
     }
-    // The comparison is the peak of memory.
     drop(integration);
-    let mut reports: Vec<TieOutReport> = read
-        .into_iter()
-        .map(|(plan, facts, period, month)| compare(plan, &facts, &period, month, &[]))
-        .collect();
+    reports.extend(read.map(to_report));
     let written = args.write_files(&reports);
     if out.is_csv() {
         let [rows, _] = write_tie_out_tables(&reports);
