@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use syncline_expr::Expr;
 use syncline_model::decision::{Exception, ExceptionClass, Rejection, Verdict};
 use syncline_model::envelope::{Body, Command, Intervention, TakenChoice};
 use syncline_model::money::find_decimals;
@@ -68,9 +69,16 @@ impl<'a> Draft<'a> {
         hold.or_else(|| super::sync::find_question(exception))
     }
 
+    /// Returns the choices of a hold whose condition is true. One whose condition fails is not offered.
+    pub(super) fn list_offered(&self, hold: &'a Hold) -> Vec<&'a HoldChoice> {
+        let is_true =
+            |when: &Expr| when.eval_bool(&self.scope(&Payload::empty()).as_scope()).unwrap_or(false);
+        hold.choices.iter().filter(|choice| choice.when.as_ref().is_none_or(is_true)).collect()
+    }
+
     pub(super) fn find_choice(&self, exception: &Exception, name: &str) -> Result<&'a HoldChoice, Rejection> {
-        let choices = self.find_hold(exception).map_or(&[][..], |hold| &hold.choices[..]);
-        choices.iter().find(|choice| *choice.name == *name).ok_or_else(|| {
+        let choices = self.find_hold(exception).map(|hold| self.list_offered(hold)).unwrap_or_default();
+        choices.iter().copied().find(|choice| *choice.name == *name).ok_or_else(|| {
             let names: Vec<_> = choices.iter().map(|choice| format!("`{}`", choice.name)).collect();
             let offered =
                 if names.is_empty() { "none: retry or resolve it".to_owned() } else { names.join(", ") };

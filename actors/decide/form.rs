@@ -94,7 +94,7 @@ pub fn build_form(
     let hold = draft.find_hold(exception)?;
     Some(Budget::TOGETHER.enforce(|| HoldForm {
         inputs: hold.form.iter().map(|input| draft.show_input(input)).collect(),
-        choices: hold.choices.iter().map(|choice| draft.show_choice(choice)).collect(),
+        choices: draft.list_offered(hold).into_iter().map(|choice| draft.show_choice(choice)).collect(),
     }))
 }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use syncline_expr::{LazyValue, LazyVariable, Scope};
 use syncline_model::builtin::letter;
 use syncline_model::entity::Step;
-use syncline_model::envelope::{Body, Command, Event, Outcome};
+use syncline_model::envelope::{Action, Body, Command, Event, Intervention, Outcome};
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;
 
@@ -142,12 +142,21 @@ impl<'d> Draft<'d> {
             Some((id, name)) => (&**id, &**name, &*self.writer),
             None => (&*self.envelope.id, self.envelope.body.name(), &*self.envelope.source),
         };
+        let choice = match &self.envelope.body {
+            Body::Intervention(Intervention { action: Action::Decide(taken), .. })
+                if payload.message.is_none() =>
+            {
+                Value::from(&*taken.choice)
+            }
+            _ => Value::Null,
+        };
         Value::map([
             ("id", Value::from(id)),
             ("source", Value::from(source)),
             ("type", Value::from(name)),
             ("correlation_id", Value::from(&*self.envelope.correlation_id)),
             ("sender", payload.sender.clone()),
+            ("choice", choice),
             ("person", self.find_person().map_or(Value::Null, |person| Value::from(&**person))),
         ])
     }

@@ -68,6 +68,8 @@ pub struct HoldChoice {
     pub name: Arc<str>,
     /// That other label; empty if there is none.
     pub label: String,
+    /// The condition under which a hold offers it.
+    pub when: Option<Expr>,
     /// Its action.
     pub act: ChoiceAction,
     /// Values that the person must enter.
@@ -164,6 +166,7 @@ impl StateDef {
         hold.choices.push(HoldChoice {
             name: TRY_AGAIN.into(),
             label: String::new(),
+            when: None,
             act: ChoiceAction::Retry,
             asks: Vec::new(),
             confirm: None,

@@ -108,7 +108,7 @@ pub static EFFECT: KeyTable = KeyTable {
     intro: "In `effects`, by name. Each has `call` or `send`.",
     keys: &[
         Key::optional("when", "condition; if it is false, the effect is left out"),
-        Key::optional("call", "`connector.operation` or `role.operation`; in built-in processes also a map of expressions").or_type("string").members(&[
+        Key::optional("call", "`connector.operation` or `role.operation`; or a map of expressions, to choose among connectors that have the same operation").or_type("string").members(&[
             Key::mandatory("connector", ""),
             Key::mandatory("operation", ""),
         ]),
@@ -223,7 +223,7 @@ pub static CHOICE: KeyTable = KeyTable {
             Key::optional("amount", "expression: the money"),
             Key::optional("books", "the effects that book it"),
         ]),
-        Key::optional("when", "in `actions`: it is offered only while this is true"),
+        Key::optional("when", "it is offered only while this is true"),
         Key::optional("allocate", "in `actions`: a screen that [divides money](processes.md#an-entitys-page)").members(&[
             Key::mandatory("among", "a process with `page.open`"),
             Key::mandatory("amount", "expression: the money"),

@@ -309,11 +309,12 @@ impl ProcessParser {
     fn parse_state(&self, fields: &mut Fields<'_>, name: &str) -> StateDef {
         let endings =
             [("completed", Ending::Completed), ("cancelled", Ending::Cancelled), ("failed", Ending::Failed)];
+        let call = read_names(fields, "call");
         let mut state = StateDef {
             set: self.parse_assignments(fields.optional_entries("set")),
-            call: read_names(fields, "call"),
             always: fields.optional("always").map(|item| self.parse_transitions(&item)).unwrap_or_default(),
-            on: self.parse_triggers(fields.optional_entries("on")),
+            on: spread_outcomes(self.parse_triggers(fields.optional_entries("on")), &call),
+            call,
             timers: self.parse_timers(fields, name),
             hold: fields.optional_map("hold").and_then(|hold| self.parse_hold(hold)),
             waits_for: read_names(fields, "waits_for"),
@@ -467,6 +468,22 @@ impl ProcessParser {
     fn parse_optional(&self, fields: &mut Fields<'_>, key: &str) -> Option<Expr> {
         reading::compile_expr(&fields.optional(key)?, &self.names)
     }
+}
+
+/// Gives the transitions of `*.ok` and the like to each effect that a state calls, and that has none of its own for that outcome.
+fn spread_outcomes(
+    mut on: BTreeMap<Trigger, Vec<Transition>>,
+    called: &[Arc<str>],
+) -> BTreeMap<Trigger, Vec<Transition>> {
+    let is_common = |trigger: &Trigger| matches!(trigger, Trigger::Effect(name, _) if &**name == "*");
+    let common: Vec<_> = on.extract_if(.., |trigger, _| is_common(trigger) && !called.is_empty()).collect();
+    for (trigger, transitions) in common {
+        let Trigger::Effect(_, class) = trigger else { continue };
+        for effect in called {
+            on.entry(Trigger::Effect(effect.clone(), class)).or_insert_with(|| transitions.clone());
+        }
+    }
+    on
 }
 
 /// Parses field declarations: `name: text`, or `name: {type: text, owner: crm, conflict: hold}`.

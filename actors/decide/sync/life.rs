@@ -70,6 +70,7 @@ fn build_question(kind: &str, choices: &[(&str, &str)]) -> Hold {
     let choice = |(name, command): &(&str, &str)| HoldChoice {
         name: (*name).into(),
         label: String::new(),
+        when: None,
         act: ChoiceAction::Command {
             name: (*command).into(),
             input: Mapping::literal(Value::map([("about", Value::from(kind))])),

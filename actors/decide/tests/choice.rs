@@ -117,6 +117,41 @@ fn a_choice_does_what_its_definition_says_and_needs_what_it_asks_for() {
 }
 
 #[test]
+fn a_choice_is_offered_on_its_condition_and_the_next_state_knows_which_was_taken() {
+    let process = CLAIM
+        .replace(
+            "Skip: {to: skipped, ask: reason}",
+            "Skip: {when: claim.rate == 19, to: skipped}\n        Drop: {to: skipped}",
+        )
+        .replace(
+            "claim.urgent && claim.shop.city != ''",
+            "message.choice == 'Skip' && has(claim.shop) && !has(claim.urgent)",
+        );
+    let steps = |steps: &str| format!("\n  - name: {steps:?}\n    steps: [{{when: claim.made}}, {steps}]");
+    let cases = [
+        "{decide: Skip, then: {verdict: rejected}}, {when: claim.told, data: {rate: 19}}, {decide: Skip, then: {state: paid}}",
+        "{decide: Drop, then: {state: refused}}",
+    ];
+    let head = "process: claim\ndata: {claim.made: {lines: [{sku: A}], rate: 7, account: A-1, shop: {}, by: anna}}\ncases:";
+    hold(&process, &format!("{head}{}", cases.map(steps).concat()));
+}
+
+#[test]
+fn a_star_stands_for_each_effect_of_a_state_that_has_no_transition_of_its_own() {
+    let process = CLAIM.replace(
+        "{call: [pay], on: {pay.ok: {to: paid}}}",
+        "{call: [pay, warn], on: {'*.ok': {to: paid}, warn.ok: {}}}",
+    );
+    let head = "process: claim\npeople: {anna: [], boris: []}\ncases:\n  - name: it\n    steps:";
+    let steps = "
+      - {when: claim.made, data: {lines: [], rate: 7, account: A-1, shop: {}, by: anna}}
+      - {when: claim.approve, from: 'api:boris'}
+      - {when: warn.ok, result: {verdict: applied}, then: {state: paying}}
+      - {when: pay.ok, result: {}, then: {state: paid}}";
+    hold(&process, &format!("{head}{steps}"));
+}
+
+#[test]
 fn a_command_by_a_button_is_the_persons_own() {
     let ready = r#"
       - {decide: Save, set: {"lines[].kind": new}, then: {state: approval}}

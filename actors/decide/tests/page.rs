@@ -147,11 +147,7 @@ fn lint_finds_mistakes_in_heads_actions_and_confirmations() {
         ("Dispute: {command: bill.dispute}", "Dispute: {command: bill.issued}", "bill.issued"),
         ("'Settle with ' + amount", "'Settle in ' + system", "system"),
         ("fix: {credit: {currency", "fix: {note: {currency", "this is for numbers"),
-        (
-            "          to: crediting\n",
-            "          to: crediting\n          when: 'true'\n",
-            "always offers all",
-        ),
+        ("          to: crediting\n", "          to: crediting\n          when: bill.nose\n", "nose"),
     ] {
         let found = problems(&BILL.replace(right, wrong));
         assert!(found.contains(told), "{wrong}: {found}");

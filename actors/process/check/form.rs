@@ -189,6 +189,9 @@ impl ProcessChecker<'_> {
 
     fn check_choice(&mut self, name: &Arc<str>, state: &StateDef, choice: &HoldChoice, path: &str) {
         let (process, place) = (self.process, &choice.place);
+        if let Some(when) = &choice.when {
+            self.check_expression(place, path, when, FIELDS_ONLY);
+        }
         match &choice.act {
             ChoiceAction::Retry if !state.on.contains_key(&Trigger::Retry) => {
                 let message = format!("state `{name}` has no `retry`");

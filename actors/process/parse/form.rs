@@ -133,15 +133,13 @@ impl ProcessParser {
         let entries = fields.optional_entries("choices");
         let read = |(name, item): (Spanned<String>, Item<'_>)| {
             let mut fields = item.fields()?;
-            if let Some(when) = fields.optional("when") {
-                when.refuse("a hold always offers all its choices", "delete `when`, or use another state");
-            }
+            let when = fields.optional("when").and_then(|when| self.parse_guard(&when));
             if let Some(allocate) = fields.optional("allocate") {
                 allocate.refuse("only an action can divide money", "move this choice to `actions`");
             }
             let choice = self.parse_choice(&name, &mut fields);
             fields.finish();
-            choice
+            Some(HoldChoice { when, ..choice? })
         };
         entries.into_iter().filter_map(read).collect()
     }
@@ -235,7 +233,7 @@ impl ProcessParser {
             (None, None) => ChoiceAction::Call(call),
         };
         let (name, place) = (name.value.as_str().into(), name.place.clone());
-        Some(HoldChoice { name, label, act, asks, confirm, is_implied: false, place })
+        Some(HoldChoice { name, label, when: None, act, asks, confirm, is_implied: false, place })
     }
 
     /// Parses `ask`: a name, a list of names, or inputs by name.

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_actors::process::{Catalog, LetterContent, MessageDef, Process, SendTarget, check, parse};
+use syncline_actors::process::{
+    Catalog, EffectDef, LetterContent, MessageDef, Process, SendTarget, check, parse,
+};
 use syncline_actors::rights::Rights;
 use syncline_connector::contract::ConnectorDef;
 use syncline_ingress::source::SourceDef;
@@ -175,7 +177,7 @@ impl Loader<'_> {
             .note(Problem::error(place.clone(), path, message).fix(format!("write `{right}: {name}`")));
     }
 
-    /// Reports a process that uses a reserved name or chooses an operation by expression; only built-in processes may.
+    /// Reports a process that uses a reserved name or computes the name of an operation; only built-in processes may.
     fn check_reserved(&self, process: &Process) {
         if BUILTIN.contains(&&*process.name) {
             let message = format!("`{}` is a process that is part of the program", process.name);
@@ -184,10 +186,11 @@ impl Loader<'_> {
                     .fix("give the process another name"),
             );
         }
-        for (name, def) in process.effects.iter().filter(|(_, def)| def.by.is_some()) {
-            let message = "a call that an expression names cannot be checked before it is made".to_owned();
+        let is_open = |def: &EffectDef| def.by.as_ref().is_some_and(|by| !by.1.references().is_empty());
+        for (name, def) in process.effects.iter().filter(|(_, def)| is_open(def)) {
+            let message = "with this operation, a message could choose any call".to_owned();
             let path = format!("effects.{name}.call");
-            let fix = "write `call: connector.operation`";
+            let fix = "write the operation's name in quotes, or `call: connector.operation`";
             self.reader.note(Problem::error(def.place.clone(), path, message).fix(fix));
         }
     }

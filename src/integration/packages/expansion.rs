@@ -162,6 +162,7 @@ impl Expander<'_> {
         check()?;
         for instance in instances.iter_mut().filter(|_| self.is_for_cases) {
             instance.parts.insert(SHARED);
+            instance.add_tested_parts();
         }
         self.add_own_files();
         let documents: Vec<_> = instances.iter().map(|instance| self.read_documents(instance)).collect();

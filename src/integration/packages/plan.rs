@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncline_model::document::{Place, Problem, Reader, Spanned};
+use syncline_model::document::{Place, Problem, Reader, Spanned, YamlKind};
 
 use super::company::{Adaptation, ChosenPackage, ChosenSystem, CompanyFile, LegalEntity};
 use super::lock::PackageSet;
@@ -46,6 +46,29 @@ impl<'p> PackageInstance<'p> {
     /// Returns true if what belongs to this part, or to none, is loaded.
     pub(super) fn has_part(&self, part: Option<&str>) -> bool {
         part.is_none_or(|part| self.parts.contains(part))
+    }
+
+    /// Adds the part of each setting that the user has made true, or given a text or a list with an item.
+    fn add_switched_parts(&mut self) {
+        for name in self.package.manifest.settings.keys() {
+            let mut written = self.adaptations.iter().flat_map(|adaptation| &adaptation.settings);
+            let is_on =
+                written.find(|(key, _)| key.value == *name).is_some_and(|(_, node)| match &node.kind {
+                    YamlKind::Bool(is_on) => *is_on,
+                    YamlKind::Text(text) => !text.is_empty(),
+                    YamlKind::List(items) => !items.is_empty(),
+                    _ => false,
+                });
+            self.parts.extend(is_on.then_some(name.as_str()));
+        }
+    }
+
+    /// Adds the part of each setting that has cases, so that they run although the setting is off by default.
+    pub(super) fn add_tested_parts(&mut self) {
+        let package = self.package;
+        let paths = package.files.keys().filter(|path| path.ends_with(".test.yaml"));
+        let parts = paths.filter_map(|path| Some(path.strip_prefix("with/")?.split_once('/')?.0));
+        self.parts.extend(parts.filter(|part| package.manifest.settings.contains_key(*part)));
     }
 
     /// Returns the text that makes the names of its functions private.
@@ -113,6 +136,7 @@ pub(super) fn plan_instances<'p>(
         }
     }
     instances.extend(file.systems.iter().map(|system| plan_system(system, file, packages, reader)));
+    instances.iter_mut().for_each(PackageInstance::add_switched_parts);
     let mut scopes = BTreeMap::new();
     for instance in &instances {
         if let Some(other) = scopes.insert(instance.to_scope(), &instance.package.manifest.name) {

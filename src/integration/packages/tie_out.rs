@@ -13,12 +13,13 @@ use super::plan::PackageInstance;
 use super::rename::collect_values;
 use super::tree::get_text;
 
-/// The roles, processes and source of order to cash that a tie-out relies on.
+/// The roles, processes, source and setting of order to cash that a tie-out relies on.
 const LEDGER: &str = "receivables";
 const PROVIDER: &str = "payments";
 const ORDERS: [&str; 2] = ["order", "order_routing"];
 const PAYMENTS: &str = "payment";
 const BANK: &str = "bank";
+const SUMMARY: &str = "daily_summary";
 
 /// Returns a plan for each company that has an ERP. `documents` are the files of all instances. [`complete_plans`] must follow.
 pub(super) fn plan_tie_outs(
@@ -65,11 +66,14 @@ pub(super) fn plan_tie_outs(
         let provider = fills(PROVIDER).filter(|name| systems.iter().all(|system| system.name != **name));
         systems.extend(provider.map(|name| describe(name, SystemPart::Provider)));
         systems.sort_by_key(|system| system.part);
+        let is_summarizing = |one: &PackageInstance<'_>| {
+            one.parts.contains(SUMMARY) && one.company.is_some_and(|own| own.name == company.name)
+        };
         Some(TieOutPlan {
             company: company.name.clone(),
             zone: TimeZone::get(&company.zone).unwrap_or(TimeZone::UTC),
             prefix: if company.is_main { String::new() } else { format!("{}-", company.name) },
-            rules: company.tie_out.clone(),
+            rules: company.tie_out.clone().with_summaries(instances.iter().any(is_summarizing)),
             systems,
             payments: company.qualify(PAYMENTS, '_'),
             bank: company.qualify(BANK, '_'),
