@@ -11,6 +11,8 @@ mod open_orders;
 mod others;
 mod sheet;
 mod stock;
+mod summaries;
+mod summary_days;
 mod tax;
 mod wording;
 
@@ -55,6 +57,7 @@ pub fn compare(
     if !facts.unread.contains_key(&0) {
         let links = links::EntryLinks::new(inputs);
         documents::compare(&links, &mut sheet);
+        summaries::compare(&links, &mut sheet);
         clearing::compare(&links, &mut sheet);
         bank::compare(&links, &mut sheet);
         money::compare_gift_cards(&links, &mut sheet);

@@ -29,7 +29,7 @@ pub use keys::RULE_KEYS;
 pub use month::BookMonth;
 pub use page::conceal_customers;
 pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
-pub use planner::plan_sale;
+pub use planner::{plan_sale, summarize_sale};
 pub use report::{
     FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding, FindingSubject, RowStatus,
     TieOutFinding, TieOutReport, TieOutRow,

@@ -21,11 +21,13 @@ mod lines;
 mod money;
 mod sale;
 mod shipments;
+mod summary;
 
 use syncline_model::value::Value;
 
 use self::books::{PostingKind, SaleBooks, SalePosting};
 use self::sale::{ErpView, SaleFacts};
+pub use self::summary::summarize_sale;
 
 /// Maximum number of postings of one sale.
 const POSTINGS_MAX: usize = 2_000;

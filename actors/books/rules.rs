@@ -38,6 +38,7 @@ pub struct TieOutRules {
     pub(crate) order_numbers: Vec<Regex>,
     pub(crate) any_customer: Vec<CustomerKeys>,
     other_business: Vec<OtherBusiness>,
+    pub(crate) has_summaries: bool,
 }
 
 impl Default for TieOutRules {
@@ -52,6 +53,7 @@ impl Default for TieOutRules {
             order_numbers: Vec::new(),
             any_customer: Vec::new(),
             other_business: Vec::new(),
+            has_summaries: false,
         }
     }
 }
@@ -97,9 +99,16 @@ impl TieOutRules {
                 .into_iter()
                 .filter_map(|(name, item)| OtherBusiness::parse(name.value, &item))
                 .collect(),
+            has_summaries: false,
         };
         fields.finish();
         rules
+    }
+
+    /// Says whether paid orders are booked as daily summaries, so that the first of them may be on its way.
+    #[must_use]
+    pub fn with_summaries(self, has_summaries: bool) -> Self {
+        Self { has_summaries, ..self }
     }
 
     /// Returns the name of the other business that a record belongs to.

@@ -132,6 +132,7 @@ fn to_stated(links: &EntryLinks<'_>, place: usize, line: &StatementLine) -> Stat
         sale: None,
         named: words.filter_map(|word| find_named(word.trim_end_matches('.'))).collect(),
         ids: vec![line.id.clone()],
+        summary: None,
         other_business: links
             .inputs
             .plan

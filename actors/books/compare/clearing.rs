@@ -138,7 +138,9 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
         let same = same
             .or_else(|| of_sale().find(|place| fits(place, &|one| is_own(one) && one.amount == line.amount)));
         let same = same.or_else(|| of_sale().find(|place| fits(place, &is_own)));
-        ids.extend(same.and_then(|place| of_shops[place].take()).into_iter().flat_map(|one| one.ids));
+        let same = same.and_then(|place| of_shops[place].take());
+        let summary = same.as_ref().and_then(|one| one.summary);
+        ids.extend(same.into_iter().flat_map(|one| one.ids));
         all.push(StatedMoney {
             record: RecordKey::Provider(place),
             row: if line.kind == ProviderLineKind::Payout { RowKind::Payouts } else { RowKind::Charges },
@@ -147,6 +149,7 @@ fn list_stated(links: &EntryLinks<'_>) -> Vec<StatedMoney> {
             sale,
             named: Vec::new(),
             ids,
+            summary,
             other_business: plan.rules.find_other_business(&line.origin.id, &line.labels).map(str::to_owned),
         });
     }

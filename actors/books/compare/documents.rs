@@ -42,7 +42,8 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
         links.list_sales(place).for_each(|sale| transfers.entry(sale).or_default().push(entry.day));
     }
     for (place, (sale, documents)) in inputs.facts.sales.iter().zip(&links.documents).enumerate() {
-        if documents.is_empty() && inputs.plan.systems[sale.origin.system].part == SystemPart::SharedShop {
+        let is_shared = inputs.plan.systems[sale.origin.system].part == SystemPart::SharedShop;
+        if documents.is_empty() && is_shared || links.summaries.has_sale(place) {
             continue;
         }
         let credits = sale

@@ -102,6 +102,8 @@ pub(super) struct RecordGroup {
     pub(super) excuse: GroupExcuse,
     /// Advice for whoever reads its finding.
     pub(super) hint: Option<&'static str>,
+    /// The first and the last day of the summaries that it has. Its finding then lists only some of the sources' records.
+    pub(super) summaries: Option<(Date, Date)>,
 }
 
 pub(super) fn to_tax_key(tax: Option<&BookedTax>) -> TaxKey {
@@ -124,6 +126,7 @@ impl RecordGroup {
             flaw: None,
             excuse,
             hint: None,
+            summaries: None,
         }
     }
 

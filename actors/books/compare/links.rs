@@ -7,6 +7,7 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::SmolStr;
 
 use super::MonthInputs;
+use super::summary_days::SummaryDays;
 use crate::facts::{AccountKind, BookedEntry, EntryKind};
 use crate::labels::EntryLabels;
 use crate::month::BookMonth;
@@ -22,6 +23,8 @@ pub(super) enum DebtOwner {
     Document(usize),
     /// A document from before the days that were read; with its place if it is open.
     Older(Option<usize>),
+    /// A document of a daily summary.
+    Summary,
 }
 
 /// A part of an entry's receivable lines; without an owner if it is not applied.
@@ -41,6 +44,7 @@ pub(super) struct EntryLinks<'f> {
     pub(super) sales_by_number: HashMap<SmolStr, Vec<usize>>,
     /// The sale of each invoice, by the invoice's number.
     pub(super) sales_by_invoice: HashMap<SmolStr, usize>,
+    pub(super) summaries: SummaryDays,
 }
 
 /// Returns a reference in the form in which references are compared, which is that of a key in Syncline.
@@ -67,6 +71,7 @@ impl<'f> EntryLinks<'f> {
                 .collect(),
             sales_by_number: HashMap::with_capacity(sales.len()),
             sales_by_invoice: HashMap::with_capacity(sales.len()),
+            summaries: SummaryDays::read(inputs),
         };
         for (place, sale) in sales.iter().enumerate() {
             links.sales_by_number.entry(simplify(&sale.origin.number)).or_default().push(place);
@@ -80,6 +85,7 @@ impl<'f> EntryLinks<'f> {
             }
         }
         links.link_documents(&places, &groups);
+        links.summaries.add_sales(inputs, &links.documents);
         links.link_lines(&places, &groups);
         links.find_undone(&places);
         links
@@ -151,6 +157,10 @@ impl<'f> EntryLinks<'f> {
         }
         for kind in [EntryKind::Invoice, EntryKind::CreditNote, EntryKind::Cancellation] {
             for (place, entry) in facts.entries.iter().enumerate().filter(|(_, entry)| entry.kind == kind) {
+                if kind != EntryKind::Cancellation && self.summaries.find_day(place).is_some() {
+                    self.owners[place] = Some(DebtOwner::Summary);
+                    continue;
+                }
                 let target = places.get(&*entry.corrects);
                 let corrected = target.and_then(|target| self.owners[*target]);
                 let is_document = target.map_or_else(
@@ -177,6 +187,8 @@ impl<'f> EntryLinks<'f> {
                         .map(DebtOwner::Sale)
                         .or_else(|| self.find_settled(entry, places, groups));
                 }
+                // Whatever else corrects a summary has no source.
+                let owner = owner.filter(|owner| *owner != DebtOwner::Summary);
                 self.owners[place] = Some(owner.unwrap_or(DebtOwner::Document(place)));
                 if let Some(DebtOwner::Sale(sale)) = owner {
                     self.documents[sale].push(place);
@@ -306,7 +318,7 @@ impl<'f> EntryLinks<'f> {
             DebtOwner::Older(Some(place)) => plan
                 .rules
                 .find_other_business(&facts.open_items[place].origin.number, &facts.open_items[place].labels),
-            DebtOwner::Sale(_) | DebtOwner::Older(None) => None,
+            DebtOwner::Sale(_) | DebtOwner::Older(None) | DebtOwner::Summary => None,
         };
         let of_shares = || self.shares[entry].iter().find_map(|(owner, _)| of_owner(*owner));
         of_entry(entry)

@@ -29,6 +29,8 @@ pub(super) struct StatedMoney {
     /// Its ids, of which the first is the one in findings.
     pub(super) ids: Vec<SmolStr>,
     pub(super) other_business: Option<String>,
+    /// The day of the summary that must have it.
+    pub(super) summary: Option<Date>,
 }
 
 impl StatedMoney {
@@ -51,6 +53,8 @@ pub(super) struct BookedMoney {
 pub(super) struct MoneyMatch {
     pub(super) stated: Vec<usize>,
     pub(super) booked: Vec<usize>,
+    /// The day of the summary whose money it is.
+    pub(super) summary: Option<Date>,
 }
 
 struct MoneyMatcher<'m> {
@@ -69,22 +73,24 @@ pub(super) fn match_money(
     booked: &[BookedMoney],
 ) -> Vec<MoneyMatch> {
     let matches =
-        (0..stated.len()).map(|place| MoneyMatch { stated: vec![place], booked: Vec::new() }).collect();
+        (0..stated.len()).map(|place| MoneyMatch { stated: vec![place], ..MoneyMatch::default() }).collect();
     let mut matcher = MoneyMatcher { links, stated, booked, matches, is_taken: vec![false; booked.len()] };
     let mut by_sale: HashMap<usize, Vec<usize>> = HashMap::new();
     for (place, one) in booked.iter().enumerate() {
         links.list_sales(one.entry).for_each(|sale| by_sale.entry(sale).or_default().push(place));
     }
+    let summaries = matcher.take_summaries();
     matcher.match_by_reference();
     matcher.match_by_sale(&by_sale);
     matcher.match_by_amount();
     matcher.match_rests(&by_sale);
     let MoneyMatcher { mut matches, is_taken, .. } = matcher;
     matches.retain(|one| !one.stated.is_empty());
+    matches.extend(summaries);
     matches.extend(
         (0..booked.len())
             .filter(|place| !is_taken[*place])
-            .map(|place| MoneyMatch { stated: Vec::new(), booked: vec![place] }),
+            .map(|place| MoneyMatch { booked: vec![place], ..MoneyMatch::default() }),
     );
     matches
 }
@@ -117,15 +123,36 @@ impl MoneyMatcher<'_> {
         free
     }
 
+    /// Takes out the money of each summary, by its day and currency.
+    fn take_summaries(&mut self) -> Vec<MoneyMatch> {
+        let mut days: BTreeMap<(Date, &str), MoneyMatch> = BTreeMap::new();
+        for (place, one) in self.stated.iter().enumerate() {
+            let Some(day) = one.summary else { continue };
+            days.entry((day, one.amount.currency()))
+                .or_default()
+                .stated
+                .append(&mut self.matches[place].stated);
+        }
+        for (place, one) in self.booked.iter().enumerate() {
+            let Some(day) = self.links.summaries.find_day(one.entry) else { continue };
+            days.entry((day, one.amount.currency())).or_default().booked.push(place);
+            self.is_taken[place] = true;
+        }
+        days.into_iter().map(|((day, _), found)| MoneyMatch { summary: Some(day), ..found }).collect()
+    }
+
     fn match_by_reference(&mut self) {
         let (facts, by_hand) = (self.links.inputs.facts, self.links.inputs.by_hand);
         let mut by_id: HashMap<SmolStr, Vec<usize>> = HashMap::with_capacity(self.stated.len());
-        for (place, one) in self.stated.iter().enumerate() {
+        for (place, one) in self.stated.iter().enumerate().filter(|(_, one)| one.summary.is_none()) {
             one.ids.iter().for_each(|id| by_id.entry(simplify(id)).or_default().push(place));
         }
         let chosen: HashMap<SmolStr, &str> =
             by_hand.iter().map(|link| (simplify(&link.document), &*link.id)).collect();
         for (place, one) in self.booked.iter().enumerate() {
+            if self.is_taken[place] {
+                continue;
+            }
             let entry = &facts.entries[one.entry];
             let chosen = Some(&chosen)
                 .filter(|all| !all.is_empty())

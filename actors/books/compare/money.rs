@@ -4,11 +4,11 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 
-use super::MonthInputs;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind};
 use super::links::{DebtOwner, EntryLinks, take_only};
 use super::matching::{BookedMoney, MoneyMatch, StatedMoney, match_money};
 use super::sheet::TieOutSheet;
+use super::{MonthInputs, summaries};
 use crate::facts::{AccountKind, BookedEntry, Tender};
 use crate::month::count_days;
 use crate::plan::SystemPart;
@@ -63,6 +63,7 @@ pub(super) fn list_payments(links: &EntryLinks<'_>, via: Tender, row: &RowKind) 
             named: Vec::new(),
             ids: vec![one.id.clone()],
             other_business: None,
+            summary: links.summaries.has_sale(sale).then_some(one.time.day).filter(|_| via != Tender::Bank),
         }));
     }
     all
@@ -122,7 +123,7 @@ pub(super) fn state_applied(
 }
 
 fn is_of_whole_sale(inputs: MonthInputs<'_>, owner: Option<DebtOwner>) -> bool {
-    matches!(owner, Some(DebtOwner::Sale(sale)) if inputs.is_whole(sale))
+    owner == Some(DebtOwner::Summary) || matches!(owner, Some(DebtOwner::Sale(sale)) if inputs.is_whole(sale))
 }
 
 /// The two sides of one account.
@@ -167,6 +168,12 @@ impl MoneyAccount<'_> {
                 book_rest(links, &mut group, one.entry);
                 own.push(one.entry);
             }
+        }
+        if let Some(day) = found.summary {
+            for one in &stated {
+                group.state(RowKind::Receivables, one.time.day, -one.amount.amount, one.amount.currency());
+            }
+            return summaries::finish_group(links.inputs, group, day, day);
         }
         let sales = || {
             stated

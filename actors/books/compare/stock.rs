@@ -57,6 +57,12 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     }
     for (place, (sale, booked)) in facts.sales.iter().zip(of_sales).enumerate() {
         let system = &plan.systems[sale.origin.system];
+        if links.summaries.has_sale(place) && booked.is_empty() {
+            sheet.limits.insert(
+                "Orders in a daily summary move no stock, so their goods are not compared.".to_owned(),
+            );
+            continue;
+        }
         let Some(goods) = &sale.goods else {
             if !booked.is_empty() {
                 sheet.limits.insert(format!(

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
 use syncline_model::value::SmolStr;
 
 use super::group::{TaxKey, to_tax_key};
@@ -46,13 +47,7 @@ pub(super) fn state_taxes(
     let (Some(low), Some(high)) = (stated.rates.iter().min(), stated.rates.iter().max()) else {
         return adopt();
     };
-    let included = |rate: &Decimal| {
-        stated
-            .total
-            .with_amount(stated.total.amount * rate / (Decimal::ONE_HUNDRED + rate.abs()))
-            .round()
-            .amount
-    };
+    let included = |rate: &Decimal| find_included(&stated.total, *rate);
     let (least, most) = (included(low).min(included(high)), included(low).max(included(high)));
     // Each line may be rounded by itself.
     let slack = Decimal::new(2, stated.total.decimals());
@@ -61,6 +56,11 @@ pub(super) fn state_taxes(
         return adopt();
     }
     vec![(to_key(Some(*low).filter(|_| low == high)), total.clamp(least, most))]
+}
+
+/// Returns the tax that a total includes at this rate.
+pub(super) fn find_included(total: &MoneyAmount, rate: Decimal) -> Decimal {
+    total.with_amount(total.amount * rate / (Decimal::ONE_HUNDRED + rate.abs())).round().amount
 }
 
 /// Adds amounts of one currency, each with its sign. The taxes of the sum are stated only if those of all parts are.

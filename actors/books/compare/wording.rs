@@ -277,6 +277,11 @@ pub(super) fn summarize(
     {
         stated = format!("{stated} for {}", name_order(sale));
     }
+    if let Some((first, last)) = group.summaries.filter(|_| !stated.is_empty()) {
+        let what = if group.subject == FindingSubject::Order { "sales" } else { "payments" };
+        let until = if first == last { String::new() } else { format!(" to {last}") };
+        stated = format!("the sum of the shop's {what} of {first}{until}");
+    }
     if group.subject == FindingSubject::Fee {
         stated = format!("the fee for {stated}");
     }

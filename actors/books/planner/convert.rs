@@ -102,6 +102,8 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
             day,
             amount: read_amount(one, "amount", &total)?,
             is_assumed: one.is_set("assumed"),
+            provider: one.read_text("provider"),
+            is_gift_card: one.is_set("gift_card"),
         })
     };
     let read_refund = |one: &PageRecord<'_>| {
@@ -112,6 +114,7 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
             parts: read_lines(one, "parts", &total)?,
             goods: read_lines(one, "goods", &total)?,
             is_by_bank: one.is_set("by_bank"),
+            payment: one.read_text("payment"),
         })
     };
     let read_withdrawal = |one: &PageRecord<'_>| {
@@ -192,15 +195,15 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
 }
 
 /// Returns a map of the members that have a value.
-fn to_map<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
+pub(super) fn to_map<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
     Value::map(members.into_iter().filter_map(|(name, value)| Some((name, value?))))
 }
 
-fn to_text(text: &str) -> Option<Value> {
+pub(super) fn to_text(text: &str) -> Option<Value> {
     (!text.is_empty()).then(|| text.into())
 }
 
-fn write_line(line: &SaleLine) -> Value {
+pub(super) fn write_line(line: &SaleLine) -> Value {
     let unless_zero = |amount: Decimal| (!amount.is_zero()).then(|| amount.into());
     to_map([
         ("sku", to_text(&line.sku)),

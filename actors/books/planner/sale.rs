@@ -48,6 +48,8 @@ pub(super) struct SalePayment {
     pub(super) amount: Decimal,
     /// The source has no amount of its own, and states the order's present total.
     pub(super) is_assumed: bool,
+    pub(super) provider: SmolStr,
+    pub(super) is_gift_card: bool,
 }
 
 #[derive(Debug)]
@@ -59,6 +61,8 @@ pub(super) struct SaleRefund {
     pub(super) parts: Vec<SaleLine>,
     pub(super) goods: Vec<SaleLine>,
     pub(super) is_by_bank: bool,
+    /// The id of the payment that it pays back; empty if that is not known.
+    pub(super) payment: SmolStr,
 }
 
 /// Goods that were refunded or cancelled, and are still among the order's lines.

@@ -6,3 +6,4 @@ mod company;
 mod histories;
 mod planner;
 mod rules;
+mod summaries;
