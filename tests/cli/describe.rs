@@ -55,14 +55,21 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
         .run()
         .assert_exit_code(0);
     let all = syncline(["describe", path, "--json"]).run().assert_exit_code(0).json();
-    let (debtor, order) = (&all["processes"][0], &all["processes"][2]);
+    let (debtor, order) = (&all["processes"][1], &all["processes"][3]);
     assert!(
         debtor["receives_from"]["order"].is_array() && debtor["sends_to"]["order"].is_array(),
         "{debtor}"
     );
     assert_eq!(
         order["personal_data"]["sale"],
-        json!(["odoo", "process debtor", "process invoice", "process xref"])
+        json!([
+            "odoo",
+            "process credit",
+            "process debtor",
+            "process invoice",
+            "process summary",
+            "process xref"
+        ])
     );
     assert!(order["commands"].to_string().contains("order.cancel"), "{order}");
     assert!(!order["exceptions"].to_string().contains("commit_tax"), "{order}");

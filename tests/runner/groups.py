@@ -98,7 +98,10 @@ GROUPS = {
         "edits, returns, restores and a go-live, in Tryton and Odoo",
         14,
         ("python", "postgres", "node"),
-        {"real plans": "scripts/systems tests/systems/real/plan_test.py tests/systems/real/edits_test.py"},
+        {
+            "real plans": "scripts/systems "
+            + " ".join(f"tests/systems/real/{name}_test.py" for name in ("plan", "edits", "settings"))
+        },
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.

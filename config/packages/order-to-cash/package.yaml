@@ -31,6 +31,30 @@ settings:
     about: For each currency, the most by which a transfer may fall short. The rest gets a credit note.
     type: [money]
     default: []
+  daily_summary:
+    about: Books the orders that consumers pay in the shop as one invoice a day, with a payment for each tender. They move no stock in the ERP.
+    type: bool
+    default: false
+  erp_ships:
+    about: Orders are shipped in the ERP, and what the shop says of shipping does not count.
+    type: bool
+    default: false
+  send_shipments_to:
+    about: The shops that are told what the ERP or the warehouse has shipped, with its tracking number.
+    type: [text]
+    default: []
+  send_stock_to:
+    about: The shops that get the ERP's free stock of each SKU.
+    type: [text]
+    default: []
+  check_credit:
+    about: Holds an unpaid order that would take its customer over their credit limit, until they pay.
+    type: bool
+    default: false
+  second_person_from:
+    about: For each currency, the amount from which a second person must approve a credit note, a write-off and the like.
+    type: [money]
+    default: []
   own_shops:
     about: The beginnings of the keys of orders from sources of your own, such as `shop` for `shop-1001`, so that a transfer can name them.
     type: [text]
@@ -55,6 +79,36 @@ hooks:
     takes: {order: order}
     returns?: text
     default: "null"
+  is_consumer:
+    about: True if an order may go into a daily summary.
+    takes: {order: order}
+    returns: bool
+    default: "!has(order.customer.tax_id) && !default(order.customer.company, false)"
+  credit_limit:
+    about: The limit of an order's customer in the company's currency, or null for the one in the ERP.
+    takes: {order: order}
+    returns?: money
+    default: "null"
+  mandate:
+    about: The payment provider's id of the mandate by which an order's invoices are debited on their due date, or null.
+    takes: {order: order}
+    returns?: text
+    default: "null"
+  dunning_class:
+    about: The class of an order's invoices for `reminder_waits`, or null for the setting `remind_after`.
+    takes: {order: order}
+    returns?: text
+    default: "null"
+  reminder_waits:
+    about: The waits before the reminders of a class, such as from a table of yours.
+    takes: {class: text}
+    returns: [duration]
+    default: remind_after()
+  is_day_off:
+    about: True for a day on which no reminder goes out. It is then sent on the next day that is none.
+    takes: {day: date}
+    returns: bool
+    default: "false"
   company_of:
     about: The company that books an order of a shop without a `company`. If it is null or unknown, a person decides.
     takes: {order: order}
@@ -114,3 +168,7 @@ changes:
     note: >-
       A debt that is written off in Odoo or Tryton no longer counts as paid. An unpaid order gets an invoice for each partial shipment, and a
       transfer may name its order.
+  - version: 2
+    note: >-
+      Adds daily summaries, shipping in the ERP, shipments and stock for shops, credit limits, classes of reminders, disputes, direct debit
+      and a second person. Each is off until you set it.

@@ -48,3 +48,5 @@ changes:
     note: >-
       Tips are a liability, which needs `tip_account` in the ERP's table. Each gateway's money is a payment of its own; a running order that
       two gateways have paid is asked about once.
+  - version: 2
+    note: It can be sent shipments and stock.

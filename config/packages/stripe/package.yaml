@@ -11,3 +11,5 @@ changes:
   - version: 2
     note: >-
       Links switch Managed Payments off, and payments have the day in the company's zone.
+  - version: 2
+    note: It collects SEPA direct debits.

@@ -47,3 +47,5 @@ changes:
     note: >-
       Orders have the days of their shipment and cancellation, and name the goods that were cancelled or came back. An exchange within one
       modification is booked, and a negative surcharge is credited at its own tax rate.
+  - version: 2
+    note: It can be sent shipments and stock.

@@ -62,3 +62,5 @@ changes:
     note: >-
       An edit no longer raises the payment, and a payment that fails later is asked about. Orders have their VAT number, and older ones are
       booked when they change.
+  - version: 2
+    note: It can be sent shipments and stock.

@@ -37,3 +37,5 @@ changes:
     note: >-
       The table of taxes has the column `supply`. Replace its rows with the country `*`, which book foreign tax, reverse charge and exports
       as sales at home. An order without tax for another country no longer gets home tax.
+  - version: 2
+    note: It books daily summaries.

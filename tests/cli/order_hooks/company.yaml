@@ -7,7 +7,7 @@ companies:
     roles: {receivables: xero}
     uses:
       order-to-cash:
-        settings: {remind_after: [3d, 14d], finance_group: finance-us}
+        settings: {remind_after: [3d, 14d], finance_group: finance-us, second_person_from: [5000 USD]}
 systems:
   vendure:
   xero:
@@ -22,6 +22,8 @@ uses:
       hold_order: "order.total > money(1000, 'USD') ? 'Large order' : null"
       skip_order: "default(order.extra.cost_centre, '') == 'test' ? 'Test order' : null"
       company_of: "default(order.extra.company, null)"
+      reminder_waits: "class == 'key account' ? [duration('32d')] : [duration('1d')]"
+      is_day_off: "day.endsWith('-12-26')"
       link_subject: "'Rechnung ' + invoice.number"
       link_text: "'Bitte zahlen Sie unter ' + link"
       reminder_subject: "string(reminder) + '. Mahnung zu ' + invoice.number"

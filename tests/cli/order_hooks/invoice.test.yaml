@@ -26,3 +26,12 @@ cases:
       - {run: true, then: {calls: {ask_for_payment: {subject: 2. Mahnung zu INV9}}}}
       - wait: 14d
       - {run: true, then: {state: unpaid, calls: []}}
+
+  - name: a class has its own waits, and no reminder goes out on a day off
+    key: INV9
+    steps:
+      - {when: invoice.issued, data: {id: 9, email: ada@example.com, collect: false, class: key account}}
+      - run: true
+      - {wait: 32d, then: {state: open, calls: []}}      # noon of the day off
+      - wait: 1d
+      - {run: true, then: {calls: {ask_for_payment: {subject: 1. Mahnung zu INV9}}}}

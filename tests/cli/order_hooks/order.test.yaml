@@ -117,14 +117,14 @@ cases:
       - {when: order.reported, then: {calls: {ask_customer_sync: {to: "xref/vendure:customer:7", data: {data: {asker: order_us/vendure-1, system: xero}}}}}}
       - {run: true}
       - {when: customer.lookup, data: {record: "8"}, then: {verdict: ignored}}
-      - {wait: 1h, then: {state: customer_missing}}
+      - {wait: 1h, then: {state: asking}}
       - {when: customer.lookup, then: {calls: {ask_debtor: {data: {known_id: C1}}}, exceptions: []}}
       - {when: debtor.found}
-      - {when: book_order.failed, detail: there is no product MUG, then: {state: awaiting_items, exceptions: []}}
+      - {when: book_order.failed, detail: there is no product MUG, then: {state: waiting, exceptions: []}}
       - {wait: 1m, then: {calls: {book_order: {reference: us-vendure-1}}}}
       - {when: book_order.failed, detail: the period is closed, then: {state: refused}}
       - {wait: 30m}
-      - {when: retry, then: {state: awaiting_customer}}
+      - {when: retry, then: {state: waiting}}
       - {when: customer.lookup}
       - {when: debtor.found}
       - {when: book_order.failed, detail: there is no product MUG, then: {state: refused}}

@@ -4,7 +4,24 @@ cases:
     action: decide
     what: invoice.credit
     entity: invoice_us/INV9
+    record: {erp: {total: {amount: 4999.99, currency: USD}}}
     allowed: true
+
+  - name: from the company's amount on, a second person approves
+    who: {name: ada, role: operator, groups: [finance-us]}
+    action: decide
+    what: invoice.write_off
+    entity: invoice_us/INV9
+    record: {erp: {total: 5000 USD}}
+    second_person_by: two people credit or write off a large invoice
+
+  - name: so does one in a currency without an amount
+    who: {name: ada, role: operator, groups: [finance-us]}
+    action: decide
+    what: invoice.credit
+    entity: invoice_us/INV9
+    record: {erp: {total: 1 EUR}}
+    second_person_by: two people credit or write off a large invoice
 
   - name: but not those of the other company
     who: {name: ada, role: operator, groups: [finance-us]}

@@ -132,7 +132,7 @@ class Stripe:
         if id_:
             return self.objects.get(id_) or refuse(404, "resource_missing", f"No such {kind}: '{id_}'")
         found = self.list(kind)
-        for name in {"payment_intent", "charge"} & set(parameters):
+        for name in {"payment_intent", "charge", "customer"} & set(parameters):
             found = [one for one in found if one.get(name) == parameters[name]]
         if days := parameters.get("arrival_date"):
             found = [one for one in found if days["gte"] <= one["arrival_date"] < days["lt"]]
@@ -151,6 +151,9 @@ class Stripe:
         if kind == "payment_link":
             assert parameters["line_items"][0]["price_data"]["product"] in self.objects
             return self.add(kind, "plink", active=True, url=f"https://buy.stripe.example/{len(self.objects)}", **parameters)
+        if kind == "payment_intent":
+            assert parameters.pop("confirm") and self.objects[parameters["payment_method"]]["customer"] == parameters["customer"]
+            return self.add(kind, "pi", status="processing", **parameters)
         assert kind == "refund"
         if self.refund_errors:
             return self.refund_errors.pop(0)

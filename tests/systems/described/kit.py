@@ -280,5 +280,9 @@ class Node(base.Node):
         return base.wait_until(condition, lambda: f"{what}; exceptions: {self.list_exceptions()}", seconds)
 
     def wait_for_state(self, entity, *states):
-        self.wait_until(lambda: (self.read_entity(entity) or {}).get("status") in states, f"{entity} to be in {states}")
+        base.wait_until(
+            lambda: (self.read_entity(entity) or {}).get("status") in states,
+            lambda: f"{entity} to be in {states}: {self.read_entity(entity)}; exceptions: {self.list_exceptions()}",
+            60,
+        )
         return self.read_entity(entity)

@@ -30,7 +30,7 @@ def check_close(node: Node, order: dict[str, object], today: str) -> None:
         "changed_at": f"{today}T00:00:00Z",
     }
     node.send("order/salesforce-1002", "order.reported", report)
-    node.wait_for_state("order/salesforce-1002", "unbalanced")
+    node.wait_for_state("order/salesforce-1002", "asking")
     node.wait_until(
         lambda: len(node.request("GET", "/v1/close").body["items"]) == 1,
         "the last answers",

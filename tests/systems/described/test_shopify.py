@@ -126,7 +126,7 @@ def order(number, chairs=1, **more):
 class Shopify:
     def __init__(self):
         self.orders, self.scopes, self.errors = [], ["read_orders", "read_customers"], None
-        self.payments = None
+        self.payments, self.fields = None, {}
 
     def handle(self, request):
         if request.path == "/admin/oauth/access_token":
@@ -143,6 +143,7 @@ class Shopify:
             "shopifyPaymentsAccount": self.payments,
             "order": lambda _, id: next((one for one in self.orders if one["id"] == id), None),
         }
+        root |= self.fields
         query = parse_query(request.json["query"])
         answer = graphql.execute_sync(load_schema(), query, root, variable_values=request.json.get("variables"))
         assert not answer.errors
@@ -422,3 +423,41 @@ def test_an_extra_field_of_another_type_names_the_order_and_where_to_correct_it(
             shown = node.run_program("exceptions", "show", held["id"])
     assert "The message is for order/shopify-1011." in shown
     assert "the hook that fills it (.packages/shopify/with/order-to-cash/sources/shopify.yaml:" in shown
+
+
+def test_each_shipment_becomes_one_fulfilment_also_if_it_is_told_again(shop):
+    def fulfil(_, fulfillment):
+        made.append(fulfillment["trackingInfo"]["number"])
+        [part] = fulfillment["lineItemsByFulfillmentOrder"]
+        chairs["remainingQuantity"] -= part["fulfillmentOrderLineItems"][0]["quantity"]
+        return {"userErrors": []}
+
+    made, chairs = (
+        [],
+        {"id": "gid://shopify/FulfillmentOrderLineItem/1", "sku": "CHAIR-1", "totalQuantity": 3, "remainingQuantity": 3},
+    )
+    part = {"id": "gid://shopify/FulfillmentOrder/1", "status": "OPEN", "lineItems": connection([chairs])}
+    shop.orders = [order(10), order(1, 3, fulfillmentOrders=connection([part]))]
+    shop.fields = {"orders": connection(shop.orders), "fulfillmentCreate": fulfil}
+    shipments = [
+        {"date": "2027-01-04", "tracking": f"P-{count}", "goods": [{"sku": "CHAIR-1", "quantity": count}]} for count in (2, 1)
+    ]
+    for known in (1, 1, 2, 2):
+        told = {"key": "1", "number": "#1", "shipments": shipments[:known], "complete": known == 2}
+        shop.integration.call("shopify", "report_shipments", told)
+    assert (made, chairs["remainingQuantity"]) == (["P-2", "P-1"], 0)
+
+
+def test_stock_is_set_from_the_quantity_that_was_read_and_only_for_its_own_sku(shop):
+    def stock(sku, *quantities):
+        levels = [{"location": {"id": "gid://shopify/Location/1"}, "quantities": [{"quantity": one}]} for one in quantities]
+        return {"id": f"gid://shopify/InventoryItem/{sku}", "sku": sku, "tracked": True, "inventoryLevels": connection(levels)}
+
+    written, items = [], [stock("CHAIR-1", 9), stock("CHAIR-10", 4), stock("DESK", 1, 2)]
+    write = lambda _, input: written.extend(input["quantities"]) or {"userErrors": []}  # noqa: E731
+    shop.fields = {"inventoryItems": connection(items), "inventorySetQuantities": write}
+    for sku, available in [("CHAIR-1", 9), ("LAMP", 1), ("CHAIR-1", 5)]:
+        shop.integration.call("shopify", "set_stock", {"sku": sku, "available": available})
+    assert [(one["inventoryItemId"], one["changeFromQuantity"], one["quantity"]) for one in written] == [(items[0]["id"], 9, 5)]
+    with pytest.raises(Refused, match="DESK in several locations"):
+        shop.integration.call("shopify", "set_stock", {"sku": "DESK", "available": 1})

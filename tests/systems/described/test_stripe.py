@@ -80,6 +80,17 @@ def test_repeats_give_the_same_link_and_refund_when_stripe_has_forgotten_the_key
     assert len(fake.list("payment_link")) == len(fake.list("refund")) == 1
 
 
+def test_a_mandate_is_debited_once_and_a_card_is_no_mandate(integration, fake):
+    debit = {"reference": "INV1-D", "invoice": "INV1", "amount": money("119.00")}
+    mandate, card = (fake.add("payment_method", "pm", type=kind, customer="cus_1")["id"] for kind in ("sepa_debit", "card"))
+    with pytest.raises(Refused, match="no customer with the SEPA payment method"):
+        integration.call("stripe", "collect", debit | {"mandate": card})
+    first = integration.call("stripe", "collect", debit | {"mandate": mandate})
+    fake.answers.clear()
+    assert integration.call("stripe", "collect", debit | {"mandate": mandate}) == first
+    assert [(one["amount"], one["metadata"]["invoice"]) for one in fake.list("payment_intent")] == [(11900, "INV1")]
+
+
 def test_a_refused_refund_can_be_retried_although_stripe_repeats_the_refusal(integration, fake):
     payment = fake.add("payment_intent", "pi", currency="eur")
     fake.refund_errors = [refuse(400, "balance_insufficient", "Insufficient funds")]

@@ -90,9 +90,16 @@ def order(number, **more):
 class WooCommerce:
     def __init__(self):
         self.orders, self.answer = [], None
+        self.lists, self.writes = {}, []
 
     def handle(self, request):
-        assert request.method == "GET" and request.headers["authorization"].startswith("Basic ")
+        assert request.headers["authorization"].startswith("Basic ")
+        if request.method != "GET":
+            self.writes.append((request.method, request.path, request.json))
+            self.lists.get(request.path, []).append({"id": 1} | request.json)
+            return Answer(201 if request.method == "POST" else 200, {"id": 1} | request.json)
+        if request.path in self.lists:
+            return self.lists[request.path]
         if self.answer:
             return self.answer
         if request.path == "/settings/general/woocommerce_price_num_decimals":
@@ -194,3 +201,24 @@ def test_hooks_read_the_note_and_the_metadata_that_a_setting_names(shop):
     )
     with adapted, Node(shop.integration) as node:
         assert wait_for_centres(node, "woocommerce-1") == ["K-7", "CHAIR-1", None, None]
+
+
+def test_each_shipment_is_one_note_and_the_last_completes_the_order(shop):
+    shop.lists = {"/orders": [order(17), order(7)], "/orders/7/notes": []}
+    shipments = [
+        {"date": "2027-01-04", "tracking": name, "goods": [{"sku": "CHAIR-1", "quantity": 1}]} for name in ("P-1", "P-2")
+    ]
+    for known in (1, 1, 2):
+        told = {"key": "7", "number": "7", "shipments": shipments[:known], "complete": known == 2}
+        shop.integration.call("woocommerce", "report_shipments", told)
+    assert ["P-1" in one["note"] for one in shop.lists["/orders/7/notes"]] == [True, False]
+    assert shop.writes[2:] == [("PUT", "/orders/7", {"status": "completed"})]
+
+
+def test_stock_is_written_to_a_product_or_its_variation_if_the_shop_manages_it(shop):
+    rows = [(1, 0, "CHAIR", True), (2, 9, "DESK", True), (3, 0, "LAMP", False)]
+    names = ("id", "parent_id", "sku", "manage_stock")
+    shop.lists = {"/products": [dict(zip(names, row, strict=True), stock_quantity=0) for row in rows]}
+    for sku in ("CHAIR", "DESK", "LAMP"):
+        shop.integration.call("woocommerce", "set_stock", {"sku": sku, "available": 5})
+    assert shop.writes == [("PUT", path, {"stock_quantity": 5}) for path in ("/products/1", "/products/9/variations/2")]

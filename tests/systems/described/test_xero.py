@@ -32,6 +32,13 @@ class TestXero(AccountingTests):
         invoice = company.issue(build_order(build_line(20, "100.00", "8.88", "8.875", "USD"), ship_to={"country": "US"}))
         assert (invoice["total"], invoice["tax"]) == (money("108.88", "USD"), money("8.88", "USD"))
 
+    def test_a_credit_note_without_an_invoice_is_booked_once_and_paid_back(self, company):
+        same = {"reference": "summary-1", "customer_id": company.customer_id, "date": TODAY}
+        note = company.call_twice("issue_credit_note", order=PLAIN, **same)
+        assert (note["total"], company.fake.read_books()) == (pounds(120), to_books(receivables=-120, sales=100, tax=20))
+        company.call("book_refund", credit_note_id=note["id"], account="clearing", amount=pounds(120), **same)
+        assert company.fake.read_books() == to_books(clearing=-120, sales=100, tax=20)
+
     def test_money_on_account_needs_a_bank_account_in_its_currency(self, company):
         payment = {"reference": "p", "customer_id": company.customer_id, "account": "bank", "date": TODAY}
         with pytest.raises(Refused, match="name one as bank_USD"):

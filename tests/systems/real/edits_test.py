@@ -222,3 +222,51 @@ def test_an_order_from_before_the_go_live_is_previewed_and_booked_when_it_ships(
         1,
         waiting.read()["totalWithTax"],
     )
+
+
+def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site):
+    def list_fulfilments():
+        query = "query($id: ID!) { order(id: $id) { state fulfillments { state trackingCode lines { quantity } } } }"
+        found = site.shop.admin.ask(query, {"id": order.id})
+        return found["state"], sorted((one["trackingCode"], one["state"], len(one["lines"])) for one in found["fulfillments"])
+
+    def ship(tracking, **quantities):
+        site.erp.ship(entity.removeprefix("order/"), tracking, {VARIANTS[name].sku: count for name, count in quantities.items()})
+        site.node.run_program("source", "poll", "deliveries")
+
+    time.sleep(2)
+    settings = {"erp_ships": True, "send_shipments_to": ["vendure"]}
+    set_key(site.integration.folder, "uses", {"order-to-cash": {"settings": settings}})
+    set_key(site.integration.folder, "since", f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
+    time.sleep(1)
+    site.node, order = Node(site.integration, name="shipper"), Order(site.shop, Mug=3, Book=1)
+    entity = f"order/vendure-{order.read()['code']}"
+    with site.node:
+        book(site)
+        ship("P-1", Mug=2)
+        site.node.wait_for_state(entity, "refused")
+        assert "UpdateOrder" in site.list_questions()[0]
+        [role] = (one for one in site.shop.admin.ask("{ roles { items { id code } } }")["items"] if one["code"] == "syncline")
+        rights = ["ReadOrder", "ReadPaymentMethod", "UpdateOrder", "ReadCatalog", "UpdateCatalog"]
+        site.shop.admin.change("updateRole", "UpdateRoleInput", {"id": role["id"], "permissions": rights})
+        site.decide(entity, "Try again")
+        assert list_fulfilments() == ("PartiallyShipped", [("P-1", "Shipped", 1)])
+        ship("P-2", Mug=1, Book=1)
+        site.node.wait_for_state(entity, "paid")
+        book(site)
+        assert (list_fulfilments(), site.list_questions()) == (("Shipped", [("P-1", "Shipped", 1), ("P-2", "Shipped", 2)]), [])
+
+    def read_free_stock():
+        items = site.shop.admin.ask("{ productVariants { items { sku stockLevels { stockOnHand stockAllocated } } } }")["items"]
+        return {one["sku"]: sum(at["stockOnHand"] - at["stockAllocated"] for at in one["stockLevels"]) for one in items}
+
+    sku, variant = VARIANTS["Book"].sku, site.shop.facts["variants"]["Book"]
+    site.shop.admin.change("updateProductVariant", "UpdateProductVariantInput", {"id": variant, "stockOnHand": 7})
+    set_key(site.integration.folder, "uses", {"order-to-cash": {"settings": settings | {"send_stock_to": ["vendure"]}}})
+    Order(site.shop, Book=2)
+    with site.node:
+        book(site)
+        site.node.run_program("source", "poll", "stock")
+        free = site.erp.read_books()["stock"][sku] - 2
+        site.node.wait_until(lambda: read_free_stock()[sku] == free, "the ERP's free stock in the shop")
+        assert site.node.list_exceptions() == []

@@ -26,11 +26,11 @@ def play(stage: Stage) -> None:
     shop.sign_in(to_buyer("Ada Adler"), TRADE)
     add_item(stage, "Vase")
     orders = [place_order(shop, "Ada Adler", ("Vase", 1)), place_order(shop, "Boris Birke", ("Lamp", 2))]
-    stage.wait_for({"order/vendure-1001": "awaiting_customer", "order/vendure-1002": "awaiting_customer"}, "vendure")
+    stage.wait_for({"order/vendure-1001": "waiting", "order/vendure-1002": "waiting"}, "vendure")
     # No rule could now tell that the order's customer and the synced one are the same.
     (guest,) = (number for number, row in seller.read_customers().items() if row["name"] == "Boris Birke")
     seller.edit_customer(guest, "email", "birke@example.test")
-    stage.wait_for({"order/vendure-1001": "awaiting_items", "order/vendure-1002": "awaiting_shipment"}, *CUSTOMERS)
+    stage.wait_for({"order/vendure-1001": "waiting", "order/vendure-1002": "awaiting_shipment"}, *CUSTOMERS)
     stage.wait_until("the new item", lambda: bool(clerk.find("product.product", code="VASE")), *ITEMS)
 
     say("a synced customer orders again, and all is shipped")

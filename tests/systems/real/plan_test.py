@@ -213,7 +213,7 @@ def test_goods_that_are_refunded_stay_in_stock_or_return_to_it(site):
         sale.pay().report("awaiting_shipment")
         sale.refund("MUG", 1, "unsent").report("awaiting_shipment")
         sale.ship().refund("MUG", 1, "returned").report("paid")
-        sale.refund("BOOK", 1, "unknown").report("returning")
+        sale.refund("BOOK", 1, "unknown").report("asking")
         site.decide(sale, "The goods are back")
     if site.is_odoo:
         [order] = site.search("sale.order", [["origin", "=", f"shop-{sale.number}"]], "id")
@@ -243,10 +243,10 @@ def test_after_a_restore_a_credit_note_that_was_set_off_is_not_paid_out(site, tm
     invoice = sale.report("awaiting_payment")["fields"]["invoice"]
     site.node.run_program("store", "backup", tmp_path / "backup")
     with site.expect_changes(revenue=-10, tax="-1.90", receivables="-35.70"):
-        sale.edit(MUG=2).report("returning")
+        sale.edit(MUG=2).report("asking")
         site.erp.pay(invoice, "23.80")
         site.restore(tmp_path / "backup")
-        sale.report("returning")
+        sale.report("asking")
         site.decide(sale, "They do not come back")
     site.node.run_program("store", "confirm-restore", "--reason", "The shop has reported all again")
 
@@ -396,7 +396,7 @@ def test_an_order_that_is_cancelled_after_its_first_shipment_gets_that_back(site
     with site.expect_changes(invoices=1):
         sale.report("awaiting_shipment")
         sale.pay_back("35.70").facts |= {"cancelled": True, "incomplete": True}
-        sale.report("returning")
+        sale.report("asking")
         site.decide(sale, "The goods are back")
 
 
@@ -465,7 +465,7 @@ def test_credits_and_set_offs_keep_goods_and_shipping_on_their_accounts(site):
     cancelled.order |= {"tax": money("11.40"), "total": money("71.40")}
     cancelled.report("awaiting_payment")
     cancelled.facts["cancelled"] = True
-    cancelled.report("returning")
+    cancelled.report("asking")
     site.decide(cancelled, "The goods are back")
     exchanged.report("awaiting_shipment")
     exchanged.edit(LAMP=1).report("awaiting_payment")

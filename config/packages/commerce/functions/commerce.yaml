@@ -141,3 +141,34 @@ functions:
       - {text: "Orders #1001 and #1002 of 3 May", is: ["1001", "1002"]}
       - {text: xscyhjrcnqjc2w3a, is: [XSCYHJRCNQJC2W3A]}
       - {text: Standing order for 2027, is: []}
+
+  # How much of each of a shop's `lines` the first `count` shipments have.
+  count_shipped:
+    takes: {lines: [{id: text, sku: text, quantity: number, fulfilled: number}], shipments: [sent_shipment], count: number}
+    returns: [number]
+    let:
+      goods: "flatten(shipments.transformList(i, one, i < count, one.goods))"
+    is: >-
+      lines.transformList(i, line, math.greatest(0, math.least(line.quantity, sum(goods.map(one, one.sku == line.sku, one.quantity))
+      - sum(lines.transformList(j, earlier, j < i && earlier.sku == line.sku, earlier.quantity)))))
+
+  # The shipments that a shop does not have yet, each with the quantities of its lines.
+  list_unfulfilled:
+    takes: {lines: [{id: text, sku: text, quantity: number, fulfilled: number}], shipments: [sent_shipment]}
+    returns: list
+    let:
+      shipped: "[lines.map(line, 0)] + shipments.transformList(n, one, count_shipped(lines, shipments, n + 1))"
+    is: >-
+      shipments.transformList(n, one, merge(one, {'lines': lines.transformList(i, line,
+      {'id': line.id, 'quantity': shipped[n + 1][i] - math.greatest(line.fulfilled, shipped[n][i])}).filter(line, line.quantity > 0)}))
+      .filter(one, size(one.lines) > 0)
+    examples:
+      - lines: [{id: a, sku: MUG, quantity: 2, fulfilled: 1}, {id: b, sku: MUG, quantity: 2, fulfilled: 0}]
+        shipments: [{date: 2027-01-04, goods: [{sku: MUG, quantity: 1}]}, {date: 2027-01-05, goods: [{sku: MUG, quantity: 2}]}]
+        is: [{date: 2027-01-05, goods: [{sku: MUG, quantity: 2}], lines: [{id: a, quantity: 1}, {id: b, quantity: 1}]}]
+
+  # True if a day is over in the company's zone or in UTC. An ERP's own today may be either.
+  is_past:
+    takes: {day: date, at: time, zone: text}
+    returns: bool
+    is: "day < date(at) || day < date(at, zone)"

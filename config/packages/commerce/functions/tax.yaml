@@ -6,6 +6,21 @@ functions:
     returns: tax_place
     is: {country: tax_country(order), tax_id: "or_null(default(order.customer.tax_id, null))"}
 
+  # The same for the lines of an order that have one tax.
+  tax_key:
+    takes: {line: line}
+    returns: text
+    is: "'%.6f '.format([default(line.tax_rate, 0)]) + default(line.country, '')"
+
+  # The taxes that an order states, each with its `key`, `place`, `rate` and the amount of `tax`. A line of a summary has its own country.
+  list_rates:
+    takes: {order: order}
+    returns: list
+    is: >-
+      index_by(order.lines.map(line, has(line.tax) && !has(line.liability), {'key': tax_key(line), 'line': line}), 'key').transformList(key, same,
+      {'key': key, 'rate': same[0].line.tax_rate, 'tax': sum(same.map(one, one.line.tax.amount)),
+      'place': has(same[0].line.country) ? {'country': same[0].line.country} : tax_place(order)})
+
   # The member states on 2026-01-01 (european-union.europa.eu, "EU countries").
   is_in_eu:
     takes: {country: text}

@@ -30,6 +30,7 @@ types:
     net: money                 # after all discounts, also those on the whole order, and without tax
     tax?: money                # every line has it, or none
     tax_rate?: number          # in percent; there whenever `tax` is
+    country?: text             # of a line of a daily summary: the country whose tax it has
     tax_class?: text           # for a tax engine
     extra?: line_extra         # your own fields: `extra` in company.yaml
 
@@ -66,6 +67,9 @@ types:
   moment: {date: date, at?: text}
 
   shipment: {date: date, at?: text, goods: [{sku: text, quantity: number}]}
+
+  # A shipment of the ERP or a warehouse, as a shop's `report_shipments` gets it.
+  sent_shipment: {date: date, goods: [{sku: text, quantity: number}], carrier?: text, tracking?: text}
 
   # Goods of the order's lines that were refunded or cancelled. `fate` is unsent, returned (into stock), kept, or unknown.
   withdrawal: {sku: text, quantity: number, fate: text, date: date, at?: text}

@@ -77,17 +77,31 @@ functions:
     returns: booked_payment
     is: "last(invoice.payments.filter(one, one.payment == invoice.release.payment))"
 
-  # The wait after so many reminders. The last one is repeated before a person decides.
-  reminder_wait:
-    takes: {sent: number}
-    returns: duration
-    is: "remind_after()[math.least(sent, size(remind_after()) - 1)]"
+  list_waits:
+    takes: {invoice: invoice_progress}
+    returns: [duration]
+    is: "has(invoice.class) ? reminder_waits(invoice.class) : remind_after()"
+
+  find_due_time:
+    takes: {invoice: invoice_progress, began_at: text}
+    returns: time
+    is: "has(invoice.erp.due) ? timestamp(invoice.erp.due + 'T00:00:00', company_zone()) : timestamp(began_at)"
+
+  # The end of the next wait, moved past days off. The last wait is repeated before a person decides.
+  find_reminder_time:
+    takes: {invoice: invoice_progress, from: time}
+    returns?: time
+    let:
+      waits: list_waits(invoice)
+      times: >-
+        size(waits) == 0 ? [] : [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].map(days, add_days(from + waits[math.least(invoice.reminders, size(waits) - 1)], days))
+    is: "(times.filter(time, !is_day_off(date(time, company_zone()))) + times + [null])[0]"
 
   # A new link after the last reminder is sent with that reminder again.
   reminder_number:
-    takes: {sent: number}
+    takes: {invoice: invoice_progress}
     returns: number
-    is: "math.greatest(1, math.least(sent, size(remind_after())))"
+    is: "math.greatest(1, math.least(invoice.reminders, size(list_waits(invoice))))"
 
   # The default text of the mails.
   describe_debt:
@@ -103,4 +117,4 @@ functions:
   invoice_rests:
     takes: {state: text}
     returns: bool
-    is: "state in ['new', 'refund_due', 'no_link', 'open', 'overdue', 'unpaid', 'settled']"
+    is: "state in ['new', 'refund_due', 'no_link', 'awaiting_debit', 'disputed', 'open', 'overdue', 'unpaid', 'settled']"

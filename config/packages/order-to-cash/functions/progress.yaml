@@ -99,7 +99,7 @@ functions:
       && (order.invoice == null ? order.edition != find_edition(order.report.order) : order.digest != goods_digest(order.report.order))
 
   list_facts:
-    takes: {order: order_progress, key: text, is_shipped: bool, today: date}
+    takes: {order: order_progress, key: text, today: date}
     returns: sale_facts
     let:
       since: find_go_live(order)
@@ -108,7 +108,7 @@ functions:
       edition: order.edition
       order: order.sale
       changed_on: "change_day(order.report, today)"
-      shipped_on: "!is_shipped ? null : has(order.report.shipped_on) ? planned_day(order.report.shipped_on, since) : shipping_day(order, today)"
+      shipped_on: "!has_left(order, has_role('warehouse')) ? null : has(order.report.shipped_on) ? planned_day(order.report.shipped_on, since) : shipping_day(order, today)"
       shipments: "has(order.report.shipments) && has(order.report.order.tax) ? with_days(order.report.shipments, since) : null"
       prepaid_on?: order.prepaid_on
       cancelled_on?: order.cancelled_on
@@ -118,19 +118,56 @@ functions:
       incomplete?: order.report.incomplete
       since: "has(order.report.since) ? date(order.report.since, company_zone()) : null"
 
+  # An order in a summary has no document of its own in the ERP.
   describe_erp:
-    takes: {order: order_progress, not_before?: date, can: [bool]}
+    takes: {order: order_progress, not_before?: date}
     returns: erp_view
     is:
-      find_documents: "can[0]"
-      book_order: "can[1]"
-      reduce_order: "can[2]"
-      return_order: "can[3]"
-      return_goods: "can[4]"
-      deliver_goods: "can[5]"
+      find_documents: "has_role('receivables.find_documents') && !order.summarized"
+      book_order: "has_role('sales_orders') && !order.summarized"
+      reduce_order: has_role('sales_orders.reduce_order')
+      return_order: has_role('sales_orders.return_order')
+      return_goods: has_role('sales_orders.return_goods')
+      deliver_goods: has_role('sales_orders.deliver_goods')
       found?: order.found
       customer_id?: order.customer_id
       not_before: not_before
+
+  needs_check:
+    takes: {order: order_progress}
+    returns: bool
+    is: "!is_withdrawn(order) && (order.invoice != null || order.sales_order_id == null)"
+
+  is_released:
+    takes: {order: order_progress}
+    returns: bool
+    is: "default(order.released, '') == release_digest(order.sale)"
+
+  needs_customer:
+    takes: {order: order_progress}
+    returns: bool
+    is: "order.plan.next in ['identify', 'sales_order', 'invoice'] && order.customer_id == null"
+
+  # True before an order is booked for which the customer will owe us money.
+  needs_credit:
+    takes: {order: order_progress}
+    returns: bool
+    is: >-
+      order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && is_on_credit(order) && !default(order.report.shipped, false)
+      && default(order.granted, '') != release_digest(order.sale) && !is_released(order)
+
+  is_on_credit:
+    takes: {order: order_progress}
+    returns: bool
+    is: "!order.called_off && size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on) && default(order.report.collect, true)"
+
+  # What an order adds to its customer's debt beyond its invoices.
+  find_promise:
+    takes: {order: order_progress}
+    returns: money
+    let:
+      rest: "order.sale.total - sum(list_postings(order.books, 'invoice').map(one, one.amount))"
+    is: "is_on_credit(order) && rest > 0 ? rest : rest * 0"
 
   list_postings:
     takes: {postings: [posting], kind: text}
@@ -155,44 +192,6 @@ functions:
     takes: {plan: plan, members: map}
     returns: plan
     is: "merge(plan, {'postings': plan.postings.map(one, merge(one, members))})"
-
-  # The goods without a SKU whose stock nobody has booked yet.
-  list_unnamed_goods:
-    takes: {order: order_progress}
-    returns: [text]
-    is: >-
-      order.books.exists(one, default(one.fact, '') == 'unnamed goods') ? []
-      : order.sale.lines.map(line, has(line.stocked) && !has(line.sku), string(line.quantity) + ' × ' + line.description)
-
-  ask_for_stock:
-    takes: {order: order_progress}
-    returns: plan
-    is:
-      next: "'ask'"
-      topic: "'stock'"
-      cause: "'Goods without a SKU'"
-      reason: "'has shipped ' + list_unnamed_goods(order).join(', ') + ' without a SKU: take that out of stock in the ERP, and give it one in the shop'"
-      postings: "[{'kind': 'note', 'fact': 'unnamed goods', 'date': order.sale.date, 'amount': order.sale.total * 0}]"
-
-  # A further invoice has the taxes of the new country, so it cannot take back those of the old one.
-  is_taxed_elsewhere:
-    takes: {order: order_progress}
-    returns: bool
-    is: >-
-      order.plan.next in ['sales_order', 'invoice'] && order.invoice != null && default(order.country, '') != tax_country(order.sale)
-      && planned_order(order).lines.exists(line, line.net < 0)
-
-  ask_for_tax:
-    takes: {order: order_progress}
-    returns: plan
-    is:
-      next: "'ask'"
-      topic: "'change'"
-      cause: "'Order changed after booking'"
-      reason: >-
-        'is invoiced for ' + order.country + ', and now goes to ' + tax_country(order.sale) + ' for ' + order.sale.total
-        + ': book the difference and its tax in the ERP'
-      postings: "with_postings(order.plan, {'kind': 'edit'}).postings"
 
   # Says how an invoice differs from its order; empty if it does not.
   find_misbooking:
@@ -266,7 +265,7 @@ functions:
     let:
       invoices: "list_postings(order.books, 'invoice')"
       statuses: "invoices.map(one, size(invoices) == 1 || one.amount != 0, default(order.statuses[to_key(one.number)], 'open'))"
-    is: "'open' in statuses ? 'open' : 'paid' in statuses ? 'paid' : 'credited'"
+    is: "order.summarized ? find_summed_status(order.books) : 'open' in statuses ? 'open' : 'paid' in statuses ? 'paid' : 'credited'"
 
   # True if the system that an order's key names and the ERP are both among the systems of a sync.
   joins_sync:
@@ -292,37 +291,15 @@ functions:
       joins_sync(key, systems_of('item-sync')) && (!has(order.items_since) || at < timestamp(order.items_since) + duration('30m'))
       && order.sale.lines.exists(line, has(line.sku) && refusal.contains(line.sku))
 
-  # The first half of the sentence about a refusal. It is also the cause under which the orders wait.
-  describe_step:
-    takes: {step: text}
-    returns: text
-    let:
-      steps:
-        identify: "'the ERP has refused its customer'"
-        calculate_tax: "'the tax engine has refused the order'"
-        ship_order: "'the warehouse has refused the order'"
-        search: "'the ERP could not be searched for its documents'"
-        sales_order: "'the ERP has refused the order'"
-        invoice: "'the ERP has refused the invoice'"
-        closing: "'the ERP has refused to close its sales order'"
-        reduction: "'the ERP has refused to take goods off its sales order'"
-        delivery: "'the ERP has refused the delivery'"
-        part_delivery: "'the ERP has refused the delivery'"
-    is: "default(steps[step], 'the ERP has refused the return')"
-
   is_about_stock:
     takes: {step: text}
     returns: bool
     is: "step in ['closing', 'reduction', 'delivery', 'part_delivery', 'return', 'part_return']"
 
+  # True if any news makes it plan again.
   order_rests:
-    takes: {state: text}
+    takes: {state: text, order: order_progress}
     returns: bool
     is: >-
-      state in ['awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'not_refunded', 'paid', 'reversed',
-      'awaiting_customer', 'customer_missing', 'awaiting_items']
-
-  order_asks:
-    takes: {state: text}
-    returns: bool
-    is: "state in ['stopped_before', 'asking', 'returning', 'documents_found', 'before_go_live']"
+      state in ['awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'paid', 'reversed', 'waiting']
+      || state == 'asking' && order.plan.topic in ['customer', 'refund']

@@ -468,3 +468,34 @@ cases:
         result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, parts: [{net: 800 EUR, tax: 152 EUR}], written_off: 952 EUR}
         then: {fields: {status: written off}}
       - {when: invoice.credit, then: {verdict: rejected}}
+
+  - name: a disputed invoice gets no reminder until somebody says that it stands
+    roles: {mail: true}
+    steps:
+      - when: invoice.issued
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-11-24, parts: []}}
+      - {when: invoice.dispute, data: {reason: The price is wrong}, then: {state: disputed, exceptions: [{summary: The price is wrong}]}}
+      - {wait: 30d, then: {calls: []}}
+      - {decide: The invoice stands}
+      - wait: 1m
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-11-24, parts: []}
+        then: {state: overdue, calls: [ask_for_payment], exceptions: []}
+
+  - name: an invoice with a mandate is debited on its due date, and gets a link if that fails
+    roles: {payments: true}
+    steps:
+      - {when: invoice.issued, data: {mandate: pm_1}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-12-08, parts: []}
+        then: {state: awaiting_debit, calls: []}
+      - wait: 14d
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-12-08, parts: []}
+        then: {calls: {collect: {mandate: pm_1, amount: 952 EUR}}}
+      - {when: collect.ok, result: {id: pi_1}}
+      - {wait: 5d, then: {state: awaiting_debit, calls: []}}
+      - {when: invoice.debit_failed, data: {why: The account is closed}}
+      - when: read.ok
+        result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-12-08, parts: []}
+        then: {calls: [create_link]}

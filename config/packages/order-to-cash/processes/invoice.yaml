@@ -15,6 +15,7 @@ fields:
   status: text                 # open, paid, credited, written off or cancelled
   id: text
   erp: invoice                 # as it was last read
+  fresh_until: text            # until then, the ERP's answer to its issue stands for a reading
   stale: bool                  # it has changed in the ERP since
   order: text                  # the entity that has issued it; null if somebody has in the ERP
   told: text                   # the status that the order knows
@@ -22,6 +23,11 @@ fields:
   email: text
   collect: bool                # the customer is asked to pay it
   remind: bool                 # false if somebody else collects it
+  class: text                  # for its reminders
+  mandate: text                # by which it is debited
+  debit: text                  # pending, or failed
+  debited_at: text
+  dispute: text                # the customer's objection
   tax_document: text
   link: {type: {id: text, url: text, amount: money}}
   links: number
@@ -54,7 +60,7 @@ fields:
 personal:
   of: invoice.order
   fields: [customer, email, erp.customer]
-  also: [link.url, offer.text, wanted.reason, trouble]
+  also: [dispute, link.url, offer.text, wanted.reason, trouble]
   erase_in: [settled]
   keep_years: 10               # check the law of your country
 
@@ -62,7 +68,8 @@ messages:
   invoice.issued:
     is: event
     starts: true
-    data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, tax_document?: text, earlier?: [booked_payment]}
+    data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, class?: text, mandate?: text, tax_document?: text, earlier?: [booked_payment],
+           read?: {erp: invoice, at: text}}
     out_of_turn: hold
   invoice.changed: {is: event, starts: true, data: {id: text}}
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
@@ -74,6 +81,8 @@ messages:
     out_of_turn: hold
   # Without an amount, all that is left. What was paid for it is paid back.
   invoice.credit: {is: command, data: {amount?: number, reason?: text}}
+  invoice.dispute: {is: command, data: {reason: text}}        # the customer objects, and is not reminded
+  invoice.debit_failed: {is: event, data: {why: text}}
   invoice.write_off: {is: command, data: {reason: text}}      # all that is open
 
 head:
@@ -128,6 +137,8 @@ page:
     write_credit.ok: "system + ' booked credit note ' + result.number + ' for ' + result.total + '.'"
     pay_back.ok: "system + ' refunded ' + input.amount + '.'"
     book_refund.ok: "system + ' booked that ' + input.amount + ' went back.'"
+    collect.ok: "system + ' was asked to debit ' + input.amount + '.'"
+    invoice.debit_failed: "'The direct debit failed: ' + data.why"
     ask_for_payment.ok: "'“' + input.subject + '” was sent to ' + input.to + '.'"
 
 actions:
@@ -147,6 +158,10 @@ actions:
       books: [write_credit]
       amount: invoice.open
       text: "system + ' will write ' + amount + ' off with a credit note, which also takes back the tax. Nothing is paid back.'"
+  Record a dispute:
+    when: "invoice_rests(entity.status) && invoice.open > 0 && default(invoice.dispute, null) == null"
+    command: invoice.dispute
+    ask: reason
 
 effects:
   read:
@@ -238,6 +253,10 @@ effects:
   create_link:
     call: payments.create_pay_link
     with: {reference: "company_prefix() + entity.key + '-L' + string(invoice.links)", invoice: invoice.number, amount: invoice.open}
+  collect:
+    when: has_role('payments.collect')
+    call: payments.collect
+    with: {reference: "company_prefix() + entity.key + '-D'", invoice: invoice.number, amount: invoice.open, mandate: invoice.mandate}
   close_link: {when: "has_role('payments.close_pay_link')", call: payments.close_pay_link, with: {id: invoice.link.id}, failure: exception}
   show_link:
     when: "has_role('receivables.add_pay_link')"
@@ -251,35 +270,42 @@ effects:
       to: invoice.email
       subject: >-
         invoice.reminders == 0 ? link_subject(invoice.erp, invoice.link.url)
-        : reminder_subject(invoice.erp, reminder_number(invoice.reminders), default(invoice.link.url, null))
+        : reminder_subject(invoice.erp, reminder_number(invoice), default(invoice.link.url, null))
       text: >-
         invoice.reminders == 0 ? link_text(invoice.erp, invoice.link.url)
-        : reminder_text(invoice.erp, reminder_number(invoice.reminders), default(invoice.link.url, null))
+        : reminder_text(invoice.erp, reminder_number(invoice), default(invoice.link.url, null))
     failure: exception
 
 states:
   new:
     waits_for: [invoice.issued, invoice.changed, invoice.pay]
-    set: {collect: false, link: null, links: 0, reminders: 0, payments: [], credited: [], bookings: 0,
+    set: {stale: false, collect: false, link: null, links: 0, reminders: 0, payments: [], credited: [], bookings: 0,
           offered_by: [], release: null, offer: null, wanted: null, order: null, told: "'open'"}
 
   reading:
-    set: {stale: false}
+    set: {stale: false, fresh_until: null}
     call: [read]
     on:
-      read.ok:
-        set:
-          erp: result
-          number: result.number
-          customer?: result.customer
-          open: result.open
-          back: "default(invoice.back, result.open * 0)"
-          foreseen: "default(invoice.foreseen, result.open * 0)"
-          status: >-
-            result.cancelled ? 'cancelled' : result.open > 0 ? 'open' : all_written_off(invoice) > 0 ? 'written off'
-            : result.total > 0 && math.greatest(gross(invoice.credited), default(result.credited, 0)) >= result.total ? 'credited' : 'paid'
-        to: deciding
+      read.ok: {set: {erp: result}, to: read}
       read.failed: {set: {trouble: error.detail}, to: unreadable}
+
+  read:
+    set:
+      number: invoice.erp.number
+      customer?: invoice.erp.customer
+      open: invoice.erp.open
+      back: "default(invoice.back, invoice.open * 0)"
+      foreseen: "default(invoice.foreseen, invoice.open * 0)"
+      status: >-
+        invoice.erp.cancelled ? 'cancelled' : invoice.open > 0 ? 'open' : all_written_off(invoice) > 0 ? 'written off'
+        : invoice.erp.total > 0 && math.greatest(gross(invoice.credited), default(invoice.erp.credited, 0)) >= invoice.erp.total ? 'credited' : 'paid'
+    always:
+      - to: deciding
+
+  issued:
+    always:
+      - {when: "default(invoice.fresh_until, null) != null", to: read}
+      - to: reading
 
   unreadable:
     hold:
@@ -315,11 +341,18 @@ states:
       - {when: "invoice.link != null && invoice.link.amount != invoice.open", call: [close_link], to: unlinked}
       - {when: "invoice.back > 0", to: refund_due}
       - {when: "invoice.status != 'open'", to: settled}
-      - {when: "invoice.order != null && size(remind_after()) > 0 && is_paid_short(invoice) && invoice.open * 20 <= invoice.erp.total", to: unpaid}
+      - {when: "default(invoice.dispute, null) != null", to: disputed}
+      - {when: "default(invoice.mandate, null) != null && default(invoice.debit, '') != 'failed'", to: awaiting_debit}
+      - {when: "invoice.order != null && size(list_waits(invoice)) > 0 && is_paid_short(invoice) && invoice.open * 20 <= invoice.erp.total", to: unpaid}
       - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", set: {links: "invoice.links + 1"}, to: linking}
-      - {when: "invoice.reminders > size(remind_after())", to: unpaid}
+      - {when: "invoice.reminders > size(list_waits(invoice))", to: unpaid}
       - {when: "invoice.reminders > 0", to: overdue}
       - to: open
+
+  offering:
+    always:
+      - {when: "default(invoice.fresh_until, null) != null && now < timestamp(invoice.fresh_until)", to: offered}
+      - to: reading
 
   offered:
     set:
@@ -573,34 +606,64 @@ states:
     always:
       - {set: {link: null}, to: deciding}
 
-  # Reminders go out as `remind_after` says, each after a new reading; then somebody decides. The ERP's own invoices get none.
+  # What is open is debited once, on the due date. If that fails, or takes two weeks, the customer is asked to pay.
+  awaiting_debit:
+    waits_for: [invoice.pay, invoice.changed]
+    at:
+      - {time: "has(invoice.debit) ? null : find_due_time(invoice, entity.began_at)", to: debiting}
+      - {time: "has(invoice.debit) ? timestamp(invoice.debited_at) + duration('14d') : null", set: {debit: "'failed'"}, to: reading}
+
+  debiting:
+    call: [read]
+    on:
+      read.ok:
+        - {when: "result.open != invoice.open || invoice.stale", to: reading}
+        - {set: {debit: "'pending'", debited_at: now}, call: [collect]}
+      read.failed: {set: {trouble: error.detail}, to: unreadable}
+      collect.ok: {to: deciding}
+      collect.failed: {set: {debit: "'failed'"}, to: deciding}
+
+  disputed:
+    hold:
+      cause: "'Invoice disputed'"
+      reason: "default(invoice.customer, 'the customer') + ' disputes invoice ' + invoice.number + ': ' + invoice.dispute"
+      choices:
+        The invoice stands: {retry: true}
+        Write a credit note:
+          command: invoice.credit
+          ask: {amount: {currency: invoice.open.currency, max: "creditable(invoice.erp, invoice.credited)"}, reason: Reason}
+          confirm:
+            books: [write_credit]
+            amount: money(data.amount, invoice.open.currency)
+            text: "describe_credit(system, amount, invoice)"
+    on:
+      retry: {set: {dispute: null}, to: deciding}
+
+  # Reminders go out after each of its waits and a new reading; then somebody decides. The ERP's own invoices get none.
   open:
     waits_for: [invoice.pay, invoice.changed]
     at:
-      - time: >-
-          invoice.order == null || size(remind_after()) == 0 ? null
-          : (has(invoice.erp.due) ? timestamp(invoice.erp.due + 'T00:00:00', company_zone()) : timestamp(entity.began_at)) + reminder_wait(0)
-        to: reminding
+      - {time: "invoice.order == null ? null : find_reminder_time(invoice, find_due_time(invoice, entity.began_at))", to: reminding}
 
   overdue:
     waits_for: [invoice.pay, invoice.changed]
     at:
-      - {time: "size(remind_after()) == 0 ? null : now + reminder_wait(invoice.reminders)", to: reminding}
+      - {time: "find_reminder_time(invoice, now)", to: reminding}
 
   reminding:
     call: [read]
     on:
       read.ok:
-        - {when: "result.open != invoice.open || invoice.stale || size(remind_after()) == 0", to: reading}
-        - {when: "invoice.reminders < size(remind_after())", set: {reminders: "invoice.reminders + 1"}, call: [ask_for_payment], to: overdue}
-        - {set: {reminders: "size(remind_after()) + 1"}, to: unpaid}
+        - {when: "result.open != invoice.open || invoice.stale || size(list_waits(invoice)) == 0", to: reading}
+        - {when: "invoice.reminders < size(list_waits(invoice))", set: {reminders: "invoice.reminders + 1"}, call: [ask_for_payment], to: overdue}
+        - {set: {reminders: "size(list_waits(invoice)) + 1"}, to: unpaid}
       read.failed: {set: {trouble: error.detail}, to: unreadable}
 
   unpaid:
     hold:
-      cause: "invoice.reminders > size(remind_after()) ? 'Long overdue' : 'Paid short'"
+      cause: "invoice.reminders > size(list_waits(invoice)) ? 'Long overdue' : 'Paid short'"
       reason: >-
-        invoice.open + ' of invoice ' + invoice.number + (invoice.reminders <= size(remind_after()) ? ' were deducted from its payment, and no terms allow that'
+        invoice.open + ' of invoice ' + invoice.number + (invoice.reminders <= size(list_waits(invoice)) ? ' were deducted from its payment, and no terms allow that'
         : ' are overdue' + (has(invoice.erp.due) ? ' since ' + invoice.erp.due : ''))
       missing: "['a payment, a credit note or a write-off']"
       choices:
@@ -624,6 +687,7 @@ states:
       retry: {set: {reminders: "math.least(invoice.reminders, 1)", judged: "default(last(invoice.payments).reference, null)"}, to: deciding}
 
   settled:
+    set: {dispute: null}
     at: [{time: "now + end_after()", to: closed}]
 
   closed: {end: completed, reopen: {invoice.credit_due: settled, invoice.release: settled, invoice.pay: settled, invoice.changed: settled}}
@@ -641,9 +705,12 @@ anywhere:
     - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", to: other_invoice}
     - when: "invoice_rests(entity.status)"
       set: {id: data.id, order: message.sender, issued_on?: data.date, email?: data.email, collect: data.collect, remind?: data.remind,
+            class?: data.class, mandate: "data.collect && has_role('payments.collect') ? or_null(default(data.mandate, null)) : null",
             tax_document?: data.tax_document, payments: "default(data.earlier, []) + invoice.payments",
-            earlier?: "data.earlier.map(one, one.payment)"}
-      to: reading
+            earlier?: "data.earlier.map(one, one.payment)",
+            fresh_until: "entity.status == 'new' && has(data.read) ? timestamp(data.read.at) + duration('10s') : null",
+            erp?: data.read.erp}
+      to: issued
   invoice.changed:
     - {when: "default(invoice.id, data.id) != data.id"}
     - {when: "invoice_rests(entity.status)", set: {id: data.id}, to: reading}
@@ -656,7 +723,7 @@ anywhere:
         offered_by: "distinct(invoice.offered_by + [message.sender])"
         offer: {payment: message.sender, reference: data.reference, channel: data.channel, account?: data.account, provider?: data.provider,
                 date: data.date, amount: data.amount, text: data.text}
-      to: reading
+      to: offering
   invoice.release:
     when: "invoice_rests(entity.status)"
     set: {release: {payment: message.sender, amount: data.amount, done: "data.amount * 0"}}
@@ -679,9 +746,14 @@ anywhere:
         reason: "default(data.reason, 'Credit note')"
         refunded: false
         by_person: true
+      dispute: null
       bookings: "invoice.bookings + 1"
       mark: "mark_fact(message.id, invoice.bookings)"
     to: reading
+  invoice.dispute: {when: "invoice_rests(entity.status) && has(invoice.erp) && invoice.open > 0", set: {dispute: data.reason}, to: deciding}
+  invoice.debit_failed:
+    - {when: "entity.status == 'awaiting_debit'", set: {debit: "'failed'"}, to: reading}
+    - {set: {debit: "'failed'"}}
   invoice.write_off:
     when: "invoice_rests(entity.status) && invoice.back == 0 && invoice.open > 0"
     set:

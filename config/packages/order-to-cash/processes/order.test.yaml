@@ -233,7 +233,7 @@ cases:
       - when: book_order.ok
       - when: issue_invoice.ok
       - {when: order.reported, data: {shipped: null, cancelled: true}}
-      - {run: true, then: {state: returning, calls: [pass_credit], exceptions: [{summary: do 10 × MUG come back?}]}}
+      - {run: true, then: {state: asking, calls: [pass_credit], exceptions: [{summary: do 10 × MUG come back?}]}}
       - {when: invoice.status_changed, data: {status: credited}}
       - {decide: The goods are back, then: {calls: {return_order: {id: "7", reference: shop-1-return}}}}
       - {run: true, then: {state: reversed}}
@@ -241,10 +241,10 @@ cases:
   - name: a refund does not wait for the goods
     steps:
       - {when: order.reported, data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
-      - {run: true, then: {state: returning}}
+      - {run: true, then: {state: asking}}
       - when: order.reported
         data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
-        then: {state: returning, calls: {pass_credit: {to: invoice/INV-9, data: {amount: 952 EUR, refunded: true}}}}
+        then: {state: asking, calls: {pass_credit: {to: invoice/INV-9, data: {amount: 952 EUR, refunded: true}}}}
       - {decide: They do not come back, then: {state: awaiting_refund, calls: []}}
 
   - name: goods that cannot be stopped are delivered, and a person books their return if the connector cannot
@@ -254,7 +254,7 @@ cases:
       - run: true
       - {when: order.reported, data: {cancelled: true}}
       - {when: stop_shipment.ok, result: {stopped: false}}
-      - {run: true, then: {state: returning, calls: [open_invoice, pass_credit, deliver_order]}}
+      - {run: true, then: {state: asking, calls: [open_invoice, pass_credit, deliver_order]}}
       - {decide: The goods are back, then: {calls: [], exceptions: [{summary: got back 10 × MUG}]}}
       - {decide: It is booked by hand, reason: done, then: {state: awaiting_refund}}
 
@@ -374,7 +374,7 @@ cases:
       - {when: order.reported, data: {shipped: true}, then: {calls: {find_documents: {reference: shop-1, number: "1"}}}}
       - when: find_documents.ok
         result: {documents: [{kind: invoice, id: 3, number: R3, reference: "1", customer_id: C1, date: "2025-11-24", net: 80 EUR, total: 95.20 EUR, cancelled: false}]}
-      - {when: debtor.found, then: {state: documents_found, exceptions: [{summary: invoice R3 of 95.20 EUR}]}}
+      - {when: debtor.found, then: {state: asking, exceptions: [{summary: invoice R3 of 95.20 EUR}]}}
       - decide: Search again
       - when: find_documents.ok
         result: {documents: [{kind: invoice, id: 3, number: R3, reference: "1", customer_id: C1, date: "2025-11-24", net: 800 EUR, total: 952 EUR, cancelled: false}]}
@@ -396,7 +396,7 @@ cases:
       - {when: order.reported, data: {since: "2025-12-01T00:00:00Z"}, then: {state: skipped, calls: []}}
       - when: order.reported
         data: {since: "2025-12-01T00:00:00Z", shipped: true, shipped_on: {date: "2025-12-02"}}
-        then: {state: before_go_live, calls: []}
+        then: {state: asking, calls: []}
       - {decide: Book all of it, reason: it has none}
       - {when: debtor.found, then: {calls: {issue_invoice: {date: "2025-12-02"}}}}
 
@@ -442,7 +442,7 @@ cases:
         confirms: >-
           Order 1 of Ada over 952.00 EUR will be cancelled in the ERP, and what is open of invoice INV/9 will be credited. That cannot be undone.
           Nothing is paid back, and the shop or CRM is not told: cancel it there too.
-        then: {state: returning, calls: [pass_credit]}
+        then: {state: asking, calls: [pass_credit]}
 
   - name: a transfer that names an order gets its invoice, if the amount or the payer fits
     key: shop-1

@@ -2,6 +2,7 @@
 #
 # Its system reports all that it knows whenever something changes. The planner (types/plan.yaml) compares that with `books`, and says what
 # is still to be posted. `posting` carries that out, `recording` adds it to the books, and the order plans again.
+# A question for a person is a plan too: `asking` offers the choices of its topic, and `answered` carries one out.
 
 process: order
 version: 2
@@ -22,25 +23,34 @@ fields:
   books: {type: [posting], large: true}
   found: [found_document]      # in the ERP, since the newest report
   plan: plan
-  step: text                   # what `posting` does
+  step: text                   # what `posting` does, or what `waiting` waits for
   not_before: date             # a person's word that earlier periods are locked
   customer_id: text            # in the ERP
   known_id: text               # the same, as the customer sync says
   items_since: text            # when it began to wait for the item sync
   hook_reason: text            # why it is held or left out
   released: text               # the digest of the order that a person has released
+  granted: text                # the same for one that fits its customer's credit limit
+  promised: money              # what counts against that limit, and is not invoiced
+  promised_by: text            # the id of that customer
+  summarized: bool             # it is booked in the daily summaries
+  shares: [summary_share]      # what its newest postings add to them
+  summaries: {type: [text], search: true}
   taxed: text                  # its reference in the tax engine
   sales_order_id: text
   sales_order: {type: text, search: true}
   shipment_id: text            # in the warehouse system
   stopped_id: text             # a shipment that was stopped
   left_warehouse: bool         # as the warehouse system says
+  tracking: {type: {carrier?: text, tracking?: text}}      # the same
+  deliveries: [sales_order_delivery]           # if the ERP ships
+  told: text                   # the digest of the shipments that its shop knows
   shipped: bool                # as anybody has said
   shipped_on: date
   prepaid_on: date             # of a transfer that has named it before it had an invoice
   claims: [text]               # the transfers that wait to be told its invoices
   answered: [text]             # those that were told last
-  invoice: {type: text, search: true}          # the first
+  invoice: {type: text, search: true}          # the first, or its summary
   country: text                # whose tax that has
   statuses: map                # of its invoices, by their keys: open, paid, credited or cancelled
   called_off: bool             # the report or a person says that it is cancelled
@@ -61,6 +71,8 @@ messages:
   order.recheck: {is: command, data: {reason?: text}}
   order.claim: {is: command, data: {amount: money, payer: text, date: date}, out_of_turn: ignore}      # from a transfer that names it
   order.shipped: {is: event, out_of_turn: ignore}
+  order.delivery_changed: {is: event}
+  credit.judged: {is: event, data: {refusal?: text}, out_of_turn: ignore}
   customer.lookup: {is: event, data: {record: text, id: text}, out_of_turn: ignore}
   debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
   debtor.refused: {is: event, data: {why: text}}
@@ -71,8 +83,8 @@ head:
   Customer: order.customer
   Total: order.total
   Sales order: order.sales_order
-  Invoice: "'invoice/' + to_key(order.invoice)"
-  Further invoices: "cel.bind(all, list_postings(order.books, 'invoice'), size(all) < 2 ? null : all.transformList(i, one, i > 0, 'invoice/' + to_key(one.number)))"
+  Invoices: "default(order.summarized, false) ? null : list_postings(order.books, 'invoice').map(one, 'invoice/' + to_key(one.number))"
+  Summaries: "order.summaries.map(key, 'summary/' + key)"
 
 page:
   number: order.number
@@ -82,12 +94,7 @@ page:
   summary: >-
     has(order.cancel_reason) && !default(order.report.cancelled, false) ? 'It is cancelled here, and not yet in the system that it came from.'
     : entity.status in ['skipped', 'left_out'] ? 'It is left out: ' + order.hook_reason
-    : entity.status == 'awaiting_customer' ? 'Waiting for the customer sync to bring its customer to the ERP.'
-    : entity.status == 'awaiting_items' ? 'Waiting for the item sync to bring its items to the ERP.'
-    : entity.status == 'awaiting_shipment' ? 'Waiting for its shipment to be reported.'
-    : entity.status == 'awaiting_payment' ? 'Waiting for the payment of its invoice.'
-    : entity.status == 'awaiting_refund' ? 'Waiting for the credit note, and for the refund of anything that was paid.'
-    : entity.status == 'paid' ? 'To credit or refund it, open its invoice.' : ''
+    : describe_wait(entity.status, default(order.step, ''), default(order.summarized, false))
   details:
     Ordered: order.sale.date
     Email: order.sale.customer.email
@@ -120,10 +127,12 @@ page:
     reduce_order.ok: "system + ' took goods off the sales order.'"
     return_order.ok: "system + ' took the goods back into stock.'"
     return_goods.ok: "system + ' took goods back into stock.'"
+    add_to_summary.ok: "'It was added to ' + input.to.replace('/', ' ') + '.'"
+    tell_shop.ok: "system + ' was told of its shipment.'"
 
 actions:
   Cancel order:
-    when: "order_rests(entity.status) && !order.called_off"
+    when: "order_rests(entity.status, order) && !order.called_off"
     command: order.cancel
     ask: reason
     confirm:
@@ -136,6 +145,7 @@ actions:
 
 effects:
   ask_customer_sync:
+    when: "order.step == 'sync'"
     send: {to: {process: xref, key: "entity.key.split('-')[0] + ':customer:' + record_id(order.sale.customer)"}, event: xref.passed}
     with:
       event: "'customer.lookup'"
@@ -145,6 +155,16 @@ effects:
     when: "order.step == 'identify'"
     send: {to: {process: debtor, key: "debtor_key(entity.key.split('-')[0], order.sale.customer)"}, event: debtor.wanted}
     with: {customer: order.sale.customer, currency: order.total.currency, known_id?: order.known_id}
+    failure: exception
+  ask_for_credit:
+    when: "order.step == 'credit_check'"
+    send: {to: {process: credit, key: to_key(order.promised_by)}, event: credit.wanted}
+    with: {customer_id: order.promised_by, name: order.customer, amount: order.promised, limit: credit_limit(order.sale)}
+    failure: exception
+  settle_credit:
+    when: has(order.promised_by)
+    send: {to: {process: credit, key: to_key(order.promised_by)}, event: credit.used}
+    with: {amount: "entity.status == 'booked_by_hand' ? order.promised * 0 : order.promised"}
     failure: exception
   find_documents:
     when: "has_role('receivables.find_documents') && order.step == 'search'"
@@ -182,6 +202,15 @@ effects:
       left_warehouse: "order.left_warehouse || !result.stopped"
       shipped_on: "result.stopped ? order.shipped_on : date(now, company_zone())"
     failure: exception
+  read_deliveries:
+    when: "has_role('sales_orders.read_deliveries') && order.step == 'read_deliveries'"
+    call: sales_orders.read_deliveries
+    with: {id: "list_unread_orders(order)[0]"}
+    keep: {deliveries: "default(order.deliveries, []) + [result]"}
+  tell_shop:
+    when: "order.step == 'tell_shop'"
+    call: {connector: "entity.key.split('-')[0]", operation: "'report_shipments'"}
+    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_shipments(order), complete: order.shipped}
   book_order:
     when: "has_role('sales_orders') && order.step == 'sales_order'"
     call: sales_orders.book_order
@@ -229,6 +258,7 @@ effects:
       total: "order.invoice == null && !has(order.plan.order) ? result.total : order.total"
       trouble: "find_misbooking(result, planned_order(order))"
   open_invoice:
+    when: "!order.summarized"
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.issued}
     each: "list_postings(order.plan.postings, 'invoice')"
     with:
@@ -237,6 +267,11 @@ effects:
       email?: order.sale.customer.email
       collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on)"
       remind?: order.report.collect
+      read: >-
+        order.plan.next == 'invoice' && !has(order.plan.topic) && order.step == 'invoice' && steps.issue_invoice.open == steps.issue_invoice.total
+        ? {'erp': steps.issue_invoice, 'at': now} : null
+      class: dunning_class(order.sale)
+      mandate: mandate(order.sale)
       earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
       tax_document: "has_role('tax') && !has(order.report.order.tax) ? item.reference : null"
     failure: exception
@@ -270,6 +305,23 @@ effects:
     each: order.plan.postings
     with: "request_credit(order, item)"
     failure: exception
+  add_to_summary:
+    send: {to: {process: summary, key: "name_summary(entity.key, item.date, order.total.currency)"}, event: summary.add}
+    each: order.shares
+    with: {share: item, shop: "entity.key.split('-')[0]", currency: order.total.currency, country: tax_country(order.sale), number: order.number}
+    failure: exception
+  # The provider reports the same money, and must find it booked.
+  note_payment:
+    send: {to: {process: payment, key: "to_key(item.payment)"}, event: payment.received}
+    each: "flatten(order.shares.map(one, one.money)).filter(one, one.amount > 0 && order.plan.postings[0].key == one.payment)"
+    with: {channel: "'shop'", summarized: true, provider?: item.provider, payer: order.customer, text: "'Order ' + order.number",
+           date: "order.shares[0].date", amount: item.amount, invoices: []}
+    failure: exception
+  note_refund:
+    send: {to: {process: payment, key: "to_key(item.payment)"}, event: payment.refund_booked}
+    each: "flatten(order.shares.map(one, one.money)).filter(one, one.amount < 0)"
+    with: {amount: -item.amount}
+    failure: exception
 
 states:
   new:
@@ -288,25 +340,46 @@ states:
 
   planning:
     set:
+      report: "erp_ships() ? with_deliveries(order) : order.report"
       called_off: is_called_off(order)
       cancelled_on: "order.called_off ? cancelling_day(order, date(now, company_zone())) : null"
       shipped: "order.shipped || has_left(order, has_role('warehouse'))"
       shipped_on: "order.shipped ? default(order.shipped_on, shipping_day(order, date(now, company_zone()))) : null"
-      plan: >-
-        plan_sale(list_facts(order, entity.key, has_left(order, has_role('warehouse')), date(now, company_zone())), order.books,
-        describe_erp(order, default(order.not_before, null), [has_role('receivables.find_documents'), has_role('sales_orders'), has_role('sales_orders.reduce_order'),
-        has_role('sales_orders.return_order'), has_role('sales_orders.return_goods'), has_role('sales_orders.deliver_goods')]))
+      summarized: "size(order.books) > 0 ? default(order.summarized, false) : daily_summary() && fits_summary(order)"
+      plan: "plan_sale(list_facts(order, entity.key, date(now, company_zone())), order.books, describe_erp(order, default(order.not_before, null)))"
     always:
       - {when: "has(order.report.left_out) && size(order.books) == 0", set: {hook_reason: order.report.left_out}, to: skipped}
       - {when: "order.plan.next == 'leave_out'", set: {hook_reason: "'It was placed before the go-live.'"}, to: skipped}
+      - {when: "size(order.books) == 0 && find_unfit_setting() != ''", set: {plan: ask_for_setting()}, to: asking}
+      - {when: "erp_ships() && size(list_unread_orders(order)) > 0", set: {step: "'read_deliveries'"}, to: posting}
       - {when: "order.shipment_id != null && !order.left_warehouse && (order.called_off || is_edited(order))", set: {step: "'stop_shipment'"}, to: posting}
       - {when: "order.taxed != null && order.invoice == null && (is_withdrawn(order) || is_edited(order))", set: {step: "'void_tax'"}, to: posting}
       - {when: is_edited(order), to: editing}
-      - {when: "!order.checked && !is_withdrawn(order) && (order.invoice != null || order.sales_order_id == null)", to: checking}
-      - {when: "order.plan.next in ['identify', 'sales_order', 'invoice'] && order.customer_id == null", to: identifying}
+      # The hooks are asked only while nothing is booked, so that editing one never takes a booking back.
+      - when: "!order.checked && needs_check(order) && size(order.books) == 0 && or_null(skip_order(order.sale)) != null"
+        set: {hook_reason: skip_order(order.sale)}
+        to: skipped
+      - {when: "!order.checked && needs_check(order) && find_imbalance(order.sale) != ''", set: {plan: ask_for_balance(order)}, to: asking}
+      - when: "!order.checked && needs_check(order) && order.invoice == null && or_null(hold_order(order.sale)) != null && !is_released(order)"
+        set: {hook_reason: hold_order(order.sale), step: "'hold'"}
+        to: held
+      - when: "order.summarized && order.plan.next in ['invoice', 'credit', 'refund', 'rest', 'payment']"
+        set:
+          plan: "as_summarized(order, entity.key)"
+          shares: "summarize_sale(list_facts(order, entity.key, date(now, company_zone())), order.books, order.plan.postings)"
+          summaries: "distinct(default(order.summaries, []) + order.shares.map(one, name_summary(entity.key, one.date, order.total.currency)))"
+        call: [add_to_summary, note_payment, note_refund]
+        to: recording
+      # Only the sync creates a customer that it keeps, or the ERP could get one from each.
+      - {when: "needs_customer(order) && joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''", set: {step: "'sync'"}, to: waiting}
+      - {when: needs_customer(order), set: {known_id: null, step: "'identify'"}, to: posting}
       - when: "has_role('tax') && order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && !has(order.sale.tax)"
         set: {step: "'calculate_tax'"}
         to: posting
+      - when: "check_credit() && needs_credit(order)"
+        set: {step: "'credit_check'", promised: order.sale.total, promised_by: order.customer_id}
+        to: posting
+      - {when: "has(order.promised) && order.promised != find_promise(order)", set: {promised: find_promise(order)}, call: [settle_credit], to: planning}
       - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", set: {step: "'ship_order'"}, to: posting}
       - {when: is_taxed_elsewhere(order), set: {plan: ask_for_tax(order)}, to: asking}
       - when: "size(default(order.claims, [])) > 0 && order.invoice != null && !(order.plan.next in ['search', 'record', 'closing', 'sales_order', 'invoice'])"
@@ -314,14 +387,12 @@ states:
         call: [answer_claims]
         to: planning
       - {when: "order.plan.next in ['credit', 'refund', 'rest']", call: [pass_credit], to: recording}
-      - {when: "order.plan.next == 'record'", to: recording}
-      - {when: "order.plan.next == 'ask' && order.plan.topic == 'return'", to: returning}
-      - {when: "order.plan.next == 'ask' && order.plan.topic == 'documents'", to: documents_found}
-      - {when: "order.plan.next == 'ask' && order.plan.topic == 'go_live'", to: before_go_live}
+      - {when: "order.plan.next == 'record' || order.plan.next in ['delivery', 'part_delivery'] && is_shipped_by_erp(order)", to: recording}
       - {when: "order.plan.next == 'ask'", to: asking}
-      - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next}, to: posting}
+      - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next, checked: "order.checked || needs_check(order)"}, to: posting}
+      - {when: "entity.key.split('-')[0] in send_shipments_to() && default(order.told, '') != digest_shipments(order)", set: {step: "'tell_shop'"}, to: posting}
       - {when: "has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0", set: {plan: ask_for_stock(order)}, to: asking}
-      - {when: "has_role('warehouse') && needs_shipment(order)", to: stopped_before}
+      - {when: "has_role('warehouse') && needs_shipment(order)", set: {plan: ask_for_release(order.stopped_id)}, to: asking}
       - {when: "order.invoice == null && order.called_off", to: withdrawn}
       - {when: "order.invoice == null", to: awaiting_shipment}
       - {when: "find_invoice_status(order) == 'credited' || order.called_off && order.total == 0", to: reversed}
@@ -332,51 +403,31 @@ states:
 
   # A refund or a cancellation needs the payment to be in the books first, so the order waits for it.
   posting:
-    call: [ask_debtor, find_documents, calculate_tax, void_tax, ship_order, stop_shipment, book_order, cancel_order, reduce_order,
-           deliver_order, deliver_goods, return_order, return_goods, issue_invoice, pass_payment]
-    waits_for: [debtor.found, debtor.refused, payment.booked]
+    call: [ask_debtor, ask_for_credit, find_documents, calculate_tax, void_tax, ship_order, stop_shipment, read_deliveries, tell_shop, book_order,
+           cancel_order, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice, pass_payment]
+    waits_for: [debtor.found, debtor.refused, credit.judged, payment.booked]
     on:
       debtor.found: {when: "order.step == 'identify'", set: {customer_id: data.id}, to: planning}
-      find_documents.ok: {to: planning}
-      calculate_tax.ok: {to: planning}
-      void_tax.ok: {to: planning}
-      ship_order.ok: {to: planning}
-      stop_shipment.ok: {to: planning}
-      book_order.ok: {to: recording}
-      cancel_order.ok: {to: recording}
-      reduce_order.ok: {to: recording}
-      deliver_order.ok: {to: recording}
-      deliver_goods.ok: {to: recording}
-      return_order.ok: {to: recording}
-      return_goods.ok: {to: recording}
+      debtor.refused: {set: {trouble: data.why}, to: refused}
+      credit.judged:
+        - {when: "order.step == 'credit_check' && has(data.refusal)", set: {hook_reason: data.refusal}, to: held}
+        - {when: "order.step == 'credit_check'", set: {granted: release_digest(order.sale)}, to: planning}
+      payment.booked: {when: "order.step == 'payment'", to: recording}
+      pass_payment.ok: [{when: "order.step == 'payment' && result.verdict == 'ignored'", to: recording}, {}]      # it has ended, and opens an exception itself
+      ask_debtor.ok: {}
+      ask_for_credit.ok: {}
+      tell_shop.ok: {set: {told: digest_shipments(order)}, to: planning}
       issue_invoice.ok:
         - {when: "order.trouble == ''", to: recording}
         - {set: {plan: "merge(order.plan, {'topic': 'change', 'cause': 'Invoice differs from its order', 'reason': order.trouble})"}, to: asking}
-      payment.booked: {when: "order.step == 'payment'", to: recording}
-      pass_payment.ok: [{when: "order.step == 'payment' && result.verdict == 'ignored'", to: recording}, {}]      # it has ended, and opens an exception itself
-      debtor.refused: {set: {trouble: data.why}, to: refused}
-      find_documents.failed: {set: {trouble: error.detail}, to: refused}
-      calculate_tax.failed: {set: {trouble: error.detail}, to: refused}
-      ship_order.failed: {set: {trouble: error.detail}, to: refused}
+      "*.ok": [{when: "order.step == order.plan.next && order.step != 'search'", to: recording}, {to: planning}]
+      "*.failed":
+        - when: "order.step in ['sales_order', 'invoice'] && awaits_items(entity.key, order, error.detail, now)"
+          set: {step: "'items'", items_since: "default(order.items_since, now)"}
+          to: waiting
+        - {when: "!(order.step in ['identify', 'credit_check', 'payment', 'void_tax', 'stop_shipment'])", set: {trouble: error.detail}, to: refused}
       # After a restore, a refusal counts as dead, since the call may have been made before.
-      cancel_order.failed: {set: {trouble: error.detail}, to: refused}
-      cancel_order.dead: {set: {trouble: error.detail}, to: refused}
-      reduce_order.failed: {set: {trouble: error.detail}, to: refused}
-      reduce_order.dead: {set: {trouble: error.detail}, to: refused}
-      deliver_order.failed: {set: {trouble: error.detail}, to: refused}
-      deliver_order.dead: {set: {trouble: error.detail}, to: refused}
-      deliver_goods.failed: {set: {trouble: error.detail}, to: refused}
-      deliver_goods.dead: {set: {trouble: error.detail}, to: refused}
-      return_order.failed: {set: {trouble: error.detail}, to: refused}
-      return_order.dead: {set: {trouble: error.detail}, to: refused}
-      return_goods.failed: {set: {trouble: error.detail}, to: refused}
-      return_goods.dead: {set: {trouble: error.detail}, to: refused}
-      book_order.failed:
-        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
-        - {set: {trouble: error.detail}, to: refused}
-      issue_invoice.failed:
-        - {when: "awaits_items(entity.key, order, error.detail, now)", to: awaiting_items}
-        - {set: {trouble: error.detail}, to: refused}
+      "*.dead": {when: is_about_stock(order.step), set: {trouble: error.detail}, to: refused}
 
   recording:
     set:
@@ -393,45 +444,92 @@ states:
     always:
       - to: planning
 
-  # The hooks are asked only while nothing is booked, so that editing one never takes a booking back.
-  checking:
-    always:
-      - {when: "size(order.books) == 0 && or_null(skip_order(order.sale)) != null", set: {hook_reason: skip_order(order.sale)}, to: skipped}
-      - {when: "find_imbalance(order.sale) != ''", to: unbalanced}
-      - when: "order.invoice == null && default(order.released, '') != release_digest(order.sale) && or_null(hold_order(order.sale)) != null"
-        set: {hook_reason: hold_order(order.sale)}
-        to: held
-      - {set: {checked: true}, to: planning}
-
-  unbalanced:
-    hold:
-      cause: "'Order does not add up'"
-      reason: "'order ' + order.number + (order.invoice == null ? ' is not booked: ' : ' has a change that is not booked: ') + find_imbalance(order.sale)"
-      missing: "['a corrected order, or a mapping in its source for what is left out']"
-      choices:
-        It is booked by hand: {to: booked_by_hand, ask: reason}
-    on:
-      order.reported: {set: {report: data, found: null}, to: editing}
+  # For the sync of its customer, or of its items.
+  waiting:
+    call: [ask_customer_sync]
+    at:
+      - {time: "order.step == 'items' ? now + duration('1m') : null", to: planning}
+      - {time: "order.step == 'sync' ? now + duration('1h') : null", set: {plan: ask_for_customer(order.customer)}, to: asking}
 
   held:
     hold:
-      cause: "'Order on hold'"
+      cause: "order.step == 'credit_check' ? 'Over the credit limit' : 'Order on hold'"
       reason: >-
         'order ' + order.number + ' is on hold: ' + order.hook_reason
         + (is_called_off(order) ? '. It is cancelled, but was paid or shipped: release it, and it is invoiced and credited' : '')
+      owner_by: "order.step == 'credit_check' ? 'accounts-receivable' : 'order-management'"
       choices:
-        Release it: {to: releasing, ask: reason}
+        Release it: {to: answered, ask: reason}
         Check again: {retry: true}
         Cancel the order: {command: order.cancel, ask: reason}
         It is booked by hand: {to: booked_by_hand, ask: reason}
     on:
       retry: {to: editing}
+      credit.judged: {when: "order.step == 'credit_check' && !has(data.refusal)", set: {granted: release_digest(order.sale)}, to: planning}
       order.cancel: {set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())"}, to: editing}
       order.reported: {when: "is_news(data, order.report)", set: {report: data, found: null}, to: editing}
 
-  releasing:
+  # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
+  refused:
+    hold:
+      cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
+      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + default(order.trouble, 'see its history')"
+      owner_by: "is_about_stock(order.step) || order.step in ['read_deliveries', 'tell_shop'] ? 'logistics' : 'order-management'"
+      fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
+      choices:
+        Try again: {retry: true}
+        It is booked by hand: {to: answered, ask: reason}
+    on:
+      retry: {to: answered}
+      order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: answered}
+
+  asking:
+    set: {step: "'ask'"}
+    hold:
+      cause: order.plan.cause
+      reason: "'order ' + order.number + ' ' + order.plan.reason"
+      owner_by: name_team(order.plan.topic)
+      choices:
+        Search again: {when: "order.plan.topic in ['documents', 'go_live']", retry: true}
+        Try again: {when: "order.plan.topic == 'setting'", retry: true}
+        Take them over; any difference is booked by hand: {when: "order.plan.topic == 'documents'", to: recording, ask: reason}
+        They are for something else: {when: "order.plan.topic == 'documents'", to: answered, ask: reason}
+        Book all of it: {when: "order.plan.topic == 'go_live'", to: recording, ask: reason}
+        The goods are back: {when: "order.plan.topic == 'return'", to: answered}
+        They do not come back: {when: "order.plan.topic == 'return'", to: recording}
+        Keep waiting: {when: "order.plan.topic == 'customer'", to: planning}
+        Book it without the sync: {when: "order.plan.topic == 'customer'", to: answered, ask: reason}
+        It is released: {when: "order.plan.topic == 'shipment'", to: answered}
+        We keep the money: {when: "order.plan.topic == 'refund'", to: completed, ask: reason}
+        It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance']", to: answered, ask: reason}
+    on:
+      retry: {to: answered}
+      order.reported: {when: "order.plan.topic == 'balance'", set: {report: data, found: null}, to: editing}
+
+  answered:
     always:
-      - {set: {released: release_digest(order.sale)}, to: editing}
+      - {when: "message.choice == 'Release it'", set: {released: release_digest(order.sale)}, call: [settle_credit], to: editing}
+      - when: "message.choice == 'They are for something else'"
+        set: {plan: "merge(order.plan, {'postings': order.plan.postings.map(one, merge(one, {'kind': 'note', 'fact': one.kind + '/' + one.id}))})"}
+        to: recording
+      - when: "message.choice == 'The goods are back'"
+        set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': date(now, company_zone())})"}
+        to: recording
+      - {when: "message.choice == 'Book it without the sync'", set: {known_id: null, step: "'identify'"}, to: posting}
+      - {when: "message.choice == 'It is released'", set: {shipment_id: order.stopped_id}, to: planning}
+      # The ERP may have refused it because its customer was merged into another meanwhile, or because of a name or an extra field.
+      - when: "message.choice != 'It is booked by hand'"
+        set:
+          found: null
+          customer_id: "order.invoice != null ? order.customer_id : null"
+          sale: "merge(with_extra(order.sale, order.report.order), {'customer': order.report.order.customer})"
+          customer: order.sale.customer.name
+        to: planning
+      - {when: "default(order.plan.topic, '') in ['go_live', 'balance'] && order.step == 'ask'", to: booked_by_hand}
+      - {when: "order.step == 'ask' || is_about_stock(order.step)", to: recording}
+      - {when: "order.step == 'tell_shop'", set: {told: digest_shipments(order)}, to: planning}
+      - {when: "order.invoice != null && order.step in ['sales_order', 'invoice']", set: {plan: "with_postings(order.plan, {'kind': 'edit'})"}, to: recording}
+      - to: booked_by_hand
 
   skipped:
     on:
@@ -439,139 +537,12 @@ states:
       order.recheck: {to: editing}
     at: [{time: "now + end_after()", to: left_out}]
 
-  # Only the sync creates a customer that it keeps, or the ERP could get one from each.
-  identifying:
-    always:
-      - {when: "joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''", to: awaiting_customer}
-      - to: without_sync
-
-  without_sync:
-    always:
-      - {set: {known_id: null, step: "'identify'"}, to: posting}
-
-  awaiting_customer:
-    call: [ask_customer_sync]
-    after:
-      1h: {to: customer_missing}
-
-  customer_missing:
-    hold:
-      cause: "'Customer not synced'"
-      reason: "'order ' + order.number + ' is not booked, because the customer sync has not brought ' + order.customer + ' to the ERP'"
-      missing: "['the first sync of customers, or a decision about this one']"
-      choices:
-        Keep waiting: {to: planning}
-        Book it without the sync: {to: without_sync, ask: reason}
-
-  awaiting_items:
-    set: {items_since: "default(order.items_since, now)"}
-    after:
-      1m: {to: planning}
-
-  # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
-  refused:
-    hold:
-      cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
-      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + default(order.trouble, 'see its history')"
-      owner_by: "is_about_stock(order.step) ? 'logistics' : 'order-management'"
-      fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
-      choices:
-        Try again: {retry: true}
-        It is booked by hand: {to: done_by_hand, ask: reason}
-    on:
-      retry: {set: {found: null}, to: retrying}
-      order.reported: {when: "is_news(data, order.report)", set: {report: data, found: null}, to: retrying}
-
-  # The ERP may have refused it because its customer was merged into another meanwhile, or because of a name or an extra field.
-  retrying:
-    set:
-      customer_id: "order.invoice != null ? order.customer_id : null"
-      sale: "merge(with_extra(order.sale, order.report.order), {'customer': order.report.order.customer})"
-      customer: order.sale.customer.name
-    always:
-      - to: planning
-
-  done_by_hand:
-    always:
-      - {when: "is_about_stock(order.step)", to: recording}
-      - {when: "order.invoice != null && order.step in ['sales_order', 'invoice']", set: {plan: "with_postings(order.plan, {'kind': 'edit'})"}, to: recording}
-      - to: booked_by_hand
-
-  asking:
-    hold:
-      cause: order.plan.cause
-      reason: "'order ' + order.number + ' ' + order.plan.reason"
-      owner_by: "order.plan.topic == 'stock' ? 'logistics' : 'accounts-receivable'"
-      choices:
-        It is booked by hand: {to: recording, ask: reason}
-
-  returning:
-    hold:
-      cause: order.plan.cause
-      reason: "'order ' + order.number + ' ' + order.plan.reason"
-      owner: logistics
-      choices:
-        The goods are back: {retry: true}
-        They do not come back: {to: recording}
-    on:
-      retry: {set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': date(now, company_zone())})"}, to: recording}
-
-  documents_found:
-    hold:
-      cause: order.plan.cause
-      reason: "'order ' + order.number + ' ' + order.plan.reason"
-      missing: "['the documents, corrected or cancelled in the ERP, or a decision about them']"
-      owner: accounts-receivable
-      choices:
-        Search again: {retry: true}
-        Take them over; any difference is booked by hand: {to: recording, ask: reason}
-        They are for something else: {to: disowning, ask: reason}
-    on:
-      retry: {set: {found: null}, to: retrying}
-
-  disowning:
-    always:
-      - set:
-          plan: "merge(order.plan, {'postings': order.plan.postings.map(one, merge(one, {'kind': 'note', 'fact': one.kind + '/' + one.id}))})"
-        to: recording
-
-  before_go_live:
-    hold:
-      cause: order.plan.cause
-      reason: "'order ' + order.number + ' ' + order.plan.reason"
-      owner: accounts-receivable
-      choices:
-        Search again: {retry: true}
-        Book all of it: {to: recording, ask: reason}
-        It is booked by hand: {to: booked_by_hand, ask: reason}
-    on:
-      retry: {set: {found: null}, to: planning}
-
-  # The warehouse knows an order by its key, and would answer with the shipment that it has stopped.
-  stopped_before:
-    hold:
-      cause: "'Stopped shipment to release'"
-      reason: "'order ' + order.number + ' was reopened or edited: release its shipment ' + order.stopped_id + ' in the warehouse, as it is now'"
-      owner: logistics
-      choices:
-        It is released: {retry: true}
-    on:
-      retry: {set: {shipment_id: order.stopped_id}, to: planning}
-
-  awaiting_shipment: {waits_for: [order.reported, order.shipped]}
+  awaiting_shipment: {waits_for: [order.reported, order.shipped, order.delivery_changed]}
   awaiting_payment: {waits_for: [order.reported, invoice.status_changed]}
 
   awaiting_refund:
     after:
-      3d: {to: not_refunded}
-
-  not_refunded:
-    hold:
-      cause: "'Cancelled without a refund'"
-      reason: "'order ' + order.number + ' is cancelled, and invoice ' + order.invoice + ' is not credited in full: refund it in the shop, or credit it'"
-      owner: accounts-receivable
-      choices:
-        We keep the money: {to: completed, ask: reason}
+      3d: {set: {plan: ask_for_refund(order.invoice)}, to: asking}
 
   # Refunds and returns come late. One that comes after the end reopens the order.
   paid:
@@ -584,35 +555,41 @@ states:
     at: [{time: "now + end_after()", to: cancelled}]
 
   completed: {end: completed, reopen: {order.reported: paid, invoice.status_changed: paid}}
-  booked_by_hand: {end: completed}
+  booked_by_hand: {call: [settle_credit], end: completed}
   cancelled: {end: cancelled, reopen: {order.reported: reversed, invoice.status_changed: reversed}}
   left_out: {end: cancelled, reopen: {order.reported: skipped}}
 
 # An order that waits plans again. One that is busy notes the news for its next plan, and a question stays open unless its report changes.
 anywhere:
   order.cancel:
-    when: "order_rests(entity.status) && !order.called_off"
+    when: "order_rests(entity.status, order) && !order.called_off"
     set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())", found: null}
     to: planning
   order.reported:
-    - {when: "order_rests(entity.status) || order_asks(entity.status) && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
+    - {when: "order_rests(entity.status, order) || entity.status == 'asking' && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
     - {set: {report: data, found: null}}
   order.claim:
-    - when: "order_rests(entity.status) && is_prepayment(order, data.amount, data.payer)"
+    - when: "order_rests(entity.status, order) && is_prepayment(order, data.amount, data.payer)"
       set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)", found: null}
       to: planning
     - when: "!(entity.status in ['new', 'skipped']) && is_prepayment(order, data.amount, data.payer)"
       set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)"}
     - {when: "default(order.invoice, null) != null", set: {answered: "[message.sender]"}, call: [answer_claims]}
   customer.lookup:
-    when: "entity.status in ['awaiting_customer', 'customer_missing'] && data.record == record_id(order.sale.customer)"
+    when: "order_rests(entity.status, order) && entity.status in ['waiting', 'asking'] && order.customer_id == null && data.record == record_id(order.sale.customer)"
     set: {known_id: data.id, step: "'identify'"}
     to: posting
   order.shipped:
-    - {when: "order_rests(entity.status)", set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))"}, to: planning}
-    - {set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))"}}
+    - when: "order_rests(entity.status, order)"
+      set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))", tracking: {carrier?: data.carrier, tracking?: data.tracking}}
+      to: planning
+    - set: {left_warehouse: true, shipped_on: "default(order.shipped_on, date(now, company_zone()))", tracking: {carrier?: data.carrier, tracking?: data.tracking}}
+  # While a reading is under way it waits, since that may be older.
+  order.delivery_changed:
+    - {when: "order_rests(entity.status, order) || entity.status == 'refused' && order.step == 'read_deliveries'", set: {deliveries: []}, to: planning}
+    - {when: "entity.status != 'posting'", set: {deliveries: []}}
   invoice.status_changed:
-    - {when: "order_rests(entity.status)", set: {statuses: "with_status(order, message.sender, data.status)"}, to: planning}
+    - {when: "order_rests(entity.status, order)", set: {statuses: "with_status(order, message.sender, data.status)"}, to: planning}
     - {set: {statuses: "with_status(order, message.sender, data.status)"}}
 
 milestones:
@@ -643,8 +620,5 @@ close:
   open_items: {unbilled: Unbilled shipments, on_hold: Orders on hold}
   unsettled:
     held: {with: erp, why: it waits for its release}
-    customer_missing: {with: erp, why: it is shipped and its customer is not synced}
-    unbalanced: {with: erp, why: it is shipped and does not add up}
     refused: {with: erp, why: it is shipped and not booked in full}
-    documents_found: {with: erp, why: the ERP has other documents for it}
-    asking: {with: erp, why: a change must be booked by hand}
+    asking: {with: erp, why: a question about it is open}

@@ -27,7 +27,7 @@ fields:
   stated: [payment_share]      # the payer's shares, until a person decides otherwise
   asked: [text]                # the invoices that have answered an offer
   releasing: [text]            # those that a person is taking it off
-  applied: map                 # by invoice, less the refunds that are booked there
+  applied: map                 # by invoice, or by the order that has put it into a summary, less the refunds that are booked there
   rest: money                  # not booked
   loose: money                 # of the rest, what has not gone back
   on_account: money
@@ -65,7 +65,7 @@ messages:
     is: event
     starts: true
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [payment_share], account?: text, provider?: text}
+           shares?: [payment_share], account?: text, provider?: text, summarized?: bool}
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
@@ -218,13 +218,13 @@ states:
           stated?: data.shares
           invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
           found: "default(data.found, [])"
-          order: "data.channel == 'shop' ? message.sender : null"
-          rest: data.amount
-          loose: data.amount
+          order: "data.channel == 'shop' && !has(data.summarized) ? message.sender : null"
+          rest: "has(data.summarized) ? data.amount * 0 : data.amount"
+          loose: payment.rest
           on_account: "data.amount * 0"
           by_hand: payment.on_account
           explained: payment.on_account
-          applied: {}
+          applied: "has(data.summarized) ? {message.sender: data.amount} : {}"
           returns: []
           revoked: []
           suggestions: []
@@ -472,6 +472,7 @@ states:
       owner: accounts-receivable
       choices:
         Write a credit note:
+          when: "keys(payment.applied).all(id, id.startsWith('invoice/'))"
           to: asking_for_credit
           confirm:
             amount: payment.uncovered
@@ -553,6 +554,9 @@ anywhere:
     - when: "payment_rests(entity.status) && is_other_payment(data, message.id, payment)"
       set: {other: "data.amount + ' of ' + data.date", order: "data.channel == 'shop' ? message.sender : null", found: "default(data.found, [])"}
       to: reported_twice
+    - when: "payment_rests(entity.status) && has(data.summarized)"
+      set: {channel: data.channel, payer: data.payer, date: data.date, waited: true, applied: "add_to(payment.applied, message.sender, payment.rest)", rest: "payment.rest * 0"}
+      to: deciding
     - when: "payment_rests(entity.status) && data.channel == 'shop'"
       set: {channel: data.channel, provider?: data.provider, payer: data.payer, date: data.date, order: message.sender, found: "default(data.found, [])", waited: true}
       to: deciding

@@ -15,6 +15,12 @@ operations:
     input: {id: text}
     returns: {}
 
+  # Debits the customer's account under a mandate. The payment then names the invoice, or the source reports `invoice.debit_failed`.
+  collect:
+    optional: true
+    input: {reference: text, invoice: text, amount: money, mandate: text}
+    returns: {id: text}
+
   # Pays back a part of a payment, or all of it. `payment` is the key under which the source has reported it.
   pay_back:
     input: {reference: text, payment: text, amount: money}

@@ -71,6 +71,19 @@ operations:
             goods?: [credited_goods], purpose?: text}
     returns: {id: text, number: text, total: money, tax: money}
 
+  # Posts a credit note that concerns no invoice, with the lines of `order`. A connector that has it also books each line with a `country`
+  # under that country's tax, at whatever amount the line states. The setting `daily_summary` needs both.
+  issue_credit_note:
+    optional: true
+    input: {reference: text, customer_id: text, date: date, order: order}
+    returns: {id: text, number: text, total: money, tax: money}
+
+  # For the setting `check_credit`: what a customer owes, and their limit if they have one, in the company's currency.
+  read_credit:
+    optional: true
+    input: {customer_id: text}
+    returns: {owed: money, limit?: money}
+
   # Books money that went back to the customer for a credit note.
   book_refund:
     input: {reference: text, credit_note_id: text, customer_id: text, account: text, provider?: text, date: date, amount: money}

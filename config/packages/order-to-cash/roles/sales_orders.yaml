@@ -44,6 +44,25 @@ operations:
     input: {id: text, reference: text, date: date, goods: [{sku: text, quantity: number}]}
     returns: {}
 
+  # For the setting `erp_ships`: what has left of an order. `complete` is true once nothing is left to ship. It fails if somebody has ended
+  # the delivery with fewer goods than the order has.
+  read_deliveries:
+    optional: true
+    input: {id: text}
+    returns: sales_order_delivery
+
+  # Lists the references of the orders whose deliveries were completed or cancelled since `cursor.since`.
+  list_changed_deliveries:
+    optional: true
+    input: {cursor: map, page?: number}
+    returns: {changes: [{reference: text, revision: text, changed_at: text}], next?: map, more: bool}
+
+  # For the setting `send_stock_to`: lists the goods with a move that has changed since then. `available` is on hand, less what is to leave.
+  list_changed_stock:
+    optional: true
+    input: {cursor: map, page?: number}
+    returns: {changes: [{sku: text, available: number, changed_at: text}], next?: map, more: bool}
+
 # With `--set sku=…`, the orders have a product, and one of them is delivered and returned.
 verify:
   sample: {currency: EUR, country: DE, tax_rate: 19}

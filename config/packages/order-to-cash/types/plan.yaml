@@ -51,6 +51,6 @@ types:
     next: text
     postings: [posting]        # of a question: what is recorded if the person agrees
     order?: map                # for the documents of an edit or of a partial shipment: their date, lines, tax and total
-    topic?: text               # of a question: change, stock, return, documents or go_live
+    topic?: text               # of a question: change, stock, return, documents or go_live. functions/questions.yaml has more
     cause?: text
     reason?: text

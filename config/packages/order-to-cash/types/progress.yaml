@@ -10,6 +10,12 @@ types:
     found?: [found_document]
     plan: plan
     customer_id?: text
+    released?: text
+    granted?: text
+    summarized: bool
+    sales_order_id?: text
+    tracking?: {carrier?: text, tracking?: text}
+    deliveries?: [sales_order_delivery]
     items_since?: text
     shipment_id?: text
     left_warehouse: bool
@@ -36,6 +42,8 @@ types:
     on_account?: money
     bookings: number
     issued_on?: date
+    class?: text
+    reminders: number
     judged?: text
     written_off?: money
     mark?: {text: text, from: number}
@@ -60,3 +68,8 @@ types:
   credit_request:
     {amount?: money, keeps?: money, parts?: [part], goods?: [credited_goods], date: date, reason: text, refunded: bool, payment?: text,
      fact?: text, by_person?: bool, confirmed?: bool, purpose?: text}
+
+  # An order of a customer with a credit limit. `status` is new, held or accepted, and `next` is its amount from the next reading on.
+  credit_claim: {order: text, amount: money, next: money, status: text}
+
+  sales_order_delivery: {id: text, shipments: [sent_shipment], complete: bool}

@@ -17,7 +17,7 @@ fields:
       : entity.status in ['paid', 'completed'] ? 'completed'
       : default(order.shipped, false) ? 'shipped'
       : coalesce(order.sales_order, order.invoice, '') != '' ? 'confirmed' : 'received'
-  # The warehouse system's id: no role reports a carrier's tracking number.
+  # The warehouse system's id.
   shipment?: {type: text, value: order.shipment_id}
   shipped_on?: {type: date, value: order.shipped_on}
   invoice?: {type: text, value: order.invoice}

@@ -1,4 +1,4 @@
-# Shopify, by its GraphQL Admin API. Order to cash only reads: the orders of sources/shopify_poll.yaml.
+# Shopify, by its GraphQL Admin API. Order to cash reads the orders of sources/shopify_poll.yaml, and writes only if a setting says so.
 #
 #   SHOPIFY_URL                                https://your-name.myshopify.com
 #   SHOPIFY_CLIENT_ID, SHOPIFY_CLIENT_SECRET   of an app of your own organization (dev.shopify.com), installed in the shop, with the scopes

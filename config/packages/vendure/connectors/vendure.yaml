@@ -1,4 +1,4 @@
-# Vendure, by its Admin API. It needs no plugin and no custom field. Order to cash changes nothing in the shop.
+# Vendure, by its Admin API. It needs no plugin and no custom field. Order to cash changes the shop only if a setting says so.
 #
 #   VENDURE_URL       the server, without /admin-api
 #   VENDURE_API_KEY   an API key (Vendure 3.6 or later, with `api-key` in `authOptions.tokenMethod`). Its role needs ReadOrder

@@ -44,6 +44,17 @@ functions:
     returns: text
     is: "format_time(time, '%Y-%m-%d %H:%M:%S')"
 
+  odoo_to_time:
+    takes: {written: text}
+    returns: text
+    is: "string(parse_time(written, '%Y-%m-%d %H:%M:%S'))"
+
+  # A domain for the next page of a poll.
+  odoo_changed_since:
+    takes: {cursor: map}
+    returns: list
+    is: "[['write_date', '>=', odoo_time(timestamp(cursor.since))], ['id', '>', default(cursor.after.id, 0)]]"
+
   odoo_html:
     takes: {text: text}
     returns: text
@@ -101,13 +112,18 @@ functions:
     returns?: odoo_tax_row
     is: "coalesce(find_tax_row(table('odoo_taxes').filter(row, row.rate != '*'), place, rate), find_tax_row(table('odoo_taxes'), place, rate), null)"
 
-  # The booking of the lines that have `key`, which is a tax rate or a liability. A liability has no tax.
+  # The booking of the lines that have `key`, which is a liability or a tax rate, in a summary with its country. A liability has no tax.
   odoo_line_row:
     takes: {order: order, key: text}
     returns?: odoo_tax_row
     let:
       account: "key.matches('^[a-z]') ? default(lookup('odoo', key + '_account', 'value'), '') : null"
-    is: "account == null ? odoo_tax_row(tax_place(order), dec(key)) : account == '' ? null : {'rate': '0', 'account': account}"
+    is: "account == null ? odoo_tax_row(odoo_key_place(order, key), dec(key.split(' ')[0])) : account == '' ? null : {'rate': '0', 'account': account}"
+
+  odoo_key_place:
+    takes: {order: order, key: text}
+    returns: tax_place
+    is: "key.contains(' ') ? {'country': key.split(' ')[1]} : tax_place(order)"
 
   # Odoo may round a unit price to cents, so 3 for 100.00 become 2 at 33.33 and 1 at 33.34.
   odoo_split:
@@ -134,7 +150,7 @@ functions:
       'name': coalesce(or_null(line.description), line.sku, '-'),
       'code': has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product'),
       'values': line_values(line, order),
-      'rate': coalesce(line.liability, has(line.tax) ? string(line.tax_rate) : ''),
+      'rate': coalesce(line.liability, has(line.tax) ? string(line.tax_rate) + (has(line.country) ? ' ' + line.country : '') : ''),
       'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
 
   # The tax that lines must have, for each set of Odoo's taxes. `slack` is how far rounding can take it from Odoo's own, in cents.
@@ -360,8 +376,11 @@ functions:
       taken: "take_quantities(lines.map(line, line.product_uom_qty), sum(lines.map(line, line.product_uom_qty)) - left)"
     is: "lines.transformList(i, line, taken[i] > 0, {'line': line, 'keeps': line.product_uom_qty - taken[i]})"
 
-  # True if a day is over in the company's zone or in UTC. The ERP's own today may be either.
-  odoo_is_past:
-    takes: {day: date, at: time}
-    returns: bool
-    is: "day < date(at) || day < date(at, company_zone())"
+  odoo_shipment:
+    takes: {transfer: map, moves: list, skus: map}
+    returns: sent_shipment
+    is:
+      date: "date(odoo_to_time(transfer.date_done), company_zone())"
+      carrier: "odoo_id(default(transfer.carrier_id, false)) == null ? null : transfer.carrier_id[1]"
+      tracking: "or_null(default(transfer.carrier_tracking_ref, null))"
+      goods: "moves.map(move, skus[string(move.product_id[0])] != null, {'sku': skus[string(move.product_id[0])], 'quantity': move[odoo_names().moved]})"

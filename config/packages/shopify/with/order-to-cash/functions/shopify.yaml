@@ -321,3 +321,10 @@ functions:
       incomplete: "!cancelled && sum(sale.refunds.map(refund, sum(refund.items.map(one, one.quantity)))) > sum(removed.map(one, one.quantity))"
       payments: shopify_payments(sale)
       refunds: "shopify_refunds(sale, by_item)"
+
+  # A search for a value as it is written.
+  shopify_search:
+    takes: {field: text, value: text}
+    returns: text
+    is: >-
+      field + ':"' + value.replace('\\', '\\\\').replace('"', '\\"') + '"'

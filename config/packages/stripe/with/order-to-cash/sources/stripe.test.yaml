@@ -48,6 +48,14 @@ cases:
       created: 1798000000
       data: {object: {object: charge, id: ch_1, payment_intent: pi_1, status: failed, captured: true, amount_captured: 95200, currency: eur}}
     then: []
+  - name: one that we have asked for tells its invoice
+    body:
+      id: evt_6
+      type: charge.failed
+      created: 1798000000
+      data: {object: {object: charge, id: ch_1, status: failed, captured: true, amount_captured: 95200, currency: eur,
+        failure_message: The account is closed, metadata: {invoice: INV/1, reference: INV-1-D}}}
+    then: [{event: invoice.debit_failed, to: invoice/INV-1, data: {why: The account is closed}}]
   - name: the refund of an old charge is no payment
     body:
       id: evt_7

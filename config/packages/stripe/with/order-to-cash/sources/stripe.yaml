@@ -4,7 +4,8 @@
 #
 # The path ends with the system's name in company.yaml. Each system needs a Stripe account of its own, or both would book each payment.
 # Give the endpoint the API version of connectors/stripe.yaml, and these events: charge.succeeded, charge.captured, charge.dispute.*,
-# refund.*, payout.paid, payout.failed. A payment names its invoices in `metadata[invoice]`, separated by commas; a link sets that.
+# refund.*, payout.paid, payout.failed, and for direct debits charge.failed.
+# A payment names its invoices in `metadata[invoice]`, separated by commas; a link sets that.
 #
 # Events come late, twice and in any order, and several kinds can bring the same news. So a message's type here is the kind of object, and
 # the object's status is the fact. Statuses and fields are those of Stripe's library (tests/systems/described/test_stripe.py).
@@ -40,6 +41,12 @@ messages:
           date: "date(timestamp(body.created), company_zone())"
           amount: "stripe_money(body.data.object.amount_captured, body.data.object.currency)"
           invoices: "default(body.data.object.metadata.invoice, '').split(',').map(number, number.trim() != '', number.trim())"
+      # Only a direct debit has a reference of ours.
+      - event: invoice.debit_failed
+        when: "body.data.object.status == 'failed' && ['reference', 'invoice'].all(name, name in default(body.data.object.metadata, {}))"
+        to: {process: invoice, key: to_key(body.data.object.metadata.invoice)}
+        time: timestamp(body.created)
+        map: {why: "default(body.data.object.failure_message, 'no reason is given')"}
 
   # While it is `pending` or `requires_action`, the customer has nothing yet. One that has succeeded can still fail.
   refund:

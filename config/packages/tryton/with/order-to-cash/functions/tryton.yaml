@@ -172,9 +172,3 @@ functions:
     let:
       line: "'debit credit currency.code amount_second_currency second_currency.code ' + tryton_fields('move.lines.', 'account.type.expense account.type.receivable tax_lines')"
     is: "tryton_fields('payment_lines.', line) + ' ' + tryton_fields('reconciliation_lines.', line)"
-
-  # True if a day is over in the company's zone or in UTC. The ERP's own today may be either.
-  tryton_is_past:
-    takes: {day: date, at: time}
-    returns: bool
-    is: "day < date(at) || day < date(at, company_zone())"

@@ -103,13 +103,16 @@ functions:
       {'description': line.description, 'quantity': piece[0], 'unit_price': tryton_decimal(piece[1]), 'taxes': [['add', taxes]]},
       product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)}), line_values(line, order))})
 
+  tryton_list_rates:
+    takes: {order: order}
+    returns: list
+    is: "list_rates(order).map(one, merge(one, {'name': tryton_tax_name(one.place, one.rate)}))"
+
   # The order's tax for each of Tryton's taxes.
   tryton_order_taxes:
     takes: {order: order}
     returns: [tryton_tax]
-    let:
-      rates: "index_by(order.lines.filter(line, has(line.tax)), 'tax_rate')"
-    is: "keys(rates).map(rate, {'key': tryton_tax_name(tax_place(order), dec(rate)), 'tax': sum(rates[rate].map(line, line.tax.amount))})"
+    is: "tryton_list_rates(order).map(one, {'key': one.name, 'tax': one.tax})"
 
   # Says how a sale or invoice differs from `net` and `tax`; null if it does not. `tax` is null if any is right.
   tryton_mismatch:

@@ -73,3 +73,26 @@ functions:
     is: >-
       sent.transformList(i, move, taken[i] > 0,
       merge(tryton_copy_move(move, taken[i]), {'origin': 'stock.move,' + string(move.id), 'from_location': move.to_location.id}))
+
+  # A domain for the next page of a poll of moves. A record that was never written has only the time of its creation.
+  tryton_changed_since:
+    takes: {cursor: map}
+    returns: list
+    let:
+      since: "string(timestamp(cursor.since)).replace('Z', '')"
+    is: "[['company', '=', tryton_company()], ['id', '>', default(cursor.after.id, 0)], ['OR', ['write_date', '>=', since], ['create_date', '>=', since]]]"
+
+  tryton_changed_at:
+    takes: {row: map}
+    returns: text
+    is: "tryton_to_time(default(row.write_date, row.create_date))"
+
+  tryton_shipment:
+    takes: {shipment: map, moves: list}
+    returns: sent_shipment
+    let:
+      own: "moves.filter(move, move.state == 'done' && move.shipment == 'stock.shipment.out,' + string(shipment.id) && move.product.code != null)"
+    is:
+      date: tryton_to_date(shipment.effective_date)
+      tracking: or_null(shipment.reference)
+      goods: "own.map(move, move.quantity > 0, {'sku': move.product.code, 'quantity': move.quantity})"

@@ -260,3 +260,10 @@ functions:
       incomplete: "!cancelled && refunds.exists(refund, refund.line_items.exists(line, line.quantity != 0))"
       payments: "woocommerce_payments(order, gap)"
       refunds: "woocommerce_refunds(refunds, woocommerce_paid_to(order) == 'bank', rates, cent, order.currency)"
+
+  woocommerce_describe_shipment:
+    takes: {shipment: sent_shipment, number: number}
+    returns: text
+    is: >-
+      'Shipment ' + string(number) + ': ' + shipment.goods.map(one, string(one.quantity) + ' × ' + one.sku).join(', ')
+      + (has(shipment.carrier) ? ', by ' + shipment.carrier : '') + (has(shipment.tracking) ? ', tracking number ' + shipment.tracking : '')

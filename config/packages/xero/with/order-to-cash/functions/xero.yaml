@@ -51,10 +51,20 @@ functions:
   # country takes the row of the rate 0.
   xero_rates:
     takes: {order: order}
-    returns: [number]
+    returns: list
+    let:
+      rates: >-
+        has(order.tax) ? list_rates(order) : is_taxed_as_at_home(table('xero_taxes'), tax_place(order)) ? []
+        : [{'key': tax_key(order.lines[0]), 'place': tax_place(order), 'rate': 0}]
+    is: "rates.map(one, merge(one, {'row': xero_tax(one.place, one.rate)}))"
+
+  # Says what the tables lack for an order; empty if nothing.
+  xero_find_lack:
+    takes: {order: order}
+    returns: text
     is: >-
-      has(order.tax) ? distinct(order.lines.map(line, !has(line.liability), line.tax_rate))
-      : is_taxed_as_at_home(table('xero_taxes'), tax_place(order)) ? [] : [0]
+      (xero_rates(order).map(one, one.row == null, describe_missing_tax('tables/xero_taxes.csv', table('xero_taxes'), one.place, one.rate))
+      + order.lines.map(line, xero_line_account(line) == '', 'tables/xero.csv has no ' + line.liability + '_account') + [''])[0]
 
   # The account of a line; empty for a liability that tables/xero.csv does not name.
   xero_line_account:
@@ -86,10 +96,10 @@ functions:
     takes: {order: order}
     returns: list
     let:
-      taxes: "xero_rates(order).map(rate, [rate, xero_tax(tax_place(order), rate)])"
+      taxes: "index_by(xero_rates(order), 'key')"
     is: >-
       order.lines.map(line, merge(xero_line(line, has(line.liability) ? {'rate': '0', 'code': 'NONE'}
-      : size(taxes) == 0 ? null : taxes.filter(one, one[0] == default(line.tax_rate, 0))[0][1]), line_values(line, order)))
+      : size(taxes) == 0 ? null : taxes[tax_key(line)][0].row), line_values(line, order)))
       + (has(order.purchase_order) ? [{'Description': 'Your order: ' + order.purchase_order}] : [])
 
   # The share of the lines that have one account and tax type.

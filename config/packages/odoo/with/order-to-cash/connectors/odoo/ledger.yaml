@@ -28,7 +28,7 @@ operations:
           odoo_version() < 18 ? ['fiscalyear_lock_date', 'period_lock_date'] + (input.is_taxed ? ['tax_lock_date'] : [])
           : ['user_fiscalyear_lock_date', 'user_hard_lock_date'] + (input.is_taxed ? ['user_tax_lock_date', 'user_sale_lock_date'] : [])
       locks:
-        when: "odoo_is_past(input.date, now)"
+        when: "is_past(input.date, now, company_zone())"
         call: search
         with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: steps.fields}
         result: "flatten(result.rows.map(row, steps.fields.map(name, row[name] != false && row[name] >= input.date, row[name])))"
@@ -37,6 +37,67 @@ operations:
           - that: "size(default(steps.locks, [])) == 0"
             else: "'the books are locked in Odoo up to ' + steps.locks[0] + ', and its day is ' + input.date"
     result: {}
+
+  # Posts the lines of `order` as a document of `type`, unless there is one.
+  post_document:
+    steps:
+      hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
+      company: {when: odoo_relies_on_user(), call: confirm_company}
+      found: {call: find_document, with: {type: input.type, reference: input.reference}}
+      ours:
+        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
+        call: confirm_customer
+        with: {kind: "input.type == 'out_invoice' ? 'invoice' : 'credit note'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
+      is_posted: {result: "default(steps.found.row.posted_before, false)"}
+      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
+      resolved:
+        when: "!steps.is_posted"
+        call: resolve_lines
+        with: {order: input.order, sales_order_id?: input.sales_order_id}
+      currency:
+        when: steps.found.row == null
+        call: find_currency
+        with: {code: input.order.total.currency}
+      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
+      position:
+        when: "odoo_id(default(steps.customer.position, false)) != null && !has(input.sales_order_id)"
+        call: confirm_position
+        with: {position: steps.customer.position, lines: steps.resolved.lines}
+      ship_to:
+        unless: steps.found.row != null
+        call: ensure_ship_to
+        with: {customer_id: steps.customer.id, order: input.order}
+      values:
+        when: "steps.found.row == null"
+        result:
+          move_type: input.type
+          invoice_origin: input.reference
+          ref: odoo_order_text(input.order)
+          partner_id: int(steps.customer.id)
+          partner_shipping_id: steps.ship_to.id
+          currency_id: steps.currency.id
+          invoice_date: input.date
+          invoice_line_ids: >-
+            steps.resolved.lines.map(line, [0, 0, merge(merge(merge(merge(
+              {'name': line.name, 'product_id': line.product_id, 'quantity': line.quantity, 'price_unit': line.price},
+              line.tax_ids == null ? {} : {'tax_ids': [[6, 0, line.tax_ids]]}),
+              line.account_id == null ? {} : {'account_id': line.account_id}),
+              has(line.sale_line) ? {'sale_line_ids': [[4, line.sale_line]]} : {}), line.values)])
+      created:
+        unless: steps.found.row != null
+        call: create
+        with:
+          model: "'account.move'"
+          values: "merge(steps.values, invoice_values(input.order))"
+      posted:
+        unless: steps.is_posted
+        call: post_draft
+        with:
+          type: input.type
+          reference: input.reference
+          net: "input.order.total - default(input.order.tax, 0)"
+          taxes: "has(input.order.tax) ? odoo_wanted(steps.resolved.lines) : []"
+    result: {id: "steps.is_posted ? steps.found.row.id : steps.posted.id"}
 
   # Reads by reference, so that a second draft shows: a call that timed out may have been committed late.
   read_draft:

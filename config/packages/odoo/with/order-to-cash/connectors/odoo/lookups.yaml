@@ -134,7 +134,7 @@ operations:
           - that: "steps.rates.all(one, one.row != null)"
             else: >-
               cel.bind(key, steps.rates.filter(one, one.row == null)[0].rate, key.matches('^[a-z]') ? 'tables/odoo.csv has no ' + key + '_account'
-              : describe_missing_tax('tables/odoo_taxes.csv', table('odoo_taxes'), tax_place(input.order), dec(key)))
+              : describe_missing_tax('tables/odoo_taxes.csv', table('odoo_taxes'), odoo_key_place(input.order, key), dec(key.split(' ')[0])))
       sold:
         when: has(input.sales_order_id)
         call: search
@@ -172,7 +172,7 @@ operations:
       by_rate:
         result: >-
           index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, {
-            'rate': one.rate, 'tax_ids': steps.taxes == null ? null : steps.taxes.ids[i], 'any_rate': one.row.rate == '*',
+            'rate': one.rate, 'tax_ids': steps.taxes == null ? null : steps.taxes.ids[i], 'any_rate': one.row.rate == '*' || one.rate.contains(' '),
             'account_id': has(one.row.account) ? steps.accounts[one.row.account][0].id : null}), 'rate')
     result:
       lines: >-

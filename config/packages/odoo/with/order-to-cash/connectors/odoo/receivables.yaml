@@ -55,71 +55,48 @@ operations:
 
   issue_invoice:
     steps:
-      hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
-      company: {when: odoo_relies_on_user(), call: confirm_company}
-      found: {call: find_document, with: {type: "'out_invoice'", reference: input.reference}}
-      ours:
-        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
-        call: confirm_customer
-        with: {kind: "'invoice'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
-      is_posted: {result: "default(steps.found.row.posted_before, false)"}
-      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
-      resolved:
-        when: "!steps.is_posted"
-        call: resolve_lines
-        with: {order: input.order, sales_order_id?: input.sales_order_id}
-      currency:
-        when: steps.found.row == null
-        call: find_currency
-        with: {code: input.order.total.currency}
-      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
-      position:
-        when: "odoo_id(default(steps.customer.position, false)) != null && !has(input.sales_order_id)"
-        call: confirm_position
-        with: {position: steps.customer.position, lines: steps.resolved.lines}
-      ship_to:
-        unless: steps.found.row != null
-        call: ensure_ship_to
-        with: {customer_id: steps.customer.id, order: input.order}
-      values:
-        when: "steps.found.row == null"
-        result:
-          move_type: "'out_invoice'"
-          invoice_origin: input.reference
-          ref: odoo_order_text(input.order)
-          partner_id: int(steps.customer.id)
-          partner_shipping_id: steps.ship_to.id
-          currency_id: steps.currency.id
-          invoice_date: input.date
-          invoice_line_ids: >-
-            steps.resolved.lines.map(line, [0, 0, merge(merge(merge(merge(
-              {'name': line.name, 'product_id': line.product_id, 'quantity': line.quantity, 'price_unit': line.price},
-              line.tax_ids == null ? {} : {'tax_ids': [[6, 0, line.tax_ids]]}),
-              line.account_id == null ? {} : {'account_id': line.account_id}),
-              has(line.sale_line) ? {'sale_line_ids': [[4, line.sale_line]]} : {}), line.values)])
-      created:
-        unless: steps.found.row != null
-        call: create
-        with:
-          model: "'account.move'"
-          values: "merge(steps.values, invoice_values(input.order))"
-      posted:
-        unless: steps.is_posted
-        call: post_draft
-        with:
-          type: "'out_invoice'"
-          reference: input.reference
-          net: "input.order.total - default(input.order.tax, 0)"
-          taxes: "has(input.order.tax) ? odoo_wanted(steps.resolved.lines) : []"
+      posted: {call: post_document, with: "merge(input, {'type': 'out_invoice'})"}
       invoice:
         call: read_invoice
-        with: {id: "string(steps.is_posted ? steps.found.row.id : steps.posted.id)"}
+        with: {id: "string(steps.posted.id)"}
         expect:
           - that: >-
               result.total.currency == input.order.total.currency && (has(input.order.tax)
               ? result.total == input.order.total && result.tax == input.order.tax : result.total - result.tax == input.order.total)
             else: "result.number + ' has ' + result.total + ' with ' + result.tax + ' of tax, but the order has ' + input.order.total"
     result: steps.invoice
+
+  issue_credit_note:
+    steps:
+      posted: {call: post_document, with: "merge(input, {'type': 'out_refund'})"}
+      note:
+        call: find_document
+        with: {type: "'out_refund'", reference: input.reference}
+        result: >-
+          {'id': result.row.id, 'number': result.row.name, 'total': odoo_money(result.row.state == 'posted' ? result.row.amount_total : 0, result.row.currency_id[1]),
+          'tax': odoo_money(result.row.amount_tax, result.row.currency_id[1])}
+      same:
+        expect:
+          - that: "[steps.note.total, steps.note.tax] == [input.order.total, input.order.tax]"
+            else: "steps.note.number + ' has ' + steps.note.total + ' with ' + steps.note.tax + ' of tax, not ' + input.order.total"
+    result: steps.note
+
+  # A limit of 0 is none (`_build_credit_warning_message` in account_move.py). The sale module's own count of uninvoiced orders is not used.
+  read_credit:
+    steps:
+      currency:
+        call: search
+        cache: 10m
+        with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: "['currency_id']"}
+        result: "result.rows[0].currency_id[1]"
+      customer:
+        call: search
+        with: {model: "'res.partner'", domain: "[['id', '=', int(input.customer_id)], ['active', 'in', [true, false]]]", fields: "['credit', 'credit_limit']"}
+        expect: [{that: "size(result.rows) == 1", else: "'Odoo no longer has the contact ' + input.customer_id"}]
+        result: "result.rows[0]"
+    result:
+      owed: "odoo_money(steps.customer.credit, steps.currency)"
+      limit: "steps.customer.credit_limit > 0 ? odoo_money(steps.customer.credit_limit, steps.currency) : null"
 
   read_invoice:
     steps:
@@ -281,7 +258,7 @@ operations:
         with:
           model: "'account.move'"
           domain: >-
-            [['write_date', '>=', odoo_time(timestamp(input.cursor.since))], ['id', '>', default(input.cursor.after.id, 0)], ['posted_before', '=', true],
+            odoo_changed_since(input.cursor) + [['posted_before', '=', true],
              '|', '&', ['move_type', '=', 'out_invoice'], ['state', '!=', 'draft'],
              '&', ['move_type', '=', 'out_refund'], ['reversed_entry_id.move_type', '=', 'out_invoice']]
           fields: "['name', 'move_type', 'state', 'write_date', 'amount_residual', 'reversed_entry_id']"
@@ -295,7 +272,7 @@ operations:
     result:
       changes: >-
         steps.found.rows.map(row, merge({'revision': [string(row.id), row.write_date, row.state, string(row.amount_residual)].join(' '),
-        'changed_at': string(parse_time(row.write_date, '%Y-%m-%d %H:%M:%S'))}, row.move_type == 'out_invoice' ? {'id': row.id, 'number': row.name}
+        'changed_at': odoo_to_time(row.write_date)}, row.move_type == 'out_invoice' ? {'id': row.id, 'number': row.name}
         : {'id': row.reversed_entry_id[0], 'number': steps.credited[string(row.reversed_entry_id[0])][0].name}))
       more: size(steps.found.rows) == 500
       next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"

@@ -101,7 +101,7 @@ operations:
   date_transfers:
     steps:
       transfers:
-        when: "odoo_is_past(input.date, now) && size(input.transfers) > 0"
+        when: "is_past(input.date, now, company_zone()) && size(input.transfers) > 0"
         call: write
         with: {model: "'stock.picking'", ids: input.transfers, values: {date_done: "input.date + ' 12:00:00'"}}
     result: {}

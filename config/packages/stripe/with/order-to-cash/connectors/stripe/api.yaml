@@ -23,6 +23,7 @@ operations:
       payment_intent?: input.payment_intent
       charge?: input.charge
       payout?: input.payout
+      customer?: input.customer
       "arrival_date[gte]?": input.arrives_from
       "arrival_date[lt]?": input.arrives_before
     result: {items: body.data, more: body.has_more}
@@ -99,3 +100,19 @@ operations:
         detail: >-
           'Stripe failed on this refund and repeats that answer for 24 hours. It may still complete the refund: retry tomorrow, or ask '
           + 'Stripe before you refund by hand'
+
+  create_debit:
+    method: POST
+    path: /v1/payment_intents
+    headers: {Idempotency-Key: "sha256('debit ' + input.reference)"}
+    form:
+      amount: stripe_units(input.amount)
+      currency: input.amount.currency.lower()
+      customer: input.customer
+      payment_method: input.mandate
+      "allowed_payment_method_types[0]": "'sepa_debit'"
+      confirm: "true"
+      description: "'Invoice ' + input.invoice"
+      "metadata[invoice]": input.invoice
+      "metadata[reference]": input.reference
+    result: {id: body.id, status: body.status, amount: body.amount}

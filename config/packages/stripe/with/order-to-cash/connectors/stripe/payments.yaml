@@ -42,6 +42,32 @@ operations:
     outcomes:
       - {when: "status == 200 && !body.active", is: ok, result: {}}
 
+  # `mandate` is the id of a customer's payment method for SEPA Direct Debit (docs.stripe.com/payments/sepa-debit/set-up-payment). The key
+  # must then be able to read Payment Methods and to write Payment Intents.
+  collect:
+    steps:
+      method:
+        call: read_object
+        with: {kind: "'payment_methods'", id: input.mandate}
+        expect:
+          - that: "default(result.object.type, '') == 'sepa_debit' && default(result.object.customer, null) != null"
+            else: "'Stripe has no customer with the SEPA payment method ' + input.mandate"
+        result: result.object
+      earlier:
+        call: list_objects
+        with: {kind: "'payment_intents'", customer: steps.method.customer}
+        result: "result.items.filter(one, default(one.metadata.reference, '') == input.reference)"
+      created:
+        unless: "size(steps.earlier) > 0"
+        call: create_debit
+        with: "merge(input, {'customer': steps.method.customer})"
+      debit: {result: "coalesce(steps.created, steps.earlier[0])"}
+      compared:
+        expect:
+          - {that: "steps.debit.status in ['processing', 'succeeded']", else: "'the debit ' + steps.debit.id + ' has the status ' + steps.debit.status"}
+          - {that: "steps.debit.amount == stripe_units(input.amount)", else: "'the debit ' + steps.debit.id + ' is not of ' + input.amount"}
+    result: {id: steps.debit.id}
+
   # A refund that is pending counts as made: the source reports how it ends.
   pay_back:
     steps:

@@ -83,8 +83,7 @@ operations:
         with: {model: "'product.product'", domain: "[['code', 'in', steps.skus]]", fields: tryton_product_fields()}
         result: "index_by(result.rows, 'code')"
       unknown: {result: "steps.skus.filter(sku, !(sku in steps.products) || size(steps.products[sku]) > 1)"}
-      rates: {result: "distinct(input.order.lines.filter(line, has(line.tax)).map(line, line.tax_rate))"}
-      place: {result: tax_place(input.order)}
+      rates: {result: tryton_list_rates(input.order)}
       liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       known:
         expect:
@@ -92,24 +91,24 @@ operations:
             else: "'Tryton has no active product, or several, with the code ' + steps.unknown.join(', ')"
           - that: "input.order.lines.all(line, !has(line.sku) || line.quantity >= 0)"
             else: "'a product has a negative quantity, and returns within an order are not booked'"
-          - that: "steps.rates.all(rate, tryton_tax_name(steps.place, rate) != null)"
+          - that: "steps.rates.all(one, one.name != null)"
             else: >-
-              describe_missing_tax('tables/tryton_taxes.csv', table('tryton_taxes'), steps.place,
-              steps.rates.filter(rate, tryton_tax_name(steps.place, rate) == null)[0])
+              steps.rates.map(one, one.name == null, describe_missing_tax('tables/tryton_taxes.csv', table('tryton_taxes'), one.place, one.rate))[0]
       found:
         when: "size(steps.rates) > 0"
         call: find
         cache: 10m
         with:
           model: "'account.tax'"
-          domain: "tryton_tax_domain(steps.rates.map(rate, tryton_tax_name(steps.place, rate)))"
+          domain: "tryton_tax_domain(steps.rates.map(one, one.name))"
           fields: "'name rate childs.rate'"
       taxes:
         each: steps.rates
         result:
-          rate: item
-          name: tryton_tax_name(steps.place, item)
-          ids: "steps.found.rows.filter(tax, tax.name == tryton_tax_name(steps.place, item) && tryton_has_rate(tax, item)).map(tax, tax.id)"
+          key: item.key
+          rate: item.rate
+          name: item.name
+          ids: "steps.found.rows.filter(tax, tax.name == item.name && tryton_has_rate(tax, item.rate)).map(tax, tax.id)"
       fitting:
         each: steps.taxes
         expect:
@@ -119,7 +118,7 @@ operations:
       currency: steps.currency.rows[0].id
       lines: >-
         flatten(input.order.lines.map(line, tryton_lines(line, input.order, has(line.sku) ? steps.products[line.sku][0] : null,
-        has(line.tax) ? steps.taxes.filter(tax, tax.rate == line.tax_rate)[0].ids : [])))
+        has(line.tax) ? steps.taxes.filter(tax, tax.key == tax_key(line))[0].ids : [])))
 
   # Gives the lines of a draft `document`, which have no taxes, Tryton's own, and returns it. They depend on the customer's tax rule and on
   # the product's category or, without a product, on the revenue account, so Tryton is asked once for each.

@@ -108,7 +108,7 @@ operations:
           model: "'stock.shipment.out.return'"
           values:
             reference: input.reference
-            effective_date: "tryton_is_past(input.date, now) ? tryton_date(input.date) : null"
+            effective_date: "is_past(input.date, now, company_zone()) ? tryton_date(input.date) : null"
             customer: steps.sale.shipments[0].customer
             warehouse: steps.sale.shipments[0].warehouse.id
             warehouse_input: steps.sale.shipments[0].warehouse.input_location

@@ -124,6 +124,35 @@ operations:
       known: {when: "steps.posted == null", call: read_invoice, with: {id: "string(steps.found.posted[0].id)"}}
     result: "steps.posted == null ? steps.known : tryton_invoice(steps.posted, [])"
 
+  # It is an invoice with negative quantities.
+  issue_credit_note:
+    steps:
+      note:
+        call: issue_invoice
+        with:
+          reference: input.reference
+          customer_id: input.customer_id
+          date: input.date
+          order: >-
+            merge(input.order, {'total': -input.order.total, 'tax': -input.order.tax,
+            'lines': input.order.lines.map(line, merge(line, {'quantity': -line.quantity, 'net': -line.net, 'tax': -line.tax}))})
+        expect: [{that: "!result.cancelled && result.total == -input.order.total", else: "result.number + ' is cancelled, or is not of ' + input.order.total"}]
+    result: {id: steps.note.id, number: steps.note.number, total: -steps.note.total, tax: -steps.note.tax}
+
+  # The limit is a field of the module account_credit_limit, which was not run.
+  read_credit:
+    steps:
+      field:
+        call: find
+        cache: 10m
+        with: {model: "'ir.model.field'", domain: "[['model', '=', 'party.party'], ['name', '=', 'credit_limit_amount']]", fields: "'name'"}
+      party:
+        call: read
+        with: {model: "'party.party'", id: input.customer_id, fields: "(['receivable', 'currency.code'] + steps.field.rows.map(row, row.name)).join(' ')"}
+    result:
+      owed: "tryton_money(steps.party.receivable, steps.party.currency.code)"
+      limit: "default(steps.party.credit_limit_amount, null) == null ? null : tryton_money(steps.party.credit_limit_amount, steps.party.currency.code)"
+
   read_invoice:
     steps:
       found:

@@ -54,8 +54,8 @@ operations:
           values: "merge(steps.values, sales_order_values(input.order))"
           fields: tryton_sale_fields()
       sale: {result: "steps.new ? steps.created : steps.found.rows[0]"}
-      net: {result: "sum(input.order.lines.map(line, line.net))"}
-      exact: {expect: [{that: "tryton_mismatch(steps.sale, steps.net, null) == null", else: "tryton_mismatch(steps.sale, steps.net, null)"}]}
+      amount: {result: "sum(input.order.lines.map(line, line.net))"}
+      exact: {expect: [{that: "tryton_mismatch(steps.sale, steps.amount, null) == null", else: "tryton_mismatch(steps.sale, steps.amount, null)"}]}
       taxed:
         when: "steps.sale.state == 'draft' && !has(input.order.tax)"
         call: apply_default_taxes
@@ -96,7 +96,7 @@ operations:
     steps:
       start: {result: input.shipment}
       dated:
-        when: "tryton_is_past(input.date, now)"        # otherwise Tryton takes its own today, which in its time zone may be our yesterday
+        when: "is_past(input.date, now, company_zone())"        # otherwise Tryton takes its own today, which in its time zone may be our yesterday
         call: write
         with: {model: "'stock.shipment.out'", id: steps.start.id, values: {effective_date: tryton_date(input.date)}}
       waiting:
@@ -214,7 +214,7 @@ operations:
           model: "'stock.shipment.out.return'"
           values:
             reference: input.reference
-            effective_date: "tryton_is_past(input.date, now) ? tryton_date(input.date) : null"
+            effective_date: "is_past(input.date, now, company_zone()) ? tryton_date(input.date) : null"
             customer: steps.sale.shipments[0].customer
             warehouse: steps.sale.shipments[0].warehouse.id
             warehouse_input: steps.sale.shipments[0].warehouse.input_location

@@ -74,14 +74,7 @@ operations:
     steps:
       hooks: {expect: [{that: "xero_check_invoice_hooks(input.order) == ''", else: "xero_check_invoice_hooks(input.order)"}]}
       reference: {result: "xero_reference(input.reference, 255)"}
-      unknown_rates:
-        result: "xero_rates(input.order).filter(rate, xero_tax(tax_place(input.order), rate) == null)"
-      rates:
-        expect:
-          - that: "size(steps.unknown_rates) == 0"
-            else: "describe_missing_tax('tables/xero_taxes.csv', table('xero_taxes'), tax_place(input.order), steps.unknown_rates[0])"
-          - that: "input.order.lines.all(line, xero_line_account(line) != '')"
-            else: "'tables/xero.csv has no ' + input.order.lines.filter(line, xero_line_account(line) == '')[0].liability + '_account'"
+      rates: {expect: [{that: "xero_find_lack(input.order) == ''", else: xero_find_lack(input.order)}]}
       found:
         call: search
         with: {kind: "'Invoices'", where: "'Type==\"ACCREC\" AND Reference==\"' + steps.reference + '\"'", page: 1}
@@ -126,6 +119,14 @@ operations:
             else: "result.row.InvoiceNumber + ' is ' + result.row.Status.lower() + ' and has ' + xero_amounts(result.row) + ' after its approval'"
         result: result.row
     result: "xero_invoice(coalesce(steps.approved, steps.found))"
+
+  issue_credit_note:
+    steps:
+      rates: {expect: [{that: "xero_find_lack(input.order) == ''", else: xero_find_lack(input.order)}]}
+      note:
+        call: post_credit_note
+        with: "merge(input, {'lines': xero_lines(input.order), 'total': input.order.total, 'tax': input.order.tax})"
+    result: steps.note.posted
 
   read_invoice:
     steps:
@@ -262,19 +263,10 @@ operations:
 
   credit_invoice:
     steps:
-      reference: {result: "xero_reference(input.reference, 255)"}
-      found:
-        call: search
-        with: {kind: "'CreditNotes'", where: "'Type==\"ACCRECCREDIT\" AND Reference==\"' + steps.reference + '\"'", page: 1}
-        result: "(xero_with_reference(result.rows, steps.reference).filter(row, row.Status != 'VOIDED') + [null])[0]"
-      ours:
-        when: "steps.found != null"
-        expect:
-          - that: "steps.found.Contact.ContactID == input.customer_id"
-            else: "'the credit note with the reference ' + steps.reference + ' belongs to another customer in Xero: correct its reference there'"
+      known: {call: find_credit_note, with: input}
       to_apply:
         result: >-
-          input.apply.amount - sum(default(steps.found.Allocations, []).map(one,
+          input.apply.amount - sum(default(steps.known.row.Allocations, []).map(one,
           one.Invoice.InvoiceID == input.invoice_id && !default(one.IsDeleted, false), one.Amount))
       invoice:
         when: "steps.to_apply > 0"
@@ -291,30 +283,66 @@ operations:
           - that: "has(item.booking) || xero_tax({'country': ''}, default(item.tax_rate, 0)) != null"
             else: "'tables/xero_taxes.csv has no row for ' + string(default(item.tax_rate, 0)) + ' % at home'"
       note:
+        call: post_credit_note
+        with:
+          reference: input.reference
+          customer_id: input.customer_id
+          date: input.date
+          known: steps.known
+          total: input.total
+          tax: sum(input.parts.map(part, part.tax))
+          lines: >-
+            input.parts.map(part, {'Description': coalesce(or_null(input.reason), 'Credit').substring(0, 4000), 'Quantity': 1,
+            'UnitAmount': part.net.amount, 'TaxAmount': part.tax.amount, 'AccountCode': default(part.booking.account, xero_setting('sales')),
+            'TaxType': has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code})
+      applied:
+        unless: "steps.to_apply <= 0"
+        call: allocate_credit
+        with: {id: steps.note.posted.id, invoice_id: input.invoice_id, amount: steps.to_apply, date: input.date}
+        expect: [{that: "result.amount == steps.to_apply", else: "'Xero applied ' + string(result.amount) + ', not ' + string(steps.to_apply)"}]
+    result: steps.note.posted
+
+  find_credit_note:
+    steps:
+      reference: {result: "xero_reference(input.reference, 255)"}
+      found:
+        call: search
+        with: {kind: "'CreditNotes'", where: "'Type==\"ACCRECCREDIT\" AND Reference==\"' + steps.reference + '\"'", page: 1}
+        result: "(xero_with_reference(result.rows, steps.reference).filter(row, row.Status != 'VOIDED') + [null])[0]"
+      ours:
+        when: "steps.found != null"
+        expect:
+          - that: "steps.found.Contact.ContactID == input.customer_id"
+            else: "'the credit note with the reference ' + steps.reference + ' belongs to another customer in Xero: correct its reference there'"
+    result: {reference: steps.reference, row: steps.found}
+
+  # `known` is the result of `find_credit_note`, if that was called already.
+  post_credit_note:
+    steps:
+      found: {when: "!has(input.known)", call: find_credit_note, with: input}
+      known: {result: "coalesce(steps.found, input.known)"}
+      note:
         result:
           Type: "'ACCRECCREDIT'"
-          Reference: steps.reference
+          Reference: steps.known.reference
           Contact: {ContactID: input.customer_id}
           Date: input.date
           CurrencyCode: input.total.currency
           LineAmountTypes: "'Exclusive'"
-          LineItems: >-
-            input.parts.map(part, {'Description': coalesce(or_null(input.reason), 'Credit').substring(0, 4000), 'Quantity': 1,
-            'UnitAmount': part.net.amount, 'TaxAmount': part.tax.amount, 'AccountCode': default(part.booking.account, xero_setting('sales')),
-            'TaxType': has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code})
+          LineItems: input.lines
       draft:
-        unless: "steps.found != null && !xero_is_draft(steps.found)"
+        unless: "steps.known.row != null && !xero_is_draft(steps.known.row)"
         call: save
         with:
           kind: "'CreditNotes'"
-          record: "merge(steps.note, steps.found == null ? {'Status': 'DRAFT'} : {'Status': 'DRAFT', 'CreditNoteID': steps.found.CreditNoteID})"
+          record: "merge(steps.note, steps.known.row == null ? {'Status': 'DRAFT'} : {'Status': 'DRAFT', 'CreditNoteID': steps.known.row.CreditNoteID})"
         result: result.row
-      saved: {result: "coalesce(steps.draft, steps.found)"}
+      saved: {result: "coalesce(steps.draft, steps.known.row)"}
       compared:
         expect:
-          - that: "xero_has_amounts(steps.saved, input.total, sum(input.parts.map(part, part.tax)))"
+          - that: "xero_has_amounts(steps.saved, input.total, input.tax)"
             else: >-
-              input.total + ' with ' + sum(input.parts.map(part, part.tax)) + ' tax are to be credited, but ' + steps.saved.CreditNoteNumber
+              input.total + ' with ' + input.tax + ' tax are to be credited, but ' + steps.saved.CreditNoteNumber
               + ' (' + steps.saved.Status.lower() + ') has ' + xero_amounts(steps.saved)
       approved:
         unless: "steps.draft == null"
@@ -323,16 +351,12 @@ operations:
         expect:
           - that: "!xero_is_draft(result.row) && result.row.Total == steps.draft.Total"
             else: "result.row.CreditNoteNumber + ' is ' + result.row.Status.lower() + ' and has ' + xero_amounts(result.row) + ' after its approval'"
-      applied:
-        unless: "steps.to_apply <= 0"
-        call: allocate_credit
-        with: {id: steps.saved.CreditNoteID, invoice_id: input.invoice_id, amount: steps.to_apply, date: input.date}
-        expect: [{that: "result.amount == steps.to_apply", else: "'Xero applied ' + string(result.amount) + ', not ' + string(steps.to_apply)"}]
     result:
-      id: steps.saved.CreditNoteID
-      number: steps.saved.CreditNoteNumber
-      total: "money(steps.saved.Total, steps.saved.CurrencyCode)"
-      tax: "money(steps.saved.TotalTax, steps.saved.CurrencyCode)"
+      posted:
+        id: steps.saved.CreditNoteID
+        number: steps.saved.CreditNoteNumber
+        total: "money(steps.saved.Total, steps.saved.CurrencyCode)"
+        tax: "money(steps.saved.TotalTax, steps.saved.CurrencyCode)"
 
   book_refund:
     steps:

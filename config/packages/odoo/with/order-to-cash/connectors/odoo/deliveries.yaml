@@ -1,0 +1,92 @@
+# Reads what is shipped in Odoo, and what is in stock. The carrier and the tracking number are those of the app Delivery, if it is installed.
+#
+# Stock is that of all the company's warehouses. Odoo hides the fraction of a second in `write_date`, so pages go by id.
+
+extends: odoo
+
+operations:
+  read_deliveries:
+    steps:
+      order: {call: read_order_lines, with: {id: input.id}}
+      moves:
+        call: search
+        with:
+          model: "'stock.move'"
+          domain: "[['picking_id.sale_id', '=', int(input.id)], ['state', '!=', 'cancel'], ['origin_returned_move_id', '=', false]]"
+          fields: "['picking_id', 'picking_code', 'state', 'product_id', odoo_names().moved]"
+        result: result.rows
+      sent: {result: "steps.moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
+      lacking:
+        result: >-
+          index_by(steps.order.goods.map(line, {'id': line.product_id[0], 'line': line}), 'id').transformList(id, same,
+          sum(same.map(one, one.line.product_uom_qty)) > sum(steps.sent.map(move, move.product_id[0] == same[0].id, move[odoo_names().moved])), same[0].line.product_id[1])
+      open:
+        expect:
+          - that: "size(steps.lacking) == 0 || steps.moves.exists(move, move.state != 'done')"
+            else: "'nothing is left to ship of ' + steps.order.number + ' in Odoo, without all of ' + steps.lacking.join(', ') + ': change the order in the shop'"
+      known:
+        when: "size(steps.sent) > 0"
+        call: ask
+        cache: 10m
+        with: {model: "'stock.picking'", method: "'fields_get'", arguments: {allfields: "['carrier_id', 'carrier_tracking_ref']", attributes: "['type']"}}
+      transfers:
+        when: "size(steps.sent) > 0"
+        call: search
+        with:
+          model: "'stock.picking'"
+          domain: "[['id', 'in', steps.sent.map(move, move.picking_id[0])]]"
+          fields: "['date_done'] + keys(steps.known.answer)"
+          order: "'date_done, id'"
+      skus: {when: "size(steps.sent) > 0", call: read_skus, with: {ids: "steps.sent.map(move, move.product_id[0])"}}
+    result:
+      id: input.id
+      complete: "size(steps.lacking) == 0"
+      shipments: "default(steps.transfers.rows, []).map(row, odoo_shipment(row, steps.sent.filter(move, move.picking_id[0] == row.id), steps.skus))"
+
+  read_skus:
+    steps:
+      found:
+        call: search
+        with: {model: "'product.product'", domain: "[['id', 'in', input.ids], ['active', 'in', [true, false]]]", fields: "['default_code']"}
+    result: "index_by(steps.found.rows, 'id').transformMap(id, same, or_null(same[0].default_code))"
+
+  list_changed_deliveries:
+    steps:
+      found:
+        call: search
+        with:
+          model: "'stock.picking'"
+          domain: "odoo_changed_since(input.cursor) + [['state', 'in', ['done', 'cancel']], ['sale_id.origin', '!=', false]]"
+          fields: "['sale_id', 'state', 'write_date']"
+          limit: 500
+      sales:
+        when: "size(steps.found.rows) > 0"
+        call: search
+        with: {model: "'sale.order'", domain: "[['id', 'in', steps.found.rows.map(row, row.sale_id[0])]]", fields: "['origin']"}
+        result: "index_by(result.rows, 'id')"
+    result:
+      changes: >-
+        steps.found.rows.map(row, {'reference': steps.sales[string(row.sale_id[0])][0].origin, 'revision': string(row.id) + ' ' + row.state,
+        'changed_at': odoo_to_time(row.write_date)})
+      more: size(steps.found.rows) == 500
+      next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
+
+  list_changed_stock:
+    steps:
+      found:
+        call: search
+        with: {model: "'stock.move'", domain: odoo_changed_since(input.cursor), fields: "['product_id', 'write_date']", limit: 500}
+      times: {result: "index_by(steps.found.rows.map(row, {'product': row.product_id[0], 'at': row.write_date}), 'product')"}
+      products:
+        when: "size(steps.times) > 0"
+        call: search
+        with:
+          model: "'product.product'"
+          domain: "[['id', 'in', keys(steps.times).map(id, int(id))], ['default_code', '!=', false], odoo_stocked('')]"
+          fields: "['default_code', 'qty_available', 'outgoing_qty']"
+    result:
+      changes: >-
+        default(steps.products.rows, []).map(row, {'sku': row.default_code, 'available': round(row.qty_available - row.outgoing_qty, 6),
+        'changed_at': odoo_to_time(math.greatest(steps.times[string(row.id)].map(one, one.at)))})
+      more: size(steps.found.rows) == 500
+      next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"

@@ -1,0 +1,122 @@
+# The questions of an order that do not come from the planner, and its sentences.
+
+functions:
+  ask:
+    takes: {topic: text, cause: text, reason: text}
+    returns: plan
+    is: {next: "'ask'", topic: topic, cause: cause, reason: reason, postings: "[]"}
+
+  name_team:
+    takes: {topic: text}
+    returns: text
+    is: "topic in ['stock', 'return', 'shipment'] ? 'logistics' : topic in ['balance', 'customer', 'setting'] ? 'order-management' : 'accounts-receivable'"
+
+  # Says why a setting cannot work with these systems; empty if all can.
+  find_unfit_setting:
+    returns: text
+    let:
+      unknown: "(send_shipments_to() + send_stock_to()).filter(name, !(name in systems_of('order-to-cash') + own_shops()))"
+      stock: "erp_ships() || size(send_stock_to()) > 0 ? 'daily_summary moves no stock, which erp_ships and send_stock_to rely on' : ''"
+    is: >-
+      daily_summary() && !has_role('receivables.issue_credit_note') ? 'the connector of the ERP cannot book a daily_summary'
+      : erp_ships() && !has_role('sales_orders.read_deliveries') ? 'the connector of the ERP cannot read the deliveries for erp_ships'
+      : check_credit() && !has_role('receivables.read_credit') ? 'the connector of the ERP cannot check_credit'
+      : size(unknown) > 0 ? unknown[0] + ' in send_shipments_to or send_stock_to is none of the systems' : daily_summary() ? stock : ''
+
+  ask_for_setting:
+    returns: plan
+    is: "ask('setting', 'Setting does not fit', 'is not booked, because ' + find_unfit_setting() + ': change company.yaml')"
+
+  ask_for_balance:
+    takes: {order: order_progress}
+    returns: plan
+    is: >-
+      ask('balance', 'Order does not add up', (order.invoice == null ? 'is not booked: ' : 'has a change that is not booked: ')
+      + find_imbalance(order.sale) + '. Correct the order, or the mapping in its source')
+
+  ask_for_customer:
+    takes: {name: text}
+    returns: plan
+    is: "ask('customer', 'Customer not synced', 'is not booked, because the customer sync has not brought ' + name + ' to the ERP')"
+
+  # The warehouse knows an order by its key, and would answer with the shipment that it has stopped.
+  ask_for_release:
+    takes: {shipment: text}
+    returns: plan
+    is: "ask('shipment', 'Stopped shipment to release', 'was reopened or edited: release its shipment ' + shipment + ' in the warehouse, as it is now')"
+
+  ask_for_refund:
+    takes: {invoice: text}
+    returns: plan
+    is: "ask('refund', 'Cancelled without a refund', 'is cancelled, and invoice ' + invoice + ' is not credited in full: refund it in the shop, or credit it')"
+
+  # The goods without a SKU whose stock nobody has booked yet.
+  list_unnamed_goods:
+    takes: {order: order_progress}
+    returns: [text]
+    is: >-
+      order.summarized || order.books.exists(one, default(one.fact, '') == 'unnamed goods') ? []
+      : order.sale.lines.map(line, has(line.stocked) && !has(line.sku), string(line.quantity) + ' × ' + line.description)
+
+  ask_for_stock:
+    takes: {order: order_progress}
+    returns: plan
+    is:
+      next: "'ask'"
+      topic: "'stock'"
+      cause: "'Goods without a SKU'"
+      reason: "'has shipped ' + list_unnamed_goods(order).join(', ') + ' without a SKU: take that out of stock in the ERP, and give it one in the shop'"
+      postings: "[{'kind': 'note', 'fact': 'unnamed goods', 'date': order.sale.date, 'amount': order.sale.total * 0}]"
+
+  # A further invoice has the taxes of the new country, so it cannot take back those of the old one.
+  is_taxed_elsewhere:
+    takes: {order: order_progress}
+    returns: bool
+    is: >-
+      order.plan.next in ['sales_order', 'invoice'] && order.invoice != null && default(order.country, '') != tax_country(order.sale)
+      && planned_order(order).lines.exists(line, line.net < 0)
+
+  ask_for_tax:
+    takes: {order: order_progress}
+    returns: plan
+    is:
+      next: "'ask'"
+      topic: "'change'"
+      cause: "'Order changed after booking'"
+      reason: >-
+        'is invoiced for ' + order.country + ', and now goes to ' + tax_country(order.sale) + ' for ' + order.sale.total
+        + ': book the difference and its tax in the ERP'
+      postings: "with_postings(order.plan, {'kind': 'edit'}).postings"
+
+  # The first half of the sentence about a refusal. It is also the cause under which the orders wait.
+  describe_step:
+    takes: {step: text}
+    returns: text
+    let:
+      steps:
+        identify: "'the ERP has refused its customer'"
+        calculate_tax: "'the tax engine has refused the order'"
+        ship_order: "'the warehouse has refused the order'"
+        read_deliveries: "'its deliveries cannot be read in the ERP'"
+        tell_shop: "'the shop has refused its shipment'"
+        search: "'the ERP could not be searched for its documents'"
+        sales_order: "'the ERP has refused the order'"
+        invoice: "'the ERP has refused the invoice'"
+        closing: "'the ERP has refused to close its sales order'"
+        reduction: "'the ERP has refused to take goods off its sales order'"
+        delivery: "'the ERP has refused the delivery'"
+        part_delivery: "'the ERP has refused the delivery'"
+    is: "default(steps[step], 'the ERP has refused the return')"
+
+  describe_wait:
+    takes: {state: text, step: text, is_summarized: bool}
+    returns: text
+    let:
+      waits:
+        sync: "'Waiting for the customer sync to bring its customer to the ERP.'"
+        items: "'Waiting for the item sync to bring its items to the ERP.'"
+        awaiting_shipment: "'Waiting for its shipment to be reported.'"
+        awaiting_payment: "'Waiting for the payment of its invoice.'"
+        awaiting_refund: "'Waiting for the credit note, and for the refund of anything that was paid.'"
+        paid: "is_summarized ? 'It is booked in a daily summary. Refund it in the shop.' : 'To credit or refund it, open its invoice.'"
+    is: "default(waits[state == 'waiting' ? step : state], '')"
