@@ -9,6 +9,7 @@ use syncline_integration::Files;
 
 mod blocks;
 mod copies;
+mod demo;
 mod excerpt;
 mod packages;
 mod settings;
@@ -20,6 +21,7 @@ pub(crate) use copies::{
     FIRST_CURSOR, INTAKE_LINE, list_copied_systems, read_common_copies, read_system_copies,
 };
 pub use copies::{customer_files, find_roles, sync_system_files, system_files};
+pub(crate) use demo::demo_files;
 pub use packages::{ORDER_TO_CASH, SYNC_TEMPLATES, list_packages};
 pub(crate) use packages::{PACKAGED_TEMPLATES, find_package, list_systems_for};
 pub use settings::{EnvSetting, list_settings};
@@ -53,7 +55,7 @@ static SHIPPED: [(&str, Dir<'_>); 11] = [
     ("views", include_dir!("$CARGO_MANIFEST_DIR/config/views")),
 ];
 
-/// Returns the files of the built-in integration: order to cash with the simulated systems.
+/// Returns the files of the integration of the first releases, which calls the simulated systems.
 pub fn default_files() -> Files {
     let parts = SHIPPED.iter().map(|(part, folder)| (part, read_built_in(folder).into_iter()));
     parts.flat_map(|(part, files)| files.map(move |(path, text)| (format!("{part}/{path}"), text))).collect()

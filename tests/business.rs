@@ -9,16 +9,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use syncline::demo::{self, Books, DemoPlan, DemoProgress};
-use syncline::integration;
-
-#[test]
-fn the_demo_plays_every_shipped_kind() {
-    let played: BTreeSet<_> = demo::kinds().map(str::to_owned).collect();
-    let read = integration::read(&integration::default_files(), "config");
-    let integration = read.integration.unwrap_or_else(|| panic!("{}", read.problems));
-    let shipped = integration.catalog.iter().map(|process| process.name.to_string());
-    assert_eq!(played, shipped.collect());
-}
 
 fn setting(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())

@@ -181,16 +181,16 @@ fn print_endpoints(stage: &DemoStage, directory: &Path) {
         "\nStill running; press Ctrl-C to stop.\n\
          \x20 exceptions   http://{node}/\n\
          \x20 processes    http://{node}/processes\n\
-         \x20 an order     http://{node}/v1/entities/order/SO-000001/timeline\n\
+         \x20 an order     http://{node}/entities/order/webshop-100001\n\
          \x20 a supplier   http://{node}/v1/entities/supplier/SUP-00011/timeline\n\
-         \x20 a customer   http://{node}/v1/entities/customer/CU-000003\n\
+         \x20 the close    http://{node}/close\n\
          \x20 an employee  http://{node}/v1/entities/employee/W-000006\n\
          \x20 metrics      http://{node}/metrics\n\
          \x20 ledger       http://{sandbox}/ledger/summary\n\
          \x20 faults       http://{sandbox}/faults\n\
          \x20 store        {}\n\
          \n  Try: syncline exceptions list{to}\n\
-         \x20      syncline entity timeline order/SO-000001{to}",
+         \x20      syncline entity timeline order/webshop-100001{to}",
         directory.display()
     ));
 }

@@ -36,6 +36,9 @@ pub(super) struct Args {
     /// A reference to the secret that signs what people click in the chat. Without it, clicks lead nowhere.
     #[arg(long, value_name = "REF", default_value = "env:SYNCLINE_CHAT_SECRET")]
     chat_secret: SecretRef,
+    /// A reference to the secret that signs the webshop's webhooks. Without it, the shop sends none.
+    #[arg(long, value_name = "REF", default_value = "env:SYNCLINE_WEBSHOP_SECRET")]
+    webshop_secret: SecretRef,
     /// Random seed: decides which calls fail.
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -56,6 +59,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
         ("payments", &args.payments_secret),
         ("bank", &args.bank_secret),
         ("chat", &args.chat_secret),
+        ("webshop", &args.webshop_secret),
     ] {
         match secret.resolve() {
             Ok(secret) => drop(secrets.insert(source.to_owned(), secret)),
@@ -75,7 +79,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     out.print_text(&format!(
         "The sandbox is running at http://{}: {}, /ledger, /faults",
         sandbox.address(),
-        Sandbox::systems().collect::<Vec<_>>().join(" ")
+        Sandbox::FOR_PACKAGE.into_iter().chain(Sandbox::systems()).collect::<Vec<_>>().join(" ")
     ))?;
     wait_for_stop().await?;
     sandbox.stop().await;

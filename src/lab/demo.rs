@@ -1,48 +1,38 @@
 //! The demo: a node with its real store, the simulated systems, and a day of trouble in a minute.
 //!
-//! Plays every kind of business in the shipped integration, some hundreds of instances together. Webhooks arrive twice, out of
-//! order and with mistakes; people edit records at the systems' screens, correct what is missing, decide and change their minds.
-//! The systems that the node calls fail in every possible way, the tax engine has an outage, and while calls wait for it the node
-//! is killed and restarted. At the end the books must balance: the messages that senders got acknowledged, the node's journal, and
-//! the records of the systems.
+//! Plays orders on the order-to-cash package, and the templates for subscriptions, employees and suppliers, some hundreds of instances
+//! together. Webhooks arrive twice, out of order and with mistakes; people edit records at the systems' screens, correct what is missing,
+//! decide and change their minds. The systems that the node calls fail in every possible way, the ERP has an outage, and while calls wait
+//! for it the node is killed and restarted. At the end the books must balance: the messages that senders got acknowledged, the node's
+//! journal, and the records of the systems.
 //!
 //! ```text
-//! stage    node and sandbox: start, kill, restart             order, invoice, payment, payout, subscription, amendment, employee,
-//! senders  webhooks and events, retried until acknowledged    supplier, customer, item, shop_order: one kind each: plays an
-//! people   screens, commands, decisions                       instance by its number, and compares it with the systems' records
-//! money    invoices, payments and payouts by people           agree    compares entities with the systems' records
-//! watch    waits for conditions                               journal  reads the node's messages and entities
+//! stage    node and sandbox: start, kill, restart             order, subscription, amendment, employee, supplier: one kind each:
+//! senders  webhooks and events, retried until acknowledged    plays an instance by its number, and compares it with the systems
+//! people   screens, commands, decisions                       agree    compares entities with the systems' records
+//! basket   an order as the shop has it                        journal  reads the node's messages and entities
+//! watch    waits for conditions                               close    runs the tie-out
 //! trouble  faults, an outage and a crash                      books    checks that everything adds up
 //! ```
 
 mod agree;
 mod amendment;
 mod applied;
+mod basket;
 mod books;
-mod contract;
-mod customer;
-mod debit;
+mod close;
 mod employee;
-mod invoice;
-mod item;
 mod journal;
-mod money;
 mod notices;
 mod order;
 mod patience;
-mod payment;
-mod payout;
 mod people;
 mod senders;
-mod shop_order;
 mod stage;
-mod statement;
-mod stocktake;
 mod subscription;
 mod supplier;
 mod trouble;
 mod watch;
-mod withdrawal;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -90,7 +80,11 @@ impl DemoPlan {
     }
 
     fn count(&self, kind: &BusinessKind) -> u64 {
-        if kind.name == order::KIND { self.orders } else { self.others }
+        match kind.name {
+            order::KIND => self.orders,
+            order::INVOICE | order::PAYMENT => 0,
+            _ => self.others,
+        }
     }
 
     fn list_selected_kinds(&self) -> impl Iterator<Item = &'static BusinessKind> {
@@ -152,8 +146,6 @@ pub type ProgressCallback = Arc<dyn Fn(DemoProgress) + Send + Sync>;
 struct Expectation {
     entity: EntityId,
     states: &'static [&'static str],
-    /// True if the entity may be missing, because the instance that creates it may have been cancelled first.
-    may_be_absent: bool,
 }
 
 /// A condition that was never met, as a sentence. The play ends there, and the books report it.
@@ -182,53 +174,34 @@ fn no_secrets(_: &EntityId) -> Vec<String> {
     Vec::new()
 }
 
+/// The play of a kind whose entities come of orders.
+fn with_orders(_: Arc<DemoStage>, _: u64) -> PlayFuture {
+    Box::pin(async { Ok(Vec::new()) })
+}
+
 const KINDS: &[BusinessKind] = &[
     BusinessKind {
         name: order::KIND,
         agree: "orders agree everywhere",
-        systems: "ERP, CRM, tax engine, warehouse, support desk",
+        systems: "shop, ERP",
         play: |stage, number| Box::pin(order::play(stage, number)),
         check: order::check,
         secrets: no_secrets,
     },
     BusinessKind {
-        name: invoice::KIND,
+        name: order::INVOICE,
         agree: "invoices agree everywhere",
-        systems: "ERP, CRM, payment provider, support desk",
-        play: |stage, number| Box::pin(invoice::play(stage, number)),
-        check: invoice::check,
+        systems: "ERP",
+        play: with_orders,
+        check: order::check_invoice,
         secrets: no_secrets,
     },
     BusinessKind {
-        name: payment::KIND,
+        name: order::PAYMENT,
         agree: "payments agree everywhere",
-        systems: "ERP, payment provider, bank",
-        play: |stage, number| Box::pin(payment::play(stage, number)),
-        check: payment::check,
-        secrets: no_secrets,
-    },
-    BusinessKind {
-        name: payout::KIND,
-        agree: "payouts agree everywhere",
-        systems: "payment provider, bank, ERP",
-        play: |stage, number| Box::pin(payout::play(stage, number)),
-        check: payout::check,
-        secrets: no_secrets,
-    },
-    BusinessKind {
-        name: withdrawal::KIND,
-        agree: "withdrawals agree everywhere",
-        systems: "bank, ERP",
-        play: |stage, number| Box::pin(withdrawal::play(stage, number)),
-        check: withdrawal::check,
-        secrets: no_secrets,
-    },
-    BusinessKind {
-        name: contract::KIND,
-        agree: "contracts agree everywhere",
-        systems: "ERP, billing, notifications",
-        play: |stage, number| Box::pin(contract::play(stage, number)),
-        check: contract::check,
+        systems: "ERP",
+        play: with_orders,
+        check: order::check_payment,
         secrets: no_secrets,
     },
     BusinessKind {
@@ -263,30 +236,6 @@ const KINDS: &[BusinessKind] = &[
         check: supplier::check,
         secrets: supplier::all_accounts,
     },
-    BusinessKind {
-        name: customer::KIND,
-        agree: "customers agree everywhere",
-        systems: "CRM, both ERPs, shop",
-        play: |stage, number| Box::pin(customer::play(stage, number)),
-        check: customer::check,
-        secrets: no_secrets,
-    },
-    BusinessKind {
-        name: item::KIND,
-        agree: "items agree everywhere",
-        systems: "ERP, warehouse, shop",
-        play: |stage, number| Box::pin(item::play(stage, number)),
-        check: item::check,
-        secrets: no_secrets,
-    },
-    BusinessKind {
-        name: shop_order::KIND,
-        agree: "shop orders agree everywhere",
-        systems: "shop, second ERP",
-        play: |stage, number| Box::pin(shop_order::play(stage, number)),
-        check: shop_order::check,
-        secrets: no_secrets,
-    },
 ];
 
 /// Returns the names of all kinds, which are those of their processes.
@@ -294,7 +243,7 @@ pub fn kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().map(|kind| kind.name)
 }
 
-/// Plays the whole demo on the files of the shipped integration. Node and sandbox keep running until the stage is stopped or dropped.
+/// Plays the whole demo on the files of its integration. Node and sandbox keep running until the stage is stopped or dropped.
 pub async fn play_with(
     shipped: syncline_integration::Files,
     plan: &DemoPlan,
@@ -304,30 +253,14 @@ pub async fn play_with(
     let stage = Arc::new(DemoStage::open(shipped, plan).await?);
     let all = plan.instances();
     let scene = |text: String| tell(DemoProgress::Scene(text));
-    scene(format!(
-        "{all} instances of {} kinds of business, {} systems that fail now and then",
-        plan.list_selected_kinds().count(),
-        sandbox::Sandbox::systems().count()
-    ));
+    scene(format!("{all} instances of business, with systems that fail now and then"));
 
     let ended = Sender::new(0);
-    let clerk = async {
-        loop {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            stage.correct_bookings(&tell).await;
-        }
-    };
-    let day = async {
-        tokio::join!(
-            play_instances(&stage, plan, &ended, &tell),
-            trouble::play_scenes(&stage, plan, ended.subscribe(), &tell),
-            stage.send_noise(),
-        )
-    };
-    let (played, outage, ()) = tokio::select! {
-        day = day => day,
-        never = clerk => never,
-    };
+    let (played, outage, ()) = tokio::join!(
+        play_instances(&stage, plan, &ended, &tell),
+        trouble::play_scenes(&stage, plan, ended.subscribe(), &tell),
+        stage.send_noise(),
+    );
     let dealt = outage? + stage.sandbox.count_faults();
     scene("all messages are sent; waiting for the last calls".to_owned());
     stage.sandbox.clear_faults();
@@ -341,7 +274,6 @@ pub async fn play_with(
     if let Err(StallError(why)) = stage.wait_until_quiet().await {
         ends.stuck.push(why);
     }
-    stage.correct_bookings(&tell).await;
     ends.clicked = notices::click_button(&stage).await?;
     if let Err(StallError(why)) = stage.wait_until_quiet().await {
         ends.stuck.push(why);

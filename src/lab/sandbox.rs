@@ -3,6 +3,8 @@
 //!
 //! | path | system | like |
 //! | --- | --- | --- |
+//! | `/accounts` | ERP that fills the roles `receivables` and `sales_orders` of order to cash | none |
+//! | `/webshop` | shop for order to cash; sends a webhook when an order changes | none |
 //! | `/crm` | CRM; sends a webhook when a person edits an account | Salesforce |
 //! | `/erp` | ERP; sends a webhook when a person edits an item or a customer's terms | NetSuite |
 //! | `/tax` | tax engine | Avalara |
@@ -39,6 +41,7 @@
 //! `DELETE /faults`. Numbers are exact decimals. The clock and the random seed are passed in.
 
 mod access;
+mod accounts;
 mod bank;
 mod billing;
 mod books;
@@ -71,6 +74,7 @@ mod tax;
 mod taxreg;
 mod warehouse;
 mod web;
+mod webshop;
 pub mod worker;
 
 use std::collections::BTreeMap;
@@ -209,8 +213,12 @@ impl Sandbox {
 
     /// Returns the names of the systems that the shipped integration calls, as its connectors use them.
     pub fn systems() -> impl Iterator<Item = &'static str> {
-        simulated::system_names().filter(|name| *name != simulated::OF_EXAMPLE)
+        simulated::system_names()
+            .filter(|name| *name != simulated::OF_EXAMPLE && !Self::FOR_PACKAGE.contains(name))
     }
+
+    /// The systems for the order-to-cash package.
+    pub const FOR_PACKAGE: [&str; 2] = ["accounts", "webshop"];
 
     /// Acts as a person at the screen of a system, e.g. `PUT` on `screen/suppliers/SUP-1`. Never meets a fault. Returns status and
     /// body of the answer.

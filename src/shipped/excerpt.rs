@@ -28,10 +28,11 @@ fn index_processes(all: &Files) -> BTreeMap<&str, &str> {
     files.filter(|(name, _)| !name.contains('.')).collect()
 }
 
-/// Returns the files of an integration that has `process` and the processes to which it sends.
-pub(super) fn extract_process(process: &str) -> Files {
+/// Returns the files of an integration that has these processes, and those to which they send.
+pub(super) fn extract_processes(wanted: &[&str]) -> Files {
     let all = default_files();
-    let processes = follow_messages(process, &all);
+    let processes: BTreeSet<&str> =
+        wanted.iter().flat_map(|process| follow_messages(process, &all)).collect();
     let mut files = Files::new();
     for (path, text) in &all {
         let (folder, name) = path.split_once('/').unwrap_or_default();

@@ -8,9 +8,9 @@ use syncline_integration::Files;
 use syncline_integration::packages::Package;
 
 use super::copies::compose_copies;
-use super::excerpt::{extract_process, list_processes};
+use super::excerpt::{extract_processes, list_processes};
 use super::packages::{ORDER_TO_CASH, PACKAGED_TEMPLATES, SYNC_TEMPLATES, find_package, list_systems_for};
-use super::{TUTORIAL, default_files, read_built_in, vendor_files};
+use super::{TUTORIAL, default_files, demo_files, read_built_in, vendor_files};
 
 /// The role without which order to cash can book nothing.
 const RECEIVABLES: &str = "receivables";
@@ -19,11 +19,12 @@ const RECEIVABLES: &str = "receivables";
 const NOTIFY: &str = "connectors/notify.yaml";
 
 /// The templates that are more than one process of the demo, with their descriptions.
-const WHOLE_TEMPLATES: [(&str, &str); 5] = [
+const WHOLE_TEMPLATES: [(&str, &str); 6] = [
     (ORDER_TO_CASH, "from an order to its paid invoice; name systems with --use"),
     (SYNC_TEMPLATES[0].0, "the same customers in the systems that --use names"),
     (SYNC_TEMPLATES[1].0, "the same items in the systems that --use names"),
-    ("demo", "all processes of `syncline demo`, with simulated systems"),
+    ("demo", "the processes of the first releases, with simulated systems"),
+    ("sandbox", "what `syncline demo` runs: order to cash and more, on simulated systems"),
     ("tutorial", "the finished files of the tutorial"),
 ];
 
@@ -111,12 +112,13 @@ pub fn template_files(template: &str, systems: &[String], now: Timestamp) -> Res
     }
     let files = match template {
         "demo" => default_files(),
+        "sandbox" => demo_files(),
         "tutorial" => {
             let mut files = read_built_in(&TUTORIAL);
             files.extend(default_files().remove_entry(NOTIFY));
             files
         }
-        _ if list_processes().iter().any(|name| name == template) => extract_process(template),
+        _ if list_processes().iter().any(|name| name == template) => extract_processes(&[template]),
         _ => return Err(TemplateError::UnknownTemplate(template.to_owned())),
     };
     if systems.is_empty() { Ok(files) } else { Err(TemplateError::FixedSystems(template.to_owned())) }

@@ -53,8 +53,6 @@ pub(super) struct SystemsAudit {
     applied: ChangeCounts,
     /// By kind of entity.
     pub(super) compared: BTreeMap<String, KindComparison>,
-    /// Amounts of the entities, by what they are and by currency.
-    sums: BTreeMap<(&'static str, String), Decimal>,
     /// Other mistakes, by the check that failed.
     pub(super) broken: BTreeMap<&'static str, Vec<String>>,
 }
@@ -62,10 +60,12 @@ pub(super) struct SystemsAudit {
 impl SystemsAudit {
     pub(super) fn new(sandbox: &Sandbox, ledger: &LedgerSnapshot) -> Self {
         Self {
-            held: Sandbox::systems().map(|system| (system, sandbox.list_records(system))).collect(),
+            held: Sandbox::systems()
+                .chain(Sandbox::FOR_PACKAGE)
+                .map(|system| (system, sandbox.list_records(system)))
+                .collect(),
             applied: ChangeCounts::new(ledger),
             compared: BTreeMap::new(),
-            sums: BTreeMap::new(),
             broken: BTreeMap::new(),
         }
     }
@@ -83,21 +83,6 @@ impl SystemsAudit {
     /// Counts how often an operation (`erp.create_invoice`) was applied to a subject.
     pub(super) fn count_changes(&self, operation: &str, about: &str) -> u64 {
         self.applied.count(operation, about)
-    }
-
-    /// Adds an amount of an entity to a sum.
-    pub(super) fn add_sum(&mut self, what: &'static str, currency: &str, amount: Decimal) {
-        *self.sums.entry((what, currency.to_owned())).or_default() += amount;
-    }
-
-    /// Returns a sum over all entities.
-    pub(super) fn sum(&self, what: &'static str, currency: &str) -> Decimal {
-        self.sums.get(&(what, currency.to_owned())).copied().unwrap_or_default()
-    }
-
-    /// Returns the currencies of all sums.
-    pub(super) fn currencies(&self) -> impl Iterator<Item = String> {
-        self.sums.keys().map(|(_, currency)| currency.clone())
     }
 
     /// Reports a failed check.

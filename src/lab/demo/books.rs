@@ -1,6 +1,6 @@
 //! The books: compares acknowledged messages, the journal and the records of the systems.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,11 +8,9 @@ use syncline_api::{ExceptionQuery, Operate};
 
 use super::agree::SystemsAudit;
 use super::journal::MessageVerdicts;
-use super::senders::{NOISE, SenderAck};
+use super::senders::NOISE;
 use super::stage::DemoStage;
-use super::{
-    Error, Expectation, KINDS, PlayResults, journal, money, notices, order, stocktake, supplier, watch,
-};
+use super::{Error, Expectation, KINDS, PlayResults, close, journal, notices, supplier, watch};
 use crate::sandbox::LedgerSnapshot;
 use crate::sandbox::ledger::Violation;
 
@@ -138,21 +136,19 @@ pub(super) async fn balance(
         (kind.check)(&mut audit, seen);
     })
     .await?;
-    must.retain(|_, must| !must.may_be_absent);
     strayed.extend(must.keys().map(|entity| format!("{entity} is not there")));
     let entities: u64 = standing.values().flat_map(BTreeMap::values).sum();
-    let unapplied = standing.get("payment").and_then(|states| states.get("unapplied")).copied().unwrap_or(0);
     let of = |name| standing.remove(name).map(|states| EntityCounts { kind: name, states });
     books.standing = super::kinds().filter_map(of).collect();
 
     check_messages(&mut books, &operate, stage, (&messages, open), &ledger).await?;
     books.add_check(STANDS, format!("{entities} entities"), strayed);
     check_changes(&mut books, &ledger, dealt);
-    let (detail, wrong) = money::check_close(&*operate, &audit, unapplied).await?;
+    let (detail, wrong) = close::check_tie_out(stage, &*operate).await?;
+    books.add_check("the tie-out finds no difference", detail, wrong);
+    let (detail, wrong) = close::check_sums(&*operate).await?;
     books.add_check("the month's close adds up", detail, wrong);
     compare_fields(&mut books, audit);
-    let (detail, wrong) = stocktake::check(stage).await;
-    books.add_check(stocktake::WHOLE, detail, wrong);
     check_deliveries(&mut books, &operate, stage, ends.clicked.as_ref()).await?;
     Ok(books)
 }
@@ -168,21 +164,16 @@ async fn check_messages(
 ) -> Result<(), Error> {
     // A click in the chat decides something, and is no message.
     let webhooks = ledger.webhooks.iter().filter(|webhook| webhook.system != "chat");
-    let webhook_acks = webhooks.flat_map(|webhook| {
-        let ack = SenderAck { id: webhook.message_id.clone(), parts: 1, again: false };
-        (0..webhook.accepted).map(move |_| ack.clone())
-    });
-    let acks: Vec<SenderAck> = stage.senders.acks().into_iter().chain(webhook_acks).collect();
-    let distinct: BTreeMap<&str, &SenderAck> = acks.iter().map(|ack| (&*ack.id, ack)).collect();
-    // A repetition under a new id may have no record of its own: the entity recognised it by its content.
-    let again = distinct.values().filter(|ack| ack.again && !messages.contains(&ack.id, 1)).count() as u64;
-    let missing = distinct.values().filter(|ack| !ack.again && !messages.contains(&ack.id, ack.parts));
-    let mut lost: Vec<String> = missing.map(|ack| format!("{} is not in the journal", ack.id)).collect();
+    let webhook_acks = webhooks.flat_map(|webhook| (0..webhook.accepted).map(|_| webhook.message_id.clone()));
+    let acks: Vec<String> = stage.senders.acks().into_iter().chain(webhook_acks).collect();
+    let distinct: BTreeSet<&String> = acks.iter().collect();
+    let missing = distinct.iter().filter(|id| !messages.contains(id));
+    let mut lost: Vec<String> = missing.map(|id| format!("{id} is not in the journal")).collect();
     for source in operate.balance().await?.items.iter().filter(|source| source.missing > 0) {
         lost.push(format!("the node itself misses {} of {}", source.missing, source.source));
     }
     let acked = acks.len() as u64;
-    let duplicates = acked - distinct.len() as u64 + again;
+    let duplicates = acked - distinct.len() as u64;
     let of = |verdict| messages.count(verdict);
     let (turned, quarantined) = (of("rejected") + of("ignored"), of("quarantined"));
     books.add_count("messages acknowledged", acked);
@@ -231,11 +222,9 @@ fn check_changes(books: &mut Books, ledger: &LedgerSnapshot, dealt: u64) {
 /// Adds the checks of single kinds, and the comparison of fields for all kinds.
 fn compare_fields(books: &mut Books, mut audit: SystemsAudit) {
     supplier::check_incidents(&mut audit);
-    for (what, detail) in order::CHECKS.into_iter().chain(supplier::CHECKS) {
+    for (what, detail) in supplier::CHECKS {
         books.add_check(what, detail.to_owned(), audit.broken.remove(what).unwrap_or_default());
     }
-    let (detail, wrong) = money::compare_balances(&audit);
-    books.add_check(money::AGREE, detail, wrong);
     let mut fields = 0;
     for kind in KINDS {
         let compared = audit.compared.remove(kind.name).unwrap_or_default();

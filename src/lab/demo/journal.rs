@@ -24,14 +24,10 @@ const AT_ONCE: usize = 16;
 pub(super) struct MessageVerdicts(BTreeMap<String, String>);
 
 impl MessageVerdicts {
-    /// Returns true if the journal contains the message for each of its `parts` entities. Further parts have a number after the id; the
-    /// only part may have one too, if the source sends nothing to the entities before it.
-    pub(super) fn contains(&self, id: &str, parts: usize) -> bool {
-        if parts == 1 {
-            let next = self.0.range(id.to_owned()..).next().and_then(|(found, _)| found.strip_prefix(id));
-            return next.is_some_and(|rest| rest.is_empty() || rest.starts_with('#'));
-        }
-        (0..parts).all(|part| self.0.contains_key(&part_id(id, part)))
+    /// Returns true if the journal contains a part of the message. Those after the first have a number after the id.
+    pub(super) fn contains(&self, id: &str) -> bool {
+        let next = self.0.range(id.to_owned()..).next().and_then(|(found, _)| found.strip_prefix(id));
+        next.is_some_and(|rest| rest.is_empty() || rest.starts_with('#'))
     }
 
     /// Counts the messages with this verdict.
@@ -60,9 +56,10 @@ fn part_id(id: &str, part: usize) -> String {
     if part == 0 { id.to_owned() } else { format!("{id}#{part}") }
 }
 
-/// Returns true for webhook senders and API callers. Effects, timers and people at exceptions are counted elsewhere.
+/// Returns true for webhook senders and API callers. Effects, timers and people at exceptions are counted elsewhere, and the poll of the ERP
+/// acknowledges nothing.
 fn is_outside(source: &str) -> bool {
-    !matches!(source, "timer" | "delivery" | "operator" | "schedule" | "entity" | "quarantine")
+    !matches!(source, "timer" | "delivery" | "operator" | "schedule" | "entity" | "quarantine" | "erp")
 }
 
 /// Reads every entity of every kind and passes it to `hand_on`. Returns the verdicts on the messages.
@@ -143,15 +140,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_for_two_entities_is_one_message_and_lost_when_one_part_is() {
+    fn a_message_for_two_entities_is_one_message() {
         let of = |ids: &[&str]| {
             MessageVerdicts(ids.iter().map(|id| ((*id).to_owned(), "applied".to_owned())).collect())
         };
         let both = of(&["de.example|1", "de.example|1#1"]);
-        assert!(both.contains("de.example|1", 2) && both.count("applied") == 1);
-        assert!(!of(&["de.example|1"]).contains("de.example|1", 2));
+        assert!(both.contains("de.example|1") && both.count("applied") == 1);
         let second = of(&["msg_1#1", "msg_10"]);
-        assert!(second.contains("msg_1", 1) && !second.contains("msg_2", 1) && second.count("applied") == 2);
-        assert!(!of(&["msg_10"]).contains("msg_1", 1));
+        assert!(second.contains("msg_1") && !second.contains("msg_2") && second.count("applied") == 2);
+        assert!(!of(&["msg_10"]).contains("msg_1"));
     }
 }

@@ -71,9 +71,9 @@ async fn find_unnotified(operate: &Arc<dyn Operate>) -> Result<Vec<String>, Erro
     Ok(wrong)
 }
 
-/// The hold about which somebody decides in the chat: the state of its order, and the button. The account is still not active afterwards, so
-/// the order is held again, as before.
-const CLICKED: (&str, &str) = ("account_hold", "Save and check again");
+/// The hold about which somebody decides in the chat: the state of its order, and the button. The order is still as large afterwards, so
+/// it is held again, as before.
+const CLICKED: (&str, &str) = ("held", "Check again");
 
 /// Clicks a button in the chat, and returns the decision and any mistakes found. `None` if no order waits for such a decision.
 pub(super) async fn click_button(stage: &DemoStage) -> Result<Option<(String, Vec<String>)>, Error> {

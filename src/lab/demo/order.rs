@@ -1,270 +1,218 @@
-//! Orders: from the opportunity to the payment.
+//! Orders of a shop, on the order-to-cash package: paid by card or by transfer, edited, shipped in parts, refunded, cancelled and held.
 
 use std::sync::Arc;
 
-use serde_json::json;
+use rust_decimal::Decimal;
+use serde_json::{Value as Json, json};
+use syncline_actors::money::MoneyAmount;
 use syncline_actors::value::Value;
-use syncline_base::clock::{Clock as _, SystemClock};
 
 use super::agree::{EntitySample, SystemsAudit};
+use super::basket::{BOOK, Basket, LAMP, MUG, find_today};
 use super::stage::DemoStage;
-use super::{Expectation, StallError, customer, invoice, payment};
-use crate::sandbox::opportunity::{Opportunity, OpportunityVariant};
+use super::{Expectation, StallError};
 
 pub(super) const KIND: &str = "order";
+pub(super) const INVOICE: &str = "invoice";
+pub(super) const PAYMENT: &str = "payment";
 
-const ONCE: &str = "a complete order has everything once";
-const UNDONE: &str = "a cancelled order has nothing left";
-
-/// The checks for orders beside the comparison of fields, with their details.
-pub(super) const CHECKS: [(&str, &str); 2] =
-    [(ONCE, "sales order, invoice, shipment, ticket"), (UNDONE, "stock, tax, sales order, shipment")];
-
-/// Operations that a complete order must have exactly once.
-const DONE: [&str; 4] =
-    ["erp.create_sales_order", "erp.create_invoice", "warehouse.ship", "support.create_ticket"];
-
-/// Operations with their compensation.
-const UNDONE_BY: [(&str, &str); 4] = [
-    ("warehouse.reserve", "warehouse.release"),
-    ("warehouse.ship", "warehouse.recall"),
-    ("tax.calculate", "tax.void"),
-    ("erp.create_sales_order", "erp.close_sales_order"),
-];
-
-/// Returns the special case of an order, by its number, and its permitted states before anybody pays.
-fn pick_case(number: u64) -> (OpportunityVariant, &'static [&'static str]) {
-    match number % 20 {
-        1 | 14 => (OpportunityVariant::MissingTaxClass, &["invoiced"]),
-        2 => (OpportunityVariant::InactiveAccount, &["account_hold"]),
-        3 => (OpportunityVariant::ChildAccount, &["invoiced"]),
-        4 => (OpportunityVariant::MissingAccount, &["invoiced"]),
-        5 => (OpportunityVariant::Backordered, &["invoiced"]),
-        6 => (OpportunityVariant::RefusedByTax, &["invoiced"]),
-        // A cancellation that arrives too late means that the goods must come back.
-        7 | 8 | 10 => (OpportunityVariant::Normal, &["cancelled", "invoiced", "returning"]),
-        9 => (OpportunityVariant::MissingTaxClass, &["cancelled"]),
-        12 => (OpportunityVariant::OrphanAccount, &["account_hold"]),
-        _ => (OpportunityVariant::Normal, &["invoiced"]),
-    }
+/// An order that is being played.
+struct OrderPlay {
+    stage: Arc<DemoStage>,
+    key: String,
+    basket: Basket,
+    /// The keys of its transfers.
+    transfers: Vec<String>,
 }
 
 /// Plays the order with this number.
 pub(super) async fn play(stage: Arc<DemoStage>, number: u64) -> Result<Vec<Expectation>, StallError> {
-    let (variant, states) = pick_case(number);
-    let order = Opportunity::new(number, variant);
-    let (key, now) = (order.order_number(), SystemClock.now());
-    let id = |what: &str| order.message_id(what);
-    let amended = async || stage.send("crm", &order.amendment_body(now), &id("amended")).await;
-    let cancelled = async || {
-        stage.send("crm", &order.cancellation_body("not wanted any more", now), &id("cancelled")).await
-    };
-    let until = async |state: &str| stage.wait_for_state(KIND, &key, &[state]).await;
-    if number % 20 == 11 {
-        // The amendment overtakes its order and waits in the mailbox.
-        amended().await?;
-    }
-    stage.send("crm", &order.confirmation_body(now), &id("confirmed")).await?;
-    match number % 20 {
-        1 | 14 => {
-            until("tax_class_missing").await?;
-            amended().await?;
+    let (variant, mugs) = (number % 20, 2 + i64::try_from(number % 3).unwrap_or_default());
+    // company.yaml holds large orders.
+    let goods = [(MUG, mugs), (BOOK, 1), (LAMP, if matches!(variant, 15 | 16) { 150 } else { 1 })];
+    let basket = Basket::new(100_000 + number, &goods);
+    let mut play =
+        OrderPlay { stage, key: format!("webshop-{}", basket.number), basket, transfers: Vec::new() };
+    let end: &'static [&'static str] = match variant {
+        8 | 17 => {
+            play.save(|basket| basket.ship(&goods), "awaiting_payment").await?;
+            if variant == 17 {
+                return play.end(&["awaiting_payment"], &["open"]).await;
+            }
+            play.pay_last_invoice().await?;
+            &["paid"]
         }
-        4 => {
-            until("account_hold").await?;
-            amended().await?;
-        }
-        5 => stage.release_hold(KIND, &key, "backorder", "invoiced").await?,
-        6 => {
-            until("tax_hold").await?;
-            amended().await?;
-        }
-        // Cancelled at any moment.
-        7 | 8 | 10 => cancelled().await?,
         9 => {
-            until("tax_class_missing").await?;
-            cancelled().await?;
+            play.save(|basket| basket.pay().ship(&goods), "paid").await?;
+            play.save(|basket| basket.refund(&[(MUG, 1)], "returned"), "paid").await?;
+            &["paid"]
         }
-        13 => stage.send_again("crm", &order.confirmation_body(now), &id("confirmed")).await?,
-        _ => {}
-    }
-    let mut expectations = vec![stage.wait_for_end(KIND, &key, states).await?];
-    if states == ["invoiced"] && number % 20 == 15 {
-        cancelled().await?;
-        stage.choose(KIND, &key, "returning", "The goods are back", &json!({})).await?;
-        expectations = vec![stage.wait_for_end(KIND, &key, &["returned"]).await?];
-    } else if states == ["invoiced"] && !number.is_multiple_of(2) {
-        expectations = pay(&stage, &key).await?;
-    }
-    let fields = stage.read_fields(KIND, &key).await?;
-    if let Some(number) = fields.get("invoice_number").and_then(Value::as_text) {
-        expectations.push(Expectation::new(invoice::KIND, number, &["open", "settled"]));
-    }
-    // An order waits for its customer, unless it is held or cancelled before.
-    let customer = Expectation::new(customer::KIND, &order.account_id(), &["ready"]);
-    match states {
-        ["account_hold"] => {}
-        ["invoiced"] => expectations.push(customer),
-        _ => expectations.push(customer.or_absent()),
-    }
-    Ok(expectations)
-}
-
-/// Pays the invoice of an order by card, as soon as there is one.
-async fn pay(stage: &DemoStage, key: &str) -> Result<Vec<Expectation>, StallError> {
-    let fields = stage.read_fields(KIND, key).await?;
-    let text = |name: &str| fields.get(name).map(Value::to_plain_text).unwrap_or_default();
-    let amount = |name: &str| fields.get(name).and_then(Value::as_decimal).unwrap_or_default();
-    let invoice = text("invoice_number");
-    stage.wait_for_state(invoice::KIND, &invoice, &["open"]).await?;
-    let total = (amount("amount") + amount("tax_amount")).round_dp(2);
-    let charge = stage.pay_by_card(&invoice, total, &text("currency"))?;
-    Ok(vec![
-        stage.wait_for_end(KIND, key, &["completed"]).await?,
-        stage.wait_for_end(payment::KIND, &charge, &["applied"]).await?,
-    ])
-}
-
-/// Compares an order with five systems, and counts its changes.
-pub(super) fn check(audit: &mut SystemsAudit, seen: &EntitySample) {
-    match &*seen.state {
-        "invoiced" | "returning" | "completed" => {
-            check_done_once(audit, seen);
-            check_complete(audit, seen, "Shipped");
+        10 => {
+            play.save(Basket::pay, "awaiting_shipment").await?;
+            play.save(|basket| basket.add(BOOK, 2), "awaiting_payment").await?;
+            play.save(|basket| basket.pay().ship(&[&goods[..], &[(BOOK, 2)]].concat()), "paid").await?;
+            &["paid"]
         }
-        "returned" => {
-            check_done_once(audit, seen);
-            check_complete(audit, seen, "Cancelled");
+        11 => {
+            play.save(|basket| basket, "awaiting_shipment").await?;
+            play.save(Basket::cancel, "withdrawn").await?;
+            &["withdrawn"]
         }
-        "cancelled" => {
-            check_undone(audit, seen);
-            check_cancelled(audit, seen);
+        12 => {
+            play.save(Basket::pay, "awaiting_shipment").await?;
+            play.save(|basket| basket.refund(&goods, "unsent").cancel(), "reversed").await?;
+            &["reversed"]
         }
-        _ => check_nothing_done(audit, seen),
-    }
-}
-
-fn check_done_once(audit: &mut SystemsAudit, seen: &EntitySample) {
-    for operation in DONE {
-        let times = audit.count_changes(operation, seen.key());
-        if times != 1 {
-            audit.report(ONCE, format!("{} has {operation} {times} times", seen.id));
+        13 => {
+            play.save(|basket| basket, "awaiting_shipment").await?;
+            play.transfer(
+                play.basket.report["order"]["total"].clone(),
+                &format!("Order {}", play.basket.number),
+                &[],
+            )
+            .await?;
+            play.save(|basket| basket.ship(&goods), "paid").await?;
+            &["paid"]
         }
-    }
-}
-
-fn check_undone(audit: &mut SystemsAudit, seen: &EntitySample) {
-    for (done, undone) in UNDONE_BY {
-        let (there, back) = (audit.count_changes(done, seen.key()), audit.count_changes(undone, seen.key()));
-        // A shipment is stopped first, and then recalled with everything else.
-        let back_max = if undone == "warehouse.recall" { 2 } else { 1 };
-        if (there > 0) != (back > 0) || back > back_max {
-            audit.report(UNDONE, format!("{}: {done} {there} times, {undone} {back} times", seen.id));
+        14 => {
+            play.save(|basket| basket.ship_part(&goods[..1]), "awaiting_payment").await?;
+            play.pay_last_invoice().await?;
+            play.stage.wait_for_state(KIND, &play.key, &["awaiting_shipment"]).await?;
+            play.save(|basket| basket.ship(&goods[1..]), "awaiting_payment").await?;
+            play.pay_last_invoice().await?;
+            &["paid"]
         }
-    }
-}
-
-fn check_complete(audit: &mut SystemsAudit, seen: &EntitySample, status: &str) {
-    let key = seen.key();
-    let field = |path: &str| seen.field(path);
-    let decimal = |path: &str| seen.field(path).as_decimal().unwrap_or_default();
-    let total = Value::Decimal(decimal("amount") + decimal("tax_amount"));
-    let customer = [("companyName", field("account_name"))];
-    audit.check_record(seen, "erp", "customer", &seen.text("account_id"), &customer);
-    audit.check_record(
-        seen,
-        "erp",
-        "sales_order",
-        key,
-        &[
-            ("id", field("sales_order_id")),
-            ("number", field("sales_order_number")),
-            ("closed", Value::Bool(false)),
-            ("fields.entity.id", field("customer_id")),
-            ("fields.currency.refName", field("currency")),
-            ("fields.taxTotal", field("tax_amount")),
-            ("fields.total", total.clone()),
-        ],
-    );
-    audit.check_record(
-        seen,
-        "erp",
-        "invoice",
-        &format!("{key}-INV"),
-        &[("id", field("invoice_id")), ("number", field("invoice_number")), ("fields.total", total.clone())],
-    );
-    audit.check_record(
-        seen,
-        "crm",
-        "order",
-        key,
-        &[
-            ("Status", Value::from(status)),
-            ("ErpNumber__c", field("sales_order_number")),
-            ("InvoiceNumber__c", field("invoice_number")),
-            ("TrackingNumber__c", field("tracking_number")),
-            ("TotalAmount__c", total),
-        ],
-    );
-    let document = [
-        ("voided", Value::Bool(false)),
-        ("committed", Value::Bool(true)),
-        ("customerCode", field("account_id")),
-    ];
-    audit.check_record(seen, "tax", "document", key, &document);
-    let reserved = [("state", Value::from("reserved"))];
-    audit.check_record(seen, "warehouse", "reservation", &seen.text("reservation_id"), &reserved);
-    audit.check_record(
-        seen,
-        "warehouse",
-        "shipment",
-        &seen.text("shipment_id"),
-        &[("state", Value::from("left"))],
-    );
-    let subject = Value::list([Value::from(format!("Order {key}"))]);
-    audit.check_record(seen, "support", "ticket", key, &[("subjects", subject)]);
-}
-
-/// Checks that everything done before the cancellation is undone.
-fn check_cancelled(audit: &mut SystemsAudit, seen: &EntitySample) {
-    let key = seen.key();
-    audit.check_absent(seen, "erp", "invoice", &format!("{key}-INV"));
-    audit.check_absent(seen, "support", "ticket", key);
-    let mut if_there = |system: &str, kind: &str, key: &str, fields: &[(&str, Value)]| {
-        if audit.record(system, kind, key).is_some() {
-            audit.check_record(seen, system, kind, key, fields);
+        15 => {
+            play.save(|basket| basket, "held").await?;
+            play.stage.choose(KIND, &play.key, "held", "Release it", &json!({})).await?;
+            play.save(|basket| basket.pay().ship(&goods), "paid").await?;
+            &["paid"]
+        }
+        16 => play.save(|basket| basket, "held").await.map(|()| &["held"])?,
+        19 => {
+            play.basket.report["left_out"] = json!("It is a test order.");
+            play.save(Basket::pay, "skipped").await?;
+            return Ok(vec![Expectation::new(KIND, &play.key, &["skipped"])]);
+        }
+        // Nothing waits in between, so the webhooks overtake each other.
+        _ => {
+            play.put()?;
+            play.basket.pay();
+            play.put()?;
+            play.save(|basket| basket.ship(&goods), "paid").await?;
+            &["paid"]
         }
     };
-    let closed = [
-        ("id", seen.field("sales_order_id")),
-        ("number", seen.field("sales_order_number")),
-        ("closed", Value::Bool(true)),
-    ];
-    if_there("erp", "sales_order", key, &closed);
-    if_there("tax", "document", key, &[("voided", Value::Bool(true))]);
-    if_there("warehouse", "reservation", &format!("R-{key}"), &[("state", Value::from("released"))]);
-    if_there("warehouse", "shipment", &format!("SHP-{key}-1"), &[("state", Value::from("recalled"))]);
-    if_there("crm", "order", key, &[("Status", Value::from("Cancelled"))]);
+    play.end(end, &["settled"]).await
 }
 
-/// Checks that no system knows an order that was held at its start.
-fn check_nothing_done(audit: &mut SystemsAudit, seen: &EntitySample) {
-    let key = seen.key();
-    audit.check_absent(seen, "erp", "sales_order", key);
-    audit.check_absent(seen, "tax", "document", key);
-    audit.check_absent(seen, "warehouse", "reservation", &format!("R-{key}"));
-    audit.check_absent(seen, "crm", "order", key);
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn every_variant_is_among_twenty() {
-        let variants: BTreeSet<_> = (1..=20).map(|number| pick_case(number).0).collect();
-        assert_eq!(variants, OpportunityVariant::ALL.into_iter().collect());
+impl OrderPlay {
+    fn put(&self) -> Result<(), StallError> {
+        self.stage.edit_screen(
+            "webshop",
+            &format!("screen/orders/{}", self.basket.number),
+            &self.basket.report,
+        )
     }
+
+    /// Changes the order in the shop, and waits until it is in this state.
+    async fn save(
+        &mut self,
+        change: impl FnOnce(&mut Basket) -> &mut Basket,
+        state: &str,
+    ) -> Result<(), StallError> {
+        change(&mut self.basket);
+        self.put()?;
+        self.stage.wait_for_state(KIND, &self.key, &[state]).await
+    }
+
+    async fn list_invoices(&self) -> Result<Vec<Value>, StallError> {
+        Ok(list_invoices(&self.stage.read_fields(KIND, &self.key).await?).cloned().collect())
+    }
+
+    async fn pay_last_invoice(&mut self) -> Result<(), StallError> {
+        let invoice = self
+            .list_invoices()
+            .await?
+            .pop()
+            .ok_or_else(|| StallError(format!("{} has no invoice", self.key)))?;
+        let (number, amount) =
+            (read_number(&invoice), invoice.get("amount").and_then(MoneyAmount::from_value));
+        self.transfer(
+            json!(amount.map(|amount| amount.to_string())),
+            &format!("Invoice {number}"),
+            &[&number],
+        )
+        .await
+    }
+
+    /// Reports a line of the bank statement, and waits until it is applied.
+    async fn transfer(&mut self, amount: Json, text: &str, invoices: &[&str]) -> Result<(), StallError> {
+        let key = format!("transfer-{}-{}", self.basket.number, self.transfers.len() + 1);
+        let payer = &self.basket.report["order"]["customer"]["name"];
+        let mut data = json!({"channel": "transfer", "payer": payer, "text": text, "date": find_today(), "invoices": invoices});
+        data["amount"] = amount;
+        self.stage.send_event("bank", (PAYMENT, &key), "payment.received", &key, &data).await?;
+        self.stage.wait_for_state(PAYMENT, &key, &["applied"]).await?;
+        self.transfers.push(key);
+        Ok(())
+    }
+
+    async fn end(
+        self,
+        order: &'static [&'static str],
+        invoices: &'static [&'static str],
+    ) -> Result<Vec<Expectation>, StallError> {
+        let mut all = vec![self.stage.wait_for_end(KIND, &self.key, order).await?];
+        all.extend(
+            self.list_invoices()
+                .await?
+                .iter()
+                .map(|one| Expectation::new(INVOICE, &read_number(one), invoices)),
+        );
+        let payments = self.basket.list_payments().chain(self.transfers.iter().map(String::as_str));
+        all.extend(payments.map(|key| Expectation::new(PAYMENT, key, &["applied"])));
+        Ok(all)
+    }
+}
+
+/// Returns the invoices among an order's postings.
+fn list_invoices(fields: &Value) -> impl Iterator<Item = &Value> {
+    let books = fields.get("books").and_then(Value::as_list).unwrap_or_default();
+    books.iter().filter(|one| one.get("kind").and_then(Value::as_text) == Some("invoice"))
+}
+
+fn read_number(posting: &Value) -> String {
+    posting.get("number").map(Value::to_plain_text).unwrap_or_default()
+}
+
+pub(super) fn check(audit: &mut SystemsAudit, seen: &EntitySample) {
+    let total =
+        MoneyAmount::from_value(&seen.field("total")).map(|total| total.to_string()).unwrap_or_default();
+    let fields = [("order.total", total.into()), ("order.customer.name", seen.field("customer"))];
+    audit.check_record(seen, "webshop", "order", &seen.text("number"), &fields);
+    for invoice in list_invoices(&seen.fields) {
+        let fields = [
+            ("sale", seen.key().into()),
+            ("total", invoice.path("amount.amount").cloned().unwrap_or_default()),
+        ];
+        audit.check_record(seen, "accounts", "document", &read_number(invoice), &fields);
+    }
+}
+
+pub(super) fn check_invoice(audit: &mut SystemsAudit, seen: &EntitySample) {
+    let fields = [("total", seen.field("erp.total.amount")), ("open", seen.field("open.amount"))];
+    audit.check_record(seen, "accounts", "document", seen.key(), &fields);
+}
+
+/// A payment is booked once for each invoice that has taken some of it.
+pub(super) fn check_payment(audit: &mut SystemsAudit, seen: &EntitySample) {
+    let offers = 1..=seen.text("offers").parse().unwrap_or(0_u32);
+    let booked: Decimal = offers
+        .filter_map(|offer| {
+            audit.record("accounts", "reference", &format!("{}-{offer}", seen.key()))?.as_decimal()
+        })
+        .sum();
+    let is_whole = seen.field("amount.amount").as_decimal() == Some(booked);
+    audit.check(seen, "is booked in full", is_whole, &format!("the ERP has {booked}"));
 }

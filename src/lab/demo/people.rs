@@ -7,11 +7,11 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method};
 use serde_json::value::RawValue;
 use serde_json::{Value as Json, json};
-use syncline_api::{DecideRequest, ExceptionQuery, InterventionRequest, Principal, Refusal};
+use syncline_api::{DecideRequest, InterventionRequest, Principal, Refusal};
 
+use super::StallError;
 use super::stage::DemoStage;
 use super::watch::{PollBackoff, to_entity_id};
-use super::{DemoProgress, ProgressCallback, StallError, payment};
 
 impl DemoStage {
     /// Edits a record at a system's screen.
@@ -72,26 +72,6 @@ impl DemoStage {
         let odd = |_odd| StallError(format!("`{id}` does not fit into a header"));
         headers.insert("idempotency-key", HeaderValue::from_str(&id).map_err(odd)?);
         self.post_until_answered("/v1/commands", &headers, &body.to_string(), &id).await
-    }
-
-    /// Decides a conflict between a system and the owner of a field: accepts the system's value, or keeps the owner's.
-    pub(super) async fn settle_conflict(&self, kind: &str, key: &str, take: bool) -> Result<(), StallError> {
-        let nobody = || StallError(format!("{kind}/{key}: nobody disagrees, or nobody can settle it"));
-        let settled = async {
-            let (mut found, mut pause) = (false, PollBackoff::default());
-            loop {
-                match self.open_exceptions(kind, key, "conflict").await.as_deref() {
-                    Some([]) if found => return,
-                    Some([conflict, ..]) => {
-                        found = true;
-                        self.intervene(conflict, take).await;
-                    }
-                    _ => {}
-                }
-                pause.wait().await;
-            }
-        };
-        self.wait_patiently(settled).await.map_err(|_over| nobody())
     }
 
     /// Retries the hold of an entity. If an answer was lost on the way, the entity may have continued without it.
@@ -170,24 +150,6 @@ impl DemoStage {
         Some(found.into_iter().filter(|open| open.class == class).map(|open| open.id).collect())
     }
 
-    /// Has each payment booked again that the node has found in the ERP with another amount.
-    pub(super) async fn correct_bookings(&self, tell: &ProgressCallback) {
-        let (class, kind) = (Some("dead_letter".to_owned()), Some(payment::KIND.to_owned()));
-        let query = ExceptionQuery { class, kind, ..ExceptionQuery::default() };
-        let open = match self.operate().await {
-            Some(operate) => operate.exceptions(&query).await.map(|page| page.items).unwrap_or_default(),
-            None => Vec::new(),
-        };
-        for found in open.iter().filter(|found| found.summary.contains("but the payment has")) {
-            if self.intervene(&found.id, true).await {
-                tell(DemoProgress::Scene(format!(
-                    "the ERP dropped the cents of {}; it is booked again",
-                    found.entity
-                )));
-            }
-        }
-    }
-
     /// Retries or closes an exception. Returns false if the node could not do it now.
     async fn intervene(&self, exception: &str, retry: bool) -> bool {
         let Some(operate) = self.operate().await else { return false };
@@ -202,10 +164,5 @@ impl DemoStage {
                 false
             }
         }
-    }
-
-    /// Checks that an entity rejected a change that it must not accept.
-    pub(super) fn expect_refusal(taken: bool, what: &str) -> Result<(), StallError> {
-        if taken { Err(StallError(format!("{what} was taken, and must not be"))) } else { Ok(()) }
     }
 }

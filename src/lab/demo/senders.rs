@@ -17,12 +17,9 @@ use parking_lot::Mutex;
 use secrecy::SecretString;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
-use syncline_base::clock::{Clock as _, SystemClock};
-use syncline_ingress::preset::Presets;
-use syncline_ingress::sign::Signer;
-use syncline_ingress::verify::{self, Secret};
+use syncline_base::clock::SystemClock;
 
-use super::stage::{DemoStage, SECRET};
+use super::stage::DemoStage;
 use super::{Error, StallError};
 use crate::sandbox::Emitter;
 
@@ -39,30 +36,14 @@ const REPEATED: u8 = 15;
 /// Number of authentic messages that break their schema, and of forged ones.
 pub(super) const NOISE: u64 = 5;
 
-/// The shop's domain, in all its webhooks.
-const SHOP: &str = "de.example";
-
-/// An acknowledged message.
-#[derive(Debug, Clone)]
-pub(super) struct SenderAck {
-    /// Its id in the journal.
-    pub(super) id: String,
-    /// Number of entities that it is for.
-    pub(super) parts: usize,
-    /// True if it repeats an earlier message under a new id. The entity may recognise its content and keep no second record.
-    pub(super) again: bool,
-}
-
 /// All senders, with the acknowledgements they got.
 pub(super) struct Senders {
     emitter: Emitter,
     stranger: Emitter,
-    /// The shop signs differently from the others.
-    shop: Signer,
     client: Client<HttpConnector, Full<Bytes>>,
     node: SocketAddr,
     seed: u64,
-    acks: Mutex<Vec<SenderAck>>,
+    acks: Mutex<Vec<String>>,
     refused: AtomicU64,
 }
 
@@ -75,14 +56,9 @@ impl Senders {
         let to = format!("http://{node}");
         let wrong = SecretString::from("whsec_bm90LXRoZS1zZWNyZXQtb2YtYW55Ym9keQ==");
         let strangers = secrets.keys().map(|source| (source.clone(), wrong.clone())).collect();
-        let shopify = Presets::builtin().get("shopify").map(|preset| preset.verify.clone());
-        let verify = shopify.ok_or_else(|| Error::Integration("there is no preset `shopify`".to_owned()))?;
-        let shop = Signer::compile(&verify, vec![Secret::new("current", SECRET)])
-            .map_err(|mistakes| Error::Integration(mistakes.join("\n")))?;
         Ok(Self {
             emitter: Emitter::new(&to, secrets, Arc::new(SystemClock))?,
             stranger: Emitter::new(&to, &strangers, Arc::new(SystemClock))?,
-            shop,
             client: Client::builder(TokioExecutor::new()).build(HttpConnector::new()),
             node,
             seed,
@@ -91,8 +67,8 @@ impl Senders {
         })
     }
 
-    /// Returns all acknowledgements, including repeated ones.
-    pub(super) fn acks(&self) -> Vec<SenderAck> {
+    /// Returns the ids of all acknowledged messages, including repeated ones.
+    pub(super) fn acks(&self) -> Vec<String> {
         self.acks.lock().clone()
     }
 
@@ -101,9 +77,8 @@ impl Senders {
         self.refused.load(Ordering::Relaxed)
     }
 
-    pub(super) fn record_ack(&self, id: &str, parts: usize, again: bool) {
-        let ack = SenderAck { id: id.to_owned(), parts, again };
-        self.acks.lock().push(ack);
+    fn record_ack(&self, id: &str) {
+        self.acks.lock().push(id.to_owned());
     }
 
     /// Returns true if a message is sent twice. Random, but the same for every run with one seed.
@@ -125,48 +100,22 @@ impl Senders {
         };
         tokio::time::timeout(TIMEOUT, call).await.ok().flatten()
     }
-
-    /// Returns the headers of a webhook from the shop, with its signature.
-    fn sign_shop_webhook(&self, topic: &'static str, id: &str, body: &str) -> Result<HeaderMap, StallError> {
-        let odd = |why: &dyn std::fmt::Display| StallError(format!("shop {topic} {id} is not signed: {why}"));
-        let mut headers = HeaderMap::new();
-        headers.insert("x-shopify-topic", HeaderValue::from_static(topic));
-        headers.insert("x-shopify-shop-domain", HeaderValue::from_static(SHOP));
-        headers.insert("x-shopify-webhook-id", HeaderValue::from_str(id).map_err(|error| odd(&error))?);
-        let request = verify::RawRequest {
-            method: "POST",
-            url: "/hooks/shop",
-            host: "",
-            headers: &headers,
-            body: body.as_bytes(),
-        };
-        let signed = self.shop.sign(&request, SystemClock.now().0).map_err(|error| odd(&error))?;
-        headers.extend(signed.headers);
-        Ok(headers)
-    }
 }
 
 impl DemoStage {
     /// Sends a webhook until it is acknowledged. Some are sent twice with one id, both at the same time.
     pub(super) async fn send(&self, source: &str, body: &Json, id: &str) -> Result<(), StallError> {
         if !self.senders.is_sent_twice(id) {
-            return self.send_webhook(source, body, id, false).await;
+            return self.send_webhook(source, body, id).await;
         }
-        let (one, two) = tokio::join!(
-            self.send_webhook(source, body, id, false),
-            self.send_webhook(source, body, id, false)
-        );
+        let (one, two) =
+            tokio::join!(self.send_webhook(source, body, id), self.send_webhook(source, body, id));
         one.and(two)
     }
 
-    /// Repeats a webhook under a new id, like a sender that lost track.
-    pub(super) async fn send_again(&self, source: &str, body: &Json, id: &str) -> Result<(), StallError> {
-        self.send_webhook(source, body, &format!("{id}_again"), true).await
-    }
-
-    async fn send_webhook(&self, source: &str, body: &Json, id: &str, again: bool) -> Result<(), StallError> {
+    async fn send_webhook(&self, source: &str, body: &Json, id: &str) -> Result<(), StallError> {
         self.send_text(source, body.to_string(), id).await?;
-        self.senders.record_ack(id, 1, again);
+        self.senders.record_ack(id);
         Ok(())
     }
 
@@ -175,27 +124,6 @@ impl DemoStage {
         let body = Bytes::from(body);
         let sent = || async { self.senders.emitter.send_bytes(source, body.clone(), id).await.ok() };
         self.retry_until(&format!("{source} {id}"), sent, |status| matches!(status, 200..300)).await?;
-        Ok(())
-    }
-
-    /// Sends a webhook from the shop until it is acknowledged. Some are sent twice with one id. `again` marks a repetition under a
-    /// new id.
-    pub(super) async fn send_shop_webhook(
-        &self,
-        topic: &'static str,
-        id: &str,
-        body: &Json,
-        again: bool,
-    ) -> Result<(), StallError> {
-        let text = body.to_string();
-        let known = format!("{SHOP}|{id}");
-        let parts = if topic == "orders/paid" { 2 } else { 1 };
-        for _ in 0..=u64::from(self.senders.is_sent_twice(id)) {
-            let headers = self.senders.sign_shop_webhook(topic, id, &text)?;
-            let sent = || self.senders.post("/hooks/shop", &headers, &text);
-            self.retry_until(&known, sent, |status| matches!(status, 200..300)).await?;
-            self.senders.record_ack(&known, parts, again);
-        }
         Ok(())
     }
 
@@ -226,7 +154,7 @@ impl DemoStage {
         let sent = || self.senders.post(path, headers, body);
         let status = self.retry_until(id, sent, |status| !matches!(status, 429 | 500..)).await?;
         match status {
-            200..300 | 409 => self.senders.record_ack(id, 1, false),
+            200..300 | 409 => self.senders.record_ack(id),
             status => return Err(StallError(format!("{path} {id} is answered with {status}"))),
         }
         Ok(status != 409)
@@ -257,15 +185,16 @@ impl DemoStage {
     /// Sends the noise that any public endpoint gets: forged requests, and authentic messages that break their schema, which the node acknowledges.
     pub(super) async fn send_noise(&self) {
         for number in 0..NOISE {
-            let body = json!({"type": "opportunity.confirmed", "data": {"Id": number}});
+            let body = json!({"type": "order.changed", "data": {"order": {"number": number}}});
             let (forged, text) = (format!("forged_{number}"), Bytes::from(body.to_string()));
-            let sent = || async { self.senders.stranger.send_bytes("crm", text.clone(), &forged).await.ok() };
+            let sent =
+                || async { self.senders.stranger.send_bytes("webshop", text.clone(), &forged).await.ok() };
             let answer = self.retry_until(&forged, sent, |status| !matches!(status, 429 | 500..)).await;
             if answer == Ok(401) {
                 self.senders.refused.fetch_add(1, Ordering::Relaxed);
             }
             let broken = format!("msg_broken_{}_{number}", self.senders.seed);
-            if let Err(StallError(why)) = self.send_webhook("crm", &body, &broken, false).await {
+            if let Err(StallError(why)) = self.send_webhook("webshop", &body, &broken).await {
                 tracing::warn!(why, "broken message not acknowledged");
             }
         }

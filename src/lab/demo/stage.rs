@@ -15,7 +15,7 @@ use tokio::sync::RwLock;
 
 use super::patience::{Patience, TimedOut};
 use super::senders::Senders;
-use super::{DemoPlan, Error, stocktake, trouble};
+use super::{DemoPlan, Error, trouble};
 use crate::sandbox::{Sandbox, SandboxConfig, chat};
 
 /// The secret that every sender signs with. Only the demo uses it.
@@ -137,10 +137,9 @@ impl DemoStage {
     }
 }
 
-/// Adapts the shipped integration to the demo. A large demo raises the rate limits, which would otherwise dominate the result.
+/// Adapts the integration to the size of the demo. A large demo raises the rate limits, which would otherwise dominate the result.
 fn adapt_files(mut files: Files, plan: &DemoPlan) -> Files {
     files.insert("people/people.yaml".to_owned(), people());
-    files.extend(stocktake::FILES.map(|(name, text)| (name.to_owned(), text.to_owned())));
     if let Some(notices) = files.get_mut("notices/notices.yaml") {
         *notices = NOTICE_TIMES.iter().fold(notices.clone(), |text, (from, to)| text.replace(from, to));
     }
@@ -172,7 +171,7 @@ async fn start_node(settings: &Settings, files: &Files, sandbox: &Sandbox) -> Re
     let url = |system: &str| (format!("env:SYNCLINE_{}_URL", system.to_uppercase()), sandbox.url(system));
     let secret =
         |source: &Arc<str>| (format!("env:SYNCLINE_{}_SECRET", source.to_uppercase()), SECRET.to_owned());
-    let mut known: Vec<(String, String)> = Sandbox::systems().map(url).collect();
+    let mut known: Vec<(String, String)> = Sandbox::systems().chain(Sandbox::FOR_PACKAGE).map(url).collect();
     known.extend(integration.sources.keys().map(secret));
     known.push(("env:SYNCLINE_NOTICE_KEY".to_owned(), SECRET.to_owned()));
     let known = move |name: &str| known.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());

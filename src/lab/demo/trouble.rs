@@ -1,4 +1,4 @@
-//! Injects the demo's failures: faults in all systems all the time, and in the middle an outage of the tax engine and a crash of the
+//! Injects the demo's failures: faults in all systems all the time, and in the middle an outage of the ERP and a crash of the
 //! node.
 
 use tokio::sync::watch::Receiver;
@@ -9,14 +9,14 @@ use super::{DemoPlan, DemoProgress, Error, ProgressCallback};
 use crate::sandbox::{FaultPlan as Faults, RetryAfter, Sandbox, VendorFault};
 
 /// The system with the outage.
-const AWAY: &str = "tax";
+const AWAY: &str = "accounts";
 
 /// Number of calls that must wait for it before the node is killed.
 const WAITING: u64 = 20;
 
 /// Starts the permanent faults of all systems.
 pub(super) fn start_faults(sandbox: &Sandbox, plan: &DemoPlan) -> Result<(), Error> {
-    for system in Sandbox::systems() {
+    for system in Sandbox::systems().chain(Sandbox::FOR_PACKAGE) {
         sandbox.set_faults(system, permanent_faults(sandbox, system, plan))?;
     }
     Ok(())
@@ -26,8 +26,7 @@ pub(super) fn start_faults(sandbox: &Sandbox, plan: &DemoPlan) -> Result<(), Err
 fn permanent_faults(sandbox: &Sandbox, system: &str, plan: &DemoPlan) -> Vec<Faults> {
     // Under high load, a `Retry-After` of one second would make hundreds of calls wait.
     let (busy, expired) = if plan.is_large() { (0.001, 0.005) } else { (0.01, 0.02) };
-    let mut plans = misleading_faults(system);
-    plans.extend(usual_faults(busy));
+    let mut plans = usual_faults(busy);
     plans.extend(typical_fault(system));
     let some = [
         (VendorFault::Duplicates, 0.2),
@@ -64,35 +63,20 @@ fn usual_faults(busy: f64) -> Vec<Faults> {
     ]
 }
 
-/// Returns the faults whose answers look like a success: an error with status 200, a booking without its cents, and pages that shift.
-fn misleading_faults(system: &str) -> Vec<Faults> {
-    let hidden =
-        |operations: &[&str]| sometimes(status(200, RetryAfter::Absent), 0.2).on(operations).times(2);
-    match system {
-        "erp" => vec![
-            hidden(&["create_sales_order", "create_invoice"]),
-            sometimes(VendorFault::DropDecimals, 0.2).on(&["put_payment"]).times(2),
-        ],
-        AWAY => vec![hidden(&["calculate"])],
-        "payments" => vec![hidden(&["refund"])],
-        "warehouse" => vec![sometimes(VendorFault::ShiftPages, 1.0).on(&["list_counts"]).times(4)],
-        _ => Vec::new(),
-    }
-}
-
 /// Returns the typical fault of this system.
 fn typical_fault(system: &str) -> Option<Faults> {
     Some(match system {
         "erp" | "bank" => sometimes(VendorFault::CommitThenCut, 0.05),
         "itsm" => sometimes(VendorFault::CommitThenCut, 0.1),
         "sourcing" => sometimes(status(424, RetryAfter::Absent), 0.03),
-        AWAY => sometimes(status(503, RetryAfter::Absent), 0.05),
+        // An error that looks like a success.
+        AWAY => sometimes(status(200, RetryAfter::Absent), 0.2).on(&["book_order", "issue_invoice"]).times(2),
         _ => return None,
     })
 }
 
-/// Plays the outage and the crash: the tax engine fails once some instances have finished; while calls wait for it, the node is
-/// killed and restarted; then the tax engine recovers. Returns the number of faults that the sandbox no longer counts.
+/// Plays the outage and the crash: the ERP fails once some instances have finished; while calls wait for it, the node is
+/// killed and restarted; then the ERP recovers. Returns the number of faults that the sandbox no longer counts.
 pub(super) async fn play_scenes(
     stage: &DemoStage,
     plan: &DemoPlan,
@@ -110,7 +94,7 @@ pub(super) async fn play_scenes(
     };
     let _ = ended.wait_for(|ended| *ended >= all / 8).await;
     now(&|| vec![Faults::always(VendorFault::Outage)])?;
-    scene("the tax engine is away");
+    scene("the ERP is away");
     // With few orders, the expected number of calls may never be reached. Then go on when half of the instances have finished.
     tokio::select! {
         () = wait_for_calls(stage, wanted) => {}
@@ -121,7 +105,7 @@ pub(super) async fn play_scenes(
     stage.restart().await?;
     scene("the node is back, with everything that it acknowledged");
     now(&|| permanent_faults(&stage.sandbox, AWAY, plan))?;
-    scene("the tax engine is back");
+    scene("the ERP is back");
     Ok(forgotten)
 }
 

@@ -15,12 +15,7 @@ const LOOK_MAX: Duration = Duration::from_millis(700);
 
 impl Expectation {
     pub(super) fn new(kind: &str, key: &str, states: &'static [&'static str]) -> Self {
-        Self { entity: to_entity_id(kind, key), states, may_be_absent: false }
-    }
-
-    /// Permits the entity to be missing.
-    pub(super) fn or_absent(self) -> Self {
-        Self { may_be_absent: true, ..self }
+        Self { entity: to_entity_id(kind, key), states }
     }
 }
 

@@ -14,7 +14,7 @@ use syncline_actors::time::Timestamp;
 const WITH_TOKENS: [&str; 9] = ["billing", "cpq", "crm", "erp", "hr", "itsm", "s4", "sourcing", "shop"];
 
 /// Systems that send webhooks.
-const TELLING: [&str; 6] = ["bank", "crm", "erp", "payments", "sourcing", "warehouse"];
+const TELLING: [&str; 7] = ["bank", "crm", "erp", "payments", "sourcing", "warehouse", "webshop"];
 
 /// A plan of faults for one system.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
