@@ -15,7 +15,6 @@ spikes. The part takeover fails if a takeover takes 10 s or more, or a live node
   MANY_ORDERS=50000          orders of the largest run; 0 skips it
   PAYMENTS=1000 CHANGES=10000   payments of one invoice, and waiting changes of one customer; each is compared with a tenth
   RESTATE_ORDERS=1000        orders on Restate and on a node; 0 skips them
-  BASELINE=FILE              a program of commit 87e2d009: it and ours run a tenth of ORDERS on that commit's config/
   SUSTAINED=60               seconds at the highest rate, and in overload
   STEADY=600                 seconds at half of it
   SHORT=30                   seconds of each other load
@@ -68,7 +67,6 @@ SPIKE, SOAK = read_count("SPIKE", 60), read_count("SOAK", 7200)
 ENTITIES, BACKLOG = read_count("ENTITIES", MILLION), read_count("BACKLOG", MILLION)
 ORDERS, MANY_ORDERS, RESTATE_ORDERS = read_count("ORDERS", 5000), read_count("MANY_ORDERS", 50_000), read_count("RESTATE_ORDERS", 1000)
 PAYMENTS, CHANGES = read_count("PAYMENTS", 1000), read_count("CHANGES", 10_000)
-BASELINE, BASELINE_COMMIT = read_setting("BASELINE"), "87e2d009"
 OUT = Path(os.environ.get("OUT", ROOT / "docs")).resolve()
 RESULTS = Path(os.environ.get("RESULTS", ROOT / "benches/results")).resolve()
 SYNCLINE = Path(os.environ.get("SYNCLINE", ROOT / "target/production/syncline")).resolve()
@@ -212,19 +210,13 @@ def measure_orders(place):
         say(f"  {name}: {', '.join(whole_orders.format_costs(results[name]))}")
         return results[name]
 
-    # The comparisons come first: they depend on other programs, and should fail before the long runs.
+    # The comparison comes first: it depends on other programs, and should fail before the long runs.
     tenth = ORDERS // 10
     if RESTATE_ORDERS:
         results["restate_version"] = restate_peer.read_version()
         same = SYNCLINE, RESTATE_ORDERS, RESTATE_ORDERS
         theirs = run("restate", whole_orders.measure_restate, *same)
         whole_orders.check_same_calls(run("beside_restate", whole_orders.measure_orders, *same), theirs)
-    if BASELINE:
-        baseline = Path(BASELINE).resolve()
-        results["baseline_program"] = hash_program(baseline)
-        same = tenth, tenth, whole_orders.export_config(BASELINE_COMMIT, place.folder), baseline
-        theirs = run("baseline", whole_orders.measure_orders, baseline, *same)
-        whole_orders.check_same_calls(run("beside_baseline", whole_orders.measure_orders, SYNCLINE, *same), theirs)
     for name, workload, count in (("payments", whole_orders.measure_payments, PAYMENTS), ("changes", whole_orders.measure_changes, CHANGES)):
         run(f"few_{name}", workload, SYNCLINE, count // 10)
         run(name, workload, SYNCLINE, count)
@@ -665,8 +657,6 @@ def render_orders(part):
         "restate": f"{{}} orders on Restate {part.get('restate_version')}, server and service",
         "beside_restate": "the same on Syncline",
     }
-    if BASELINE:
-        titles |= {"baseline": f"{{}} orders on commit {BASELINE_COMMIT}", "beside_baseline": "the same steps on this program"}
     rows = [[title.format(f"{part[name]['count']:,}"), *whole_orders.format_costs(part[name])] for name, title in titles.items() if name in part]
     yield format_table(["single runs", "CPU each", "written each", "peak memory"], rows)
     calls = sum(part["orders"]["calls"].values()) / part["orders"]["count"]

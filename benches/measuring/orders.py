@@ -2,7 +2,6 @@
 
 import argparse
 import re
-import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
@@ -25,9 +24,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("programs", type=lambda name: Path(name).resolve(), nargs="+", help="release builds of syncline")
     kinds = "ORDERS:CUSTOMERS, payments:N, burst:N (the payments all at once) or changes:N"
     parser.add_argument("--runs", nargs="+", default=["500:500", "5000:5000", "5000:1"], metavar="RUN", help=kinds)
-    others = parser.add_mutually_exclusive_group()
-    others.add_argument("--restate", action="store_true", help="also run the orders on Restate")
-    others.add_argument("--config-of", metavar="COMMIT", help="run the orders on its config/, in the first program's sandbox")
+    parser.add_argument("--restate", action="store_true", help="also run the orders on Restate")
     arguments = parser.parse_args()
     if not all(re.fullmatch(r"([1-9]\d*|payments|burst|changes):[1-9]\d*", run) for run in arguments.runs):
         parser.error(f"a run is {kinds}")
@@ -38,20 +35,18 @@ def main() -> None:
     arguments = parse_arguments()
     simulator = arguments.programs[0]
     print("| program | run | CPU each | written each | peak memory | calls | took |\n" + "| --- " * 7 + "|")
-    with tempfile.TemporaryDirectory() as folder:
-        config = whole_orders.export_config(arguments.config_of, Path(folder)) if arguments.config_of else whole_orders.CONFIG
-        for run in arguments.runs:
-            first, second = run.split(":")
-            for program in arguments.programs:
-                if first in WORKLOADS:
-                    costs = WORKLOADS[first](program, int(second))
-                else:
-                    costs = whole_orders.measure_orders(program, int(first), int(second), config, simulator)
-                print_row(program.name, run, costs)
-            if arguments.restate and first not in WORKLOADS:
-                theirs = whole_orders.measure_restate(simulator, int(first), int(second))
-                print_row("Restate", run, theirs)
-                whole_orders.check_same_calls(costs, theirs)
+    for run in arguments.runs:
+        first, second = run.split(":")
+        for program in arguments.programs:
+            if first in WORKLOADS:
+                costs = WORKLOADS[first](program, int(second))
+            else:
+                costs = whole_orders.measure_orders(program, int(first), int(second), simulator)
+            print_row(program.name, run, costs)
+        if arguments.restate and first not in WORKLOADS:
+            theirs = whole_orders.measure_restate(simulator, int(first), int(second))
+            print_row("Restate", run, theirs)
+            whole_orders.check_same_calls(costs, theirs)
 
 
 if __name__ == "__main__":

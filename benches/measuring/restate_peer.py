@@ -1,15 +1,11 @@
 """Installs and starts Restate, and the service of benches/restate/orders, for comparisons. Needs npm."""
 
 import functools
-import http.client
 import json
 import shutil
 import subprocess
 import sys
-import threading
 import urllib.request
-from contextlib import closing
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -82,40 +78,12 @@ def start_for_load(place: Any) -> list[Any]:
     return [server, service]
 
 
-def start_relay(place: Any, port: int, server: Any) -> None:
-    """Forwards each webhook of the warehouse to its order's workflow, which Restate needs named in the address."""
-
-    class Relay(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
-
-        def handle(self) -> None:
-            with closing(http.client.HTTPConnection("127.0.0.1", server.port, timeout=60)) as self.upstream:
-                super().handle()
-
-        def do_POST(self) -> None:
-            body = self.rfile.read(int(self.headers["content-length"]))
-            headers = dict(self.headers) | {"idempotency-key": self.headers["webhook-id"]}
-            self.upstream.request("POST", f"/Order/{json.loads(body)['data']['order_number']}/ship/send", body, headers)
-            answer = self.upstream.getresponse()
-            answer.read()
-            self.send_response_only(answer.status)
-            self.send_header("content-length", "0")
-            self.end_headers()
-
-    relay = place.enter_context(ThreadingHTTPServer(("127.0.0.1", port), Relay))
-    relay.socket.listen(1024)  # The default backlog of 5 is too short for a burst of shipments.
-    threading.Thread(target=relay.serve_forever, daemon=True).start()
-    place.callback(relay.shutdown)
-
-
-def start_for_orders(place: Any, sandbox_url: str, webhook_port: int) -> list[Any]:
-    """Returns Restate and the order service, both ready. The warehouse's webhooks are taken at `webhook_port`."""
+def start_for_orders(place: Any, sandbox_url: str) -> list[Any]:
+    """Returns Restate and the order service, both ready."""
     program, port = build_order_service(), harness.find_port()
-    tokens = json.loads(subprocess.check_output(["node", SOURCE / "sign-in.mjs", sandbox_url]))
-    variables = {"PORT": str(port), "SANDBOX_URL": sandbox_url, "WEBHOOK_SECRET": harness.SECRET, **tokens}
+    variables = {"PORT": str(port), "SANDBOX_URL": sandbox_url, "WEBHOOK_SECRET": harness.SECRET}
     service = harness.Server(place, port, [program], variables).wait_until_ready()
     server = start_server(place, service)
     for key in range(100):  # Spread over the partitions, so that their start is not measured.
-        post_until_answered(server.build_url(f"/Customer/{key}/balance"))
-    start_relay(place, webhook_port, server)
+        post_until_answered(server.build_url(f"/Invoice/{key}/open"))
     return [server, service]

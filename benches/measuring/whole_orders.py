@@ -1,4 +1,4 @@
-"""Workloads of the shipped integration, with its connectors' rates lifted: whole orders, payments and a record's backlog.
+"""Workloads of the demo's integration, with its connectors' rates lifted: whole orders, payments and a record's backlog.
 
 Each starts new servers. The simulated systems run in a process of their own, which is not measured.
 """
@@ -24,9 +24,9 @@ from . import restate_peer
 
 harness: Any = import_module("benches.measuring.harness")  # It has no types.
 
+# The customer's backlog is that of the first releases' files.
 CONFIG: Path = harness.ROOT / "config"
-ORDER = json.loads((CONFIG / "examples/opportunity.confirmed.json").read_text())
-SECRETS = {f"SYNCLINE_{source}_SECRET": harness.SECRET for source in ("CRM", "WAREHOUSE", "BANK")}
+SECRETS = {f"SYNCLINE_{source}_SECRET": harness.SECRET for source in ("WEBSHOP", "CRM", "WAREHOUSE", "BANK")}
 SENDERS = 16
 # A run fails if the simulated systems get no call for this long.
 PATIENCE_SECONDS = 180
@@ -46,7 +46,7 @@ class Costs(TypedDict):
     calls: dict[str, int]
 
 
-def send_in_order(port: int, webhooks: Iterable[Webhook]) -> None:
+def send_in_order(port: int, webhooks: Iterable[Webhook], token: str = "") -> None:
     """Sends the webhooks one after the other, and repeats one that is refused for now."""
     with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
 
@@ -54,7 +54,9 @@ def send_in_order(port: int, webhooks: Iterable[Webhook]) -> None:
             now = str(int(time.time()))
             signature = base64.b64encode(hmac.digest(harness.KEY, f"{name}.{now}.{body}".encode(), "sha256")).decode()
             headers = {"webhook-id": name, "webhook-timestamp": now, "webhook-signature": f"v1,{signature}"}
-            connection.request("POST", path, body, headers | {"content-type": "application/json"})
+            if token:
+                headers = {"authorization": f"Bearer {token}", "content-type": "application/cloudevents+json"}
+            connection.request("POST", path, body, {"content-type": "application/json"} | headers)
             answer = connection.getresponse()
             text = answer.read().decode()
             if answer.status in (429, 503):
@@ -67,20 +69,32 @@ def send_in_order(port: int, webhooks: Iterable[Webhook]) -> None:
             harness.wait_until(partial(is_accepted, path, name, json.dumps(message)), f"{name} is accepted", PATIENCE_SECONDS)
 
 
-def send_concurrently(port: int, webhooks: list[Webhook]) -> None:
+def send_concurrently(port: int, webhooks: list[Webhook], token: str = "") -> None:
     with ThreadPoolExecutor(SENDERS) as senders:
-        list(senders.map(lambda first: send_in_order(port, webhooks[first::SENDERS]), range(SENDERS)))
+        list(senders.map(lambda first: send_in_order(port, webhooks[first::SENDERS], token), range(SENDERS)))
 
 
-def build_order(number: int, customer: int, path: str = "/hooks/crm", **fields: object) -> Webhook:
-    data = ORDER["data"] | {"Id": f"OPP-{number}", "OrderNumber__c": f"SO-{number}", "AccountId": f"ACC-{customer}", **fields}
-    return path, data["Id"], ORDER | {"data": data}
+def build_order(number: int, customer: int, path: str = "/hooks/webshop", pieces: int = 2, is_paid: bool = True) -> Webhook:
+    """Returns the shop's report of a shipped order, at 119.00 a piece."""
+    now = datetime.now(UTC)
+    day, tax, total = f"{now:%F}", f"{19 * pieces}.00 EUR", f"{119 * pieces}.00 EUR"
+    line = {"sku": "LAMP", "description": "Desk lamp", "quantity": pieces, "unit_price": "100.00 EUR", "tax_rate": 19}
+    address = {"street": "Hafenstr. 7", "city": "Hamburg", "postal_code": "20457", "country": "DE"}
+    buyer = {"name": f"Buyer {customer}", "email": f"buyer{customer}@example.test", "address": address}
+    order = {"number": str(number), "date": day, "customer": buyer, "tax": tax, "total": total}
+    report = {
+        "order": order | {"lines": [line | {"net": f"{100 * pieces}.00 EUR", "tax": tax}]},
+        "changed_at": f"{now:%FT%TZ}",
+        "shipped": True,
+        "payments": [{"id": f"card-{number}", "date": day, "amount": total}] if is_paid else [],
+    }
+    return path, f"order-{number}", {"type": "order.changed", "timestamp": report["changed_at"], "data": report}
 
 
 def build_payment(number: int, invoice: str) -> Webhook:
-    now = datetime.now(UTC)
-    data = {"id": f"PAY-{number}", "date": f"{now:%F}", "amount": "119.00", "currency": "EUR", "name": "Buyer", "text": invoice}
-    return "/hooks/bank", data["id"], {"type": "transaction.booked", "timestamp": f"{now:%FT%TZ}", "data": data}
+    data = {"channel": "transfer", "payer": "Buyer 0", "text": invoice, "date": f"{datetime.now(UTC):%F}", "invoices": [invoice]}
+    event = {"specversion": "1.0", "id": f"PAY-{number}", "source": "bank", "type": "payment.received"}
+    return "/v1/events", f"PAY-{number}", event | {"subject": f"payment/PAY-{number}", "data": data | {"amount": "119.00 EUR"}}
 
 
 def build_change(number: int) -> Webhook:
@@ -89,11 +103,12 @@ def build_change(number: int) -> Webhook:
     return "/hooks/crm", f"CHANGE-{number}", {"type": "account.changed", "timestamp": at, "data": data}
 
 
-def export_config(commit: str, folder: Path) -> Path:
-    """Returns a copy of that commit's config/ in `folder`."""
-    archive = subprocess.check_output(["git", "archive", commit, "config"], cwd=harness.ROOT)
-    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-    return folder / "config"
+def write_demo(program: Path, folder: Path) -> Path:
+    """Writes the program's own demo. Its ERP is not polled, so that every run makes the same calls."""
+    subprocess.run([program, "init", "--template", "sandbox", folder], check=True, stdout=subprocess.DEVNULL)
+    with (folder / "company.yaml").open("a") as company:
+        company.write("sources: {erp: {poll: {every: 1d}}}\n")
+    return folder
 
 
 class Run:
@@ -106,9 +121,11 @@ class Run:
         self.node: Any = None
         self.servers: list[Any] = []
 
-    def start_node(self, program: Path, config: Path = CONFIG, **options: Any) -> None:
-        config = shutil.copytree(config, self.place.folder / "config")
-        for file in config.glob("connectors/*.yaml"):
+    def start_node(self, program: Path, config: Path | None = None, **options: Any) -> None:
+        """Starts it on a copy of `config`, or else on the demo's integration."""
+        folder = self.place.folder / "config"
+        config = shutil.copytree(config, folder) if config else write_demo(program, folder)
+        for file in [*config.glob("connectors/*.yaml"), *config.glob("packages/*/connectors/*.yaml")]:
             text = re.sub(r"rate: \d+/s, burst: \d+", "rate: 10000/s, burst: 1000", file.read_text())
             address = r'^base_url: .*"http://127.0.0.1:7272(/\w+)".*'
             text, count = re.subn(address, rf"base_url: {self.sandbox.build_url()}\1", text, flags=re.M)
@@ -174,18 +191,18 @@ class Run:
 
     def measure_orders(self, orders: list[Webhook]) -> Costs:
         count = len(orders)
-        costs = self.measure(count, lambda: send_concurrently(self.servers[0].port, orders), "payments.create_intent", count)
-        # A second invoice for one order would be a violation, so the count proves that each has its own.
-        if (invoices := self.read_summary()["operations"]["erp.create_invoice"]["applied"]) != count:
+        costs = self.measure(count, lambda: send_concurrently(self.servers[0].port, orders), "accounts.deliver_order", count)
+        if (invoices := self.read_summary()["operations"]["accounts.issue_invoice"]["applied"]) != count:
             raise harness.Failure(f"the ERP has {invoices} invoices for {count} orders")
+        costs["calls"].pop("accounts.list_changed_invoices", None)  # A node polls once as it starts.
         return costs
 
 
-def measure_orders(program: Path, orders: int, customers: int, config: Path = CONFIG, simulator: Path | None = None) -> Costs:
-    """Measures orders from the CRM's webhook until every system knows their invoices."""
+def measure_orders(program: Path, orders: int, customers: int, simulator: Path | None = None) -> Costs:
+    """Measures paid and shipped orders, from the shop's webhook until they are invoiced, paid and delivered in the ERP."""
     with harness.Place() as place:
         run = Run(place, simulator or program)
-        run.start_node(program, config)
+        run.start_node(program)
         return run.measure_orders([build_order(number, number % customers) for number in range(orders)])
 
 
@@ -193,8 +210,8 @@ def measure_restate(simulator: Path, orders: int, customers: int) -> Costs:
     """Measures the same on Restate: its server and the service together."""
     with harness.Place() as place:
         run = Run(place, simulator)
-        run.servers = restate_peer.start_for_orders(place, run.sandbox.build_url(), run.webhook_port)
-        return run.measure_orders([build_order(n, n % customers, f"/Order/SO-{n}/run/send") for n in range(orders)])
+        run.servers = restate_peer.start_for_orders(place, run.sandbox.build_url())
+        return run.measure_orders([build_order(n, n % customers, f"/Order/webshop-{n}/run/send") for n in range(orders)])
 
 
 def measure_payments(program: Path, payments: int, batch: int = 50) -> Costs:
@@ -205,23 +222,22 @@ def measure_payments(program: Path, payments: int, batch: int = 50) -> Costs:
     with harness.Place() as place:
         run = Run(place, program)
         run.start_node(program)
-        line = ORDER["data"]["OpportunityLineItems"][0] | {"Quantity": payments, "UnitPrice": "100.00"}  # 119.00 with tax
-        run.measure_orders([build_order(0, 0, Amount=f"{payments * 100}.00", OpportunityLineItems=[line])])
-        invoice = run.read_entity("order/SO-0")["fields"]["invoice_number"]
+        run.measure_orders([build_order(0, 0, pieces=payments, is_paid=False)])
+        invoice = run.read_entity("order/webshop-0")["fields"]["invoice"]
         webhooks = [build_payment(number, invoice) for number in range(payments)]
 
         def is_booked(count: int) -> bool:
             time.sleep(0.25)  # Reading the invoice counts as the node's work.
-            booked = run.read_summary()["operations"].get("erp.put_payment", {}).get("applied", 0)
+            booked = run.read_summary()["operations"].get("accounts.book_payment", {}).get("applied", 0)
             return booked >= count and not run.read_entity(f"invoice/{invoice}")["pending"]
 
         def send() -> None:
             for first in range(0, payments, batch):
                 harness.wait_until(partial(is_booked, first), f"{first} payments are booked")
-                send_concurrently(run.node.port, webhooks[first : first + batch])
+                send_concurrently(run.node.port, webhooks[first : first + batch], (run.node.data / "token").read_text().strip())
 
-        costs = run.measure(payments, send, "erp.put_payment", payments)
-        if unpaid := float(run.read_entity(f"invoice/{invoice}")["fields"]["open"]):
+        costs = run.measure(payments, send, "accounts.book_payment", payments)
+        if unpaid := float(run.read_entity(f"invoice/{invoice}")["fields"]["open"]["amount"]):
             raise harness.Failure(f"{unpaid} of the invoice is still open")
         return costs
 
@@ -230,7 +246,7 @@ def measure_changes(program: Path, changes: int) -> Costs:
     """Measures changes of one customer while the ERP's connector is paused, and the catching up after it is resumed."""
     with harness.Place() as place:
         run = Run(place, program)
-        run.start_node(program)
+        run.start_node(program, CONFIG)
         send_in_order(run.node.port, [build_change(0)])
         run.wait_for("crm.update_account", 1)
         run.switch_connector("erp", "pause")

@@ -15,18 +15,13 @@ from functools import partial
 from pathlib import Path
 
 from benches.measuring import harness
-from benches.measuring.whole_orders import Run, Webhook, build_order, send_in_order
+from benches.measuring.whole_orders import Run, build_order, send_in_order
 
 ORDERS = 8
 # The first order signs in, connects and creates the customer. The second is the first of a known customer.
 WARM_UP_ORDERS = 2
 # Renewing leases is no part of an order.
 SETTINGS = ["journal.lease.ttl=10m", "journal.lease.give_up=9m", "journal.lease.renew=2m"]
-
-
-def build_shipment(number: int) -> Webhook:
-    data = {"order_number": f"SO-{number}", "shipment_id": f"SHP-SO-{number}-1", "carrier": "DHL", "tracking_number": "T-1"}
-    return "/hooks/warehouse", f"SHP-{number}", {"type": "shipment.confirmed", "timestamp": "2026-01-05T10:00:00Z", "data": data}
 
 
 def wait_until_idle(run: Run) -> None:
@@ -42,7 +37,7 @@ def wait_until_idle(run: Run) -> None:
 
 
 def play_order(run: Run, number: int) -> None:
-    """Takes an order from the CRM's webhook until every system knows its invoice."""
+    """Takes a paid and shipped order from the shop's webhook until the ERP has delivered it."""
 
     def has_reached(operation: str) -> bool:
         wait_until_idle(run)
@@ -51,9 +46,8 @@ def play_order(run: Run, number: int) -> None:
         run.node.process.send_signal(signal.SIGUSR2)
         return False
 
-    for webhook, operation in ((build_order(number, 0), "warehouse.ship"), (build_shipment(number), "payments.create_intent")):
-        send_in_order(run.node.port, [webhook])
-        run.node.wait_for(partial(has_reached, operation), operation)
+    send_in_order(run.node.port, [build_order(number, 0)])
+    run.node.wait_for(partial(has_reached, "accounts.deliver_order"), "the delivery")
 
 
 def main() -> None:
@@ -62,7 +56,7 @@ def main() -> None:
         clock, counts = place.folder / "clock.so", place.folder / "counts"
         subprocess.run(["cc", "-shared", "-fPIC", "-o", clock, Path(__file__).with_name("clock.c")], check=True)
         prefix = ["env", "TOKIO_WORKER_THREADS=1", f"LD_PRELOAD={clock}", "valgrind", "--tool=callgrind", "--instr-atstart=no"]
-        run = Run(place, program, "--shipping-delay=1h")
+        run = Run(place, program)
         run.start_node(program, settings=SETTINGS, prefix=[*prefix, f"--callgrind-out-file={counts}"])
 
         def tell_callgrind(*words: str) -> None:
@@ -76,8 +70,8 @@ def main() -> None:
         tell_callgrind("dump")
         run.node.check_applied()
         for number in range(WARM_UP_ORDERS + ORDERS):
-            order = run.read_entity(f"order/SO-{number}")
-            invoice = run.read_entity(f"invoice/{order['fields']['invoice_number']}")
+            order = run.read_entity(f"order/webshop-{number}")
+            invoice = run.read_entity(f"invoice/{order['fields']['invoice']}")
             if order["pending"] or invoice["pending"]:
                 raise harness.Failure(f"the count is incomplete, because calls still wait: {order} {invoice}")
         (total,) = re.findall(r"^totals: (\d+)", counts.with_suffix(".1").read_text(), re.M)

@@ -1,12 +1,12 @@
-//! The shipped integration's path from a confirmed order to its invoice, as a Restate service.
+//! The order-to-cash package's path of a paid and shipped order, as a Restate service.
 //!
 //! An order is a workflow; customers and invoices are virtual objects. They make the HTTP calls that a node makes, with one durable step
-//! for each operation of a connector. The SDK runs steps one at a time, so calls that a node makes concurrently follow each other here.
+//! for each.
 //!
-//! It leaves out work that a node does: schemas, decimal arithmetic, credit limits, holds, compensation, probes after a lost answer,
-//! timers, search indexes, reports and the audit chain. The benchmark signs in for it, and addresses each webhook to its workflow.
+//! It leaves out work that a node does: types, the planner, decimal arithmetic, holds, a record for each payment, timers, search indexes,
+//! reports and the audit chain. The benchmark addresses each webhook to its workflow.
 
-mod systems;
+mod erp;
 
 use std::env;
 use std::sync::LazyLock;
@@ -17,8 +17,6 @@ use restate_sdk::context::HeaderMap;
 use restate_sdk::prelude::*;
 use serde_json::{Value, json};
 use sha2::Sha256;
-
-use systems::as_text;
 
 static WEBHOOK_KEY: LazyLock<Vec<u8>> = LazyLock::new(|| {
     BASE64_STANDARD
@@ -45,49 +43,43 @@ fn verify(headers: &HeaderMap, body: &[u8]) -> HandlerResult<Value> {
     Ok(message["data"].take())
 }
 
-/// Runs a function of [`systems`] as a durable step, with an idempotency key that is the same for every attempt.
+/// Calls an operation of the ERP as a durable step.
 macro_rules! step {
-    ($context:ident, $operation:ident($($argument:expr),*)) => {{
-        let key = format!("{}:{}", $context.invocation_id(), stringify!($operation));
-        $context.run(|| async { systems::$operation(&key, $($argument),*).await.map(Json) }).await?.into_inner()
+    ($context:ident, $operation:literal, $input:tt) => {{
+        let input = json!($input);
+        $context.run(|| async { erp::call($operation, &input).await.map(Json) }).await?.into_inner()
     }};
+}
+
+fn as_text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
 }
 
 struct Order;
 
 #[restate_sdk::workflow]
 impl Order {
-    /// Takes the CRM's webhook, and ends when the invoice is issued.
+    /// Takes the shop's webhook, and ends when the goods are delivered.
     #[handler]
     async fn run(&self, context: WorkflowContext<'_>, body: Vec<u8>) -> HandlerResult<()> {
-        let order = verify(context.headers(), &body)?;
-        let account = as_text(&order["AccountId"]);
-        step!(context, read_account(account));
-        let customer = context.object_client::<CustomerClient>(account).prepare().call().await?;
-        let reservation = step!(context, reserve_stock(&order));
-        let tax = step!(context, calculate_tax(&order));
-        let sales_order = step!(context, create_sales_order(&order, &customer, &tax));
-        step!(context, report_booked(&order, &sales_order));
-        step!(context, request_shipment(&order, &reservation));
-
-        let Json(shipment) = context.promise::<Json<Value>>("shipment").await?;
-        let mut invoice = step!(context, create_invoice(&order, &sales_order));
-        step!(context, report_shipped(&order, &sales_order, &shipment, &invoice));
-        step!(context, notify_customer(&order, &shipment, &invoice));
-        let ticket = step!(context, create_ticket(&order, &shipment, &invoice));
-        step!(context, commit_tax(&order));
-
-        invoice["ticket"] = ticket;
-        invoice["account"] = json!(account);
-        invoice["order"] = json!(context.key());
-        context.object_client::<InvoiceClient>(as_text(&invoice["number"])).issue(Json(invoice)).send();
-        Ok(())
-    }
-
-    /// Takes the warehouse's webhook.
-    #[handler]
-    async fn ship(&self, context: SharedWorkflowContext<'_>, body: Vec<u8>) -> HandlerResult<()> {
-        context.resolve_promise("shipment", Json(verify(context.headers(), &body)?));
+        let report = verify(context.headers(), &body)?;
+        let (reference, order) = (context.key(), &report["order"]);
+        let found = step!(context, "find_documents", {"reference": reference, "number": order["number"], "sales_orders": true});
+        if found["documents"] != json!([]) {
+            return Err(TerminalError::new("the ERP has documents for it").into());
+        }
+        let customer = context.object_client::<CustomerClient>(as_text(&order["customer"]["email"]));
+        let Json(customer) = customer.ensure(Json(order["customer"].clone())).call().await?;
+        let sale =
+            step!(context, "book_order", {"reference": reference, "customer_id": customer, "order": order});
+        let invoice = step!(context, "issue_invoice", {
+            "reference": reference, "customer_id": customer, "date": order["date"], "order": order, "sales_order_id": sale["id"],
+        });
+        for payment in report["payments"].as_array().into_iter().flatten() {
+            let offer = json!({"payment": payment, "customer_id": customer});
+            context.object_client::<InvoiceClient>(as_text(&invoice["id"])).pay(Json(offer)).call().await?;
+        }
+        step!(context, "deliver_order", {"id": sale["id"], "reference": reference, "date": order["date"]});
         Ok(())
     }
 }
@@ -98,30 +90,9 @@ struct Customer;
 impl Customer {
     /// Returns the ERP's id of the customer, and creates the customer there if it is new.
     #[handler]
-    async fn prepare(&self, context: ObjectContext<'_>) -> HandlerResult<String> {
-        if let Some(id) = context.get("erp_id").await? {
-            return Ok(id);
-        }
-        let account = context.key();
-        let name = step!(context, read_account(account));
-        let id = step!(context, upsert_customer(account, &name));
-        step!(context, update_account(account, &id));
-        context.set("erp_id", id.clone());
-        Ok(id)
-    }
-
-    /// Adds an invoice's total to the customer's open amount.
-    #[handler]
-    async fn owe(&self, context: ObjectContext<'_>, cents: i64) -> HandlerResult<()> {
-        let owed = context.get::<i64>("owed_cents").await?.unwrap_or(0);
-        context.set("owed_cents", owed + cents);
-        Ok(())
-    }
-
-    /// Returns the open amount in cents.
-    #[handler]
-    async fn balance(&self, context: SharedObjectContext<'_>) -> HandlerResult<i64> {
-        Ok(context.get("owed_cents").await?.unwrap_or(0))
+    async fn ensure(&self, context: ObjectContext<'_>, customer: Json<Value>) -> HandlerResult<Json<Value>> {
+        let mut found = step!(context, "ensure_customer", {"reference": context.key(), "customer": customer.0, "currency": "EUR"});
+        Ok(Json(found["id"].take()))
     }
 }
 
@@ -129,18 +100,22 @@ struct Invoice;
 
 #[restate_sdk::object]
 impl Invoice {
-    /// Stores the invoice, and reports it to its customer, the CRM, the support desk and the payment provider.
+    /// Books a payment, and stores what the ERP then has open.
     #[handler]
-    async fn issue(&self, context: ObjectContext<'_>, invoice: Json<Value>) -> HandlerResult<()> {
-        let Json(mut invoice) = invoice;
-        let cents = (systems::to_number(&invoice["total"]) * 100.0).round() as i64;
-        context.object_client::<CustomerClient>(as_text(&invoice["account"])).owe(cents).send();
-        step!(context, report_invoice(&invoice));
-        step!(context, update_ticket(&invoice));
-        let payment = step!(context, request_payment(&invoice, cents));
-        invoice["payment"] = payment;
-        context.set("invoice", Json(invoice));
+    async fn pay(&self, context: ObjectContext<'_>, offer: Json<Value>) -> HandlerResult<()> {
+        let payment = &offer.0["payment"];
+        step!(context, "book_payment", {
+            "reference": payment["id"], "customer_id": offer.0["customer_id"], "invoice_id": context.key(), "account": "clearing",
+            "date": payment["date"], "amount": payment["amount"],
+        });
+        let invoice = step!(context, "read_invoice", {"id": context.key()});
+        context.set("open", as_text(&invoice["open"]).to_owned());
         Ok(())
+    }
+
+    #[handler]
+    async fn open(&self, context: SharedObjectContext<'_>) -> HandlerResult<String> {
+        Ok(context.get("open").await?.unwrap_or_default())
     }
 }
 
