@@ -9,6 +9,7 @@ from .common import from_cents
 from .vendure_catalog import CARD, CURRENCIES
 
 ACCOUNTS = ("revenue", "tax", "receivables", "bank", "clearing")
+RATES = (19, 7)
 Json = dict[str, Any]
 
 
@@ -82,6 +83,58 @@ def compare_accounts(orders: list[Json], outside: Outside, before: Json, after: 
     return rows
 
 
+def sum_taxes(order: Json) -> Counter[int]:
+    taxes: Counter[int] = Counter()
+    for one in order["taxSummary"]:
+        taxes[one["taxRate"]] += one["taxTotal"]
+    return taxes
+
+
+def compute_taxes(order: Json, outside: Outside) -> Counter[int]:
+    """Returns the tax that remains of an order, by rate. A credit of less than all of it has one rate."""
+    taxes, left = sum_taxes(order), compute_sale(order, outside)
+    if left == (0, 0):
+        return Counter()
+    named = {part["orderLineId"] for refund in list_refunds(order) for part in refund["lines"]}
+    rate = next((line["taxRate"] for line in order["lines"] if line["id"] in named), order["lines"][0]["taxRate"])
+    taxes[rate] -= order["totalWithTax"] - order["total"] - left[1]
+    return taxes
+
+
+def compare_rates(orders: list[Json], outside: Outside, before: Json, after: Json) -> list[Row]:
+    return [
+        Row(
+            f"tax {currency} {rate} %",
+            from_cents(sum(compute_taxes(order, outside)[rate] for order in orders if order["currencyCode"] == currency)),
+            sum_postings(after, account="tax", rate=rate, currency=currency)
+            - sum_postings(before, account="tax", rate=rate, currency=currency),
+        )
+        for currency in CURRENCIES
+        for rate in RATES
+    ]
+
+
+def compare_month(early: list[Json], month: str, after: Json) -> list[Row]:
+    """Compares a month with its orders as they were placed. What has happened to them later must not be in it."""
+    rows = []
+    for currency in CURRENCIES:
+        own = [order for order in early if order["currencyCode"] == currency and is_invoiced(order)]
+        gross, held = sum(order["totalWithTax"] for order in own), sum(map(compute_held, own))
+        cents = {"revenue": sum(order["total"] for order in own), "receivables": gross - held, "clearing": held, "bank": 0}
+        for account, amount in cents.items():
+            booked = sum_postings(after, month, account=account, currency=currency)
+            rows.append(Row(f"{month} {account} {currency}", from_cents(amount), booked))
+        for rate in RATES:
+            booked = sum_postings(after, month, account="tax", rate=rate, currency=currency)
+            rows.append(Row(f"{month} tax {currency} {rate} %", from_cents(sum(sum_taxes(one)[rate] for one in own)), booked))
+    return rows
+
+
+def sum_postings(books: Json, month: str = "", **values: object) -> Decimal:
+    fitting = (one for one in books["postings"] if one["date"].startswith(month) and values.items() <= one.items())
+    return sum((Decimal(one["amount"]) for one in fitting), Decimal("0.00"))
+
+
 def compare_stock(stock: dict[str, int], after: Json) -> list[Row]:
     return [Row(f"stock {sku}", count, int_if_whole(Decimal(str(after["stock"].get(sku, 0))))) for sku, count in stock.items()]
 
@@ -133,7 +186,7 @@ def compare_invoices(orders: list[Json], placed: dict[str, Json], outside: Outsi
 
 
 def render(rows: list[Row], system: str) -> str:
-    lines = [f"{'':<22}{'shop and bank':>16}{system:>16}{'difference':>16}"]
+    lines = [f"{'':<26}{'shop and bank':>16}{system:>16}{'difference':>16}"]
     for name, expected, booked in rows:
-        lines.append(f"{name:<22}{expected:>16,}{booked:>16,}{'equal' if expected == booked else f'{booked - expected:+,}':>16}")
+        lines.append(f"{name:<26}{expected:>16,}{booked:>16,}{'equal' if expected == booked else f'{booked - expected:+,}':>16}")
     return "\n".join(lines)

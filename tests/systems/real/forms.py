@@ -54,6 +54,8 @@ class Order:
     items: list[tuple[str, int]]
     coupons: list[str]
     shipping: str
+    # It is placed on the last day of the month before, and all else happens to it today.
+    is_early: bool = False
     # The shop's record from when it was placed.
     placed: dict[str, Any] = field(default_factory=dict)
 

@@ -11,9 +11,10 @@ from tests.kit.node import ENVIRONMENT, Failure
 
 
 class Node(base.Node):
-    def __init__(self, program: str, work: Path, port: int, variables: dict[str, str]) -> None:
+    def __init__(self, program: str, work: Path, port: int, variables: dict[str, str], *settings: str) -> None:
         self.program, self.work, self.integration = program, work, work / "integration"
-        super().__init__(work, {"node.config_dir": self.integration}, program=program, env=ENVIRONMENT | variables, port=port)
+        self.settings = [f"node.config_dir={self.integration}", *settings]
+        super().__init__(work, self.settings, program=program, env=ENVIRONMENT | variables, port=port)
         self.token_file = self.data / "token"
         self.kills = 0
 
@@ -53,6 +54,12 @@ class Node(base.Node):
     def kill_and_restart(self) -> None:
         self.kills += 1
         self.restart()
+
+    def restore(self, backup: Path, *options: str) -> None:
+        self.kill()
+        settings = [f"--set={setting}" for setting in (*self.settings, f"node.data_dir={self.data}")]
+        self.run("store", "restore", backup, *options, *settings)
+        self.start()
 
     def read(self, path: str) -> Any:
         try:

@@ -28,6 +28,13 @@ def to_decimal(amount: float) -> Decimal:
     return Decimal(f"{amount:.2f}")
 
 
+def sum_by_currency(postings: list[dict[str, Any]]) -> dict[str, str]:
+    sums: dict[str, Decimal] = defaultdict(Decimal)
+    for posting in postings:
+        sums[posting["currency"]] += posting["amount"]
+    return {currency: f"{sums[currency]:.2f}" for currency in sorted({"EUR", "USD", *sums})}
+
+
 def start_relay(port: int, url: str) -> ThreadingHTTPServer:
     """Passes requests on to an Odoo elsewhere, because the run's proxy expects the ERP on loopback."""
 
@@ -143,14 +150,16 @@ class Erp:
         return [{"documents": getattr(Saboteur(self, change), change["kind"])()} for change in changes]
 
     def read_books(self) -> dict[str, Any]:
-        posted = [["parent_state", "=", "posted"]]
-        books: dict[str, Any] = {
-            "receivables": self._sum_items([*posted, ["account_id.account_type", "=", "asset_receivable"]], 1),
-            "revenue": self._sum_items([*posted, ["account_id.account_type", "=", "income"]], -1),
-            "tax": self._sum_items([*posted, ["tax_line_id", "!=", False]], -1),
+        accounts = {
+            "receivables": ["account_id.account_type", "=", "asset_receivable"],
+            "revenue": ["account_id.account_type", "=", "income"],
+            "tax": ["tax_line_id", "!=", False],
+            "bank": ["account_id", "=", self.find_journal("BNK1")["default_account_id"][0]],
+            "clearing": ["account_id", "=", self.find_journal("CLR")["default_account_id"][0]],
         }
-        for name, code in (("bank", "BNK1"), ("clearing", "CLR")):
-            books[name] = self._sum_items([*posted, ["account_id", "=", self.find_journal(code)["default_account_id"][0]]], 1)
+        postings = {name: self._list_postings(name, condition) for name, condition in accounts.items()}
+        books: dict[str, Any] = {name: sum_by_currency(rows) for name, rows in postings.items()}
+        books["postings"] = [row for rows in postings.values() for row in rows]
         goods = self.search("product.product", [["is_storable", "=", True]], "default_code", "qty_available")
         fields = ("name", "ref", "state", "currency_id", "amount_total", "amount_tax", "amount_residual")
         invoices = self.search("account.move", [["move_type", "=", "out_invoice"], ["state", "!=", "draft"]], *fields)
@@ -223,12 +232,16 @@ class Erp:
         [invoice] = self.search("account.move", [["name", "=", number]], "currency_id", "journal_id")
         return invoice
 
-    def _sum_items(self, domain: list[Any], sign: int) -> dict[str, str]:
-        """Adds up journal items in their own currencies, in which exchange differences are zero."""
-        sums: dict[str, Decimal] = defaultdict(Decimal)
-        for item in self.search("account.move.line", domain, "currency_id", "amount_currency"):
-            sums[item["currency_id"][1]] += sign * to_decimal(item["amount_currency"])
-        return {currency: f"{sums[currency]:.2f}" for currency in sorted({"EUR", "USD", *sums})}
+    def _list_postings(self, account: str, condition: list[Any]) -> list[dict[str, Any]]:
+        """Returns journal items in their own currencies, in which exchange differences are zero."""
+        rates = {tax["id"]: round(tax["amount"]) for tax in self.search("account.tax", [], "amount")} if account == "tax" else {}
+        fields = ("date", "currency_id", "amount_currency", "tax_line_id")
+        return [
+            {"account": account, "date": item["date"], "currency": item["currency_id"][1]}
+            | {"rate": rates.get(item["tax_line_id"][0]) if item["tax_line_id"] else None}
+            | {"amount": (-1 if account in ("revenue", "tax") else 1) * to_decimal(item["amount_currency"])}
+            for item in self.search("account.move.line", [["parent_state", "=", "posted"], condition], *fields)
+        ]
 
 
 class Erp16(Erp):

@@ -18,6 +18,8 @@ from .waiting import Waiter
 
 # Amounts in cents whose tax of 19 % needs no rounding.
 REFUND, CREDIT = 238, 595
+# The random moments of a backup and its restore are each within about half of a run's writes.
+WRITES_PER_ORDER = 6
 # A surcharge is a change to a placed order, for which a person is asked if the order is booked already.
 BEFORE_THE_NODE = ("surcharge", "cancelled unseen")
 # What people do in the ERP or the console, and the shop and the bank do not know.
@@ -35,6 +37,33 @@ class Play:
         self.invoices: dict[str, str] = {}  # numbers, by the order's code
         self.statement: list[dict[str, str]] = []
         self.decisions: dict[tuple[str, str], list[str]] = {}  # by record and state
+        self.decided: dict[tuple[str, str], list[str]] = {}
+        self.to_repeat: dict[tuple[str, str], list[str]] = {}  # those that a restore may have lost
+        self.commands: list[dict[str, Any]] = []
+        self.is_restored = False
+
+    def plan_restore(self) -> None:
+        """Backs the store up at a random moment, and restores it at a later one, at the latest when all is booked."""
+        first, second = (self.chance.randint(1, WRITES_PER_ORDER * len(self.orders)) for _ in range(2))
+        self.waiter.events = [(first, self.back_up), (first + second, self.restore)]
+
+    def back_up(self) -> None:
+        say("the store is backed up")
+        self.node.tell("store", "backup", self.node.work / "backup")
+
+    def restore(self) -> None:
+        """People then send again what they have sent, as the manual asks."""
+        say("the store is lost, and the backup is restored")
+        self.node.restore(self.node.work / "backup")
+        self.is_restored, self.to_repeat = True, dict(self.decided)
+        self.waiter.wait_until_done()
+        for command in self.commands:
+            self.send_command(command)
+        if (statement := self.node.work / "statement.csv").exists():
+            self.node.tell("batch", statement, "--source", "bank")
+
+    def send_command(self, command: dict[str, Any]) -> None:
+        self.node.fetch("POST", "/v1/commands", command, {"idempotency-key": command["entity"]}).raise_for_status()
 
     def run(self) -> None:
         say(f"customers place {len(self.orders)} orders")
@@ -52,6 +81,11 @@ class Play:
         say("a second bank statement repeats the first and adds to it")
         self.pay_more()
         self.waiter.wait_until_done()
+        while self.waiter.events:
+            self.waiter.events.pop(0)[1]()
+            self.waiter.wait_until_done()
+        if self.is_restored:
+            self.node.tell("store", "confirm-restore", "--reason", "All is sent again")
         if self.decisions:
             raise Failure(f"nobody was asked to decide {', '.join(record for record, _ in self.decisions)}")
 
@@ -71,6 +105,10 @@ class Play:
             else:
                 self.cancel(order)
                 order.placed["is_split_lost"] = True
+        for order in (order for order in self.orders if order.is_early):
+            self.place(order)
+            order.placed = self.shop.read_order(order.placed["id"])
+            self.shop.date_back(order.placed, datetime.now(UTC).day)
         # A cart is no order.
         self.shop.open_cart({"registered": False}, self.orders[0].channel, "EUR", [("Lamp", 1)])
         self.node.start()
@@ -104,7 +142,7 @@ class Play:
             case "cancelled" | "cancelled unpaid":
                 self.cancel(order)
             case "returned" | "returned unpaid":
-                self.decisions[f"order/vendure-{order.placed['code']}", "returning"] = ["The goods are back"]
+                self.decisions[f"order/vendure-{order.placed['code']}", "asking"] = ["The goods are back"]
                 self.cancel(order)
 
     def find_invoice(self, order: Order) -> str:
@@ -122,8 +160,9 @@ class Play:
             line = self.transfer("Thank you", (order, order.placed["totalWithTax"]))
             self.decisions[f"payment/{line}", "unapplied"] = ["Apply it", "--set", f"named={self.find_invoice(order)}"]
         for order in self.select("credit note"):
-            data = f'{{"amount": {from_cents(CREDIT)}, "reason": "A scratch"}}'
-            self.node.tell("command", to_record(self.find_invoice(order)), "invoice.credit", "--data", data)
+            data = {"amount": str(from_cents(CREDIT)), "reason": "A scratch"}
+            self.commands.append({"entity": to_record(self.find_invoice(order)), "command": "invoice.credit", "data": data})
+            self.send_command(self.commands[-1])
             self.outside.credited[order.placed["code"]] = (compute_net(CREDIT, 19), CREDIT - compute_net(CREDIT, 19))
         for order in self.select("clerk pays", "clerk credits", "clerk cancels"):
             self.act_as_clerk(order)
@@ -180,11 +219,15 @@ class Play:
     def decide(self, exception: dict[str, Any]) -> bool:
         """Takes the planned decision, once. Returns false if there is none."""
         key = (exception["entity"], exception.get("state", ""))
-        if key not in self.decisions:
+        # These say what the restore has lost.
+        if self.is_restored and ("confirm-restore" in exception["summary"] or exception["entity"].startswith("balance/")):
+            return True
+        planned = self.decisions if key in self.decisions else self.to_repeat
+        if key not in planned:
             return False
         try:
-            self.node.tell("exceptions", "decide", exception["id"], *self.decisions[key], "--reason", "Checked")
-            del self.decisions[key]
+            self.node.tell("exceptions", "decide", exception["id"], *planned[key], "--reason", "Checked")
+            self.decided[key] = planned.pop(key)
         except Failure:
             # News of the order reopens its exception under another id, which the next look finds.
             if any(one["id"] == exception["id"] for one in self.node.list_exceptions()):

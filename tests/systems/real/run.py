@@ -1,6 +1,7 @@
 """Plays orders from a real Vendure shop into a real ERP, and compares the ERP's books with the shop and the bank statement.
 
-The node is killed and answers of the ERP are cut off meanwhile. Exits with 0 only if all is equal to the cent.
+A third of the orders is from the last day of the month before. The node is killed, answers of the ERP are cut off, and the store is
+restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax rate and month.
 
 Needs Python 3.11 with venv, Node.js 20 with npm, and a C++ compiler. Everything listens on loopback only.
   SYNCLINE        the program; by default target/debug/syncline, which is built if it is missing
@@ -21,17 +22,19 @@ import tempfile
 import textwrap
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 from tests.kit.node import Failure
-from tests.systems.company import overlay
+from tests.systems.company import overlay, set_key
 
 from . import books, tie_out
+from .cluster import Cluster
 from .common import find_ports, from_cents, say
 from .forms import FORMS, KNOWN_BUYER, Order, plan_orders
 from .node import Node
-from .play import BY_PEOPLE, Play
+from .play import BEFORE_THE_NODE, BY_PEOPLE, Play
 from .proxy import Proxy
 from .vendure import Shop
 from .vendure_catalog import VARIANTS
@@ -40,13 +43,15 @@ ROOT = Path(__file__).resolve().parents[3]
 ERPS = {"tryton": ("tryton", "Erp"), "odoo": ("odoo", "Erp"), "odoo16": ("odoo", "Erp16")}
 # The share of answers to writes that are cut off, besides the first of each kind.
 CUT_SHARE = 0.04
+LAST_MONTH = f"{datetime.now(UTC).replace(day=1) - timedelta(days=1):%Y-%m}"
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser("scripts/real-order", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--erp", choices=ERPS, default="tryton", help="tryton by default")
     parser.add_argument("--orders", type=int, metavar="N", help=f"200 by default; {len(FORMS)} cover every form")
-    parser.add_argument("--seed", type=int, default=1, metavar="S", help="decides baskets, kills and cuts")
+    parser.add_argument("--seed", type=int, default=1, metavar="S", help="decides baskets, kills, cuts and the restore")
+    parser.add_argument("--cluster", action="store_true", help="run three nodes, which needs redis-server")
     extra = parser.add_mutually_exclusive_group()
     extra.add_argument("--plant-fault", action="store_true", help="map no shipping, so that the run must fail")
     extra.add_argument("--short", action="store_true", help="each form once, then one order with that fault")
@@ -97,6 +102,8 @@ def install_systems(shop: Shop, erp: Any) -> None:
 
 
 class Run:
+    is_restored = True
+
     def __init__(self, arguments: argparse.Namespace, home: Path, work: Path, stack: ExitStack) -> None:
         """Starts the systems, which `stack` stops."""
         self.arguments, self.chance = arguments, random.Random(arguments.seed)
@@ -113,7 +120,8 @@ class Run:
         self.fill_erp()
         self.proxy = Proxy(port + 2, port + 5, arguments.seed)
         stack.callback(self.proxy.stop)
-        self.node = Node(program, work, port, self.shop.environment() | self.erp.environment(self.proxy.url))
+        node = (program, work, port, self.shop.environment() | self.erp.environment(self.proxy.url))
+        self.node = Cluster(*node, stack) if getattr(arguments, "cluster", False) else Node(*node)
         stack.callback(self.node.kill)
 
     def carry_out(self) -> bool:
@@ -173,7 +181,12 @@ class Run:
         self.node.edit("packages/vendure/with/order-to-cash/functions/vendure.yaml", r' \+ vendure_shipping\(order\)(?=")', "")
 
     def plan(self) -> list[Order]:
-        return plan_orders(self.arguments.orders, self.chance)
+        orders = plan_orders(self.arguments.orders, self.chance)
+        # Odoo cancels an invoice in its own month, and Tryton today.
+        for order in orders[1::3]:
+            order.is_early = order.form.name not in (*BEFORE_THE_NODE, "first of two", "clerk cancels")
+        set_key(self.node.integration, "since", f"{LAST_MONTH}-01")
+        return orders
 
     def play(self) -> bool:
         """Returns true if all is equal."""
@@ -181,6 +194,8 @@ class Run:
         self.proxy.share = CUT_SHARE
         self.game = Play(self.shop, self.erp, self.node, self.proxy, self.plan(), self.chance)
         problems = []
+        if self.is_restored:
+            self.game.plan_restore()
         try:
             self.game.run()
         except Failure as failure:
@@ -198,6 +213,7 @@ class Run:
             print(f"and {len(problems) - 12} more")
         passed = not problems and all(row.expected == row.booked for row in rows)
         faults = f"{self.node.kills} kills, {len(self.proxy.cuts)} of {self.proxy.writes} answers cut"
+        faults += ", a restore" if self.game.is_restored else ""
         say(f"{'all is equal' if passed else 'FAILED'}: {self.arguments.orders} orders, {faults}, seed {self.arguments.seed}")
         return passed
 
@@ -205,6 +221,9 @@ class Run:
         """Returns the rows of the table, what is wrong with single invoices, and the ERP's books."""
         orders, outside, after = self.shop.list_orders(), self.game.outside, self.erp.read_books()
         rows = books.compare_accounts(orders, outside, self.before, after) + books.compare_stock(self.shop.read_stock(), after)
+        rows += books.compare_rates(orders, outside, self.before, after)
+        if early := [order.placed for order in self.game.orders if order.is_early]:
+            rows += books.compare_month(early, LAST_MONTH, after)
         rows += books.compare_documents(orders, outside, self.before, after)
         placed = {order.placed["code"]: order.placed for order in self.game.orders if order.placed}
         return rows, books.compare_invoices(orders, placed, outside, after), after
@@ -212,6 +231,8 @@ class Run:
     def check_tie_out(self) -> list[str]:
         """Returns a sentence for each fault of the tie-out, which must find just what people have done."""
         findings = tie_out.run_alone(self.node)[1]["findings"]
+        if any(order.is_early for order in self.game.orders):
+            findings += tie_out.run_alone(self.node, "--month", LAST_MONTH)[1]["findings"]
         changed = {order.placed["code"] for order in self.game.select(*BY_PEOPLE)}
         found = set().union(*map(tie_out.list_numbers, findings))
         strays = [one for one in findings if not tie_out.list_numbers(one) & changed and one["standing"] != "other_business"]
@@ -228,7 +249,7 @@ class Run:
         self.node.start()
         held = self.game.waiter.wait_for_exception(f"order/vendure-{order.placed['code']}")
         differing = [row.name for row in self.compare()[0] if row.expected != row.booked]
-        noticed = held.get("state") == "unbalanced" and f"revenue {order.currency}" in differing
+        noticed = held.get("state") == "asking" and f"revenue {order.currency}" in differing
         print(textwrap.fill(held["summary"], 80, initial_indent="  ", subsequent_indent="  "))
         say(f"the fault is noticed: {len(differing)} figures differ" if noticed else "FAILED: the fault is not noticed")
         return noticed

@@ -29,11 +29,11 @@ def run_command(node: Node, *arguments: str | Path) -> tuple[int, Any]:
     return done.returncode, json.loads(done.stdout)
 
 
-def run_alone(node: Node) -> tuple[int, Json]:
+def run_alone(node: Node, *options: str) -> tuple[int, Json]:
     """Runs `syncline tie-out`, which needs no node, with the statement that was imported."""
     statement = node.work / "statement.csv"
     more = ["--statement", statement] if statement.exists() else []
-    code, (report,) = run_command(node, "tie-out", "--config-dir", node.integration, *more)
+    code, (report,) = run_command(node, "tie-out", "--config-dir", node.integration, *more, *options)
     return code, report
 
 

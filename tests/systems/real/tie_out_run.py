@@ -79,6 +79,8 @@ def require(is_true: object, complaint: str, findings: list[Json] | None = None)
 
 
 class TieOutRun(Run):
+    is_restored = False
+
     def verify_connector(self) -> None:
         """Leaves the trial out, whose documents would be findings."""
 

@@ -78,21 +78,36 @@ def cancel(number):
     find("account.invoice", number=number).click("cancel")
 
 
+def ship(reference, tracking, quantities):
+    (shipment,) = (one for one in find("sale.sale", reference=reference).shipments if one.state == "waiting")
+    shipment.reference = tracking
+    for move in list(shipment.inventory_moves):
+        if move.product.code in quantities:
+            move.quantity = quantities[move.product.code]
+        else:
+            shipment.inventory_moves.remove(move)
+    for button in ("assign_force", "pick", "pack", "do"):
+        shipment.click(button)
+
+
 def call(model, method, *arguments):
     return getattr(Model.get(model)._proxy, method)(*arguments, config.get_config().context)
 
 
 def read_ledgers():
-    ledgers = {name: defaultdict(Decimal) for name in LEDGERS.values()}
+    ledgers, postings = {name: defaultdict(Decimal) for name in LEDGERS.values()}, []
     domain = [("move.state", "=", "posted"), ("account.code", "in", list(LEDGERS)), ("move.journal.code", "!=", "EXC")]
-    for line in read(
-        "account.move.line", domain, ["account.code", "debit", "credit", "amount_second_currency", "second_currency.code"]
-    ):
+    fields = ["account.code", "debit", "credit", "amount_second_currency", "second_currency.code", "date", "tax_lines.tax.rate"]
+    for line in read("account.move.line", domain, fields):
         name = LEDGERS[line["account."]["code"]]
         foreign = line["second_currency."]
         amount = line["amount_second_currency"] if foreign else line["debit"] - line["credit"]
-        ledgers[name][foreign["code"] if foreign else "EUR"] += -amount if name in ("revenue", "tax") else amount
-    return {name: {currency: f"{sums[currency]:.2f}" for currency in ("EUR", "USD")} for name, sums in ledgers.items()}
+        amount, currency = -amount if name in ("revenue", "tax") else amount, foreign["code"] if foreign else "EUR"
+        ledgers[name][currency] += amount
+        rate = int(line["tax_lines."][0]["tax."]["rate"] * 100) if name == "tax" and line["tax_lines."] else None
+        postings.append({"account": name, "rate": rate, "date": line["date"], "currency": currency, "amount": amount})
+    sums = {name: {currency: f"{sums[currency]:.2f}" for currency in ("EUR", "USD")} for name, sums in ledgers.items()}
+    return sums | {"postings": postings}
 
 
 def read_books():
@@ -145,7 +160,7 @@ def read_books():
 
 def main():
     request = json.load(sys.stdin)
-    tasks = {task.__name__: task for task in (add_products, add_customer, pay, credit, cancel, call, read_books)}
+    tasks = {task.__name__: task for task in (add_products, add_customer, pay, credit, cancel, ship, call, read_books)}
     with config.set_xmlrpc_session(request["url"], "admin", request["password"]):
         json.dump(tasks[request["task"]](*request["arguments"]), sys.stdout, default=str)
 

@@ -5,9 +5,11 @@ import json
 import os
 import secrets
 import shutil
+import sqlite3
 import subprocess
 import urllib.error
 import urllib.request
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +19,7 @@ from . import vendure_catalog
 
 FILES = Path(__file__).with_name("vendure_shop")
 ERROR = "... on ErrorResult { errorCode message }"
-ORDER = """id code state currencyCode total totalWithTax customer { emailAddress }
+ORDER = """id code state currencyCode total totalWithTax taxSummary { taxRate taxTotal } customer { emailAddress }
     lines { id quantity taxRate proratedLinePrice proratedLinePriceWithTax } fulfillments { state }
     payments { id method state amount refunds { state total lines { orderLineId } } }"""
 ADDRESS = {"streetLine1": "Königstraße 12", "city": "Hamburg", "postalCode": "22767", "countryCode": "DE"}
@@ -165,6 +167,20 @@ class Shop:
     def read_order(self, order_id: str) -> Json:
         order: Json = self.admin.ask(f"query($id: ID!) {{ order(id: $id) {{ {ORDER} }} }}", {"id": order_id})
         return order
+
+    def date_back(self, order: Json, days: int) -> None:
+        """Moves all that has happened to an order into the past. No call of the API sets these times."""
+        rows = {
+            "order": "id = ?",
+            "order_line": "orderId = ?",
+            "payment": "orderId = ?",
+            "fulfillment": "id IN (SELECT fulfillmentId FROM order_fulfillments_fulfillment WHERE orderId = ?)",
+        }
+        with closing(sqlite3.connect(self.work / "shop.sqlite", timeout=60)) as database, database:
+            for table, condition in rows.items():
+                for column in ["createdAt", "updatedAt", *(["orderPlacedAt"] if table == "order" else [])]:
+                    earlier = f"strftime('%Y-%m-%d %H:%M:%f', {column}, '-{days} days')"
+                    database.execute(f'UPDATE "{table}" SET {column} = {earlier} WHERE {condition}', [order["id"]])
 
     def add_surcharge(self, order: Json, channel: str, price: int) -> Json:
         """Adds a fee to a paid order and takes a second payment. Stock Vendure has no other line without a product."""

@@ -22,6 +22,8 @@ class Waiter:
         """`decide` handles an exception as a person would, and returns false for one that should not exist."""
         self.node, self.proxy, self.decide = node, proxy, decide
         self.kills_at: list[int] = []
+        # What is done once the ERP has applied so many writes, in this order.
+        self.events: list[tuple[int, Callable[[], None]]] = []
         self.unexpected_since: dict[str, float] = {}
         self.latest: list[tuple[str, int]] = []
         self.changed_at = self.said_at = time.monotonic()
@@ -73,6 +75,8 @@ class Waiter:
         if self.kills_at and self.proxy.writes >= self.kills_at[0]:
             del self.kills_at[0]
             self.node.kill_and_restart()
+        if self.events and self.proxy.writes >= self.events[0][0]:
+            self.events.pop(0)[1]()
         self.handle_exceptions()
         now, before = time.monotonic(), self.latest
         self.latest = self.node.list_latest()
