@@ -1,7 +1,7 @@
 """Plays orders from a real Vendure shop into a real ERP, and compares the ERP's books with the shop and the bank statement.
 
-A third of the orders is from the last day of the month before. The node is killed, answers of the ERP are cut off, and the store is
-restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax rate and month.
+A third of the orders is from the last day of the month before. The node is killed, answers of the ERP are cut off, and the
+store is restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax rate and month.
 
 Needs Python 3.11 with venv, Node.js 20 with npm, and a C++ compiler. Everything listens on loopback only.
   SYNCLINE        the program; by default target/debug/syncline, which is built if it is missing
