@@ -1,4 +1,4 @@
-// A node with the shipped integration and the simulated systems, for the scripts named `*.task.mjs`. tests/browser.rs runs each of them; by hand:
+// A node with the sample integration or a template, and the simulated systems, for the scripts named `*.task.mjs`. tests/browser.rs runs each of them; by hand:
 //
 // SYNCLINE=PROGRAM ROOT=REPOSITORY CHROMIUM=BROWSER [PORT=FIRST_OF_TWO] [LOCALES=de-DE] [PICTURES=FOLDER] node close.task.mjs
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
 
 const { SYNCLINE, ROOT, PORT, PICTURES, LOCALES = 'en-US,de-DE' } = process.env;
 const ROLES = { anna: 'operator', boris: 'operator', admin: 'admin', viewer: 'viewer' };
-const SENDERS = ['crm', 'warehouse', 'sourcing', 'payments', 'bank', 'chat'];
+const SENDERS = ['crm', 'warehouse', 'sourcing', 'payments', 'bank', 'chat', 'webshop'];
 const PATIENCE_MS = 90_000;
 
 // Returns the first truthy result of `find`.
@@ -51,18 +51,22 @@ export class Office {
   #env;
 
   // Starts the simulated systems and the node. `settings` are further arguments of `--set`.
-  async open({ settings = [], env = {} } = {}) {
+  async open({ template, settings = [], env = {} } = {}) {
     const [listen, systems] = (await findPorts()).map((port) => `127.0.0.1:${port}`);
     [this.home, this.sandbox] = [`http://${listen}`, `http://${systems}`];
-    const connectors = readdirSync(join(ROOT, 'config/connectors')).map((file) => parse(file).name);
+    const connectors = ['accounts', 'webshop', ...readdirSync(join(ROOT, 'config/connectors')).map((file) => parse(file).name)];
     this.#env = Object.fromEntries([
       ...connectors.map((name) => [`SYNCLINE_${name.toUpperCase()}_URL`, `${this.sandbox}/${name}`]),
       ...SENDERS.map((name) => [`SYNCLINE_${name.toUpperCase()}_SECRET`, `whsec_${this.#key.toString('base64')}`]),
       ...Object.entries(this.tokens).map(([name, token]) => [`TOKEN_OF_${name}`, token]),
       ...Object.entries({ SYNCLINE_NODE: this.home, SYNCLINE_TOKEN_REF: 'env:TOKEN_OF_anna', ...env }),
     ]);
-    const tokens = Object.entries(ROLES).map(([name, role]) => `{name="${name}", role="${role}", token="env:TOKEN_OF_${name}"}`);
+    const tokens = Object.entries(ROLES).map(([name, role]) => `{name="${name}", role="${role}", groups=["finance"], token="env:TOKEN_OF_${name}"}`);
     const all = [`http.listen=${listen}`, `node.data_dir=${this.folder}/data`, `auth.tokens=[${tokens}]`, ...settings];
+    if (template) {
+      assert.equal(this.cli('init', '--template', template).status, 0);
+      all.push(`node.config_dir=${this.folder}/config`);
+    }
     await this.#start(`${this.sandbox}/faults`, ['sandbox', '--listen', systems, '--target', this.home, '--shipping-delay', '50ms']);
     await this.#start(`${this.home}/readyz`, ['run', ...all.flatMap((setting) => ['--set', setting])]);
   }

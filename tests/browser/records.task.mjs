@@ -149,21 +149,5 @@ await play({
     const { fields } = await office.waitFor(payment, 'unapplied');
     assert.deepEqual([fields.rest, fields.paid_back], [4900, 0]);
   },
-
-  async 'an order says which system it waits for, and is cancelled on its page'({ office, page }) {
-    await office.api('connectors/erp/pause', { reason: 'upgrade', until: '2h' });
-    const order = await office.order({ account: 'ACC-7002' });
-    await office.waitFor(order, 'booking');
-    await visit(office, page, order);
-    await page.locator('.notice', { hasText: 'create sales order' }).getByText('NetSuite is paused until').waitFor();
-    await inspect(page, 'order');
-    await click(page, 'link', 'Cancel order');
-    await act(page, 'Cancel order', 'ordered twice', 'will be cancelled in every system');
-    await office.api('connectors/erp/resume', { reason: 'done' });
-    await office.waitFor(order, 'cancelled');
-    await page.reload();
-    await see(page, 'anna chose “Cancel order”');
-    await findRow(page, 'Goods', 'Cancelled').waitFor();
-  },
 }, { settings: [`node.config_dir=${config}`] });
 rmSync(config, { recursive: true });

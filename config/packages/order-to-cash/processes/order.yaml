@@ -88,7 +88,7 @@ head:
 
 page:
   number: order.number
-  status: "entity.status == 'awaiting_refund' ? 'being credited' : null"
+  status: "entity.status == 'awaiting_refund' ? 'being credited' : entity.status == 'asking' ? 'needs a decision' : null"
   party: order.customer
   total: order.total
   summary: >-
