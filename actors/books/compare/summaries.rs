@@ -24,10 +24,14 @@ const POSTED_AFTER: Duration = Duration::from_hours(1);
 /// Maximum number of the sources' records that the finding of a summary lists.
 const LISTED_MAX: usize = 20;
 
-const HINT: &str = "A paid order without a document of its own counts in the summary of its day.";
+const HINT: &str = "A paid order without a document of its own counts in the summary of its day, where differences can offset each \
+                    other. The orders whose payments are not their total are listed first.";
 
 /// A first and a last day.
 type DaySpan = (Date, Date);
+
+/// Amounts by currency and day.
+type DayAmounts<'f> = BTreeMap<(&'f str, Date), Decimal>;
 
 /// A sale or a credit that a summary must have.
 struct SummedFact<'f> {
@@ -41,22 +45,30 @@ struct SummedFact<'f> {
 pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     let MonthInputs { facts, .. } = links.inputs;
     let sales = || facts.sales.iter().enumerate().filter(|(place, _)| links.summaries.has_sale(*place));
-    let spans = join_spans(sales().filter_map(|(_, sale)| find_edited_days(links.inputs, sale)).collect());
+    let stated: Vec<_> = sales().flat_map(|(place, sale)| list_facts(links.inputs, place, sale)).collect();
+    let documents: Vec<_> = list_documents(links).collect();
+    let mut excess: DayAmounts<'_> = BTreeMap::new();
+    for fact in &stated {
+        *excess.entry((fact.sale.amount.total.currency(), fact.day)).or_default() -=
+            fact.amount.total.amount * fact.sign;
+    }
+    for (place, currency, day) in &documents {
+        *excess.entry((currency, *day)).or_default() += facts.entries[*place].sum(AccountKind::Receivable);
+    }
+    let spans = sales().filter_map(|(_, sale)| find_edited_days(links.inputs, sale, &excess));
+    let spans = join_spans(spans.collect());
     let find_span = |day: Date| {
         spans.iter().copied().find(|(first, last)| (*first..=*last).contains(&day)).unwrap_or((day, day))
     };
     let mut days: BTreeMap<(DaySpan, SmolStr), (Vec<SummedFact<'_>>, Vec<usize>)> = BTreeMap::new();
-    for fact in sales().flat_map(|(place, sale)| list_facts(links.inputs, place, sale)) {
+    for fact in stated {
         days.entry((find_span(fact.day), fact.amount.total.currency().into())).or_default().0.push(fact);
     }
-    for (place, entry) in
-        facts.entries.iter().enumerate().filter(|(place, _)| links.owners[*place] == Some(DebtOwner::Summary))
-    {
-        if let Some((day, line)) = links.summaries.find_day(place).zip(entry.lines.first()) {
-            days.entry((find_span(day), line.amount.currency().into())).or_default().1.push(place);
-        }
+    for (place, currency, day) in documents {
+        days.entry((find_span(day), currency.into())).or_default().1.push(place);
     }
-    for (((first, last), currency), (stated, documents)) in days {
+    for (((first, last), currency), (mut stated, documents)) in days {
+        stated.sort_by_cached_key(|fact| find_unpaid(fact.sale).is_zero());
         let mut group = build_group(links.inputs, &stated, &documents, &currency);
         if !documents.iter().any(|place| links.summaries.find_day(*place) == Some(last))
             && !is_due(links.inputs, last)
@@ -67,9 +79,26 @@ pub(super) fn compare(links: &EntryLinks<'_>, sheet: &mut TieOutSheet<'_>) {
     }
 }
 
-/// Returns the days between which a sale may have been edited. A shop states only its present total, and the edit shows as money that no
-/// credit explains.
-fn find_edited_days(inputs: MonthInputs<'_>, sale: &StatedSale) -> Option<DaySpan> {
+/// Returns the place, the currency and the day of each document of a summary.
+fn list_documents<'f>(links: &EntryLinks<'f>) -> impl Iterator<Item = (usize, &'f str, Date)> {
+    let entries = links.inputs.facts.entries.iter().enumerate();
+    entries.filter(|(place, _)| links.owners[*place] == Some(DebtOwner::Summary)).filter_map(
+        |(place, entry)| {
+            Some((place, entry.lines.first()?.amount.currency(), links.summaries.find_day(place)?))
+        },
+    )
+}
+
+/// Returns what the customer owes; negative if they have paid more than the sale has now.
+fn find_unpaid(sale: &StatedSale) -> Decimal {
+    let credited: Decimal = sale.credits.iter().map(|one| one.amount.total.amount).sum();
+    let owed = if sale.cancelled.is_some() { Decimal::ZERO } else { sale.amount.total.amount - credited };
+    owed - sale.payments.iter().map(|one| one.amount.amount).sum::<Decimal>()
+}
+
+/// Returns the days between which a sale may have been edited. A shop states only its present total. The edit shows as money that no
+/// credit explains or, until that money moves, as the `excess` of a later summary over its sales.
+fn find_edited_days(inputs: MonthInputs<'_>, sale: &StatedSale, excess: &DayAmounts<'_>) -> Option<DaySpan> {
     let (billed, mut moved) = (inputs.find_billing(sale)?.day, BTreeMap::<Date, Decimal>::new());
     let payments = sale.payments.iter().map(|one| (one.time.day, one.amount.amount));
     for (day, amount) in
@@ -77,8 +106,16 @@ fn find_edited_days(inputs: MonthInputs<'_>, sale: &StatedSale) -> Option<DaySpa
     {
         *moved.entry(day).or_default() += amount;
     }
-    let last = moved.into_iter().rfind(|(day, amount)| *day > billed && !amount.is_zero())?.0;
-    Some((billed, last))
+    let paid =
+        moved.into_iter().rfind(|(day, amount)| *day > billed && !amount.is_zero()).map(|(day, _)| day);
+    let (unpaid, currency) = (find_unpaid(sale), sale.amount.total.currency());
+    let booked = (!unpaid.is_zero() && sale.cancelled.is_none()).then(|| {
+        let mut later = excess.range((currency, billed)..=(currency, Date::MAX));
+        later
+            .find(|((_, day), amount)| *day > billed && **amount / unpaid >= Decimal::ONE)
+            .map(|((_, day), _)| *day)
+    });
+    Some((billed, paid.max(booked.flatten())?))
 }
 
 /// Joins the spans of days that overlap.

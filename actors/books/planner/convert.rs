@@ -188,6 +188,7 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
         can_deliver_some: erp.is_set("deliver_goods"),
         can_return_all: erp.is_set("return_order"),
         can_return_some: erp.is_set("return_goods"),
+        ships: erp.is_set("ships"),
         found: erp.get("found").map(|_| erp.read_all("found", read_found)).transpose()?,
         customer: erp.read_text("customer_id"),
         not_before: erp.read_optional("not_before", PageRecord::read_day)?,

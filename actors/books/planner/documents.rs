@@ -19,9 +19,12 @@ impl SalePlanner<'_> {
         let is_stale =
             |order: &&SalePosting| order.fact != *edition || sale.is_withdrawn() || books.is_overtaken(order);
         if let Some(order) = books.find_unbilled().filter(is_stale) {
-            return Some(SalePlan::post(
-                self.draft(PostingKind::Closing, "", sale.changed).concerning(order),
-            ));
+            let is_leaving = self.erp.ships && !sale.shipments.is_empty() && !books.is_invoiced();
+            let closing =
+                || SalePlan::post(self.draft(PostingKind::Closing, "", sale.changed).concerning(order));
+            if let Some(plan) = if is_leaving { self.plan_amendment(order) } else { Some(closing()) } {
+                return Some(plan);
+            }
         }
         if sale.is_withdrawn() {
             return None;

@@ -7,7 +7,7 @@ use super::lines::{GoodsCount, SaleLine, count_goods, describe_goods, intersect,
 use super::sale::GoodsFate;
 use super::{QuestionTopic, SalePlan, SalePlanner};
 
-const STOCK: &str = "Stock to correct";
+pub(super) const STOCK: &str = "Stock to correct";
 
 impl<'p> SalePlanner<'p> {
     pub(super) fn plan_goods(self) -> Option<SalePlan> {
@@ -120,7 +120,7 @@ impl<'p> SalePlanner<'p> {
         orders.find_map(|order| self.reduce(order, intersect(&self.books.count_undelivered(order), &surplus)))
     }
 
-    fn reduce(self, order: &SalePosting, taken: GoodsCount) -> Option<SalePlan> {
+    pub(super) fn reduce(self, order: &SalePosting, taken: GoodsCount) -> Option<SalePlan> {
         let ordered = self.books.count_ordered(order);
         let left = taken.iter().map(|(sku, quantity)| (sku.clone(), ordered[sku] - quantity)).collect();
         let reason = format!(

@@ -84,7 +84,7 @@ pub(super) enum GoodsFate {
 }
 
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "each is an operation that a connector may lack")]
+#[expect(clippy::struct_excessive_bools, reason = "each is an ability that an ERP may lack")]
 pub(super) struct ErpView {
     pub(super) can_search: bool,
     pub(super) has_sales_orders: bool,
@@ -92,6 +92,8 @@ pub(super) struct ErpView {
     pub(super) can_deliver_some: bool,
     pub(super) can_return_all: bool,
     pub(super) can_return_some: bool,
+    /// People ship in the ERP, so a sales order of which goods have left cannot be replaced.
+    pub(super) ships: bool,
     /// `None` until it has been searched since the last report.
     pub(super) found: Option<Vec<FoundDocument>>,
     pub(super) customer: SmolStr,

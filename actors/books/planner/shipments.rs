@@ -2,15 +2,19 @@
 //!
 //! An order that is not paid gets an invoice for each day on which some of it is shipped. Each such invoice has a sales order of its own,
 //! and a last one holds the rest, so that an edit or a cancellation never meets a sales order that is invoiced in part.
+//! If the ERP ships, the order keeps its one sales order instead, and is invoiced when all of it has left.
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::value::SmolStr;
 
-use super::SalePlanner;
-use super::books::PostingKind;
+use super::books::{PostingKind, SalePosting};
 use super::difference::take_goods;
-use super::lines::{GoodsCount, SaleLine, count_goods, intersect, subtract, sum_groups, unite};
+use super::goods::STOCK;
+use super::lines::{
+    GoodsCount, SaleLine, count_goods, describe_goods, intersect, subtract, sum_groups, unite,
+};
+use super::{QuestionTopic, SalePlan, SalePlanner};
 
 /// Divides the edition of a part from its count of goods.
 const PART: &str = "/part-";
@@ -48,11 +52,33 @@ impl SalePlanner<'_> {
         is_possible.then_some(DueLines { lines, edition, day, is_part: true })
     }
 
+    /// Fits a sales order of which the ERP has shipped a part to the edited sale.
+    pub(super) fn plan_amendment(self, order: &SalePosting) -> Option<SalePlan> {
+        let Self { sale, books, .. } = self;
+        let (ordered, wanted) = (books.count_ordered(order), count_goods(&sale.lines));
+        let (added, fact) = (subtract(&wanted, &ordered), format!("amended/{}", sale.edition));
+        if !added.is_empty() && !books.has_note(&fact) {
+            let reason = format!(
+                "was enlarged after a part had left: add {} to sales order {} in the ERP",
+                describe_goods(&added),
+                order.number
+            );
+            let note = self.draft(PostingKind::Note, "", sale.changed).for_fact(&fact);
+            return Some(SalePlan::ask(QuestionTopic::Stock, STOCK, reason, vec![note]));
+        }
+        let shipped = count_goods(sale.shipments.iter().flat_map(|one| &one.goods));
+        self.reduce(order, subtract(&ordered, &unite(&wanted, &shipped)))
+    }
+
     pub(super) fn find_due(self) -> DueLines {
         let Self { sale, books, .. } = self;
         let whole =
             |day| DueLines { lines: sale.lines.clone(), edition: sale.edition.clone(), day, is_part: false };
         let whole_day = sale.find_whole_day();
+        if self.erp.ships {
+            let ended = sale.cancelled.filter(|_| !sale.shipments.is_empty());
+            return whole(whole_day.or(ended).filter(|_| !books.is_invoiced()));
+        }
         let shipped = if sale.is_taxed { self.list_shipped_before(whole_day) } else { Vec::new() };
         if shipped.is_empty() {
             return whole(whole_day.filter(|_| !books.is_invoiced()));

@@ -185,6 +185,16 @@ fn the_days_of_an_edit_are_compared_together() {
 }
 
 #[test]
+fn so_are_those_of_an_edit_that_is_not_paid_yet() {
+    let mut company = build_day();
+    company.sales[1] = with(paid_order("8", DAY, 6_000), &json!({"payments": company.sales[1]["payments"]}));
+    assert_eq!(company.list_findings(), ["open other_amount 11.90: 8 7 S10"]);
+    let [invoice, _] = book_summary(LATER, 1_000);
+    company.entries.push(invoice);
+    assert_eq!(company.list_findings(), NONE);
+}
+
+#[test]
 fn the_summary_of_today_is_on_its_way_until_after_midnight() {
     let mut company = build_day();
     company.sales.push(paid_order("9", "2026-11-20T08:00:00Z", 2_000));

@@ -320,3 +320,36 @@ fn goods_that_have_left_before_the_go_live_are_not_asked_about() {
     let steps = Sale::new().with_erp(&erp).report(&news);
     assert!(steps.last().unwrap().starts_with("ask: has shipped 1 × MUG"), "{steps:?}");
 }
+
+/// An unpaid order of four mugs, of which the ERP has shipped one.
+fn ship_one_in_the_erp() -> Sale {
+    let erp = json!({"book_order": true, "reduce_order": true, "deliver_goods": true, "ships": true});
+    let mut sale = Sale::new().with_erp(&erp);
+    sale.edit(&[("MUG", 4, 20_000)]).report(&json!({}));
+    let shipments = json!([{"date": DAY, "goods": [{"sku": "MUG", "quantity": 1}]}]);
+    assert_eq!(sale.report(&json!({"shipments": shipments, "changed_on": LATER})), [""; 0]);
+    sale
+}
+
+#[test]
+fn a_sales_order_that_the_erp_has_begun_to_ship_is_cut_instead_of_replaced() {
+    let mut sale = ship_one_in_the_erp();
+    assert_eq!(sale.edit(&[("MUG", 1, 5_000)]).report(&json!({})), ["reduction shop-7 2026-12-02 0.00"]);
+    let wanted = ["invoice shop-7 2026-11-30 59.50", "delivery shop-7 2026-11-30 0.00"];
+    assert_eq!(sale.report(&json!({"shipped_on": DAY})), wanted);
+}
+
+#[test]
+fn a_person_adds_goods_to_it() {
+    let mut sale = ship_one_in_the_erp();
+    let question = "ask: was enlarged after a part had left: add 2 × MUG to sales order shop-7 in the ERP";
+    assert_eq!(sale.edit(&[("MUG", 6, 30_000)]).report(&json!({})), [question]);
+    assert_eq!(sale.agree(), [""; 0]);
+}
+
+#[test]
+fn its_cancellation_takes_the_rest_off_and_asks_for_what_has_left() {
+    let steps = ship_one_in_the_erp().report(&json!({"cancelled_on": LATER}));
+    assert!(steps.iter().any(|step| step.starts_with("reduction")), "{steps:?}");
+    assert_eq!(steps.last().unwrap(), "ask: was cancelled after it was shipped: do 1 × MUG come back?");
+}
