@@ -239,7 +239,7 @@ def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site
     set_key(site.integration.folder, "uses", {"order-to-cash": {"settings": settings}})
     set_key(site.integration.folder, "since", f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}")
     time.sleep(1)
-    site.node, order = Node(site.integration, name="shipper"), Order(site.shop, Mug=3, Book=1)
+    site.node, order = Node(site.integration, name="shipper"), Order(site.shop, Mug=3, Book=1, Course=1)
     entity = f"order/vendure-{order.read()['code']}"
     with site.node:
         book(site)
@@ -254,7 +254,7 @@ def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site
         ship("P-2", Mug=1, Book=1)
         site.node.wait_for_state(entity, "paid")
         book(site)
-        assert (list_fulfilments(), site.list_questions()) == (("Shipped", [("P-1", "Shipped", 1), ("P-2", "Shipped", 2)]), [])
+        assert (list_fulfilments(), site.list_questions()) == (("Shipped", [("P-1", "Shipped", 1), ("P-2", "Shipped", 3)]), [])
 
     def read_free_stock():
         items = site.shop.admin.ask("{ productVariants { items { sku stockLevels { stockOnHand stockAllocated } } } }")["items"]
@@ -270,3 +270,8 @@ def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site
         free = site.erp.read_books()["stock"][sku] - 2
         site.node.wait_until(lambda: read_free_stock()[sku] == free, "the ERP's free stock in the shop")
         assert site.node.list_exceptions() == []
+        # Vendure puts the goods of a cancelled order back into its stock, before anybody has seen them.
+        order.cancel()
+        book(site)
+        site.decide(entity, "They do not come back")
+        site.node.wait_until(lambda: read_free_stock()[sku] == free, "the ERP's stock in the shop again")

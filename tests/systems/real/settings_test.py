@@ -116,8 +116,8 @@ def test_an_order_over_the_credit_limit_waits_until_the_customer_pays(site):
     assert (site.node.read_entity(third.entity)["status"], site.list_questions()) == ("awaiting_shipment", [])
 
 
-def ship_in_erp(site, sale, tracking, **quantities):
-    """Ships goods of a sales order as a clerk would, and leaves the rest as a backorder."""
+def ship_in_erp(site, sale, tracking, has_backorder=True, **quantities):
+    """Ships goods of a sales order as a clerk would."""
     reference = f"shop-{sale.number}"
     if site.is_odoo:
         domain = [["sale_line_id.order_id.origin", "=", reference], ["state", "not in", ["done", "cancel"]]]
@@ -125,11 +125,16 @@ def ship_in_erp(site, sale, tracking, **quantities):
         for move in moves:
             quantity = quantities.get(move["product_id"][1].split()[-1], 0)
             site.erp.call("stock.move", "write", [move["id"]], {"quantity": quantity, "picked": quantity > 0})
-        site.erp.call(
-            "stock.picking", "button_validate", [moves[0]["picking_id"][0]], context={"skip_backorder": True, "skip_sms": True}
-        )
+        transfer = [moves[0]["picking_id"][0]]
+        context = {"skip_backorder": True, "skip_sms": True, "picking_ids_not_to_backorder": [] if has_backorder else transfer}
+        site.erp.call("stock.picking", "button_validate", transfer, context=context)
     else:
         site.erp.ship(reference, tracking, quantities)
+        if not has_backorder:
+            waiting = site.search(
+                "stock.shipment.out", [["moves.sale.reference", "=", reference], ["state", "=", "waiting"]], "id"
+            )
+            site.erp.call("stock.shipment.out", "cancel", [one["id"] for one in waiting])
     site.node.run_program("source", "poll", "deliveries")
 
 
@@ -146,3 +151,36 @@ def test_the_erp_ships_and_the_order_follows_it(site):
         assert site.node.read_entity(paid.entity)["status"] == "awaiting_shipment"
         ship_in_erp(site, paid, "P-3", MUG=1, BOOK=1)
         site.node.wait_for_state(paid.entity, "paid")
+
+
+def test_goods_that_a_clerk_gives_up_are_not_invoiced_and_the_shop_takes_them_off(site):
+    paid, unpaid = Sale(site, MUG=3, BOOK=1).pay(), Sale(site, MUG=4, BOOK=1)
+    use(site, erp_ships=True)
+    with site.expect_changes(revenue=20, tax="3.80", clearing="11.90", receivables="11.90", MUG=-2, invoices=2):
+        for sale in (paid, unpaid):
+            sale.report("awaiting_shipment")
+            ship_in_erp(site, sale, "P-1", has_backorder=False, MUG=1)
+            site.node.wait_for_state(sale.entity, "asking")
+        assert "lacks 1 × BOOK, 3 × MUG" in site.node.read_entity(unpaid.entity)["exceptions"][0]["summary"]
+        paid.refund("MUG", 2, "unsent").refund("BOOK", 1, "unsent").report("paid")
+        unpaid.edit(MUG=1).report("awaiting_payment")
+
+
+def test_an_unpaid_order_that_is_cut_or_cancelled_after_a_part_has_left_ships_no_more(site):
+    cut, cancelled = Sale(site, MUG=3), Sale(site, MUG=3)
+    use(site, erp_ships=True)
+    with site.expect_changes(revenue=10, tax="1.90", receivables="11.90", MUG=-1, invoices=2):
+        for sale in (cut, cancelled):
+            sale.report("awaiting_shipment")
+            ship_in_erp(site, sale, "P-1", MUG=1)
+            site.node.wait_until(
+                lambda sale=sale: site.node.read_entity(sale.entity)["fields"]["report"]["shipments"], "its shipment"
+            )
+        cut.edit(MUG=1).report("awaiting_payment")
+        cancelled.facts["cancelled"] = True
+        cancelled.report("asking")
+        site.decide(cancelled, "The goods are back")
+    field, quantity = ("sale_line_id.order_id.origin", "product_uom_qty") if site.is_odoo else ("sale.reference", "quantity")
+    for sale in (cut, cancelled):
+        domain = [[field, "=", f"shop-{sale.number}"], ["state", "not in", ["done", "cancel", "cancelled"]], [quantity, ">", 0]]
+        assert site.search("stock.move", domain, "id") == []

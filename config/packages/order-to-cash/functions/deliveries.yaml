@@ -27,21 +27,77 @@ functions:
       goods: "order.sale.lines.map(line, has(line.sku), {'sku': line.sku, 'quantity': line.quantity})"
     is: "order.left_warehouse ? [merge(default(order.tracking, {}), {'date': order.shipped_on, 'goods': goods})] : flatten(read)"
 
+  # A shop counts an order as shipped only with its services, so the last shipment has them.
+  list_told_shipments:
+    takes: {order: order_progress}
+    returns: [sent_shipment]
+    let:
+      shipments: list_shipments(order)
+      skus: "flatten(default(order.deliveries, []).map(one, one.skus))"
+      services: "is_shipped_by_erp(order) && has_left(order, true) ? count_goods_to_ship(order).filter(one, !(one.sku in skus)) : []"
+    is: "shipments.transformList(i, one, i + 1 < size(shipments) ? one : merge(one, {'goods': one.goods + services}))"
+
+  # The quantities by SKU by which `goods` exceed `other`.
+  subtract_goods:
+    takes: {goods: list, other: list}
+    returns: [{sku: text, quantity: number}]
+    let:
+      signed: "goods.map(one, {'sku': one.sku, 'quantity': one.quantity}) + other.map(one, {'sku': one.sku, 'quantity': -one.quantity})"
+    is: "index_by(signed, 'sku').transformList(sku, same, {'sku': sku, 'quantity': sum(same.map(one, one.quantity))}).filter(one, one.quantity > 0)"
+    examples:
+      - {goods: [{sku: MUG, quantity: 3}, {sku: TEA, quantity: 1}], other: [{sku: MUG, quantity: 1}, {sku: TEA, quantity: 2}], is: [{sku: MUG, quantity: 2}]}
+
+  count_goods_to_ship:
+    takes: {order: order_progress}
+    returns: [{sku: text, quantity: number}]
+    is: "subtract_goods(order.report.order.lines.filter(line, has(line.sku)), default(order.report.withdrawn, []).filter(one, one.fate == 'unsent'))"
+
+  # The goods that the shop wants shipped, and that have not left the ERP.
+  list_lacking_goods:
+    takes: {order: order_progress}
+    returns: [{sku: text, quantity: number}]
+    let:
+      skus: "flatten(default(order.deliveries, []).map(one, one.skus))"
+    is: "subtract_goods(count_goods_to_ship(order), flatten(list_shipments(order).map(one, one.goods))).filter(one, one.sku in skus)"
+
+  # Asks if the ERP has ended its deliveries with too few goods, or has shipped too many. Null if neither holds.
+  ask_for_delivery:
+    takes: {order: order_progress}
+    returns?: plan
+    let:
+      is_ended: "!order.called_off && default(order.deliveries, []).all(one, one.complete)"
+      lacking: "is_ended ? list_lacking_goods(order) : []"
+      ordered: "flatten(list_postings(order.books, 'sales_order').map(one, list_sales_orders(order.books).exists(id, id == one.id), one.lines))"
+      shipped: "flatten(list_shipments(order).map(one, one.goods))"
+      extra: "subtract_goods(shipped, ordered.filter(line, has(line.sku))).filter(one, one.sku in subtract_goods(shipped, count_goods_to_ship(order)).map(more, more.sku))"
+      goods: "(size(lacking) > 0 ? lacking : extra).map(one, string(one.quantity == int(one.quantity) ? int(one.quantity) : one.quantity) + ' × ' + one.sku).join(', ')"
+      note: "{'kind': 'note', 'fact': 'shipped too many: ' + goods, 'date': order.sale.date, 'amount': order.sale.total * 0}"
+    is: >-
+      size(lacking) > 0 ? ask('delivery', 'Shipped short', 'has nothing left to ship in the ERP, and lacks ' + goods + ': ship that, or take it off the order in the shop')
+      : size(extra) == 0 || order.books.exists(one, default(one.fact, '') == note.fact) ? null
+      : merge(ask('stock', 'Shipped too many', 'has shipped ' + goods + ' more than was ordered: get that back, or invoice it in the ERP'), {'postings': [note]})
+
   digest_shipments:
     takes: {order: order_progress}
     returns: text
     is: "size(list_shipments(order)) == 0 ? '' : sha256(string([list_shipments(order), has_left(order, true)])).substring(0, 16)"
 
-  # The report with the ERP's shipments in place of the shop's. An unpaid order keeps its one sales order, so its parts are left out.
+  # The report with the ERP's shipments in place of the shop's.
   with_deliveries:
     takes: {order: order_progress}
     returns: order_report
     let:
-      ids: list_sales_orders(order.books)
-      is_done: "size(ids) > 0 && ids.all(id, default(order.deliveries, []).exists(one, one.id == id && one.complete))"
       parts: "list_shipments(order).map(one, {'date': one.date, 'goods': one.goods})"
+      is_read: "size(list_sales_orders(order.books)) > 0 && size(list_unread_orders(order)) == 0"
+      is_done: "is_read && size(list_lacking_goods(order)) == 0 && (size(parts) > 0 || !is_called_off(order))"
       facts:
         shipped: is_done
         shipped_on: "is_done ? {'date': math.greatest([order.sale.date] + parts.map(one, one.date))} : null"
-        shipments: "is_done || size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on) ? [] : parts"
+        shipments: parts
     is: "is_shipped_by_erp(order) ? merge(order.report, facts) : order.report"
+
+  # The SKU's record in the process `stock`.
+  name_stock:
+    takes: {shop: text, sku: text}
+    returns: text
+    is: "shop + '-' + to_key(sku).substring(0, 60) + '-' + sha256(sku).substring(0, 6)"

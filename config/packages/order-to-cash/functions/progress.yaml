@@ -129,6 +129,7 @@ functions:
       return_order: has_role('sales_orders.return_order')
       return_goods: has_role('sales_orders.return_goods')
       deliver_goods: has_role('sales_orders.deliver_goods')
+      ships: is_shipped_by_erp(order)
       found?: order.found
       customer_id?: order.customer_id
       not_before: not_before
@@ -302,4 +303,4 @@ functions:
     returns: bool
     is: >-
       state in ['awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'paid', 'reversed', 'waiting']
-      || state == 'asking' && order.plan.topic in ['customer', 'refund']
+      || state == 'asking' && order.plan.topic in ['customer', 'refund', 'delivery']

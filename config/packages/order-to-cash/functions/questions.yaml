@@ -9,7 +9,7 @@ functions:
   name_team:
     takes: {topic: text}
     returns: text
-    is: "topic in ['stock', 'return', 'shipment'] ? 'logistics' : topic in ['balance', 'customer', 'setting'] ? 'order-management' : 'accounts-receivable'"
+    is: "topic in ['stock', 'return', 'shipment', 'delivery'] ? 'logistics' : topic in ['balance', 'customer', 'setting'] ? 'order-management' : 'accounts-receivable'"
 
   # Says why a setting cannot work with these systems; empty if all can.
   find_unfit_setting:
@@ -45,10 +45,20 @@ functions:
     returns: plan
     is: "ask('shipment', 'Stopped shipment to release', 'was reopened or edited: release its shipment ' + shipment + ' in the warehouse, as it is now')"
 
+  # True if goods were taken off an order that the shop was paid for, and nothing was refunded or exchanged.
+  is_unrefunded:
+    takes: {order: order_progress}
+    returns: bool
+    is: >-
+      size(default(order.report.withdrawn, [])) > 0 && size(default(order.report.payments, [])) > 0 && size(default(order.report.refunds, [])) == 0
+      && size(order.books.filter(one, one.kind in ['invoice', 'credit'])) == 1
+
   ask_for_refund:
-    takes: {invoice: text}
+    takes: {invoice: text, is_cancelled: bool}
     returns: plan
-    is: "ask('refund', 'Cancelled without a refund', 'is cancelled, and invoice ' + invoice + ' is not credited in full: refund it in the shop, or credit it')"
+    is: >-
+      ask('refund', 'Cancelled without a refund', (is_cancelled ? 'is cancelled, and invoice ' + invoice + ' is not credited in full'
+      : 'has cancelled goods, and invoice ' + invoice + ' is not credited for them') + ': refund it in the shop, or credit it')
 
   # The goods without a SKU whose stock nobody has booked yet.
   list_unnamed_goods:

@@ -455,3 +455,13 @@ cases:
         data: {amount: 952 EUR, payer: Grace, date: "2025-11-25"}
         then: {calls: {issue_invoice: {date: "2025-11-25"}}}
       - {run: true, then: {calls: {open_invoice: {data: {collect: false}}, answer_claims: {to: payment/L2, data: {numbers: [INV/9]}}}}}
+
+  - name: goods that are cancelled after their payment, and not refunded, are asked about after three days
+    roles: {sales_orders: false}
+    steps:
+      - when: order.reported
+        data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], withdrawn: [{sku: MUG, quantity: 1, fate: unsent, date: "2025-11-24"}]}
+      - run: true
+      - {when: payment.booked, from: payment/pi_1}
+      - {when: invoice.status_changed, from: invoice/INV-9, then: {state: awaiting_refund}}
+      - {wait: 3d, then: {exceptions: [{summary: has cancelled goods}]}}

@@ -210,7 +210,12 @@ effects:
   tell_shop:
     when: "order.step == 'tell_shop'"
     call: {connector: "entity.key.split('-')[0]", operation: "'report_shipments'"}
-    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_shipments(order), complete: order.shipped}
+    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_told_shipments(order), complete: order.shipped}
+  doubt_stock:
+    when: "order.plan.topic == 'return' && entity.key.split('-')[0] in send_stock_to()"
+    send: {to: {process: stock, key: "name_stock(entity.key.split('-')[0], item.sku)"}, event: stock.doubted}
+    each: "order.plan.postings[0].lines"
+    failure: ignore
   book_order:
     when: "has_role('sales_orders') && order.step == 'sales_order'"
     call: sales_orders.book_order
@@ -391,6 +396,7 @@ states:
       - {when: "order.plan.next == 'ask'", to: asking}
       - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next, checked: "order.checked || needs_check(order)"}, to: posting}
       - {when: "entity.key.split('-')[0] in send_shipments_to() && default(order.told, '') != digest_shipments(order)", set: {step: "'tell_shop'"}, to: posting}
+      - {when: "is_shipped_by_erp(order) && ask_for_delivery(order) != null", set: {plan: ask_for_delivery(order)}, to: asking}
       - {when: "has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0", set: {plan: ask_for_stock(order)}, to: asking}
       - {when: "has_role('warehouse') && needs_shipment(order)", set: {plan: ask_for_release(order.stopped_id)}, to: asking}
       - {when: "order.invoice == null && order.called_off", to: withdrawn}
@@ -398,6 +404,7 @@ states:
       - {when: "find_invoice_status(order) == 'credited' || order.called_off && order.total == 0", to: reversed}
       - {when: order.called_off, to: awaiting_refund}
       - {when: "find_invoice_status(order) == 'open'", to: awaiting_payment}
+      - {when: "has_left(order, has_role('warehouse')) && is_unrefunded(order)", to: awaiting_refund}
       - {when: "has_left(order, has_role('warehouse'))", to: paid}
       - to: awaiting_shipment
 
@@ -485,13 +492,14 @@ states:
 
   asking:
     set: {step: "'ask'"}
+    call: [doubt_stock]
     hold:
       cause: order.plan.cause
       reason: "'order ' + order.number + ' ' + order.plan.reason"
       owner_by: name_team(order.plan.topic)
       choices:
         Search again: {when: "order.plan.topic in ['documents', 'go_live']", retry: true}
-        Try again: {when: "order.plan.topic == 'setting'", retry: true}
+        Try again: {when: "order.plan.topic in ['setting', 'delivery']", retry: true}
         Take them over; any difference is booked by hand: {when: "order.plan.topic == 'documents'", to: recording, ask: reason}
         They are for something else: {when: "order.plan.topic == 'documents'", to: answered, ask: reason}
         Book all of it: {when: "order.plan.topic == 'go_live'", to: recording, ask: reason}
@@ -501,7 +509,7 @@ states:
         Book it without the sync: {when: "order.plan.topic == 'customer'", to: answered, ask: reason}
         It is released: {when: "order.plan.topic == 'shipment'", to: answered}
         We keep the money: {when: "order.plan.topic == 'refund'", to: completed, ask: reason}
-        It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance']", to: answered, ask: reason}
+        It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", to: answered, ask: reason}
     on:
       retry: {to: answered}
       order.reported: {when: "order.plan.topic == 'balance'", set: {report: data, found: null}, to: editing}
@@ -521,11 +529,12 @@ states:
       - when: "message.choice != 'It is booked by hand'"
         set:
           found: null
+          deliveries: null
           customer_id: "order.invoice != null ? order.customer_id : null"
           sale: "merge(with_extra(order.sale, order.report.order), {'customer': order.report.order.customer})"
           customer: order.sale.customer.name
         to: planning
-      - {when: "default(order.plan.topic, '') in ['go_live', 'balance'] && order.step == 'ask'", to: booked_by_hand}
+      - {when: "default(order.plan.topic, '') in ['go_live', 'balance', 'delivery'] && order.step == 'ask'", to: booked_by_hand}
       - {when: "order.step == 'ask' || is_about_stock(order.step)", to: recording}
       - {when: "order.step == 'tell_shop'", set: {told: digest_shipments(order)}, to: planning}
       - {when: "order.invoice != null && order.step in ['sales_order', 'invoice']", set: {plan: "with_postings(order.plan, {'kind': 'edit'})"}, to: recording}
@@ -542,7 +551,7 @@ states:
 
   awaiting_refund:
     after:
-      3d: {set: {plan: ask_for_refund(order.invoice)}, to: asking}
+      3d: {set: {plan: "ask_for_refund(order.invoice, order.called_off)"}, to: asking}
 
   # Refunds and returns come late. One that comes after the end reopens the order.
   paid:

@@ -1,5 +1,5 @@
-# The stock of one SKU in one shop. It gets what the ERP has free: on hand, less what is promised to orders. A shipment does not change
-# that in either system, so it does not matter which of them hears of one first.
+# The stock of one SKU in one shop, for the setting `send_stock_to`. It gets what the ERP has free: on hand, less what is promised to orders.
+# A shipment does not change that in either system, so it does not matter which of them hears of one first.
 
 process: stock
 version: 1
@@ -15,6 +15,7 @@ fields:
 
 messages:
   stock.counted: {is: event, starts: true, data: {shop: text, sku: text, available: number}}
+  stock.doubted: {is: event, out_of_turn: ignore}      # the shop may have put goods back that the ERP has not
 
 head:
   SKU: stock.sku
@@ -32,6 +33,9 @@ states:
     waits_for: [stock.counted]
     on:
       stock.counted: {set: {shop: data.shop, sku: data.sku, available: data.available}, to: sending}
+      stock.doubted: {to: sending}
+    after:
+      1d: {to: sending}        # somebody may have changed it in the shop
 
   sending:
     set: {sending: stock.available}

@@ -44,8 +44,8 @@ operations:
     input: {id: text, reference: text, date: date, goods: [{sku: text, quantity: number}]}
     returns: {}
 
-  # For the setting `erp_ships`: what has left of an order. `complete` is true once nothing is left to ship. It fails if somebody has ended
-  # the delivery with fewer goods than the order has.
+  # For the setting `erp_ships`: what has left of an order. `skus` are those of its products that are shipped at all, and `complete` is
+  # true once the ERP will ship no more, also if somebody has given goods up.
   read_deliveries:
     optional: true
     input: {id: text}

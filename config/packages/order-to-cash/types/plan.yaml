@@ -25,6 +25,7 @@ types:
     deliver_goods: bool
     return_order: bool
     return_goods: bool
+    ships: bool                # people ship there
     found?: [found_document]   # absent until it is searched
     customer_id?: text
     not_before?: date

@@ -72,4 +72,4 @@ types:
   # An order of a customer with a credit limit. `status` is new, held or accepted, and `next` is its amount from the next reading on.
   credit_claim: {order: text, amount: money, next: money, status: text}
 
-  sales_order_delivery: {id: text, shipments: [sent_shipment], complete: bool}
+  sales_order_delivery: {id: text, shipments: [sent_shipment], skus: [text], complete: bool}

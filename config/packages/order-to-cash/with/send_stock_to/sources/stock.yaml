@@ -20,5 +20,5 @@ messages:
         as: shop
         send:
           - event: stock.counted
-            to: {process: stock, key: "shop + '-' + to_key(body.sku).substring(0, 60) + '-' + sha256(body.sku).substring(0, 6)"}
+            to: {process: stock, key: "name_stock(shop, body.sku)"}
             map: {shop: shop, sku: body.sku, available: body.available}

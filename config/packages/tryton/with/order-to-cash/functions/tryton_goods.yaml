@@ -12,9 +12,9 @@ functions:
   tryton_is_loose:
     takes: {move: map}
     returns: bool
-    is: "move.shipment == null && default(move.sale_exception_state, '') == ''"
+    is: "(move.shipment == null || move.state == 'cancelled') && default(move.sale_exception_state, '') == ''"
 
-  # The lines of one product, of which `left` is to be shipped. Each `keeps` a part, and its moves without a shipment are `short` of the rest.
+  # The lines of one product, of which `left` is to be shipped. Each `keeps` a part, and its moves that ship nothing are `short` of the rest.
   tryton_cuts:
     takes: {sale: map, sku: text, left: number}
     returns: list
@@ -23,7 +23,7 @@ functions:
       taken: "take_quantities(lines.map(line, line.quantity), sum(lines.map(line, line.quantity)) - left)"
     is: >-
       lines.transformList(i, line, taken[i] > 0, {'moves': line.moves, 'keeps': line.quantity - taken[i],
-      'short': taken[i] - sum(line.moves.map(move, move.shipment == null, move.quantity))})
+      'short': taken[i] - sum(line.moves.map(move, tryton_is_loose(move) || default(move.sale_exception_state, '') == 'ignored', move.quantity))})
 
   # The moves in shipments that have more than their line keeps.
   tryton_lowered_moves:

@@ -16,14 +16,6 @@ operations:
           fields: "['picking_id', 'picking_code', 'state', 'product_id', odoo_names().moved]"
         result: result.rows
       sent: {result: "steps.moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
-      lacking:
-        result: >-
-          index_by(steps.order.goods.map(line, {'id': line.product_id[0], 'line': line}), 'id').transformList(id, same,
-          sum(same.map(one, one.line.product_uom_qty)) > sum(steps.sent.map(move, move.product_id[0] == same[0].id, move[odoo_names().moved])), same[0].line.product_id[1])
-      open:
-        expect:
-          - that: "size(steps.lacking) == 0 || steps.moves.exists(move, move.state != 'done')"
-            else: "'nothing is left to ship of ' + steps.order.number + ' in Odoo, without all of ' + steps.lacking.join(', ') + ': change the order in the shop'"
       known:
         when: "size(steps.sent) > 0"
         call: ask
@@ -37,10 +29,11 @@ operations:
           domain: "[['id', 'in', steps.sent.map(move, move.picking_id[0])]]"
           fields: "['date_done'] + keys(steps.known.answer)"
           order: "'date_done, id'"
-      skus: {when: "size(steps.sent) > 0", call: read_skus, with: {ids: "steps.sent.map(move, move.product_id[0])"}}
+      skus: {call: read_skus, with: {ids: "(steps.sent + steps.order.goods).map(one, one.product_id[0])"}}
     result:
       id: input.id
-      complete: "size(steps.lacking) == 0"
+      complete: "steps.moves.all(move, move.state == 'done')"
+      skus: "steps.skus.transformList(id, sku, sku != null, sku)"
       shipments: "default(steps.transfers.rows, []).map(row, odoo_shipment(row, steps.sent.filter(move, move.picking_id[0] == row.id), steps.skus))"
 
   read_skus:

@@ -12,12 +12,10 @@ operations:
         with:
           id: input.id
           fields: "'number shipment_state ' + tryton_fields('shipments.', 'state reference effective_date') + ' ' + tryton_fields('moves.', 'shipment state quantity product.code')"
-        expect:
-          - that: "result.shipment_state != 'exception'"
-            else: "'goods of the sale ' + result.number + ' were cancelled in Tryton: ship them, or change the order in the shop'"
     result:
       id: input.id
-      complete: "steps.sale.shipment_state == 'sent' || size(steps.sale.moves) == 0"
+      complete: "steps.sale.shipment_state in ['sent', 'exception'] && steps.sale.moves.all(move, move.state in ['done', 'cancelled'])"
+      skus: "distinct(steps.sale.moves.map(move, move.product.code != null, move.product.code))"
       shipments: "steps.sale.shipments.map(one, one.state == 'done', tryton_shipment(one, steps.sale.moves))"
 
   list_changed_deliveries:

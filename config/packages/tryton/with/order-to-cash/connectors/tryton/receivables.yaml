@@ -87,17 +87,22 @@ operations:
       sale:
         when: "size(steps.found.ids) == 0 && has(input.sales_order_id)"
         call: read_sale
-        with: {id: input.sales_order_id, fields: "'number to_invoice'"}
+        with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount'"}
         expect:
           - that: "tryton_is_set(result.to_invoice)"
             else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: it is not confirmed, or its invoice was cancelled'"
+      # A confirmed sale cannot be edited. If its order was, after goods have left, the invoice has lines of its own.
+      is_alone:
+        result: >-
+          !has(input.sales_order_id) || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
+          && tryton_number(steps.sale.untaxed_amount) != steps.net.amount
       of_sale:
-        unless: "steps.sale == null"
+        unless: "steps.sale == null || steps.is_alone"
         call: press
         with: {model: "'sale.sale'", id: input.sales_order_id, button: "'manual_invoice'", fields: "'invoices.state'"}
         result: {id: "last(result.invoices.filter(invoice, invoice.state == 'draft')).id"}
       alone:
-        when: "size(steps.found.ids) == 0 && !has(input.sales_order_id)"
+        when: "size(steps.found.ids) == 0 && steps.is_alone"
         call: draft_invoice
         with: {reference: input.reference, customer_id: input.customer_id, order: input.order}
       values:
