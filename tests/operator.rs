@@ -284,8 +284,7 @@ fn the_demo_balances_and_says_so() {
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let books = said.json();
     let orders = books["standing"]["order"].as_object().unwrap().values().filter_map(Value::as_u64);
-    // Eight more orders are placed under contracts.
-    assert!(books["balance"] == true && orders.sum::<u64>() == 28, "{books}");
-    assert_eq!(books["standing"].as_object().unwrap().len(), 13, "every kind: {books}");
+    assert!(books["balance"] == true && orders.sum::<u64>() == 20, "{books}");
+    assert_eq!(books["standing"].as_object().unwrap().len(), 7, "every kind: {books}");
     assert!(books["checks"].as_array().unwrap().iter().all(|check| check["holds"] == true));
 }

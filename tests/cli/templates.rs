@@ -30,6 +30,16 @@ fn the_usual_mixes_pass_lint_and_their_tests() {
 }
 
 #[test]
+fn the_real_systems_have_no_name_twice_beside_a_sync() {
+    for mix in ["vendure,tryton", "shopify,odoo,stripe"] {
+        let target = Target::new();
+        target.init_mix(mix);
+        target.run(&["add", "customer-sync"]).assert_exit_code(0);
+        target.run(&["lint"]).assert_exit_code(0);
+    }
+}
+
+#[test]
 #[ignore = "full: long"]
 fn every_system_passes_with_a_simple_erp_or_is_one() {
     let systems = list_names(&["connectors", "add"], "system", |row| row["order_to_cash"] == true);

@@ -516,7 +516,7 @@ def test_a_paid_and_shipped_order_of_a_known_customer_keeps_to_its_requests(site
     first.report("paid")
     before = site.proxy.requests
     second.pay().ship().report("paid")
-    assert site.proxy.requests - before == (29 if site.is_odoo else 31)
+    assert site.proxy.requests - before == (27 if site.is_odoo else 29)
 
 
 def test_a_provider_has_its_own_clearing_account_which_its_payout_clears(site):

@@ -75,14 +75,14 @@ functions:
       merge(tryton_copy_move(move, taken[i]), {'origin': 'stock.move,' + string(move.id), 'from_location': move.to_location.id}))
 
   # A domain for the next page of a poll of moves. A record that was never written has only the time of its creation.
-  tryton_changed_since:
+  tryton_moved_since:
     takes: {cursor: map}
     returns: list
     let:
       since: "string(timestamp(cursor.since)).replace('Z', '')"
     is: "[['company', '=', tryton_company()], ['id', '>', default(cursor.after.id, 0)], ['OR', ['write_date', '>=', since], ['create_date', '>=', since]]]"
 
-  tryton_changed_at:
+  tryton_moved_at:
     takes: {row: map}
     returns: text
     is: "tryton_to_time(default(row.write_date, row.create_date))"

@@ -24,13 +24,13 @@ operations:
         call: find
         with:
           model: "'stock.move'"
-          domain: "tryton_changed_since(input.cursor) + [['state', 'in', ['done', 'cancelled']], ['origin', 'like', 'sale.line,%']]"
+          domain: "tryton_moved_since(input.cursor) + [['state', 'in', ['done', 'cancelled']], ['origin', 'like', 'sale.line,%']]"
           limit: "200"
           fields: "'state write_date create_date sale.reference'"
     result:
       changes: >-
         steps.found.rows.map(row, default(row.sale.reference, null) != null,
-        {'reference': row.sale.reference, 'revision': string(row.id) + ' ' + row.state, 'changed_at': tryton_changed_at(row)})
+        {'reference': row.sale.reference, 'revision': string(row.id) + ' ' + row.state, 'changed_at': tryton_moved_at(row)})
       more: size(steps.found.rows) == 200
       next?: "size(steps.found.rows) == 200 ? {'id': last(steps.found.rows).id} : null"
 
@@ -38,8 +38,8 @@ operations:
     steps:
       found:
         call: find
-        with: {model: "'stock.move'", domain: tryton_changed_since(input.cursor), limit: "200", fields: "'product write_date create_date'"}
-      times: {result: "index_by(steps.found.rows, 'product').transformMap(id, moves, math.greatest(moves.map(move, tryton_changed_at(move))))"}
+        with: {model: "'stock.move'", domain: tryton_moved_since(input.cursor), limit: "200", fields: "'product write_date create_date'"}
+      times: {result: "index_by(steps.found.rows, 'product').transformMap(id, moves, math.greatest(moves.map(move, tryton_moved_at(move))))"}
       ids: {result: "keys(steps.times).map(id, int(id))"}
       warehouses:
         when: "size(steps.ids) > 0"
