@@ -34,7 +34,7 @@ fn the_real_systems_have_no_name_twice_beside_a_sync() {
     for mix in ["vendure,tryton", "shopify,odoo,stripe"] {
         let target = Target::new();
         target.init_mix(mix);
-        target.run(&["add", "customer-sync"]).assert_exit_code(0);
+        target.change("add customer-sync", 0);
         target.run(&["lint"]).assert_exit_code(0);
     }
 }
