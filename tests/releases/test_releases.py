@@ -319,11 +319,14 @@ class LaterReleaseTests(ReleaseTests):
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
         # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads,
-        # and a payment also keeps the orders that it names.
+        # and has further fields, which are empty. A payment also keeps the orders that it names.
         effects = {name: [group["effect"] for group in tally["groups"]] for name, tally in report["effect"].items()}
         del effects["order 2"]
         expected = {
-            "invoice 2": [["sends other content with read"]],
+            "invoice 2": [
+                ["sends other content with read", "has other fields: dispute, fresh_until, mandate"],
+                ["sends other content with read", "has other fields: fresh_until, mandate"],
+            ],
             "payment 3": [["has other fields: orders"], ["has other fields: by_orders, orders"]],
         }
         self.assertEqual({name: one for name, one in effects.items() if one}, expected)
