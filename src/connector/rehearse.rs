@@ -15,7 +15,7 @@ use crate::contract::content::CallContent;
 use crate::contract::formula::read_body;
 use crate::contract::{BodyTemplate, ConnectorDef, OperationDef, RelativeRequest, RequestTemplate};
 use crate::http::wire::WireResponse;
-use crate::step_run::{StepRun, StepTurn};
+use crate::step_run::{StepAttempt, StepRun, StepTurn};
 
 /// The idempotency key and the correlation id.
 const KEY: &str = "test";
@@ -34,7 +34,7 @@ pub struct CallRehearsal<'a> {
     pub input: Value,
     /// The answers, in order.
     pub answers: Vec<WireResponse>,
-    /// True if each call that has a probe begins with it, as with `ask_first`.
+    /// True for a repeat: each call that has a probe begins with it, and no answer is `known`.
     pub must_probe: bool,
     /// The time of every step.
     pub now: Timestamp,
@@ -102,7 +102,8 @@ impl CallRehearsal<'_> {
     }
 
     fn run_steps(&self, made: &mut Vec<RehearsedRequest>) -> Result<RehearsedEnd, RehearsedEnd> {
-        let (mut run, mut turn) = StepRun::begin(self.operation, &self.input, self.now);
+        let attempt = if self.must_probe { StepAttempt::Repeat } else { StepAttempt::First };
+        let (mut run, mut turn) = StepRun::begin_attempt(self.operation, &self.input, attempt, self.now);
         let mut has_written = false;
         loop {
             let call = match turn {

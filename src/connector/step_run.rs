@@ -30,6 +30,8 @@ pub struct StepRun {
     is_lenient: bool,
     /// True if a call was skipped.
     has_skipped: bool,
+    /// The attempt that it belongs to.
+    attempt: StepAttempt,
     /// The calls of steps with `cache` so far; `None` if the run uses no cache.
     cached: Option<Vec<CachedCall>>,
 }
@@ -47,6 +49,15 @@ enum CachedAnswer {
     Reused,
     Awaited,
     New(Value, Timestamp),
+}
+
+/// Says whether a run may rely on `known`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StepAttempt {
+    /// Its input is recent, and nothing can have been written for it.
+    First,
+    /// The system may have changed since the input was made, so every step asks it.
+    Repeat,
 }
 
 /// The purpose of a run.
@@ -122,9 +133,25 @@ impl StepRun {
         Self::new(StepMode::Operation).start(operation, input, now)
     }
 
-    /// The same for a run that reuses the answers of steps with `cache`.
-    pub fn begin_cached(operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
-        Self { cached: Some(Vec::new()), ..Self::new(StepMode::Operation) }.start(operation, input, now)
+    /// The same for an attempt that may be the first.
+    pub fn begin_attempt(
+        operation: &OperationDef,
+        input: &Value,
+        attempt: StepAttempt,
+        now: Timestamp,
+    ) -> (Self, StepTurn) {
+        Self { attempt, ..Self::new(StepMode::Operation) }.start(operation, input, now)
+    }
+
+    /// The same for a run that also reuses the answers of steps with `cache`.
+    pub fn begin_cached(
+        operation: &OperationDef,
+        input: &Value,
+        attempt: StepAttempt,
+        now: Timestamp,
+    ) -> (Self, StepTurn) {
+        Self { attempt, cached: Some(Vec::new()), ..Self::new(StepMode::Operation) }
+            .start(operation, input, now)
     }
 
     fn start(mut self, operation: &OperationDef, input: &Value, now: Timestamp) -> (Self, StepTurn) {
@@ -179,6 +206,7 @@ impl StepRun {
             findings: Vec::new(),
             is_lenient: false,
             has_skipped: false,
+            attempt: StepAttempt::Repeat,
             cached: None,
         }
     }
@@ -292,6 +320,12 @@ impl StepRun {
             .operation
             .clone()
             .ok_or_else(|| format!("`{}` does not offer its operation", target.connector))?;
+        if let Some(known) = step.known.as_ref().filter(|_| self.attempt == StepAttempt::First) {
+            let answer = known.eval(&scope).map_err(|why| format!("known: {why}"))?;
+            if !answer.is_null() {
+                return Ok(StepAdvance::Answered(answer));
+            }
+        }
         let input = step.input.eval(&scope).map_err(|why| format!("with: {why}"))?;
         if operation.steps.is_some() && self.mode != StepMode::Kit {
             return self.enter(&operation, &input).map(|()| StepAdvance::Moved);

@@ -313,6 +313,7 @@ pub static STEP: KeyTable = KeyTable {
         Key::optional("unless", "condition: an earlier step shows that it is done"),
         Key::optional("call", "an operation of the connector, and its input"),
         Key::optional("with", "an operation of the connector, and its input"),
+        Key::optional("known", "expression: the answer of a reading `call` if it is known, else null; only a first attempt spares the call"),
         Key::optional("cache", "how long a node may reuse the answer of a reading `call` for the same input"),
         Key::optional("expect", "what must hold, or the operation fails").in_list().members(&[
             Key::mandatory("that", "condition"),

@@ -32,6 +32,8 @@ pub struct StepDef {
     pub call: Option<StepTarget>,
     /// The input of the call.
     pub input: FormulaTree,
+    /// The answer of the call if that is known already, or else null. Only a first attempt relies on it.
+    pub known: Option<Formula>,
     /// The answers that the call may be spared by.
     pub cache: Option<Arc<StepCache>>,
     /// The conditions that must hold afterwards, each with the sentence for people if it does not.
@@ -74,7 +76,9 @@ impl StepList {
             let is_conditional = step.when.is_some() || step.unless.is_some();
             let mut see = |formula: &Formula, is_optional: bool| see(formula, is_optional || is_conditional);
             let expected = step.expect.iter().flat_map(|(that, otherwise)| [that, otherwise]);
-            for formula in [&step.each, &step.when, &step.unless].into_iter().flatten().chain(expected) {
+            for formula in
+                [&step.each, &step.when, &step.unless, &step.known].into_iter().flatten().chain(expected)
+            {
                 see(formula, false);
             }
             for tree in std::iter::once(&step.input).chain(&step.result) {

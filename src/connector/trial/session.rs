@@ -12,7 +12,7 @@ use super::{TrialDeps, TrialError, build_from, open_client};
 use crate::classify::{AnsweredEffect, AttemptResult, classify, classify_probe};
 use crate::client::{ConnectorClient, RequestError};
 use crate::contract::{ConnectorAuth, ConnectorDef, Idempotency, OperationDef, RoleKit, UncertaintyPolicy};
-use crate::step_run::{StepCall, StepFailure, StepMode, StepRun, StepTurn};
+use crate::step_run::{StepAttempt, StepCall, StepFailure, StepMode, StepRun, StepTurn};
 
 /// Maximum number of attempts of a call that the system has not applied.
 const ATTEMPTS_MAX: u32 = 4;
@@ -170,7 +170,9 @@ impl<'a, L: Fn(&str) -> Option<String>> TrialSession<'a, L> {
         let is_repeat = lost.as_ref().is_some_and(|lost| !lost.is_empty());
         let (mut run, mut turn) = match whole.operation.steps {
             Some(_) => {
-                let (run, turn) = StepRun::begin(&whole.operation, &whole.input, self.deps.clock.now());
+                let attempt = if is_repeat { StepAttempt::Repeat } else { StepAttempt::First };
+                let (run, turn) =
+                    StepRun::begin_attempt(&whole.operation, &whole.input, attempt, self.deps.clock.now());
                 (Some(run), turn)
             }
             None => {

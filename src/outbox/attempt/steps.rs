@@ -12,7 +12,7 @@ use syncline_connector::classify::{
 use syncline_connector::client::RequestError;
 use syncline_connector::contract::OperationDef;
 use syncline_connector::http::wire::{WireError, WireResponse};
-use syncline_connector::step_run::{StepCall, StepRun, StepTurn};
+use syncline_connector::step_run::{StepAttempt, StepCall, StepRun, StepTurn};
 use syncline_model::envelope::OutcomeClass;
 use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
@@ -25,6 +25,9 @@ use crate::work::{ConnectorRules as _, PendingEffect, RunningSteps, StepReport, 
 
 /// Wait after a write without a clear answer, until reads show whether it was applied; a probe may name another.
 const SETTLE_DEFAULT: Duration = Duration::from_secs(2);
+
+/// Maximum age of an effect whose steps rely on `known`. People change the system meanwhile.
+const KNOWN_FOR: Duration = Duration::from_hours(1);
 
 impl ConnectorContext {
     /// Makes the next call of `whole`, or its first.
@@ -211,8 +214,12 @@ pub(crate) fn begin_steps(
         let (run, turn) = StepRun::begin_lenient(whole, &work.row.effect.input, now);
         return follow_watched_turn(whole, run, turn, now);
     }
-    let (run, turn) = StepRun::begin_cached(whole, &work.row.effect.input, now);
-    follow_turn(work, run, turn, (work.row.progress.uncertain || work.watched.is_some()) && !whole.is_read)
+    let row = &work.row;
+    let may_have_written = row.progress.uncertain || work.watched.is_some();
+    let is_stale = row.since > row.effect.due || now.since(row.effect.due) > KNOWN_FOR;
+    let attempt = if may_have_written || is_stale { StepAttempt::Repeat } else { StepAttempt::First };
+    let (run, turn) = StepRun::begin_cached(whole, &row.effect.input, attempt, now);
+    follow_turn(work, run, turn, may_have_written && !whole.is_read)
 }
 
 /// Returns the run with its next read or probe, or else what the steps have shown. A write that nothing can show is left out.

@@ -178,6 +178,15 @@ fn parse_step(name: &str, fields: &mut Fields<'_>, resolve: &mut Resolve<'_>) ->
             "move `cache` to such a step, or leave it out",
         );
     }
+    let known = fields.optional("known").and_then(|item| {
+        if !call.as_ref().is_some_and(|call| call.operation.as_ref().is_none_or(|one| one.is_read)) {
+            item.refuse(
+                "only the answer of a call that reads can be known",
+                "leave a write out with `unless`",
+            );
+        }
+        parse_expr(&item, &names)
+    });
     names.push("result");
     let expect = parse_expectations(fields, &names);
     let result = fields.optional("result").and_then(|item| parse_tree(&item, &names));
@@ -192,6 +201,7 @@ fn parse_step(name: &str, fields: &mut Fields<'_>, resolve: &mut Resolve<'_>) ->
         unless,
         call,
         input,
+        known,
         cache,
         expect,
         result,

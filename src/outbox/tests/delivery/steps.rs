@@ -247,3 +247,23 @@ async fn a_cached_answer_lasts_until_its_time_is_over_or_an_operation_fails_with
     }
     assert_eq!(found, [(false, 1), (true, 2), (true, 2), (true, 3), (false, 3), (true, 4)]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_known_answer_spares_its_call_only_in_the_first_attempt() {
+    let hinted = r#"
+  hinted:
+    steps:
+      found: {call: find, known: "{'drafts': 0}"}
+      created: {unless: "steps.found.drafts > 0", call: create}
+"#;
+    for (is_lost, calls) in [(false, &["create"][..]), (true, &["create", "find"])] {
+        let (world, mut books) = (World::running(&[&format!("{ERP}{hinted}")]).await, Books::default());
+        world.vendor.behave(move |call| {
+            let usual = books.apply(call);
+            (ms(100), if is_lost && call.operation == "create" { fail_as_lost() } else { usual })
+        });
+        world.emit("SO-1", &[("erp", "hinted")]).await;
+        assert_eq!(world.outcome().await.class, OutcomeClass::Ok);
+        assert_eq!(world.vendor.operations(), calls);
+    }
+}
