@@ -196,6 +196,9 @@ fn load_expansion(
     );
     problems.extend(expansion.problems.clone());
     problems.extend(packages::check_rows(expansion, &loaded.tables, prefix));
+    if !problems.is_fatal() {
+        problems.extend(packages::check_settings(&loaded.tables, prefix));
+    }
     let loaded = Integration {
         packages: std::mem::take(&mut expansion.packages),
         senders: expansion.senders.clone(),

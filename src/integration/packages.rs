@@ -23,6 +23,7 @@ mod plan;
 mod rename;
 mod rows;
 mod senders;
+mod settings;
 mod tie_out;
 mod tree;
 pub mod undo;
@@ -36,6 +37,7 @@ pub use manifest::{
 };
 pub(crate) use rows::check_rows;
 pub use senders::{SendingSystem, compare_senders, find_twin_senders};
+pub(crate) use settings::check_settings;
 pub(crate) use tie_out::complete_plans;
 
 pub use crate::files::{COMPANY, EARLIER, LOCK, OWN, UNPACKED, is_packaged};

@@ -27,6 +27,7 @@ hooks:
         "functions/rules.yaml",
         r#"functions:
   wrap: {takes: {text: text}, returns: text, is: "'wrap(' + text + ')'", examples: [{text: a, is: wrap(a)}]}
+  check_settings: {returns: text, is: "greeting() == 'Bye' ? 'that is no greeting' : ''"}
 "#,
     ),
     (
@@ -382,4 +383,11 @@ fn the_cases_of_each_system_run_while_it_fills_its_roles() {
     let rounds = super::expand_defaults(&files, "", &expand(&files, "").packages, false);
     let roles: Vec<_> = rounds.iter().map(|round| round.files["company.yaml"].as_str()).collect();
     assert_eq!(roles, ["roles:\n  books: erp\n", "roles:\n  books: far\n"]);
+}
+
+#[test]
+fn a_package_refuses_settings_that_cannot_work_in_any_company() {
+    let one = format!("{ONE}    settings: {{greeting: Bye}}\n");
+    let expected = "company.yaml … that is no greeting";
+    check_refusals([one, TWO.replace("Hi", "Bye")].map(|company| (build_folder(&company), expected)));
 }
