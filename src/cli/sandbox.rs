@@ -79,7 +79,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     out.print_text(&format!(
         "The sandbox is running at http://{}: {}, /ledger, /faults",
         sandbox.address(),
-        Sandbox::FOR_PACKAGE.into_iter().chain(Sandbox::systems()).collect::<Vec<_>>().join(" ")
+        Sandbox::list_all_systems().collect::<Vec<_>>().join(" ")
     ))?;
     wait_for_stop().await?;
     sandbox.stop().await;

@@ -217,8 +217,12 @@ impl Sandbox {
             .filter(|name| *name != simulated::OF_EXAMPLE && !Self::FOR_PACKAGE.contains(name))
     }
 
-    /// The systems for the order-to-cash package.
-    pub const FOR_PACKAGE: [&str; 2] = ["accounts", "webshop"];
+    /// Returns these names after those of the systems for the order-to-cash package.
+    pub fn list_all_systems() -> impl Iterator<Item = &'static str> {
+        Self::FOR_PACKAGE.into_iter().chain(Self::systems())
+    }
+
+    const FOR_PACKAGE: [&str; 2] = ["accounts", "webshop"];
 
     /// Acts as a person at the screen of a system, e.g. `PUT` on `screen/suppliers/SUP-1`. Never meets a fault. Returns status and
     /// body of the answer.

@@ -13,7 +13,7 @@ use super::documents::book_document;
 use super::group::{GroupExcuse, RecordGroup, RecordKey, RowKind, TaxKey, to_tax_key};
 use super::links::{DebtOwner, EntryLinks};
 use super::sheet::TieOutSheet;
-use super::tax::{BookedTaxes, add_up, find_included, state_taxes};
+use super::tax::{BookedTaxes, TaxRange, add_up, state_taxes};
 use crate::facts::{AccountKind, StatedSale, TaxedAmount};
 use crate::plan::SystemPart;
 use crate::report::{FindingCause, FindingSubject};
@@ -223,16 +223,12 @@ fn adopt_taxes(
     stated: &[SummedFact<'_>],
     mut unexplained: BTreeMap<TaxKey, Decimal>,
 ) -> BTreeMap<TaxKey, Decimal> {
-    let (mut least, mut most, mut slack, mut rates) =
-        (Decimal::ZERO, Decimal::ZERO, Decimal::ZERO, BTreeSet::new());
+    let (mut range, mut rates) = (TaxRange::default(), BTreeSet::new());
     for fact in stated.iter().filter(|fact| fact.amount.taxes.is_none()) {
         // Without any rate, all that is known is that the tax is a part of the amount.
         let any = [Decimal::ZERO, Decimal::ONE_HUNDRED];
         let own = if fact.amount.rates.is_empty() { &any[..] } else { &fact.amount.rates };
-        let taxes = || own.iter().map(|rate| find_included(&fact.amount.total, *rate) * fact.sign);
-        least += taxes().min().unwrap_or_default();
-        most += taxes().max().unwrap_or_default();
-        slack += Decimal::new(2, fact.amount.total.decimals());
+        range.extend(TaxRange::new(&fact.amount.total, own, fact.sign));
         rates.extend(
             fact.amount.rates.iter().copied().map(Some).chain(fact.amount.rates.is_empty().then_some(None)),
         );
@@ -241,10 +237,10 @@ fn adopt_taxes(
         rates.contains(rate) || rates.contains(&None) || rate.is_none() && !rates.is_empty()
     });
     let total: Decimal = unexplained.values().sum();
-    if total >= least - slack && total <= most + slack {
+    if range.contains(total) {
         return unexplained;
     }
-    BTreeMap::from([(TaxKey::default(), total.clamp(least, most))])
+    BTreeMap::from([(TaxKey::default(), range.clamp(total))])
 }
 
 /// Returns the part of the sales that is gift cards or tips. A source does not say how much of a credit is, so the ledger's word counts.

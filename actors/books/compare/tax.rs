@@ -47,19 +47,46 @@ pub(super) fn state_taxes(
     let (Some(low), Some(high)) = (stated.rates.iter().min(), stated.rates.iter().max()) else {
         return adopt();
     };
-    let included = |rate: &Decimal| find_included(&stated.total, *rate);
-    let (least, most) = (included(low).min(included(high)), included(low).max(included(high)));
-    // Each line may be rounded by itself.
-    let slack = Decimal::new(2, stated.total.decimals());
+    let range = TaxRange::new(&stated.total, &stated.rates, Decimal::ONE);
     let is_known = |rate: &Option<Decimal>| rate.is_none_or(|rate| stated.rates.contains(&rate));
-    if is_home && rates.iter().all(is_known) && total >= least - slack && total <= most + slack {
+    if is_home && rates.iter().all(is_known) && range.contains(total) {
         return adopt();
     }
-    vec![(to_key(Some(*low).filter(|_| low == high)), total.clamp(least, most))]
+    vec![(to_key(Some(*low).filter(|_| low == high)), range.clamp(total))]
+}
+
+/// The tax that amounts may include, if only their rates are known.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct TaxRange {
+    least: Decimal,
+    most: Decimal,
+    /// Each line may be rounded by itself.
+    slack: Decimal,
+}
+
+impl TaxRange {
+    pub(super) fn new(total: &MoneyAmount, rates: &[Decimal], sign: Decimal) -> Self {
+        let taxes = || rates.iter().map(|rate| find_included(total, *rate) * sign);
+        let (least, most) = (taxes().min().unwrap_or_default(), taxes().max().unwrap_or_default());
+        Self { least, most, slack: Decimal::new(2, total.decimals()) }
+    }
+
+    pub(super) fn extend(&mut self, other: Self) {
+        (self.least, self.most, self.slack) =
+            (self.least + other.least, self.most + other.most, self.slack + other.slack);
+    }
+
+    pub(super) fn contains(self, tax: Decimal) -> bool {
+        tax >= self.least - self.slack && tax <= self.most + self.slack
+    }
+
+    pub(super) fn clamp(self, tax: Decimal) -> Decimal {
+        tax.clamp(self.least, self.most)
+    }
 }
 
 /// Returns the tax that a total includes at this rate.
-pub(super) fn find_included(total: &MoneyAmount, rate: Decimal) -> Decimal {
+fn find_included(total: &MoneyAmount, rate: Decimal) -> Decimal {
     total.with_amount(total.amount * rate / (Decimal::ONE_HUNDRED + rate.abs())).round().amount
 }
 

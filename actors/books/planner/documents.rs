@@ -20,9 +20,12 @@ impl SalePlanner<'_> {
             |order: &&SalePosting| order.fact != *edition || sale.is_withdrawn() || books.is_overtaken(order);
         if let Some(order) = books.find_unbilled().filter(is_stale) {
             let is_leaving = self.erp.ships && !sale.shipments.is_empty() && !books.is_invoiced();
-            let closing =
-                || SalePlan::post(self.draft(PostingKind::Closing, "", sale.changed).concerning(order));
-            if let Some(plan) = if is_leaving { self.plan_amendment(order) } else { Some(closing()) } {
+            if !is_leaving {
+                return Some(SalePlan::post(
+                    self.draft(PostingKind::Closing, "", sale.changed).concerning(order),
+                ));
+            }
+            if let Some(plan) = self.plan_amendment(order) {
                 return Some(plan);
             }
         }

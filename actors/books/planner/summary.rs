@@ -8,7 +8,7 @@ use super::convert::{read_books, read_sale, to_map, to_text, write_line};
 use super::lines::{GroupSums, LineGroup, LineKind, NetAndTax, SaleLine, add_up, sum_groups};
 use super::sale::{SaleFacts, SalePayment, SaleRefund};
 
-/// What one posting adds to the summary of its day.
+/// The share of one posting in the summary of its day.
 #[derive(Default)]
 struct SummaryShare<'s> {
     sales: Vec<SaleLine>,
@@ -71,7 +71,7 @@ impl<'s> SaleBalance<'s> {
                 self.held.extend(&share.money);
             }
             PostingKind::Refund => {
-                // What an edit has credited is only paid back.
+                // An amount that an edit has credited is only paid back.
                 share.credits = self.credit(posting, amount + self.find_open().min(Decimal::ZERO));
                 share.money =
                     self.pay_back(self.sale.refunds.iter().find(|one| one.id == posting.fact), amount);

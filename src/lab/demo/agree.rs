@@ -60,10 +60,7 @@ pub(super) struct SystemsAudit {
 impl SystemsAudit {
     pub(super) fn new(sandbox: &Sandbox, ledger: &LedgerSnapshot) -> Self {
         Self {
-            held: Sandbox::systems()
-                .chain(Sandbox::FOR_PACKAGE)
-                .map(|system| (system, sandbox.list_records(system)))
-                .collect(),
+            held: Sandbox::list_all_systems().map(|system| (system, sandbox.list_records(system))).collect(),
             applied: ChangeCounts::new(ledger),
             compared: BTreeMap::new(),
             broken: BTreeMap::new(),

@@ -171,7 +171,7 @@ async fn start_node(settings: &Settings, files: &Files, sandbox: &Sandbox) -> Re
     let url = |system: &str| (format!("env:SYNCLINE_{}_URL", system.to_uppercase()), sandbox.url(system));
     let secret =
         |source: &Arc<str>| (format!("env:SYNCLINE_{}_SECRET", source.to_uppercase()), SECRET.to_owned());
-    let mut known: Vec<(String, String)> = Sandbox::systems().chain(Sandbox::FOR_PACKAGE).map(url).collect();
+    let mut known: Vec<(String, String)> = Sandbox::list_all_systems().map(url).collect();
     known.extend(integration.sources.keys().map(secret));
     known.push(("env:SYNCLINE_NOTICE_KEY".to_owned(), SECRET.to_owned()));
     let known = move |name: &str| known.iter().find(|(key, _)| key == name).map(|(_, value)| value.clone());

@@ -16,7 +16,7 @@ const WAITING: u64 = 20;
 
 /// Starts the permanent faults of all systems.
 pub(super) fn start_faults(sandbox: &Sandbox, plan: &DemoPlan) -> Result<(), Error> {
-    for system in Sandbox::systems().chain(Sandbox::FOR_PACKAGE) {
+    for system in Sandbox::list_all_systems() {
         sandbox.set_faults(system, permanent_faults(sandbox, system, plan))?;
     }
     Ok(())
