@@ -264,11 +264,8 @@ def measure_changes(program: Path, changes: int) -> Costs:
 
 
 def check_same_calls(one: Costs, other: Costs) -> None:
-    """Fails unless both runs called each operation equally often. The first may read a few invoices again, when it is late."""
+    """Fails unless both runs called each operation equally often."""
     counts = {name: (one["calls"].get(name, 0), other["calls"].get(name, 0)) for name in one["calls"] | other["calls"]}
-    ours, theirs = counts["accounts.read_invoice"]
-    if theirs <= ours <= theirs * 1.05:
-        del counts["accounts.read_invoice"]
     if different := {name: pair for name, pair in counts.items() if pair[0] != pair[1]}:
         raise harness.Failure(f"the two runs made different calls: {different}")
 

@@ -67,6 +67,7 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
             "process credit",
             "process debtor",
             "process invoice",
+            "process payment",
             "process summary",
             "process xref"
         ])

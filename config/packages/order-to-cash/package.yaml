@@ -172,3 +172,6 @@ changes:
     note: >-
       Adds daily summaries, shipping in the ERP, shipments and stock for shops, credit limits, classes of reminders, disputes, direct debit
       and a second person. Each is off until you set it.
+  - version: 2
+    fixes: money
+    note: A refund of shipping comes off the account for shipping, and a person is asked if a shop cancels a shipment that is booked.

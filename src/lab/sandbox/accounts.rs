@@ -66,7 +66,10 @@ impl SimulatedErp {
             "list_changed_invoices" => Ok(self.documents.list_changes(input)),
             "find_documents" => {
                 let sale = read_text(input, "reference");
-                Ok(json!({"documents": ([self.orders.find(&sale), self.documents.find(&sale)].concat())}))
+                let documents = [self.orders.find(&sale), self.documents.find(&sale)].concat();
+                Ok(
+                    json!({"documents": documents, "customer_id": self.customers.get(&read_text(input, "buyer.reference"))}),
+                )
             }
             "book_order" => self.orders.book(input),
             "read_figures" => Ok(self.read_figures(input)),

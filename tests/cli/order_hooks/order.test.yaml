@@ -1,5 +1,5 @@
 process: order_us
-roles: {sales_orders_us: true, receivables_us.find_documents: false}
+roles: {sales_orders_us: true, receivables_us.find_documents: false, receivables_us.find_customer: false}
 
 data:
   order.reported:

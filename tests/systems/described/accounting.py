@@ -229,6 +229,18 @@ class AccountingTests:
             wait_for_books(node, company, to_books(clearing=90, sales=-75, tax=-15))
             assert node.list_exceptions() == []
 
+    def test_a_paid_order_of_a_known_customer_takes_five_requests(self, company, template):
+        with Node(template[1]) as node:
+            self.sign_in(node)
+            for number in (1, 2):
+                before = len(company.server.requests)
+                payments = [{"id": f"card-{number}", "date": TODAY, "amount": PLAIN["total"]}]
+                report = {"order": PLAIN, "changed_at": f"{TODAY}T00:00:01Z", "shipped": True, "payments": payments}
+                node.send(f"order/shop-{number}", "order.reported", report)
+                node.wait_until(lambda number=number: node.read_entity(f"order/shop-{number}")["status"] == "paid", "paid")
+            wait_for_books(node, company, to_books(clearing=240, sales=-200, tax=-40))
+            assert len(company.server.requests) - before == 5
+
 
 def wait_for_books(node, company, books):
     def read_books():

@@ -21,7 +21,7 @@ from .common import find_ports
 from .proxy import Proxy
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
-from kit import PROGRAM, Integration, Node, money  # noqa: E402, F401
+from kit import PROGRAM, Integration, Node, Refused, money  # noqa: E402, F401
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
 TODAY = datetime.datetime.now(datetime.UTC).date()
@@ -472,6 +472,32 @@ def test_credits_and_set_offs_keep_goods_and_shipping_on_their_accounts(site):
     assert (sum_accounts(cancelled), sum_accounts(exchanged)) == ([0, 0], [50])
 
 
+def test_a_refund_of_shipping_comes_off_the_account_for_shipping(site):
+    if site.is_odoo:
+        [product] = site.search("product.product", [["default_code", "=", "SHIPPING"]], "id")
+        account = site.erp.call("account.account", "create", {"code": "8409X", "name": "Shipping", "account_type": "income"})
+        site.erp.call("product.product", "write", [product["id"]], {"property_account_income_id": account})
+    sale = Sale(site, LAMP=2)
+    sale.order["lines"].append(sale.write_line("MUG", 1) | {"sku": None, "shipping": True})
+    sale.order |= {"tax": money("20.90"), "total": money("130.90")}
+    sale.pay().ship().report("paid")
+    shipping = {"tax_rate": 19, "net": money(4), "tax": money("0.76"), "shipping": True}
+    sale.pay_back("4.76", parts=[shipping]).report("paid")
+    refund = sale.refund("LAMP", 1, "returned").facts["refunds"][-1]
+    refund |= {"amount": money("64.26"), "parts": [*refund["parts"], shipping]}
+    sale.report("paid")
+    if site.is_odoo:
+        domain = [["partner_id.name", "=", sale.customer["name"]], ["account_id.account_type", "=", "income"]]
+        lines = [
+            (row["account_id"][0], -row["balance"]) for row in site.search("account.move.line", domain, "account_id", "balance")
+        ]
+    else:
+        rows = site.search("account.invoice.line", [["invoice.party.name", "=", sale.customer["name"]]], "account", "amount")
+        lines = [(row["account"], Decimal(row["amount"])) for row in rows]
+    assert sorted(sum(amount for own, amount in lines if own == account) for account in dict(lines)) == [2, 50]
+    assert site.list_questions() == []
+
+
 def test_a_discount_and_a_small_difference_are_credited_and_another_deduction_is_asked_about(site):
     sales = [Sale(site, day, LAMP=2).ship() for day in (TODAY, LAST_MONTH.replace(day=1), TODAY)]
     numbers = [sale.report("awaiting_payment")["fields"]["invoice"] for sale in sales]
@@ -513,10 +539,14 @@ def test_a_debt_that_a_clerk_writes_off_is_not_paid_and_cannot_be_paid_out(site)
 def test_a_paid_and_shipped_order_of_a_known_customer_keeps_to_its_requests(site):
     first, second = Sale(site, MUG=1).pay().ship(), Sale(site, MUG=2)
     second.customer |= first.customer
+    first.order["ship_to"] = second.order["ship_to"] = first.customer["address"]
     first.report("paid")
     before = site.proxy.requests
     second.pay().ship().report("paid")
-    assert site.proxy.requests - before == (27 if site.is_odoo else 29)
+    assert site.proxy.requests - before == (15 if site.is_odoo else 24)
+    fields = site.node.read_entity(second.entity)["fields"]
+    entities = [second.entity, locate_invoice(fields["invoice"]), f"payment/card-{second.number}-0"]
+    assert sum(site.node.read_entity(entity)["seq"] for entity in entities) == 10
 
 
 def test_a_provider_has_its_own_clearing_account_which_its_payout_clears(site):

@@ -5,9 +5,12 @@ scripts/systems tests/systems/real/settings_test.py
 
 from decimal import Decimal
 
+import pytest
+
 from tests.systems.company import set_key
 
-from .plan_test import LAST_MONTH, NUMBERS, TODAY, Sale, receive, restart, site  # noqa: F401
+from . import odoo
+from .plan_test import LAST_MONTH, NUMBERS, TODAY, Refused, Sale, receive, restart, site  # noqa: F401
 
 # ruff: noqa: F811
 
@@ -184,3 +187,22 @@ def test_an_unpaid_order_that_is_cut_or_cancelled_after_a_part_has_left_ships_no
     for sale in (cut, cancelled):
         domain = [[field, "=", f"shop-{sale.number}"], ["state", "not in", ["done", "cancel", "cancelled"]], [quantity, ">", 0]]
         assert site.search("stock.move", domain, "id") == []
+
+
+@pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
+def test_a_person_is_asked_once_if_a_clerk_ships_too_many(site):
+    sale = Sale(site, MUG=2).pay()
+    use(site, erp_ships=True)
+    sale.report("awaiting_shipment")
+    ship_in_erp(site, sale, "P-1", MUG=3)
+    site.node.wait_for_state(sale.entity, "asking")
+    assert "has shipped 1 × MUG more than was ordered" in site.list_questions()[0]
+    site.decide(sale, "It is booked by hand")
+    sale.report("paid")
+
+
+def test_lint_refuses_settings_that_do_not_combine(site):
+    choices = {"settings": {"daily_summary": True, "erp_ships": True}}
+    set_key(site.integration.folder, "uses", {"order-to-cash": choices})
+    with pytest.raises(Refused, match="daily_summary moves no stock"):
+        site.integration.run_program("lint", site.integration.folder)

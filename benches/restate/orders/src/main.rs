@@ -64,21 +64,30 @@ impl Order {
     async fn run(&self, context: WorkflowContext<'_>, body: Vec<u8>) -> HandlerResult<()> {
         let report = verify(context.headers(), &body)?;
         let (reference, order) = (context.key(), &report["order"]);
-        let found = step!(context, "find_documents", {"reference": reference, "number": order["number"], "sales_orders": true});
+        let email = as_text(&order["customer"]["email"]);
+        let buyer = json!({"reference": email, "customer": order["customer"], "currency": "EUR"});
+        let mut found = step!(context, "find_documents", {
+            "reference": reference, "number": order["number"], "sales_orders": true, "buyer": buyer,
+        });
         if found["documents"] != json!([]) {
             return Err(TerminalError::new("the ERP has documents for it").into());
         }
-        let customer = context.object_client::<CustomerClient>(as_text(&order["customer"]["email"]));
-        let Json(customer) = customer.ensure(Json(order["customer"].clone())).call().await?;
+        let mut customer = found["customer_id"].take();
+        if customer.is_null() {
+            let object = context.object_client::<CustomerClient>(email);
+            Json(customer) = object.ensure(Json(order["customer"].clone())).call().await?;
+        }
         let sale =
             step!(context, "book_order", {"reference": reference, "customer_id": customer, "order": order});
         let invoice = step!(context, "issue_invoice", {
             "reference": reference, "customer_id": customer, "date": order["date"], "order": order, "sales_order_id": sale["id"],
         });
-        for payment in report["payments"].as_array().into_iter().flatten() {
-            let offer = json!({"payment": payment, "customer_id": customer});
-            context.object_client::<InvoiceClient>(as_text(&invoice["id"])).pay(Json(offer)).call().await?;
-        }
+        let payment = &report["payments"][0];
+        step!(context, "book_payment", {
+            "reference": payment["id"], "customer_id": customer, "invoice_id": invoice["id"], "account": "clearing",
+            "date": payment["date"], "amount": payment["amount"],
+        });
+        context.object_client::<InvoiceClient>(as_text(&invoice["id"])).note(Json(payment.clone())).send();
         step!(context, "deliver_order", {"id": sale["id"], "reference": reference, "date": order["date"]});
         Ok(())
     }
@@ -100,22 +109,11 @@ struct Invoice;
 
 #[restate_sdk::object]
 impl Invoice {
-    /// Books a payment, and stores what the ERP then has open.
+    /// Stores the payment that has settled it.
     #[handler]
-    async fn pay(&self, context: ObjectContext<'_>, offer: Json<Value>) -> HandlerResult<()> {
-        let payment = &offer.0["payment"];
-        step!(context, "book_payment", {
-            "reference": payment["id"], "customer_id": offer.0["customer_id"], "invoice_id": context.key(), "account": "clearing",
-            "date": payment["date"], "amount": payment["amount"],
-        });
-        let invoice = step!(context, "read_invoice", {"id": context.key()});
-        context.set("open", as_text(&invoice["open"]).to_owned());
+    async fn note(&self, context: ObjectContext<'_>, payment: Json<Value>) -> HandlerResult<()> {
+        context.set("payment", payment);
         Ok(())
-    }
-
-    #[handler]
-    async fn open(&self, context: SharedObjectContext<'_>) -> HandlerResult<String> {
-        Ok(context.get("open").await?.unwrap_or_default())
     }
 }
 

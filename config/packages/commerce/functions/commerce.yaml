@@ -172,3 +172,14 @@ functions:
     takes: {day: date, at: time, zone: text}
     returns: bool
     is: "day < date(at) || day < date(at, zone)"
+
+  # One part for each tax rate, with shipping apart.
+  add_up_parts:
+    takes: {parts: [part]}
+    returns: [part]
+    is: >-
+      index_by(parts.map(part, {'key': '%.4f %s'.format([part.tax_rate, has(part.shipping)]), 'part': part}), 'key')
+      .transformList(key, same, merge(same[0].part, {'net': sum(same.map(one, one.part.net)), 'tax': sum(same.map(one, one.part.tax))}))
+    examples:
+      - parts: [{tax_rate: 19, net: 1 EUR, tax: 0.19 EUR}, {tax_rate: 19, net: 5 EUR, tax: 0.95 EUR, shipping: true}, {tax_rate: 19, net: 2 EUR, tax: 0.38 EUR}]
+        is: [{tax_rate: 19, net: 3 EUR, tax: 0.57 EUR}, {tax_rate: 19, net: 5 EUR, tax: 0.95 EUR, shipping: true}]

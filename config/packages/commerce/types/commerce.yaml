@@ -90,7 +90,7 @@ types:
     amount: money              # with tax
     goods?: [credited_goods]
     reason?: text
-    parts?: [part]             # by tax rate, if the shop knows them
+    parts?: [part]             # by tax rate, with shipping apart, if the shop knows them
     payment?: text             # the id of the payment that it pays back
     by_bank?: bool             # the order was paid by transfer, so a person pays it back
 
@@ -101,6 +101,7 @@ types:
     tax_rate?: number
     net: money
     tax: money
+    shipping?: bool            # true if it has only shipping, else absent
     booking?: any              # the ERP's own account and tax code, which it gets back for a credit note
 
   invoice:
@@ -119,6 +120,9 @@ types:
     applied?: money            # of that, if it is a credit note, against this invoice
     cancelled: bool
     parts: [part]              # they add up to `total`
+    hint?: map                 # of one that is just issued, for its payment
+
+  buyer: {reference: text, customer: party, currency: text}
 
   invoice_match:
     id: text

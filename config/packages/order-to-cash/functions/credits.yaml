@@ -42,11 +42,31 @@ functions:
       homes: "wanted.map(part, default(part.tax_rate, -1) in rates ? default(part.tax_rate, -1) : -1)"
     is: >-
       flatten(distinct(homes).map(rate,
-      take_parts(left.transformList(i, part, rates[i] == rate, part), wanted.transformList(i, part, homes[i] == rate, part))))
+      place_shipping(left.transformList(i, part, rates[i] == rate, part), wanted.transformList(i, part, homes[i] == rate, part))))
     examples:
       - left: [{net: 100 USD, tax: 8 USD}, {tax_rate: 0, net: 100 USD, tax: 0 USD}]
         wanted: [{tax_rate: 8, net: 100 USD, tax: 8 USD}]
         is: [{net: 100 USD, tax: 8 USD}]
+
+  # Shipping may have an account of its own. So it gets a part of its own, and comes off the invoice's part for shipping if there is one.
+  place_shipping:
+    takes: {left: [part], wanted: [part]}
+    returns: [part]
+    let:
+      shipping: "wanted.filter(part, has(part.shipping))"
+      others: "wanted.filter(part, !has(part.shipping))"
+      own: "left.filter(part, has(part.shipping))"
+      apart: >-
+        take_parts(left.filter(part, !has(part.shipping)), others)
+        + take_parts(size(own) > 0 ? own : left, shipping).map(part, merge(part, {'shipping': true}))
+    is: "gross(apart) == gross(wanted) && gross(wanted) <= gross(left) ? apart : take_parts(left, wanted)"
+    examples:
+      - left: [{net: 100 EUR, tax: 19 EUR}, {net: 10 EUR, tax: 1.90 EUR, shipping: true}]
+        wanted: [{net: 50 EUR, tax: 9.50 EUR}]
+        is: [{net: 50 EUR, tax: 9.50 EUR}]
+      - left: [{net: 110 EUR, tax: 20.90 EUR}]
+        wanted: [{net: 50 EUR, tax: 9.50 EUR}, {net: 10 EUR, tax: 1.90 EUR, shipping: true}]
+        is: [{net: 50 EUR, tax: 9.50 EUR}, {net: 10 EUR, tax: 1.90 EUR, shipping: true}]
 
   # The parts of a credit note: all that is left, or the shop's own figures, or without those a share of each part.
   credit_parts:

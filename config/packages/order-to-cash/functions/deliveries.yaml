@@ -72,10 +72,11 @@ functions:
       extra: "subtract_goods(shipped, ordered.filter(line, has(line.sku))).filter(one, one.sku in subtract_goods(shipped, count_goods_to_ship(order)).map(more, more.sku))"
       goods: "(size(lacking) > 0 ? lacking : extra).map(one, string(one.quantity == int(one.quantity) ? int(one.quantity) : one.quantity) + ' × ' + one.sku).join(', ')"
       note: "{'kind': 'note', 'fact': 'shipped too many: ' + goods, 'date': order.sale.date, 'amount': order.sale.total * 0}"
+      too_few: "ask('delivery', 'Shipped short', 'has nothing left to ship in the ERP, and lacks ' + goods + ': ship that, or take it off the order in the shop')"
+      too_many: "ask('stock', 'Shipped too many', 'has shipped ' + goods + ' more than was ordered: get that back, or invoice it in the ERP')"
     is: >-
-      size(lacking) > 0 ? ask('delivery', 'Shipped short', 'has nothing left to ship in the ERP, and lacks ' + goods + ': ship that, or take it off the order in the shop')
-      : size(extra) == 0 || order.books.exists(one, default(one.fact, '') == note.fact) ? null
-      : merge(ask('stock', 'Shipped too many', 'has shipped ' + goods + ' more than was ordered: get that back, or invoice it in the ERP'), {'postings': [note]})
+      size(lacking) > 0 ? too_few : size(extra) == 0 || order.books.exists(one, default(one.fact, '') == note.fact) ? null
+      : merge(too_many, {'postings': [note]})
 
   digest_shipments:
     takes: {order: order_progress}

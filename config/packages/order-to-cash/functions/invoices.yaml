@@ -114,6 +114,23 @@ functions:
       - invoice: {number: INV-9, open: 119 EUR, due: 2027-01-31}
         is: 119.00 EUR of invoice INV-9 are open, due on 2027-01-31. Please name the invoice in your transfer.
 
+  describe_open:
+    takes: {invoice: invoice, today: date}
+    returns: text
+    is: >-
+      invoice.open + ' is open' + (has(invoice.due) ? ', and ' + (today > invoice.due ? 'was' : 'is') + ' due on ' + invoice.due : '') + '.'
+      + (invoice.open == invoice.total ? ' No payment is applied to it.' : '')
+
+  # How a person pays `back` to the customer. `refusal` is the payment provider's.
+  describe_refund:
+    takes: {back: money, payments: [booked_payment], refusal?: text}
+    returns: text
+    let:
+      how: >-
+        refusal != null ? 'transfer it, because the payment provider has refused: ' + refusal
+        : payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it'
+    is: "how + (back > sum(payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')"
+
   invoice_rests:
     takes: {state: text}
     returns: bool

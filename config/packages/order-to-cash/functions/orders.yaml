@@ -12,12 +12,14 @@ functions:
   find_imbalance:
     takes: {order: order}
     returns: text
+    let:
+      of_tax: >-
+        order.lines.exists(line, has(line.tax) != has(order.tax) || has(line.tax_rate) != has(order.tax)) ? 'only a part of it has tax'
+        : has(order.tax) && sum(order.lines.map(line, line.tax)) != order.tax
+        ? 'the tax of its lines is ' + sum(order.lines.map(line, line.tax)) + ', and its own is ' + order.tax : ''
     is: >-
       size(order.lines) == 0 ? 'it has no lines' : order.total < 0 ? 'its total is negative'
-      : add_lines(order) != order.total ? 'its lines add up to ' + add_lines(order) + ', and its total is ' + order.total
-      : order.lines.exists(line, has(line.tax) != has(order.tax) || has(line.tax_rate) != has(order.tax)) ? 'only a part of it has tax'
-      : has(order.tax) && sum(order.lines.map(line, line.tax)) != order.tax
-        ? 'the tax of its lines is ' + sum(order.lines.map(line, line.tax)) + ', and its own is ' + order.tax : ''
+      : add_lines(order) != order.total ? 'its lines add up to ' + add_lines(order) + ', and its total is ' + order.total : of_tax
     examples:
       - {order: {total: 119 EUR, tax: 19 EUR, lines: [{net: 100 EUR, tax: 19 EUR, tax_rate: 19}]}, is: ""}
       - {order: {total: 105 EUR, lines: [{net: 100 EUR}]}, is: "its lines add up to 100.00 EUR, and its total is 105.00 EUR"}
@@ -108,6 +110,17 @@ functions:
     examples:
       - {source: shop, customer: {id: "7", name: Ada, email: Ada@example.com}, is: "b5fc85e55755f9e0"}
       - {source: crm, customer: {id: "7", name: Acme, company: true, email: ada@example.com}, is: "d54320b48ac2c49e"}
+
+  # The name of the system that an order's key begins with.
+  shop_of:
+    takes: {key: text}
+    returns: text
+    is: "key.split('-')[0]"
+
+  to_buyer:
+    takes: {key: text, order: order}
+    returns: buyer
+    is: {reference: "debtor_key(shop_of(key), order.customer)", customer: order.customer, currency: order.total.currency}
 
   parties:
     takes: {order: order}

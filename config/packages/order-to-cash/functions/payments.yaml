@@ -153,6 +153,31 @@ functions:
     is: >-
       report.amount != payment.amount || report.channel == 'transfer' && report.date != payment.date || id.contains('~other:')
 
+  describe_payment_wait:
+    takes: {state: text}
+    returns: text
+    let:
+      waits:
+        expecting: "'Waiting up to an hour for an order to name it.'"
+        claiming: "'Waiting up to an hour for the invoice of the order that it names.'"
+        offering: "'Waiting for the booking on the invoice.'"
+        awaiting_credit: "'Waiting up to an hour for the credit note to its refund.'"
+        awaiting_refund: "'Waiting for the payment provider to report the refund.'"
+    is: "default(waits[state == 'releasing' ? 'offering' : state], '')"
+
+  # The cause under which an unapplied payment waits.
+  name_cause:
+    takes: {trouble: text}
+    returns: text
+    let:
+      causes:
+        - ["trouble.startsWith('it names no invoice')", "'Payment without a known reference'"]
+        - ["trouble.contains(' had only ')", "'Overpayment'"]
+        - ["trouble.endsWith(' is paid')", "'Payment for a settled invoice'"]
+        - ["trouble.contains(' is in ')", "'Payment in another currency'"]
+        - ["trouble.startsWith('it fits no payout')", "'Unknown payout'"]
+    is: "(causes.map(one, one[0], one[1]) + ['Unapplied payment'])[0]"
+
   payment_rests:
     takes: {state: text}
     returns: bool

@@ -134,6 +134,12 @@ functions:
       customer_id?: order.customer_id
       not_before: not_before
 
+  # What the ERP's connector has learnt holds only for a call that is decided in the same moment.
+  recall_hint:
+    takes: {order: order_progress, at: time}
+    returns?: map
+    is: "default(order.hint.of, null) != null && timestamp(order.hint.at) == at ? order.hint.of : null"
+
   needs_check:
     takes: {order: order_progress}
     returns: bool
@@ -202,46 +208,6 @@ functions:
       (has(order.tax) ? invoice.total == order.total && invoice.tax == order.tax : invoice.total - invoice.tax == order.total) ? ''
       : 'differs from its invoice ' + invoice.number + ' in its total or tax: correct that to ' + order.total
 
-  list_goods:
-    takes: {lines: [posted_line], currency: text}
-    returns: [credited_goods]
-    is: "lines.map(line, has(line.sku), {'sku': line.sku, 'quantity': line.quantity, 'net': money(default(line.net, 0), currency)})"
-
-  # The message to an invoice for a posting of the kind credit, refund or rest.
-  request_credit:
-    takes: {order: order_progress, posting: posting}
-    returns: credit_request
-    let:
-      currency: posting.amount.currency
-      refund: "(default(order.report.refunds, []).filter(one, posting.kind == 'refund' && one.id == posting.fact) + [null])[0]"
-      invoice: "order.books.filter(one, one.kind == 'invoice' && one.id == posting.id)[0]"
-      why: "{'refund': 'Refund of order %s', 'credit': 'Order %s was changed', 'rest': 'Order %s was cancelled'}[posting.kind]"
-    is:
-      fact: "posting.kind + '/' + posting.key"
-      date: posting.date
-      amount: "posting.kind == 'rest' ? null : posting.amount"
-      parts: >-
-        default(posting.lines, []).map(line, {'tax_rate': default(line.tax_rate, null),
-        'net': money(default(line.net, 0), currency), 'tax': money(default(line.tax, 0), currency)})
-      goods: "list_goods(posting.kind == 'rest' ? default(invoice.lines, []) : default(posting.goods, []), currency)"
-      reason: "coalesce(refund.reason, why.format([order.sale.number]))"
-      refunded: "refund != null && !default(refund.by_bank, false)"
-      payment: "default(refund.payment, null) != null && size(list_postings(order.books, 'invoice')) == 1 ? 'payment/' + to_key(refund.payment) : null"
-
-  # What the shop had taken and not paid back at the go-live. An invoice that is taken over has it already.
-  list_earlier_payments:
-    takes: {order: order_progress}
-    returns: [booked_payment]
-    let:
-      since: "has(order.report.since) ? date(order.report.since, company_zone()) : ''"
-      paid: "default(order.report.payments, []).filter(one, planned_day(one, find_go_live(order)) < since)"
-      back: "sum(default(order.report.refunds, []).map(one, planned_day(one, find_go_live(order)) < since, one.amount.amount))"
-      taken: "take_quantities(paid.map(one, one.amount.amount), back)"
-    is: >-
-      paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
-      'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null,
-      'provider': default(one.provider, null)})
-
   # True if a transfer that names an order pays for what is not invoiced yet. A digit may be mistyped, so its amount or its payer must fit.
   is_prepayment:
     takes: {order: order_progress, amount: money, payer: text}
@@ -272,7 +238,13 @@ functions:
   joins_sync:
     takes: {key: text, systems: [text]}
     returns: bool
-    is: "system_for('receivables') in systems && key.split('-')[0] in systems"
+    is: "system_for('receivables') in systems && shop_of(key) in systems"
+
+  # True if the customer sync brings its customer to the ERP.
+  is_synced:
+    takes: {key: text, order: order_progress}
+    returns: bool
+    is: "joins_sync(key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''"
 
   # The id under which the customer sync knows a customer; empty for a guest. A CRM's companies are synced, and its contacts are not.
   record_id:
@@ -303,4 +275,4 @@ functions:
     returns: bool
     is: >-
       state in ['awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'paid', 'reversed', 'waiting']
-      || state == 'asking' && order.plan.topic in ['customer', 'refund', 'delivery']
+      || state == 'asking' && order.plan.topic in ['customer', 'refund', 'delivery', 'unshipped']

@@ -9,23 +9,37 @@ functions:
   name_team:
     takes: {topic: text}
     returns: text
-    is: "topic in ['stock', 'return', 'shipment', 'delivery'] ? 'logistics' : topic in ['balance', 'customer', 'setting'] ? 'order-management' : 'accounts-receivable'"
+    is: "topic in ['stock', 'return', 'shipment', 'delivery', 'unshipped'] ? 'logistics' : topic in ['balance', 'customer'] ? 'order-management' : 'accounts-receivable'"
 
-  # Says why a setting cannot work with these systems; empty if all can.
-  find_unfit_setting:
-    returns: text
+  # The question that is left once all is posted, or null.
+  find_question:
+    takes: {order: order_progress}
+    returns?: plan
     let:
-      unknown: "(send_shipments_to() + send_stock_to()).filter(name, !(name in systems_of('order-to-cash') + own_shops()))"
-      stock: "erp_ships() || size(send_stock_to()) > 0 ? 'daily_summary moves no stock, which erp_ships and send_stock_to rely on' : ''"
+      of_erp: "is_shipped_by_erp(order) ? ask_for_delivery(order) : null"
     is: >-
-      daily_summary() && !has_role('receivables.issue_credit_note') ? 'the connector of the ERP cannot book a daily_summary'
-      : erp_ships() && !has_role('sales_orders.read_deliveries') ? 'the connector of the ERP cannot read the deliveries for erp_ships'
-      : check_credit() && !has_role('receivables.read_credit') ? 'the connector of the ERP cannot check_credit'
-      : size(unknown) > 0 ? unknown[0] + ' in send_shipments_to or send_stock_to is none of the systems' : daily_summary() ? stock : ''
+      of_erp != null ? of_erp : has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0 ? ask_for_stock(order)
+      : default(order.stopped_id, null) != null && needs_shipment(order) ? ask_for_release(order.stopped_id) : is_unshipped(order) ? ask_for_shipment(order) : null
 
-  ask_for_setting:
+  count_sent:
+    takes: {order: order_progress}
+    returns: number
+    is: "sum(flatten(default(order.report.shipments, []).map(one, one.goods)).map(one, one.quantity))"
+
+  # True if its shop has taken back a shipment that is booked, and still has goods to ship.
+  is_unshipped:
+    takes: {order: order_progress}
+    returns: bool
+    is: >-
+      count_sent(order) < default(order.most_sent, 0) && has(order.report.shipments) && order.invoice != null && !order.called_off
+      && !has_left(order, has_role('warehouse')) && !is_shipped_by_erp(order) && !order.summarized
+
+  ask_for_shipment:
+    takes: {order: order_progress}
     returns: plan
-    is: "ask('setting', 'Setting does not fit', 'is not booked, because ' + find_unfit_setting() + ': change company.yaml')"
+    is: >-
+      ask('unshipped', 'Shipment cancelled by the shop', 'has a shipment that the shop has cancelled. Its invoice and its stock move stay: '
+      + 'ship the goods again in the shop, or cancel them there')
 
   ask_for_balance:
     takes: {order: order_progress}
@@ -105,6 +119,7 @@ functions:
     let:
       steps:
         identify: "'the ERP has refused its customer'"
+        find_customer: "'the ERP could not be searched for its customer'"
         calculate_tax: "'the tax engine has refused the order'"
         ship_order: "'the warehouse has refused the order'"
         read_deliveries: "'its deliveries cannot be read in the ERP'"

@@ -18,7 +18,7 @@ functions:
   name_summary:
     takes: {order_key: text, day: date, currency: text}
     returns: text
-    is: "day + '-' + order_key.split('-')[0] + '-' + currency"
+    is: "day + '-' + shop_of(order_key) + '-' + currency"
     examples:
       - {order_key: shop-1001, day: 2027-01-31, currency: EUR, is: 2027-01-31-shop-EUR}
 

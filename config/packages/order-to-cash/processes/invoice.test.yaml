@@ -499,3 +499,17 @@ cases:
       - when: read.ok
         result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, due: 2025-12-08, parts: []}
         then: {calls: [create_link]}
+
+  - name: one that its order has paid is read only if the ERP says something else than that, or says more
+    steps:
+      - when: invoice.issued
+        data:
+          collect: false
+          paid: {payment: payment/pi_1, channel: shop, amount: 952 EUR, reference: pi_1-1, date: "2025-11-24"}
+          read: {at: "2025-11-24T16:00:00Z", erp: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 0 EUR, cancelled: false, parts: []}}
+        then: {state: settled, calls: [], fields: {status: paid, offered_by: [payment/pi_1]}}
+      - {when: invoice.changed, data: {paid: true}, then: {calls: []}}
+      - {when: invoice.changed, data: {paid: true}, then: {calls: [read]}}
+      - run: true
+      - when: invoice.credit_due
+      - {run: true, then: {calls: {read: {}, write_credit: {}, book_refund: {}, explain_refund: {to: payment/pi_1}}}}

@@ -17,6 +17,7 @@ fields:
   erp: invoice                 # as it was last read
   fresh_until: text            # until then, the ERP's answer to its issue stands for a reading
   stale: bool                  # it has changed in the ERP since
+  unconfirmed: bool            # its order has paid it, and the ERP has not said so yet
   order: text                  # the entity that has issued it; null if somebody has in the ERP
   told: text                   # the status that the order knows
   issued_on: date
@@ -69,9 +70,9 @@ messages:
     is: event
     starts: true
     data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, class?: text, mandate?: text, tax_document?: text, earlier?: [booked_payment],
-           read?: {erp: invoice, at: text}}
+           paid?: booked_payment, read?: {erp: invoice, at: text}}
     out_of_turn: hold
-  invoice.changed: {is: event, starts: true, data: {id: text}}
+  invoice.changed: {is: event, starts: true, data: {id: text, paid?: bool}}
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   invoice.release: {is: event, data: {amount: money}}
   # An amount; or all of a payment but what the invoice `keeps`; or else what is open. `refunded`: the money has gone back already.
@@ -108,9 +109,7 @@ page:
   mentioned_in: [payment]
   summary: >-
     (invoice.open < open_by_us(invoice) ? (open_by_us(invoice) - invoice.open) + ' was settled directly in the ERP. ' : '')
-    + (invoice.status != 'open' ? '' : invoice.open + ' is open'
-    + (has(invoice.erp.due) ? ', and ' + (date(now, company_zone()) > invoice.erp.due ? 'was' : 'is') + ' due on ' + invoice.erp.due : '') + '.'
-    + (invoice.open == invoice.erp.total ? ' No payment is applied to it.' : ''))
+    + (invoice.status == 'open' ? describe_open(invoice.erp, date(now, company_zone())) : '')
   details:
     Billing email: invoice.email
     Tax included: invoice.erp.tax
@@ -283,7 +282,7 @@ states:
           offered_by: [], release: null, offer: null, wanted: null, order: null, told: "'open'"}
 
   reading:
-    set: {stale: false, fresh_until: null}
+    set: {stale: false, fresh_until: null, unconfirmed: false}
     call: [read]
     on:
       read.ok: {set: {erp: result}, to: read}
@@ -546,11 +545,7 @@ states:
   refund_due:
     hold:
       cause: "'Manual refund due'"
-      reason: >-
-        invoice.back + ' of invoice ' + invoice.number + ' must be paid back: '
-        + (invoice.refusal != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
-        : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it')
-        + (invoice.back > sum(invoice.payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')
+      reason: "invoice.back + ' of invoice ' + invoice.number + ' must be paid back: ' + describe_refund(invoice.back, invoice.payments, invoice.refusal)"
       owner: treasury
       choices:
         It is transferred:
@@ -706,13 +701,16 @@ anywhere:
     - when: "invoice_rests(entity.status)"
       set: {id: data.id, order: message.sender, issued_on?: data.date, email?: data.email, collect: data.collect, remind?: data.remind,
             class?: data.class, mandate: "data.collect && has_role('payments.collect') ? or_null(default(data.mandate, null)) : null",
-            tax_document?: data.tax_document, payments: "default(data.earlier, []) + invoice.payments",
+            tax_document?: data.tax_document, payments: "default(data.earlier, []) + (has(data.paid) ? [data.paid] : []) + invoice.payments",
+            offered_by: "(has(data.paid) ? [data.paid.payment] : []) + invoice.offered_by", told: "has(data.paid) ? 'paid' : invoice.told",
+            unconfirmed: has(data.paid),
             earlier?: "data.earlier.map(one, one.payment)",
             fresh_until: "entity.status == 'new' && has(data.read) ? timestamp(data.read.at) + duration('10s') : null",
             erp?: data.read.erp}
       to: issued
   invoice.changed:
     - {when: "default(invoice.id, data.id) != data.id"}
+    - {when: "entity.status == 'settled' && default(invoice.unconfirmed, false) && default(data.paid, false)", set: {unconfirmed: false}}
     - {when: "invoice_rests(entity.status)", set: {id: data.id}, to: reading}
     - {set: {stale: true}}
   invoice.pay:

@@ -2,7 +2,7 @@
 
 process: order
 roles: {receivables: true, receivables.find_documents: false, sales_orders: true, sales_orders.return_goods: false, tax: false, warehouse: false,
-        support: false}
+        support: false, receivables.find_customer: false}
 
 data:
   order.reported:
@@ -24,6 +24,7 @@ answers:
   ship_order: {id: W1}
   stop_shipment: {stopped: true}
   issue_invoice: {id: 9, number: INV/9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}
+  book_payment: {id: P1}
   note_order: {id: 4}
   commit_tax: {}
   void_tax: {}
@@ -46,9 +47,10 @@ cases:
       - run: true
         then:
           calls:
-            open_invoice: {to: invoice/INV-9, data: {id: "9", collect: false, tax_document: null}}
-            pass_payment: {to: payment/pi_1, data: {channel: shop, amount: 952 EUR, found: [{id: "9"}]}}
-      - {when: invoice.status_changed, then: {state: awaiting_shipment}}
+            book_payment: {reference: pi_1-1, invoice_id: "9", customer_id: C1, account: clearing, amount: 952 EUR}
+            open_invoice: {to: invoice/INV-9, data: {id: "9", collect: false, paid: {payment: payment/pi_1}, read: {erp: {open: 0 EUR}}}}
+            note_own_payment: {to: payment/pi_1, data: {channel: shop, amount: 952 EUR, booked_in: invoice/INV-9}}
+          state: awaiting_shipment
       - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {calls: {deliver_order: {id: "7"}}}}
       - {run: true, then: {state: paid, calls: []}}
       - {when: order.reported, data: {changed_at: "2025-11-24T09:00:00Z", cancelled: true}, then: {verdict: ignored}}
@@ -157,12 +159,11 @@ cases:
       - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
       - when: debtor.found
       - when: book_order.ok
-      - {when: issue_invoice.ok, then: {calls: [open_invoice, pass_payment]}}
-      - when: payment.booked
+      - when: issue_invoice.ok
+      - {when: book_payment.ok, then: {calls: [open_invoice, note_own_payment, deliver_order]}}
       - {when: deliver_order.failed, detail: no stock, then: {exceptions: [{owner: logistics, summary: no stock}]}}
       - {decide: Try again, then: {calls: [deliver_order]}}
       - when: deliver_order.failed
-      - when: invoice.status_changed
       - {decide: It is booked by hand, reason: done, then: {state: paid, calls: []}}
 
   - name: a payment that has ended does not answer, and the order goes on
@@ -171,7 +172,59 @@ cases:
       - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
       - when: debtor.found
       - when: issue_invoice.ok
+      - when: book_payment.failed
       - {when: pass_payment.ok, result: {verdict: ignored, status: closed}, then: {state: awaiting_payment}}
+
+  - name: a payment that the order has booked only in part is left to its invoice, which reads the ERP first
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}
+      - when: debtor.found
+      - when: issue_invoice.ok
+      - when: book_payment.dead
+        then: {calls: {open_invoice: {data: {paid: null, read: null}}, pass_payment: {to: payment/pi_1, data: {found: [{id: "9"}]}}}, exceptions: []}
+
+  - name: two tenders go through their own records
+    roles: {sales_orders: false}
+    steps:
+      - when: order.reported
+        data: {payments: [{id: gift, date: "2025-11-24", amount: 52 EUR, gift_card: true}, {id: pi_1, date: "2025-11-24", amount: 900 EUR}]}
+      - when: debtor.found
+      - {when: issue_invoice.ok, then: {calls: {open_invoice: {}, pass_payment: {to: payment/gift, data: {account: gift_card}}}}}
+
+  - name: the search finds a known customer, and a hint reaches only the call that follows at once
+    key: shop-1
+    roles: {receivables.find_documents: true}
+    steps:
+      - {when: order.reported, then: {calls: {find_documents: {buyer: {reference: b5fc85e55755f9e0, currency: EUR}}}}}
+      - when: find_documents.ok
+        result: {documents: [], customer_id: C7, hint: {is_new: true}}
+        then: {calls: {book_order: {customer_id: C7, hint: {is_new: true}}}}
+      - {when: book_order.ok, result: {id: 7, number: SO7, hint: {is_new: true}}, then: {state: awaiting_shipment}}
+      - wait: 1s
+      - {when: order.shipped, then: {calls: {issue_invoice: {hint: null}}}}
+
+  - name: only a customer who is not found is left to their record
+    roles: {receivables.find_customer: true}
+    steps:
+      - {when: order.reported, then: {calls: [find_customer]}}
+      - {when: find_customer.ok, result: {}, then: {calls: [ask_debtor]}}
+      - when: debtor.refused
+        data: {why: several fit}
+      - {decide: Try again, then: {calls: [find_customer]}}
+      - {when: find_customer.ok, result: {id: C7}, then: {calls: {book_order: {customer_id: C7}}}}
+
+  - name: a shipment that the shop cancels is asked about until the goods leave again
+    steps:
+      - when: order.reported
+        data: {shipped: true, withdrawn: [], shipments: [{date: "2025-11-24", goods: [{sku: MUG, quantity: 10}]}]}
+      - {run: true, then: {state: awaiting_payment}}
+      - {when: order.reported, data: {withdrawn: [], shipments: []}, then: {exceptions: [{owner: logistics, summary: the shop has cancelled}]}}
+      - when: order.reported
+        data: {shipped: true, withdrawn: [], shipments: [{date: "2025-11-24", goods: [{sku: MUG, quantity: 10}]}]}
+        then: {state: awaiting_payment, calls: [], exceptions: []}
+      - {when: order.reported, data: {withdrawn: [], shipments: []}}
+      - {decide: Leave it as booked, reason: It has left, then: {state: awaiting_payment, calls: [], exceptions: []}}
 
   - name: an abandoned checkout books nothing
     steps:
@@ -199,7 +252,7 @@ cases:
     steps:
       - when: order.reported
         data: {cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}], refunds: [{id: re_1, date: "2025-11-24", amount: 952 EUR}]}
-      - {run: true, then: {calls: [book_order, issue_invoice, open_invoice, pass_payment, pass_credit, pass_credit, cancel_order]}}
+      - {run: true, then: {calls: [book_order, issue_invoice, book_payment, open_invoice, note_own_payment, pass_credit, pass_credit, cancel_order]}}
       - {when: invoice.status_changed, data: {status: credited}, then: {state: reversed}}
       - {wait: 400d, then: {ended: cancelled}}
 
@@ -275,7 +328,7 @@ cases:
         data: {refunds: [{id: r1, date: "2025-11-24", amount: 50 EUR}], payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}
         then: {calls: {pass_credit: {data: {amount: 30 EUR}}}}
       - {when: order.reported, data: {payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}, then: {exceptions: [{summary: has lost a refund}]}}
-      - {decide: It is booked by hand, reason: reversed, then: {state: awaiting_payment, calls: []}}
+      - {decide: It is booked by hand, reason: reversed, then: {state: awaiting_shipment, calls: []}}
 
   - name: an order that is edited before its invoice is booked again
     key: shop-1

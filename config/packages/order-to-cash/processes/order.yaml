@@ -23,7 +23,10 @@ fields:
   books: {type: [posting], large: true}
   found: [found_document]      # in the ERP, since the newest report
   plan: plan
+  question: plan               # that is left once nothing is to be posted
   step: text                   # what `posting` does, or what `waiting` waits for
+  hint: {type: {at: text, of?: map}}           # of the last call to the ERP
+  paying: posting              # the payment that it books itself, right after the invoice
   not_before: date             # a person's word that earlier periods are locked
   customer_id: text            # in the ERP
   known_id: text               # the same, as the customer sync says
@@ -45,6 +48,7 @@ fields:
   tracking: {type: {carrier?: text, tracking?: text}}      # the same
   deliveries: [sales_order_delivery]           # if the ERP ships
   told: text                   # the digest of the shipments that its shop knows
+  most_sent: number            # the most pieces that its shop has stated as shipped
   shipped: bool                # as anybody has said
   shipped_on: date
   prepaid_on: date             # of a transfer that has named it before it had an invoice
@@ -59,7 +63,7 @@ fields:
   trouble: text
 
 personal:
-  of: "'debtor/' + debtor_key(entity.key.split('-')[0], order.sale.customer)"
+  of: "'debtor/' + debtor_key(shop_of(entity.key), order.sale.customer)"
   fields: [customer, sale.customer.name, sale.customer.email, sale.customer.tax_id, sale.customer.address, sale.ship_to]
   also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble, hook_reason,
          sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra, plan.order]
@@ -110,6 +114,7 @@ page:
       ours: "result.id == order.sales_order_id && order.invoice == null && has(order.report.order.tax) ? order.report.order.total : null"
       status: "order.books.exists(one, one.kind == 'closing' && one.id == result.id) ? 'cancelled' : null"
     ship_order: {label: Shipment, status: "order.shipped ? 'shipped' : result.id == order.shipment_id ? 'requested' : 'stopped'"}
+    book_payment: {label: Payment, number: input.reference, amount: input.amount}
     issue_invoice: {label: Invoice as issued, amount: result.total, ours: "input.order.total + (has(input.order.tax) ? 0 : result.tax)"}
   history:
     order.reported: >-
@@ -123,6 +128,7 @@ page:
     deliver_goods.ok: "system + ' took some of the goods out of stock.'"
     order.claim: "'A transfer of ' + data.amount + ' named it.'"
     issue_invoice.ok: "system + ' issued invoice ' + result.number + ' for ' + result.total + '.'"
+    book_payment.ok: "system + ' booked a payment of ' + input.amount + ' for invoice ' + order.plan.postings[0].number + '.'"
     cancel_order.ok: "system + ' cancelled the sales order.'"
     reduce_order.ok: "system + ' took goods off the sales order.'"
     return_order.ok: "system + ' took the goods back into stock.'"
@@ -146,14 +152,14 @@ actions:
 effects:
   ask_customer_sync:
     when: "order.step == 'sync'"
-    send: {to: {process: xref, key: "entity.key.split('-')[0] + ':customer:' + record_id(order.sale.customer)"}, event: xref.passed}
+    send: {to: {process: xref, key: "shop_of(entity.key) + ':customer:' + record_id(order.sale.customer)"}, event: xref.passed}
     with:
       event: "'customer.lookup'"
       data: {asker: "entity.kind + '/' + entity.key", record: record_id(order.sale.customer), system: "system_for('receivables')"}
     failure: exception
   ask_debtor:
     when: "order.step == 'identify'"
-    send: {to: {process: debtor, key: "debtor_key(entity.key.split('-')[0], order.sale.customer)"}, event: debtor.wanted}
+    send: {to: {process: debtor, key: "debtor_key(shop_of(entity.key), order.sale.customer)"}, event: debtor.wanted}
     with: {customer: order.sale.customer, currency: order.total.currency, known_id?: order.known_id}
     failure: exception
   ask_for_credit:
@@ -169,8 +175,17 @@ effects:
   find_documents:
     when: "has_role('receivables.find_documents') && order.step == 'search'"
     call: receivables.find_documents
-    with: {reference: company_prefix() + entity.key, number: order.number, sales_orders: "has_role('sales_orders')"}
-    keep: {found: result.documents}
+    with:
+      reference: company_prefix() + entity.key
+      number: order.number
+      sales_orders: "has_role('sales_orders')"
+      buyer: "order.customer_id == null && !is_synced(entity.key, order) ? to_buyer(entity.key, order.sale) : null"
+    keep: {found: result.documents, customer_id: "default(result.customer_id, order.customer_id)", hint: {at: now, of?: result.hint}}
+  find_customer:
+    when: "has_role('receivables.find_customer') && order.step == 'find_customer'"
+    call: receivables.find_customer
+    with: "to_buyer(entity.key, order.sale)"
+    keep: {customer_id: "default(result.id, null)"}
   calculate_tax:
     when: "has_role('tax') && order.step == 'calculate_tax'"
     call: tax.calculate_tax
@@ -209,18 +224,18 @@ effects:
     keep: {deliveries: "default(order.deliveries, []) + [result]"}
   tell_shop:
     when: "order.step == 'tell_shop'"
-    call: {connector: "entity.key.split('-')[0]", operation: "'report_shipments'"}
+    call: {connector: "shop_of(entity.key)", operation: "'report_shipments'"}
     with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_told_shipments(order), complete: order.shipped}
   doubt_stock:
-    when: "order.plan.topic == 'return' && entity.key.split('-')[0] in send_stock_to()"
-    send: {to: {process: stock, key: "name_stock(entity.key.split('-')[0], item.sku)"}, event: stock.doubted}
+    when: "order.plan.topic == 'return' && shop_of(entity.key) in send_stock_to()"
+    send: {to: {process: stock, key: "name_stock(shop_of(entity.key), item.sku)"}, event: stock.doubted}
     each: "order.plan.postings[0].lines"
     failure: ignore
   book_order:
     when: "has_role('sales_orders') && order.step == 'sales_order'"
     call: sales_orders.book_order
-    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: planned_order(order)}
-    keep: {plan: "with_postings(order.plan, result)"}
+    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: planned_order(order), hint?: "recall_hint(order, now)"}
+    keep: {plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})", hint: {at: now, of?: result.hint}}
   cancel_order:
     when: "has_role('sales_orders') && order.step == 'closing'"
     call: sales_orders.cancel_order
@@ -232,7 +247,7 @@ effects:
   deliver_order:
     when: "has_role('sales_orders') && order.step == 'delivery'"
     call: sales_orders.deliver_order
-    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference", date: "order.plan.postings[0].date"}
+    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference", date: "order.plan.postings[0].date", hint?: "recall_hint(order, now)"}
   deliver_goods:
     when: "has_role('sales_orders.deliver_goods') && order.step == 'part_delivery'"
     call: sales_orders.deliver_goods
@@ -258,10 +273,28 @@ effects:
       date: "order.plan.postings[0].date"
       order: planned_order(order)
       sales_order_id: "default(order.plan.postings[0].id, null)"
+      hint?: "recall_hint(order, now)"
     keep:
       plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})"
       total: "order.invoice == null && !has(order.plan.order) ? result.total : order.total"
       trouble: "find_misbooking(result, planned_order(order))"
+      hint: {at: now, of?: result.hint}
+      paying: "order.trouble == '' ? plan_own_payment(order, result, entity.key, date(now, company_zone())) : null"
+  # Under the reference that the payment's own record would give it.
+  book_payment:
+    when: "order.step == 'own_payment'"
+    call: receivables.book_payment
+    with:
+      reference: "to_booked(order, order.paying).reference"
+      customer_id: steps.issue_invoice.customer_id
+      invoice_id: steps.issue_invoice.id
+      account: "default(to_booked(order, order.paying).account, 'clearing')"
+      provider: "default(to_booked(order, order.paying).provider, null)"
+      date: order.paying.date
+      amount: order.paying.amount
+      text: "'Order ' + order.number"
+      hint?: "recall_hint(order, now)"
+    keep: {hint: {at: now, of?: result.hint}}
   open_invoice:
     when: "!order.summarized"
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.issued}
@@ -272,9 +305,10 @@ effects:
       email?: order.sale.customer.email
       collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on)"
       remind?: order.report.collect
+      paid: "order.paying == null ? null : to_booked(order, order.paying)"
       read: >-
-        order.plan.next == 'invoice' && !has(order.plan.topic) && order.step == 'invoice' && steps.issue_invoice.open == steps.issue_invoice.total
-        ? {'erp': steps.issue_invoice, 'at': now} : null
+        order.step in ['invoice', 'own_payment'] && order.plan.next == 'invoice' && !has(order.plan.topic) && steps.issue_invoice.open == steps.issue_invoice.total
+        ? {'erp': merge(steps.issue_invoice, order.paying == null ? {'hint': null} : {'hint': null, 'open': order.paying.amount * 0}), 'at': now} : null
       class: dunning_class(order.sale)
       mandate: mandate(order.sale)
       earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
@@ -289,16 +323,12 @@ effects:
     when: "order.step == 'payment'"
     send: {to: {process: payment, key: "to_key(item.key)"}, event: payment.received}
     each: order.plan.postings
-    with:
-      channel: "'shop'"
-      account: "order.report.payments.exists(one, one.id == item.fact && default(one.gift_card, false)) ? 'gift_card' : null"
-      provider: "default(order.report.payments.filter(one, one.id == item.fact)[0].provider, null)"
-      payer: order.customer
-      text: "'Order ' + order.number"
-      date: item.date
-      amount: item.amount
-      invoices: "list_postings(order.books, 'invoice').map(one, one.number)"
-      found: "list_postings(order.books, 'invoice').map(one, {'id': one.id, 'number': one.number, 'open': one.amount})"
+    with: "merge(report_payment(order, item), {'invoices': list_matches(order.books).map(one, one.number), 'found': list_matches(order.books)})"
+    failure: exception
+  note_own_payment:
+    when: "order.paying != null"
+    send: {to: {process: payment, key: "to_key(order.paying.key)"}, event: payment.received}
+    with: "merge(report_payment(order, order.paying), {'booked_in': 'invoice/' + to_key(order.invoice)})"
     failure: exception
   answer_claims:
     send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}
@@ -313,13 +343,13 @@ effects:
   add_to_summary:
     send: {to: {process: summary, key: "name_summary(entity.key, item.date, order.total.currency)"}, event: summary.add}
     each: order.shares
-    with: {share: item, shop: "entity.key.split('-')[0]", currency: order.total.currency, country: tax_country(order.sale), number: order.number}
+    with: {share: item, shop: "shop_of(entity.key)", currency: order.total.currency, country: tax_country(order.sale), number: order.number}
     failure: exception
   # The provider reports the same money, and must find it booked.
   note_payment:
     send: {to: {process: payment, key: "to_key(item.payment)"}, event: payment.received}
     each: "flatten(order.shares.map(one, one.money)).filter(one, one.amount > 0 && order.plan.postings[0].key == one.payment)"
-    with: {channel: "'shop'", summarized: true, provider?: item.provider, payer: order.customer, text: "'Order ' + order.number",
+    with: {channel: "'shop'", booked_in: "entity.kind + '/' + entity.key", provider?: item.provider, payer: order.customer, text: "'Order ' + order.number",
            date: "order.shares[0].date", amount: item.amount, invoices: []}
     failure: exception
   note_refund:
@@ -333,7 +363,7 @@ states:
     on:
       order.reported:
         set: {report: data, books: [], statuses: {}, left_warehouse: false, shipped: false, shipped_on: null, invoice: null, taxed: null,
-              sales_order_id: null, sales_order: null, shipment_id: null, stopped_id: null}
+              sales_order_id: null, sales_order: null, shipment_id: null, stopped_id: null, step: "''", paying: null}
         to: editing
 
   editing:
@@ -352,10 +382,11 @@ states:
       shipped_on: "order.shipped ? default(order.shipped_on, shipping_day(order, date(now, company_zone()))) : null"
       summarized: "size(order.books) > 0 ? default(order.summarized, false) : daily_summary() && fits_summary(order)"
       plan: "plan_sale(list_facts(order, entity.key, date(now, company_zone())), order.books, describe_erp(order, default(order.not_before, null)))"
+      most_sent: "math.greatest(default(order.most_sent, 0), count_sent(order))"
+      question: "order.plan.next == 'nothing' ? find_question(order) : null"
     always:
       - {when: "has(order.report.left_out) && size(order.books) == 0", set: {hook_reason: order.report.left_out}, to: skipped}
       - {when: "order.plan.next == 'leave_out'", set: {hook_reason: "'It was placed before the go-live.'"}, to: skipped}
-      - {when: "size(order.books) == 0 && find_unfit_setting() != ''", set: {plan: ask_for_setting()}, to: asking}
       - {when: "erp_ships() && size(list_unread_orders(order)) > 0", set: {step: "'read_deliveries'"}, to: posting}
       - {when: "order.shipment_id != null && !order.left_warehouse && (order.called_off || is_edited(order))", set: {step: "'stop_shipment'"}, to: posting}
       - {when: "order.taxed != null && order.invoice == null && (is_withdrawn(order) || is_edited(order))", set: {step: "'void_tax'"}, to: posting}
@@ -376,7 +407,8 @@ states:
         call: [add_to_summary, note_payment, note_refund]
         to: recording
       # Only the sync creates a customer that it keeps, or the ERP could get one from each.
-      - {when: "needs_customer(order) && joins_sync(entity.key, systems_of('customer-sync')) && record_id(order.sale.customer) != ''", set: {step: "'sync'"}, to: waiting}
+      - {when: "needs_customer(order) && is_synced(entity.key, order)", set: {step: "'sync'"}, to: waiting}
+      - {when: "has_role('receivables.find_customer') && needs_customer(order) && order.step != 'find_customer'", set: {step: "'find_customer'"}, to: posting}
       - {when: needs_customer(order), set: {known_id: null, step: "'identify'"}, to: posting}
       - when: "has_role('tax') && order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && !has(order.sale.tax)"
         set: {step: "'calculate_tax'"}
@@ -395,10 +427,8 @@ states:
       - {when: "order.plan.next == 'record' || order.plan.next in ['delivery', 'part_delivery'] && is_shipped_by_erp(order)", to: recording}
       - {when: "order.plan.next == 'ask'", to: asking}
       - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next, checked: "order.checked || needs_check(order)"}, to: posting}
-      - {when: "entity.key.split('-')[0] in send_shipments_to() && default(order.told, '') != digest_shipments(order)", set: {step: "'tell_shop'"}, to: posting}
-      - {when: "is_shipped_by_erp(order) && ask_for_delivery(order) != null", set: {plan: ask_for_delivery(order)}, to: asking}
-      - {when: "has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0", set: {plan: ask_for_stock(order)}, to: asking}
-      - {when: "has_role('warehouse') && needs_shipment(order)", set: {plan: ask_for_release(order.stopped_id)}, to: asking}
+      - {when: "shop_of(entity.key) in send_shipments_to() && default(order.told, '') != digest_shipments(order)", set: {step: "'tell_shop'"}, to: posting}
+      - {when: "order.question != null", set: {plan: order.question}, to: asking}
       - {when: "order.invoice == null && order.called_off", to: withdrawn}
       - {when: "order.invoice == null", to: awaiting_shipment}
       - {when: "find_invoice_status(order) == 'credited' || order.called_off && order.total == 0", to: reversed}
@@ -410,8 +440,8 @@ states:
 
   # A refund or a cancellation needs the payment to be in the books first, so the order waits for it.
   posting:
-    call: [ask_debtor, ask_for_credit, find_documents, calculate_tax, void_tax, ship_order, stop_shipment, read_deliveries, tell_shop, book_order,
-           cancel_order, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice, pass_payment]
+    call: [ask_debtor, ask_for_credit, find_documents, find_customer, calculate_tax, void_tax, ship_order, stop_shipment, read_deliveries, tell_shop,
+           book_order, cancel_order, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice, book_payment, pass_payment]
     waits_for: [debtor.found, debtor.refused, credit.judged, payment.booked]
     on:
       debtor.found: {when: "order.step == 'identify'", set: {customer_id: data.id}, to: planning}
@@ -425,8 +455,17 @@ states:
       ask_for_credit.ok: {}
       tell_shop.ok: {set: {told: digest_shipments(order)}, to: planning}
       issue_invoice.ok:
+        - {when: "order.paying != null", set: {step: "'own_payment'"}, to: posting}
         - {when: "order.trouble == ''", to: recording}
         - {set: {plan: "merge(order.plan, {'topic': 'change', 'cause': 'Invoice differs from its order', 'reason': order.trouble})"}, to: asking}
+      book_payment.ok:
+        set:
+          plan: "merge(order.plan, {'postings': order.plan.postings + [order.paying]})"
+          statuses: "{to_key(order.plan.postings[0].number): 'paid'}"
+        to: recording
+      # The payment then goes to the invoice like any other, which finds what is booked of it, and asks a person if need be.
+      book_payment.failed: {set: {paying: null, step: "''"}, to: recording}
+      book_payment.dead: {set: {paying: null, step: "''"}, to: recording}
       "*.ok": [{when: "order.step == order.plan.next && order.step != 'search'", to: recording}, {to: planning}]
       "*.failed":
         - when: "order.step in ['sales_order', 'invoice'] && awaits_items(entity.key, order, error.detail, now)"
@@ -447,9 +486,9 @@ states:
 
   invoiced:
     set: {country: "order.invoice == null ? tax_country(order.sale) : order.country", invoice: "list_postings(order.books, 'invoice')[0].number"}
-    call: [open_invoice, commit_tax, note_order]
+    call: [open_invoice, note_own_payment, commit_tax, note_order]
     always:
-      - to: planning
+      - {set: {paying: null}, to: planning}
 
   # For the sync of its customer, or of its items.
   waiting:
@@ -499,7 +538,7 @@ states:
       owner_by: name_team(order.plan.topic)
       choices:
         Search again: {when: "order.plan.topic in ['documents', 'go_live']", retry: true}
-        Try again: {when: "order.plan.topic in ['setting', 'delivery']", retry: true}
+        Try again: {when: "order.plan.topic == 'delivery'", retry: true}
         Take them over; any difference is booked by hand: {when: "order.plan.topic == 'documents'", to: recording, ask: reason}
         They are for something else: {when: "order.plan.topic == 'documents'", to: answered, ask: reason}
         Book all of it: {when: "order.plan.topic == 'go_live'", to: recording, ask: reason}
@@ -508,6 +547,7 @@ states:
         Keep waiting: {when: "order.plan.topic == 'customer'", to: planning}
         Book it without the sync: {when: "order.plan.topic == 'customer'", to: answered, ask: reason}
         It is released: {when: "order.plan.topic == 'shipment'", to: answered}
+        Leave it as booked: {when: "order.plan.topic == 'unshipped'", to: answered, ask: reason}
         We keep the money: {when: "order.plan.topic == 'refund'", to: completed, ask: reason}
         It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", to: answered, ask: reason}
     on:
@@ -524,6 +564,7 @@ states:
         set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': date(now, company_zone())})"}
         to: recording
       - {when: "message.choice == 'Book it without the sync'", set: {known_id: null, step: "'identify'"}, to: posting}
+      - {when: "message.choice == 'Leave it as booked'", set: {most_sent: 0}, to: planning}
       - {when: "message.choice == 'It is released'", set: {shipment_id: order.stopped_id}, to: planning}
       # The ERP may have refused it because its customer was merged into another meanwhile, or because of a name or an extra field.
       - when: "message.choice != 'It is booked by hand'"

@@ -269,3 +269,18 @@ cases:
       - when: offer.ok
       - {when: invoice.taken, data: {amount: 19 EUR}, then: {state: unapplied, fields: {trouble: the ERP has no invoice INV2}}}
       - {decide: Apply it, then: {calls: {find_invoices: {numbers: [INV2]}}}}
+
+  - name: the provider's payment is not booked again after its order has booked it
+    steps:
+      - {when: payment.received, data: {channel: provider, invoices: []}, then: {state: expecting}}
+      - when: payment.received
+        data: {channel: shop, invoices: [], booked_in: invoice/INV1}
+        then: {state: applied, calls: [], fields: {applied: {invoice/INV1: 119 EUR}, rest: 0 EUR}}
+
+  - name: a person is told if an order has booked a payment that was in the books already
+    steps:
+      - {when: payment.received, data: {channel: provider}}
+      - {run: true, then: {state: applied}}
+      - when: payment.received
+        data: {channel: shop, invoices: [], booked_in: invoice/INV2}
+        then: {calls: [], exceptions: [{summary: which is booked on invoice INV2 too}]}

@@ -65,7 +65,7 @@ messages:
     is: event
     starts: true
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [payment_share], account?: text, provider?: text, summarized?: bool}
+           shares?: [payment_share], account?: text, provider?: text, booked_in?: text}      # the invoice or order that has it already
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
   invoice.released: {is: event, data: {amount: money, why: text}}
@@ -90,12 +90,7 @@ page:
   party: payment.payer
   total: payment.amount
   related: payment.asked
-  summary: >-
-    entity.status == 'expecting' ? 'Waiting up to an hour for an order to name it.'
-    : entity.status == 'claiming' ? 'Waiting up to an hour for the invoice of the order that it names.'
-    : entity.status in ['offering', 'releasing'] ? 'Waiting for the booking on the invoice.'
-    : entity.status == 'awaiting_credit' ? 'Waiting up to an hour for the credit note to its refund.'
-    : entity.status == 'awaiting_refund' ? 'Waiting for the payment provider to report the refund.' : ''
+  summary: describe_payment_wait(entity.status)
   details:
     Came by: payment.channel
     Text: payment.text
@@ -218,18 +213,18 @@ states:
           stated?: data.shares
           invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
           found: "default(data.found, [])"
-          order: "data.channel == 'shop' && !has(data.summarized) ? message.sender : null"
-          rest: "has(data.summarized) ? data.amount * 0 : data.amount"
+          order: "data.channel == 'shop' && !has(data.booked_in) ? message.sender : null"
+          rest: "has(data.booked_in) ? data.amount * 0 : data.amount"
           loose: payment.rest
           on_account: "data.amount * 0"
           by_hand: payment.on_account
           explained: payment.on_account
-          applied: "has(data.summarized) ? {message.sender: data.amount} : {}"
+          applied: "has(data.booked_in) ? {data.booked_in: data.amount} : {}"
           returns: []
           revoked: []
           suggestions: []
-          offers: 0
-          asked: []
+          offers: size(payment.applied)
+          asked: keys(payment.applied)
           releasing: []
           waited: "data.channel != 'provider' || size(data.invoices) > 0"
           by_provider: "data.channel == 'provider'"
@@ -375,10 +370,7 @@ states:
       reason: >-
         payment.loose + ' of a payment by ' + payment.payer + ' fit no invoice: ' + payment.trouble + (size(payment.suggestions) == 0 ? ''
         : '. It may be for ' + payment.suggestions.map(one, one.number + (has(one.customer) ? ' (' + one.customer + ')' : '')).join(' or '))
-      cause: >-
-        payment.trouble.startsWith('it names no invoice') ? 'Payment without a known reference' : payment.trouble.contains(' had only ') ? 'Overpayment'
-        : payment.trouble.endsWith(' is paid') ? 'Payment for a settled invoice' : payment.trouble.contains(' is in ') ? 'Payment in another currency'
-        : payment.trouble.startsWith('it fits no payout') ? 'Unknown payout' : 'Unapplied payment'
+      cause: name_cause(payment.trouble)
       missing: "['the invoice that this is for: ' + payment.text]"
       fix: {named: {label: Number of the invoice, help: Several with commas. Empty to look for the same ones again.}}
       choices:
@@ -551,12 +543,17 @@ anywhere:
     set: {releasing: "chosen_invoices(payment.applied, data.invoice)"}
     to: deciding
   payment.received:
+    - when: "payment_rests(entity.status) && has(data.booked_in) && !is_other_payment(data, message.id, payment) && payment.rest == payment.amount"
+      set: {channel: data.channel, payer: data.payer, date: data.date, waited: true, applied: "{data.booked_in: payment.rest}", rest: "payment.rest * 0",
+            offers: "payment.offers + 1", asked: "distinct(payment.asked + [data.booked_in])"}
+      to: deciding
+    - when: "payment_rests(entity.status) && has(data.booked_in)"
+      set: {other: "data.amount + ' of ' + data.date + ', which is booked on ' + data.booked_in.replace('/', ' ') + ' too'",
+            by_hand: "payment.by_hand + payment.rest", rest: "payment.rest * 0", loose: payment.rest}
+      to: reported_twice
     - when: "payment_rests(entity.status) && is_other_payment(data, message.id, payment)"
       set: {other: "data.amount + ' of ' + data.date", order: "data.channel == 'shop' ? message.sender : null", found: "default(data.found, [])"}
       to: reported_twice
-    - when: "payment_rests(entity.status) && has(data.summarized)"
-      set: {channel: data.channel, payer: data.payer, date: data.date, waited: true, applied: "add_to(payment.applied, message.sender, payment.rest)", rest: "payment.rest * 0"}
-      to: deciding
     - when: "payment_rests(entity.status) && data.channel == 'shop'"
       set: {channel: data.channel, provider?: data.provider, payer: data.payer, date: data.date, order: message.sender, found: "default(data.found, [])", waited: true}
       to: deciding

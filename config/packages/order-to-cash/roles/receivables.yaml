@@ -5,6 +5,9 @@
 # fails before anything is posted. `account` is `bank`, `clearing` for money that a payment provider holds, or `gift_card` for the liability.
 # `provider` says which provider that is, for a system that keeps an account for each.
 # An operation fails if the period of its `date` is locked.
+#
+# A `hint` is what the connector has learnt in one call, in a form of its own. The order passes it on only to a call that follows at once,
+# whose steps may take it as `known`. It is stored, so it holds ids and amounts, and nothing about a person.
 
 role: receivables
 
@@ -16,23 +19,31 @@ operations:
     input: {reference: text, customer: party, currency: text, known_id?: text}
     returns: {id: text}
 
+  # Returns the customer that `ensure_customer` would take, and no id if that would create one or fail. An order of a known customer then
+  # need not wait for that customer's other orders.
+  find_customer:
+    optional: true
+    input: buyer
+    returns: {id?: text}
+
   # Posts an invoice. If the order has no `tax`, the system computes its own.
   issue_invoice:
-    input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text}
+    input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text, hint?: map}
     returns: invoice
 
   # With `reference`, which is that of a payment of `amount` or else of a credit note, it may say what is `booked` under it. A restore has
   # then lost that booking, and it is taken over. Otherwise a person is asked. Unless `expected` or more is open, it may say what is `written_off`.
   read_invoice:
-    input: {id: text, reference?: text, amount?: money, expected?: money}
+    input: {id: text, reference?: text, amount?: money, expected?: money, hint?: map}
     returns: invoice
 
   # Returns the posted invoices, and the sales orders if they are asked for, that have this reference, also with `/2` and so on, or that
   # name the order's number and are not another shop's. Without it, what a clerk has booked for an order is not noticed.
+  # With `buyer`, it may do the work of `find_customer` too.
   find_documents:
     optional: true
-    input: {reference: text, number: text, sales_orders: bool}
-    returns: {documents: [found_document]}
+    input: {reference: text, number: text, sales_orders: bool, buyer?: buyer}
+    returns: {documents: [found_document], customer_id?: text, hint?: map}
 
   # Returns the posted invoices among these numbers, most of which may be none.
   find_invoices:
@@ -46,15 +57,15 @@ operations:
     returns: {invoices: [invoice_match]}
 
   # Lists the invoices that were posted, paid, credited or cancelled since `cursor.since`. `cursor.after` is the `next` of the page before.
-  # `revision` differs whenever the open amount may.
+  # `revision` differs whenever the open amount may. `paid` says that the invoice itself has changed, is not cancelled, and has nothing open.
   list_changed_invoices:
     input: {cursor: map, page?: number}
-    returns: {changes: [{id: text, number: text, revision: text, changed_at: text}], next?: map, more: bool}
+    returns: {changes: [{id: text, number: text, revision: text, changed_at: text, paid?: bool}], next?: map, more: bool}
 
   # Books money for one invoice, or without one on the customer's account.
   book_payment:
-    input: {reference: text, customer_id: text, account: text, provider?: text, date: date, amount: money, invoice_id?: text, text?: text}
-    returns: {id: text}
+    input: {reference: text, customer_id: text, account: text, provider?: text, date: date, amount: money, invoice_id?: text, text?: text, hint?: map}
+    returns: {id: text, hint?: map}
 
   # Takes back what `book_payment` has booked for an invoice under `reference`, as of its own `date`: the invoice is open again, and the
   # money is off the account. Without it, a person does that in the ERP.
@@ -65,6 +76,7 @@ operations:
 
   # Posts a credit note of `parts`, which add up to `total`, and sets `apply` of it against the invoice. The customer is owed the rest.
   # `goods` are among the parts. A system with products gives them lines of their own, at a lower price if their part is smaller.
+  # Shipping may be a part of its own, with the same tax as another.
   # `purpose` is discount or write_off. A system that has an account for it books the net amount there.
   credit_invoice:
     input: {reference: text, invoice_id: text, customer_id: text, date: date, reason: text, parts: [part], total: money, apply: money,
@@ -109,6 +121,11 @@ verify:
     customer:
       call: ensure_customer
       with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
+    known:
+      when: "has_role('receivables.find_customer')"
+      call: find_customer
+      with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
+      expect: [{that: "default(result.id, '') == steps.customer.id", else: "'the customer is not found again'"}]
     invoice:
       call: issue_invoice
       with: {reference: input.run, customer_id: steps.customer.id, date: input.today, order: steps.order}
@@ -143,6 +160,7 @@ verify:
         date: input.today
         amount: "money(10, input.currency)"
         invoice_id: steps.invoice.id
+        hint?: steps.invoice.hint
     partly_paid:
       call: read_invoice
       with: {id: steps.invoice.id}

@@ -1,14 +1,14 @@
 # Sales orders and stock in the ERP. Without this role an order becomes an invoice and nothing else.
 #
-# An order may be invoiced before or after it is delivered. References are as in receivables.yaml.
+# An order may be invoiced before or after it is delivered. References and hints are as in receivables.yaml.
 
 role: sales_orders
 
 operations:
   # Confirms a sales order. Its tax may differ from the order's by rounding; the invoice's does not.
   book_order:
-    input: {reference: text, customer_id: text, order: order}
-    returns: {id: text, number: text}
+    input: {reference: text, customer_id: text, order: order, hint?: map}
+    returns: {id: text, number: text, hint?: map}
 
   # Lowers the quantities of an order that is not delivered, so that only `goods` are left of these SKUs.
   reduce_order:
@@ -24,7 +24,7 @@ operations:
 
   # Takes all its remaining goods out of stock. An order of services has none, and succeeds.
   deliver_order:
-    input: {id: text, reference: text, date: date}
+    input: {id: text, reference: text, date: date, hint?: map}
     returns: {}
 
   # Ends an order that was not delivered, so that it reserves no stock. Its invoice, if it has one, stays.

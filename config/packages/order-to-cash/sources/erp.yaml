@@ -21,4 +21,4 @@ messages:
       - event: invoice.changed
         to: {process: invoice, key: "to_key(body.number)"}
         when: "body.number != ''"
-        map: {id: body.id}
+        map: {id: body.id, paid?: body.paid}

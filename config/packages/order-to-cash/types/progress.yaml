@@ -9,6 +9,11 @@ types:
     books: [posting]
     found?: [found_document]
     plan: plan
+    hint?: {at: text, of?: map}
+    not_before?: date
+    most_sent?: number
+    stopped_id?: text
+    shipped: bool
     customer_id?: text
     released?: text
     granted?: text

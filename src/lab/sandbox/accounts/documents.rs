@@ -232,7 +232,11 @@ impl PostedDocuments {
         let first = read_text(input, "cursor.after.place")
             .parse()
             .unwrap_or_else(|_| self.changes.partition_point(|(at, _)| *at < since));
-        let to_change = |(place, (at, number)): (usize, &(Timestamp, String))| json!({"id": number, "number": number, "revision": place, "changed_at": at.to_string()});
+        let to_change = |(place, (at, number)): (usize, &(Timestamp, String))| {
+            let is_paid =
+                self.by_number.get(number).is_some_and(|one| one.open.is_zero() && one.credited.is_zero());
+            json!({"id": number, "number": number, "revision": place, "changed_at": at.to_string(), "paid": is_paid})
+        };
         let changes: Vec<Json> =
             self.changes.iter().enumerate().skip(first).take(PAGE).map(to_change).collect();
         let next = (changes.len() == PAGE).then(|| json!({"place": first + PAGE}));

@@ -30,6 +30,20 @@ operations:
     idempotency: none
     result: {id: "body[0]"}
 
+  # Creates a record, and returns its `fields`, and the `line_fields` of its `lines` (`web_save` in web/models/models.py).
+  save:
+    method: POST
+    path: /json/2/{input.model}/web_save
+    body:
+      vals: input.values
+      specification: "merge(odoo_specify(input.fields), has(input.lines) ? {input.lines: {'fields': odoo_specify(input.line_fields)}} : {})"
+      context: odoo_context()
+    idempotency: none
+    result:
+      id: "body[0].id"
+      row: "odoo_to_row(body[0])"
+      lines: "has(input.lines) ? body[0][input.lines].map(line, odoo_to_row(line)) : []"
+
   # Fills in a dialog, which does nothing until its button is pressed. Odoo deletes it later.
   open_form:
     method: POST
@@ -52,4 +66,4 @@ operations:
     path: /json/2/{input.model}/{input.method}
     body: {ids: input.ids, context: odoo_context()}
     idempotency: none
-    result: {}
+    result: {is_done: "body == true"}

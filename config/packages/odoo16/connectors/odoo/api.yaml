@@ -44,6 +44,20 @@ operations:
     idempotency: none
     result: {id: "body.result[0]"}
 
+  # Odoo 16 has no `web_save`, so the steps read a new record themselves.
+  save:
+    method: POST
+    path: /jsonrpc
+    body:
+      jsonrpc: "'2.0'"
+      method: "'call'"
+      params:
+        service: "'object'"
+        method: "'execute_kw'"
+        args: [~, ~, ~, input.model, "'create'", "[[input.values]]", {context: odoo_context()}]
+    idempotency: none
+    result: {id: "body.result[0]"}
+
   # Fills in a dialog, which does nothing until its button is pressed. Odoo deletes it later.
   open_form:
     method: POST

@@ -99,12 +99,34 @@ functions:
     returns: number
     let:
       vat: "odoo_vat(default(customer.tax_id, null))"
+      is_namesake: "row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()"
+      has_email: "or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()"
     is: >-
-      (row.ref == reference ? 16 : 0)
-      + (vat != null && odoo_vat(row.vat) == vat ? 8 : 0)
-      + ((default(customer.company, false) ? row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()
-        : or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()) ? 4 : 0)
-      + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
+      (row.ref == reference ? 16 : 0) + (vat != null && odoo_vat(row.vat) == vat ? 8 : 0)
+      + ((default(customer.company, false) ? is_namesake : has_email) ? 4 : 0) + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
+
+  # A domain for the contacts that may be a customer.
+  odoo_buyer_domain:
+    takes: {reference: text, customer: party}
+    returns: list
+    let:
+      vat: "odoo_vat(default(customer.tax_id, null))"
+      email: "default(customer.email, '').trim()"
+      by_name: >-
+        default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]]
+        : email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : []
+    is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != null ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
+
+  odoo_address_domain:
+    takes: {address: address, name: text}
+    returns: list
+    is:
+      - "['name', '=', default(address.name, name)]"
+      - "['street', '=', default(address.street, false)]"
+      - "['street2', '=', default(address.street2, false)]"
+      - "['zip', '=', default(address.postal_code, false)]"
+      - "['city', '=', default(address.city, false)]"
+      - "has(address.country) ? ['country_id.code', '=', address.country.upper()] : ['country_id', '=', false]"
 
   # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`.
   odoo_tax_row:
@@ -146,12 +168,32 @@ functions:
     takes: {order: order}
     returns: [odoo_line]
     is: >-
-      flatten(order.lines.map(line, odoo_split(line).transformList(i, piece, merge(piece, {
-      'name': coalesce(or_null(line.description), line.sku, '-'),
-      'code': has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product'),
-      'values': line_values(line, order),
-      'rate': coalesce(line.liability, has(line.tax) ? string(line.tax_rate) + (has(line.country) ? ' ' + line.country : '') : ''),
-      'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
+      flatten(order.lines.map(line, odoo_split(line).transformList(i, piece,
+      merge(merge(piece, odoo_line_head(line, order)), {'tax': has(line.tax) && i == 0 ? line.tax : money(0, line.net.currency)}))))
+
+  odoo_line_head:
+    takes: {line: line, order: order}
+    returns: map
+    is:
+      name: "coalesce(or_null(line.description), line.sku, '-')"
+      code: "has(line.sku) ? line.sku : odoo_setting(default(line.shipping, false) ? 'shipping_product' : 'other_product')"
+      values: "line_values(line, order)"
+      rate: "coalesce(line.liability, has(line.tax) ? string(line.tax_rate) + (has(line.country) ? ' ' + line.country : '') : '')"
+
+  # A line of `resolve_lines` as the values of an invoice's line.
+  odoo_invoice_line:
+    takes: {line: map}
+    returns: map
+    let:
+      own:
+        name: line.name
+        product_id: line.product_id
+        quantity: line.quantity
+        price_unit: line.price
+        tax_ids?: "[[6, 0, line.tax_ids]]"
+        account_id?: line.account_id
+        sale_line_ids?: "[[4, line.sale_line]]"
+    is: "merge(own, line.values)"
 
   # The tax that lines must have, for each set of Odoo's taxes. `slack` is how far rounding can take it from Odoo's own, in cents.
   odoo_wanted:
@@ -167,7 +209,43 @@ functions:
 
   odoo_ledger_fields:
     returns: [text]
-    is: "['move_id', 'account_id', 'tax_ids', 'tax_line_id', 'group_tax_id', 'amount_currency']"
+    is: >-
+      ['move_id', 'account_id', 'partner_id', 'currency_id', 'display_type', 'tax_ids', 'tax_line_id', 'group_tax_id', 'amount_currency',
+      'price_unit', 'quantity', 'discount', 'discount_date', 'discount_amount_currency']
+
+  odoo_order_fields:
+    returns: [text]
+    is: "['name', 'state', 'amount_untaxed', 'currency_id', 'partner_id']"
+
+  odoo_sold_fields:
+    returns: [text]
+    is: "['product_id', 'product_uom_qty', 'price_unit', odoo_names().sale_taxes]"
+
+  odoo_payment_fields:
+    returns: [text]
+    is: "['state', 'amount', 'currency_id', 'payment_type', 'partner_id']"
+
+  # The journal item of a new invoice on its customer's account, as `read_receivables` would find it, without names.
+  odoo_new_debt:
+    takes: {row: map}
+    returns: map
+    is:
+      id: row.id
+      move_id: "[row.move_id[0]]"
+      account_id: "[row.account_id[0]]"
+      partner_id: "[row.partner_id[0]]"
+      currency_id: row.currency_id
+      balance: null
+      amount_currency: row.amount_currency
+      amount_residual_currency: row.amount_currency
+      matched_debit_ids: "[]"
+      matched_credit_ids: "[]"
+
+  # The answer of a search for one document, if the order's own search has found none.
+  odoo_none_if_new:
+    takes: {input: map}
+    returns?: map
+    is: "default(input.hint.is_new, false) ? {'row': null} : null"
 
   # The journal items of an invoice or a credit note, with the signs that the document shows.
   odoo_items:
@@ -254,11 +332,20 @@ functions:
     let:
       taken: "take_quantities(rows.map(row, row.left), goods.quantity)"
       nets: "allocate(goods.net, taken)"
-    is: >-
-      flatten(rows.transformList(i, row, taken[i] > 0,
-      odoo_split({'description': '', 'quantity': taken[i], 'net': nets[i], 'unit_price': unit_price(nets[i], taken[i])}).map(piece, merge(piece,
-      {'account_id': row.account_id[0], 'tax_ids': row.tax_ids, 'tax': goods.net * 0, 'any_rate': true,
-       'values': {'name': row.name, 'product_id': row.product_id[0], 'sale_line_ids': [[6, 0, row.sale_line_ids]]}}))))
+      lines: "rows.transformList(i, row, {'quantity': taken[i], 'net': nets[i], 'row': row}).filter(line, line.quantity > 0)"
+    is: "flatten(lines.map(line, odoo_credit_pieces(line.quantity, line.net, line.row)))"
+
+  odoo_credit_pieces:
+    takes: {quantity: number, net: money, row: map}
+    returns: list
+    let:
+      shared:
+        account_id: "row.account_id[0]"
+        tax_ids: row.tax_ids
+        tax: "net * 0"
+        any_rate: true
+        values: {name: row.name, product_id: "row.product_id[0]", sale_line_ids: "[[6, 0, row.sale_line_ids]]"}
+    is: "odoo_split({'description': '', 'quantity': quantity, 'net': net, 'unit_price': unit_price(net, quantity)}).map(piece, merge(piece, shared))"
 
   # The lines that credit a part: its goods, and the rest as an amount. The first has all its tax.
   odoo_part_lines:
@@ -266,11 +353,12 @@ functions:
     returns: list
     let:
       sold: "index_by(rows.filter(row, row.tax_ids == booking.taxes && row.left > 0), 'sku')"
-      own: "fit_goods(goods.filter(one, one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left))), part.net)"
+      own: "fit_goods(goods.filter(one, !has(part.shipping) && one.sku in sold && one.quantity <= sum(sold[one.sku].map(row, row.left))), part.net)"
       rest: "merge(part, {'net': part.net - sum(own.map(one, one.net)), 'tax': part.tax * 0})"
       goods_lines: "flatten(own.map(one, odoo_goods_lines(one, sold[one.sku])))"
+      shipping: "rows.map(row, has(part.shipping) && row.sku == odoo_setting('shipping_product'), row.account_id[0])"
       left: >-
-        booking.accounts.map(one, merge(one, {'net': round(one.net - sum(goods_lines.map(line, line.account_id == one.id, line.price * line.quantity)),
+        booking.accounts.map(one, size(shipping) == 0 || one.id in shipping, merge(one, {'net': round(one.net - sum(goods_lines.map(line, line.account_id == one.id, line.price * line.quantity)),
         decimals(part.net.currency))})).filter(one, one.net != 0)
       lines: "goods_lines + (rest.net == 0 && size(own) > 0 ? [] : odoo_credit_lines(rest, size(left) == 0 ? booking : merge(booking, {'accounts': left})))"
     is: "lines.transformList(i, line, i == 0 ? merge(line, {'tax': part.tax}) : line)"
@@ -299,6 +387,19 @@ functions:
     is: >-
       odoo_any([[source, 'in', [reference] + spell_number(number)], [source, '=like', odoo_literal(reference) + '/%'],
       [text, 'in', spell_number(number)], [text, '=like', odoo_literal(number) + ' / %']])
+
+  # `row` is an invoice, or a credit note, which counts as a change of its invoice among `credited`.
+  odoo_change:
+    takes: {row: map, credited?: map}
+    returns: map
+    let:
+      invoice: "row.move_type == 'out_invoice' ? row : credited[string(row.reversed_entry_id[0])][0]"
+    is:
+      id: invoice.id
+      number: invoice.name
+      revision: "[string(row.id), row.write_date, row.state, string(row.amount_residual)].join(' ')"
+      changed_at: odoo_to_time(row.write_date)
+      paid: "row.move_type == 'out_invoice' && row.state == 'posted' && row.amount_residual == 0"
 
   odoo_match:
     takes: {row: map}

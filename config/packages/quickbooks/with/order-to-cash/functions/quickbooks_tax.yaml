@@ -30,11 +30,17 @@ functions:
       codes: "distinct(lines.map(line, default(line.tax_rate, 0))).map(rate, [rate, quickbooks_tax_code(setup, place, rate)])"
       is_at_home: "is_taxed_as_at_home(quickbooks_tax_rows(setup), place)"
     is: >-
-      lines.map(line, cel.bind(sold, coalesce(line.shipping, line.booking.shipping, false) ? setup.shipping_item : setup.item,
-      merge(line, {'item': sold.Id, 'code': !setup.uses_tax ? null
-        : setup.is_us ? ((has(line.tax) ? line.tax != 0 : default(sold.Taxable, false)) ? 'TAX' : 'NON')
-        : has(line.tax) || !is_at_home ? coalesce(line.booking.code, codes.filter(one, one[0] == default(line.tax_rate, 0))[0][1], null)
-        : default(sold.SalesTaxCodeRef.value, null)})))
+      lines.map(line, quickbooks_code_line(setup, line, has(line.tax) || !is_at_home,
+      coalesce(line.booking.code, codes.filter(one, one[0] == default(line.tax_rate, 0))[0][1], null)))
+
+  # Outside the US, a line has `code` if `is_stated`, and else its item's.
+  quickbooks_code_line:
+    takes: {setup: quickbooks_setup, line: quickbooks_line, is_stated: bool, code?: text}
+    returns: quickbooks_line
+    let:
+      sold: "coalesce(line.shipping, line.booking.shipping, false) ? setup.shipping_item : setup.item"
+      in_us: "(has(line.tax) ? line.tax != 0 : default(sold.Taxable, false)) ? 'TAX' : 'NON'"
+    is: "merge(line, {'item': sold.Id, 'code': !setup.uses_tax ? null : setup.is_us ? in_us : is_stated ? code : default(sold.SalesTaxCodeRef.value, null)})"
 
   # QuickBooks refuses an amount that is not quantity times price. Such a line becomes one piece, with its quantity in the text.
   quickbooks_line:
@@ -115,11 +121,11 @@ functions:
     takes: {setup: quickbooks_setup, invoice: map}
     returns: [quickbooks_group]
     let:
-      lines: >-
-        flatten(invoice.Line.map(line, default(line.GroupLineDetail.Line, [line]))).map(line, has(line.SalesItemLineDetail),
-        cel.bind(code, default(line.SalesItemLineDetail.TaxCodeRef.value, 'NON'),
-        cel.bind(shipping, default(line.SalesItemLineDetail.ItemRef.value, '') == setup.shipping_item.Id && setup.shipping_item.Id != setup.item.Id,
-        {'group': code + ' ' + string(shipping), 'code': code, 'shipping': shipping, 'net': default(line.Amount, 0)})))
+      sold: "flatten(invoice.Line.map(line, default(line.GroupLineDetail.Line, [line]))).filter(line, has(line.SalesItemLineDetail))"
+      marked: >-
+        sold.map(line, {'code': default(line.SalesItemLineDetail.TaxCodeRef.value, 'NON'), 'net': default(line.Amount, 0),
+        'shipping': default(line.SalesItemLineDetail.ItemRef.value, '') == setup.shipping_item.Id && setup.shipping_item.Id != setup.item.Id})
+      lines: "marked.map(line, merge(line, {'group': line.code + ' ' + string(line.shipping)}))"
       groups: "index_by(lines, 'group')"
     is: >-
       groups.map(name, merge(groups[name][0], {'net': sum(groups[name].map(line, line.net)),
@@ -158,7 +164,7 @@ functions:
     is: >-
       groups.transformList(i, group, {'net': nets[i], 'tax': taxes[i],
         'tax_rate': group.code == 'TAX' ? null : quickbooks_percent(group.rates),
-        'booking': {'shipping': group.shipping, 'code': group.code}})
+        'shipping': group.shipping ? true : null, 'booking': {'shipping': group.shipping, 'code': group.code}})
 
   # The rows of tables/quickbooks_taxes.csv that apply to the company, but name no code of their rate.
   quickbooks_unknown_codes:

@@ -62,12 +62,17 @@ functions:
   salesforce_address:
     takes: {account: map, kind: text}
     returns?: address
-    is: >-
-      ['Street', 'City', 'PostalCode', 'Country'].all(part, or_null(account[kind + part]) == null) ? null
-      : cel.bind(street, regex.extractAll(default(account[kind + 'Street'], ''), '[^\\r\\n]+'),
-        {'name': account.Name, 'street': or_null(default(street[0], null)), 'street2': or_null(street.transformList(i, line, i > 0, line).join(', ')),
-         'city': or_null(account[kind + 'City']), 'region': or_null(account[kind + 'State']), 'postal_code': or_null(account[kind + 'PostalCode']),
-         'country': salesforce_country(account[kind + 'Country'])})
+    let:
+      street: "regex.extractAll(default(account[kind + 'Street'], ''), '[^\\\\r\\\\n]+')"
+      address:
+        name: account.Name
+        street: "or_null(default(street[0], null))"
+        street2: "or_null(street.transformList(i, line, i > 0, line).join(', '))"
+        city: "or_null(account[kind + 'City'])"
+        region: "or_null(account[kind + 'State'])"
+        postal_code: "or_null(account[kind + 'PostalCode'])"
+        country: "salesforce_country(account[kind + 'Country'])"
+    is: "['Street', 'City', 'PostalCode', 'Country'].all(part, or_null(account[kind + part]) == null) ? null : address"
 
   # `UnitPrice` is before the line's discount, and `TotalPrice` after it (help article 000384983).
   salesforce_line:

@@ -95,11 +95,12 @@ functions:
       net: "item.amount - item.discount - (tax_included ? all_tax : 0) - sum(removed.map(one, one.net))"
       taxes: "item.taxes.filter(tax, tax.amount != 0 || round(net * tax.rate, decimals(currency)) == 0)"
       left: "size(removed) == 0 ? item : merge(item, {'quantity': item.quantity - sum(removed.map(one, one.quantity)), 'discount': 0})"
-    is: >-
-      net == 0 && (left.quantity == 0 || item.shipping && all_tax == 0) ? []
-      : size(removed) == 0 && shopify_is_divided(item, net, taxes, currency)
-      ? allocate(money(net, currency), taxes.map(tax, round(tax.amount / tax.rate, 4))).transformList(i, share,
+      is_divided: "size(removed) == 0 && shopify_is_divided(item, net, taxes, currency)"
+      shares: >-
+        !is_divided ? [] : allocate(money(net, currency), taxes.map(tax, round(tax.amount / tax.rate, 4))).transformList(i, share,
         shopify_line(merge(item, {'discount': 0}), share.amount, taxes[i].amount, taxes[i].rate, currency))
+    is: >-
+      net == 0 && (left.quantity == 0 || item.shipping && all_tax == 0) ? [] : is_divided ? shares
       : [shopify_line(left, net, all_tax - sum(removed.map(one, one.tax)), sum(taxes.map(tax, tax.rate)), currency)]
 
   # Shopify keeps what an edit removes in the order, and records a refund without money. A cancellation of an unpaid order does the same.
@@ -148,10 +149,20 @@ functions:
     returns: [payment]
     let:
       taken: "sale.charges.map(one, shopify_paid_to(one.gateway) != 'bank' && one.amount != 0, merge(one, {'id': shopify_payment_id(one, sale)}))"
-    is: >-
-      index_by(taken, 'id').transformList(id, charges, {'id': id, 'date': last(charges).date, 'at': last(charges).at,
-      'amount': money(sum(charges.map(one, one.amount)), sale.currency), 'gift_card': shopify_is_gift_card(charges[0].gateway) ? true : null,
-      'provider': shopify_is_gift_card(charges[0].gateway) ? null : shopify_paid_to(charges[0].gateway) == 'stripe' ? 'stripe' : charges[0].gateway.lower()})
+    is: "index_by(taken, 'id').transformList(id, charges, shopify_add_charges(charges, sale.currency))"
+
+  shopify_add_charges:
+    takes: {charges: list, currency: text}
+    returns: payment
+    let:
+      gateway: "charges[0].gateway"
+    is:
+      id: "charges[0].id"
+      date: last(charges).date
+      at: last(charges).at
+      amount: "money(sum(charges.map(one, one.amount)), currency)"
+      gift_card: "shopify_is_gift_card(gateway) ? true : null"
+      provider: "shopify_is_gift_card(gateway) ? null : shopify_paid_to(gateway) == 'stripe' ? 'stripe' : gateway.lower()"
 
   shopify_payment_id:
     takes: {charge: shopify_charge, sale: shopify_sale}
@@ -176,12 +187,13 @@ functions:
   shopify_refund_parts:
     takes: {refund: shopify_refund, amount: number, lines_by_item: map, currency: text}
     returns?: [part]
-    is: >-
-      sum(refund.items.map(one, one.net + one.tax)) != amount || refund.items.exists(one,
-        size(default(lines_by_item[string(one.id)][0].lines, [])) != 1) ? null
-      : index_by(refund.items.map(one, merge(one, {'rate': '%.4f'.format([lines_by_item[string(one.id)][0].lines[0].tax_rate])})), 'rate')
-        .transformList(rate, items, {'tax_rate': dec(rate), 'net': money(sum(items.map(one, one.net)), currency),
-          'tax': money(sum(items.map(one, one.tax)), currency)})
+    let:
+      is_explained: >-
+        sum(refund.items.map(one, one.net + one.tax)) == amount && refund.items.all(one, size(default(lines_by_item[string(one.id)][0].lines, [])) == 1)
+      parts: >-
+        !is_explained ? [] : refund.items.map(one, cel.bind(line, lines_by_item[string(one.id)][0].lines[0], {'tax_rate': line.tax_rate,
+        'shipping': default(line.shipping, false) ? true : null, 'net': money(one.net, currency), 'tax': money(one.tax, currency)}))
+    is: "is_explained ? add_up_parts(parts) : null"
 
   # Money that has gone back by bank or otherwise; nothing while a part of the refund is pending.
   shopify_refunded:
@@ -241,10 +253,10 @@ functions:
       parts: "amount <= 0 ? null : shopify_money_parts(whole, shopify_refunded(whole, false) + shopify_refunded(whole, true), sale, lines_by_item)"
       is_all: "amount == shopify_refunded(whole, false) + shopify_refunded(whole, true)"
       goods: "shopify_refunded_goods(whole, sale).map(one, {'sku': one.sku, 'quantity': one.quantity, 'net': money(one.net, sale.currency)})"
+      head: "{'id': system_name() + '-' + string(whole.id) + way, 'date': whole.date, 'at': whole.at, 'reason': or_null(whole.note), 'by_bank': way == '-bank'}"
     is: >-
-      amount <= 0 ? [] : [{'id': system_name() + '-' + string(whole.id) + way, 'date': whole.date, 'at': whole.at, 'reason': or_null(whole.note),
-      'by_bank': way == '-bank', 'payment': way == '-bank' ? null : shopify_refunded_payment(refund, sale), 'amount': money(amount, sale.currency),
-      'parts': parts == null || is_all ? parts : shopify_share(parts, money(amount, sale.currency)), 'goods': is_all ? goods : null}]
+      amount <= 0 ? [] : [merge(head, {'payment': head.by_bank ? null : shopify_refunded_payment(refund, sale), 'amount': money(amount, sale.currency),
+      'parts': parts == null || is_all ? parts : shopify_share(parts, money(amount, sale.currency)), 'goods': is_all ? goods : null})]
 
   # The values of RefundLineItemRestockType. Goods that are refunded before any shipment have not left, whatever it says.
   shopify_withdrawals:

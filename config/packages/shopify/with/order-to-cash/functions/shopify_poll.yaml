@@ -85,28 +85,34 @@ functions:
   shopify_polled_items:
     takes: {order: map, lines: list}
     returns: [shopify_item]
-    is: >-
-      lines.map(line, merge(shopify_polled_item(line, line.name, line.quantity, line.originalUnitPriceSet),
+    let:
+      goods: >-
+        lines.map(line, merge(shopify_polled_item(line, line.name, line.quantity, line.originalUnitPriceSet),
         {'extra': line_extra(shopify_raw_line(line, default(line.customAttributes, [])))}))
-      + (order.dutiesIncluded ? [] : flatten(lines.map(line, line.duties.map(duty, shopify_polled_item(duty, 'Duty: ' + line.name, 1, duty.price)))))
-      + order.additionalFees.map(fee, shopify_polled_item(fee, fee.name, 1, fee.price))
-      + order.shippingLines.nodes.map(line, merge(shopify_polled_item(line, default(or_null(line.title), 'Shipping'), 1, line.originalPriceSet),
+      duties: "order.dutiesIncluded ? [] : flatten(lines.map(line, line.duties.map(duty, shopify_polled_item(duty, 'Duty: ' + line.name, 1, duty.price))))"
+      fees: "order.additionalFees.map(fee, shopify_polled_item(fee, fee.name, 1, fee.price))"
+      shipping: >-
+        order.shippingLines.nodes.map(line, merge(shopify_polled_item(line, default(or_null(line.title), 'Shipping'), 1, line.originalPriceSet),
         {'shipping': true}))
+    is: goods + duties + fees + shipping
 
   shopify_polled_refund:
     takes: {refund: map, tax_included: bool, timezone: text}
     returns: shopify_refund
+    let:
+      goods: >-
+        refund.refundLineItems.nodes.map(one, {'id': one.lineItem.id, 'quantity': one.quantity, 'tax': shopify_polled_amount(one.totalTaxSet),
+        'restock': default(one.restockType, '').lower(),
+        'net': shopify_polled_amount(one.subtotalSet) - (tax_included ? shopify_polled_amount(one.totalTaxSet) : 0)})
+      shipping: >-
+        refund.refundShippingLines.nodes.map(one, {'id': one.shippingLine.id, 'quantity': 0, 'tax': shopify_polled_amount(one.taxAmountSet),
+        'net': shopify_polled_amount(one.subtotalAmountSet)})
     is:
       id: refund.legacyResourceId
       at: string(timestamp(refund.processedAt))
       date: "date(refund.processedAt, timezone)"
       note: refund.note
-      items: >-
-        refund.refundLineItems.nodes.map(one, {'id': one.lineItem.id, 'quantity': one.quantity, 'tax': shopify_polled_amount(one.totalTaxSet),
-          'restock': default(one.restockType, '').lower(),
-          'net': shopify_polled_amount(one.subtotalSet) - (tax_included ? shopify_polled_amount(one.totalTaxSet) : 0)})
-        + refund.refundShippingLines.nodes.map(one, {'id': one.shippingLine.id, 'quantity': 0, 'tax': shopify_polled_amount(one.taxAmountSet),
-          'net': shopify_polled_amount(one.subtotalAmountSet)})
+      items: goods + shipping
       transactions: >-
         refund.transactions.nodes.map(one, one.kind == 'REFUND',
         {'gateway': default(one.gateway, ''), 'status': one.status.lower(), 'amount': shopify_polled_amount(one.amountSet)})
@@ -115,11 +121,18 @@ functions:
   shopify_polled_charges:
     takes: {transactions: list, timezone: text}
     returns: [shopify_charge]
-    is: >-
-      transactions.map(one, one.status == 'SUCCESS' && one.kind in ['SALE', 'CAPTURE', 'CHANGE'],
-      {'gateway': default(one.gateway, ''), 'date': date(one.processedAt, timezone), 'at': string(timestamp(one.processedAt)),
-       'amount': one.kind == 'CHANGE' ? -abs(shopify_polled_amount(one.amountSet)) : shopify_polled_amount(one.amountSet),
-       'intents': regex.extractAll(string([one.paymentId, one.receiptJson]), '\\bpi_[A-Za-z0-9]+')})
+    is: "transactions.map(one, one.status == 'SUCCESS' && one.kind in ['SALE', 'CAPTURE', 'CHANGE'], shopify_polled_charge(one, timezone))"
+
+  shopify_polled_charge:
+    takes: {transaction: map, timezone: text}
+    returns: shopify_charge
+    is:
+      gateway: "default(transaction.gateway, '')"
+      date: "date(transaction.processedAt, timezone)"
+      at: string(timestamp(transaction.processedAt))
+      amount: "transaction.kind == 'CHANGE' ? -abs(shopify_polled_amount(transaction.amountSet)) : shopify_polled_amount(transaction.amountSet)"
+      intents: >-
+        regex.extractAll(string([transaction.paymentId, transaction.receiptJson]), '\\bpi_[A-Za-z0-9]+')
 
   shopify_polled_shipments:
     takes: {fulfillments: list, timezone: text}

@@ -6,15 +6,20 @@ functions:
   shopify_webhook_is_complete:
     takes: {order: map}
     returns: bool
-    is: >-
-      distinct(default(order.payment_gateway_names, []).map(name, shopify_is_gift_card(name) ? '' : shopify_paid_to(name))) in [[], ['shop'], ['bank']]
-      && size(distinct(default(order.payment_gateway_names, []))) <= 1 && dec(default(order.total_tip_received, 0)) == 0
-      && (order.financial_status in ['pending', 'authorized', 'voided']
-        || order.financial_status in ['paid', 'partially_refunded', 'refunded'] && dec(default(order.total_outstanding, 0)) == 0)
-      && default(order.refunds, []).all(refund, size(refund.transactions) > 0) && default(order.original_total_additional_fees_set, null) == null
-      && default(order.shipping_lines, []).all(line, !default(line.is_removed, false))
-      && !shopify_is_old(coalesce(order.processed_at, order.created_at, '9999-01-01T00:00:00Z'))
-      && (order.financial_status != 'paid' || default(order.updated_at, '').startsWith(coalesce(order.processed_at, order.created_at, '').substring(0, 10)))
+    let:
+      gateways: "distinct(default(order.payment_gateway_names, []))"
+      placed_at: "coalesce(order.processed_at, order.created_at, '')"
+      conditions:
+        - "size(gateways) <= 1 && gateways.all(name, !shopify_is_gift_card(name) && shopify_paid_to(name) in ['shop', 'bank'])"
+        - "dec(default(order.total_tip_received, 0)) == 0 && default(order.original_total_additional_fees_set, null) == null"
+        - >-
+          order.financial_status in ['pending', 'authorized', 'voided']
+          || order.financial_status in ['paid', 'partially_refunded', 'refunded'] && dec(default(order.total_outstanding, 0)) == 0
+        - "default(order.refunds, []).all(refund, size(refund.transactions) > 0)"
+        - "default(order.shipping_lines, []).all(line, !default(line.is_removed, false))"
+        - "placed_at == '' || !shopify_is_old(placed_at)"
+        - "order.financial_status != 'paid' || default(order.updated_at, '').startsWith(placed_at.substring(0, 10))"
+    is: "conditions.all(holds, holds)"
 
   # The poll asks a person about the others, once.
   shopify_webhook_is_enough:
@@ -36,12 +41,12 @@ functions:
   shopify_webhook_address:
     takes: {address?: map}
     returns?: address
+    let:
+      fields: "{'street': 'address1', 'street2': 'address2', 'city': 'city', 'region': 'province_code', 'postal_code': 'zip'}"
+      name: "coalesce(or_null(default(address.company, null)), or_null(default(address.name, null)), null)"
     is: >-
-      address == null ? null : {'name': coalesce(or_null(default(address.company, null)), or_null(default(address.name, null)), null),
-      'street': or_null(default(address.address1, null)), 'street2': or_null(default(address.address2, null)),
-        'city': or_null(default(address.city, null)),
-      'region': or_null(default(address.province_code, null)), 'postal_code': or_null(default(address.zip, null)),
-        'country': default(address.country_code, null)}
+      address == null ? null
+      : merge(fields.transformMap(ours, theirs, or_null(default(address[theirs], null))), {'name': name, 'country': default(address.country_code, null)})
 
   shopify_webhook_item:
     takes: {line: map, description: text, quantity: number}
@@ -62,28 +67,33 @@ functions:
   shopify_webhook_items:
     takes: {order: map}
     returns: [shopify_item]
-    is: >-
-      order.line_items.map(line, merge(shopify_webhook_item(line, default(line.name, line.title), line.quantity),
+    let:
+      goods: >-
+        order.line_items.map(line, merge(shopify_webhook_item(line, default(line.name, line.title), line.quantity),
         {'extra': line_extra(shopify_raw_line(line, default(line.properties, [])))}))
-      + (default(order.duties_included, false) ? [] : flatten(order.line_items.map(line,
-        default(line.duties, []).map(duty, shopify_webhook_item(duty, 'Duty: ' + default(line.name, line.title), 1)))))
-      + order.shipping_lines.map(line, merge(shopify_webhook_item(line, default(or_null(line.title), 'Shipping'), 1), {'shipping': true}))
+      duties: >-
+        default(order.duties_included, false) ? [] : flatten(order.line_items.map(line,
+        default(line.duties, []).map(duty, shopify_webhook_item(duty, 'Duty: ' + default(line.name, line.title), 1))))
+      shipping: "order.shipping_lines.map(line, merge(shopify_webhook_item(line, default(or_null(line.title), 'Shipping'), 1), {'shipping': true}))"
+    is: goods + duties + shipping
 
   shopify_webhook_refund:
     takes: {refund: map, order: map}
     returns: shopify_refund
+    let:
+      goods: >-
+        refund.refund_line_items.map(one, {'id': one.line_item_id, 'quantity': one.quantity, 'tax': shopify_webhook_amount(one, 'total_tax'),
+        'restock': default(one.restock_type, ''),
+        'net': shopify_webhook_amount(one, 'subtotal') - (order.taxes_included ? shopify_webhook_amount(one, 'total_tax') : 0)})
+      shipping: >-
+        default(refund.order_adjustments, []).map(one, one.kind == 'shipping_refund' && size(order.shipping_lines) == 1,
+        {'id': order.shipping_lines[0].id, 'quantity': 0, 'tax': -shopify_webhook_amount(one, 'tax_amount'), 'net': -shopify_webhook_amount(one, 'amount')})
     is:
       id: refund.id
       at: string(timestamp(refund.processed_at))
       date: "refund.processed_at.substring(0, 10)"
       note: "default(refund.note, null)"
-      items: >-
-        refund.refund_line_items.map(one, {'id': one.line_item_id, 'quantity': one.quantity, 'tax': shopify_webhook_amount(one, 'total_tax'),
-          'restock': default(one.restock_type, ''),
-          'net': shopify_webhook_amount(one, 'subtotal') - (order.taxes_included ? shopify_webhook_amount(one, 'total_tax') : 0)})
-        + default(refund.order_adjustments, []).map(one, one.kind == 'shipping_refund' && size(order.shipping_lines) == 1,
-          {'id': order.shipping_lines[0].id, 'quantity': 0, 'tax': -shopify_webhook_amount(one, 'tax_amount'),
-            'net': -shopify_webhook_amount(one, 'amount')})
+      items: goods + shipping
       transactions: "refund.transactions.map(one, one.kind == 'refund', {'gateway': one.gateway, 'status': one.status, 'amount': dec(one.amount)})"
 
   # Times are in the shop's time zone, so they begin with its date. `received_at` stands in for those that are missing.

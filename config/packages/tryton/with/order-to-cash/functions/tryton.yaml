@@ -58,6 +58,11 @@ functions:
     returns?: text
     is: "text == null ? null : or_null(regex.replace(text, '[[:space:][:cntrl:]]+', ' '))"
 
+  tryton_compact_tax_id:
+    takes: {customer: party}
+    returns?: text
+    is: "or_null(regex.replace(default(customer.tax_id, ''), '[^A-Za-z0-9]', '').upper())"
+
   # A pattern for `ilike` that fits at least this text in lower case. It may fit others, so the rows must be compared again.
   tryton_pattern:
     takes: {text: text}
@@ -147,14 +152,14 @@ functions:
   tryton_invoice_fields:
     returns: text
     is: >-
-      tryton_credit_note_fields() + ' amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
+      tryton_credit_note_fields() + ' account amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
       + tryton_fields('line_lines.', 'amount account product.account_category taxes.name') + ' '
       + tryton_fields('taxes.', 'base amount account description tax.rate tax.parent.parent')
 
   tryton_credited_fields:
     returns: text
     is: >-
-      tryton_invoice_fields() + ' account journal invoice_address party_tax_identifier '
+      tryton_invoice_fields() + ' journal invoice_address party_tax_identifier '
       + tryton_fields('line_lines.', 'product.code unit description')
 
   tryton_move_fields:

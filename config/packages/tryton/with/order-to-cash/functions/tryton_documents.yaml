@@ -98,10 +98,13 @@ functions:
   tryton_lines:
     takes: {line: line, order: order, product?: map, taxes: [number]}
     returns: list
+    let:
+      account: "product == null ? null : tryton_revenue_account(product)"
+      sold: "product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)}"
+      shared: "merge(merge({'description': line.description, 'taxes': [['add', taxes]]}, sold), line_values(line, order))"
     is: >-
-      tryton_pieces(line.quantity, line.net).map(piece, {'account': product == null ? null : tryton_revenue_account(product), 'values': merge(merge(
-      {'description': line.description, 'quantity': piece[0], 'unit_price': tryton_decimal(piece[1]), 'taxes': [['add', taxes]]},
-      product == null ? {} : {'product': product.id, 'unit': default(product.sale_uom, product.default_uom)}), line_values(line, order))})
+      tryton_pieces(line.quantity, line.net).map(piece,
+      {'account': account, 'values': merge({'quantity': piece[0], 'unit_price': tryton_decimal(piece[1])}, shared)})
 
   tryton_list_rates:
     takes: {order: order}
@@ -262,15 +265,15 @@ functions:
 
   # The same, with lines of their own for the goods that the group has.
   tryton_credit_part:
-    takes: {net: money, group: tryton_group, invoice: map, reason: text, goods: [credited_goods]}
+    takes: {part: part, group: tryton_group, invoice: map, reason: text, goods: [credited_goods]}
     returns: list
     let:
       sold: "index_by(group.lines.map(line, default(line.product.code, null) != null, merge(line, {'sku': line.product.code})), 'sku')"
-      own: "fit_goods(goods.filter(one, one.sku in sold), net)"
-      rest: "net - sum(own.map(one, one.net))"
+      own: "fit_goods(goods.filter(one, !has(part.shipping) && one.sku in sold), part.net)"
+      rest: "part.net - sum(own.map(one, one.net))"
       # What is credited beside goods is shipping or a fee, as far as the invoice has those.
       others: "group.lines.filter(line, line.product == null)"
-      is_for_others: "size(own) > 0 && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
+      is_for_others: "(size(own) > 0 || has(part.shipping)) && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
     is: >-
       flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, tryton_credit_goods(piece, sold[one.sku][0], group, invoice))))
       + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
@@ -326,12 +329,20 @@ functions:
       rounded: >-
         lines.map(line, foreign == null ? line.amount
         : tryton_round(line.amount * tryton_number(own.rate) / tryton_number(foreign.rate), own.digits))
-    is: >-
-      lines.transformList(i, line, cel.bind(amount, rounded[i] - (i == size(lines) - 1 ? sum(rounded) : 0),
-      {'account': type(line.account) == string ? accounts[line.account][0].id : line.account, 'party': default(line.party, null),
-       'description': tryton_text(default(line.text, null)),
-       'debit': tryton_decimal(math.greatest(amount, 0)), 'credit': tryton_decimal(math.greatest(-amount, 0)),
-       'second_currency': default(foreign.id, null), 'amount_second_currency': foreign == null ? null : tryton_decimal(line.amount)}))
+    is: "lines.transformList(i, line, tryton_move_line(line, rounded[i] - (i == size(lines) - 1 ? sum(rounded) : 0), accounts, foreign))"
+
+  # `amount` is in the company's currency.
+  tryton_move_line:
+    takes: {line: tryton_posting, amount: number, accounts?: map, foreign?: map}
+    returns: map
+    is:
+      account: "type(line.account) == string ? accounts[line.account][0].id : line.account"
+      party: "default(line.party, null)"
+      description: "tryton_text(default(line.text, null))"
+      debit: "tryton_decimal(math.greatest(amount, 0))"
+      credit: "tryton_decimal(math.greatest(-amount, 0))"
+      second_currency: "default(foreign.id, null)"
+      amount_second_currency: "foreign == null ? null : tryton_decimal(line.amount)"
 
   tryton_line_amount:
     takes: {line: map}

@@ -111,11 +111,12 @@ functions:
   tryton_older_domain:
     takes: {list: text, from: date, kinds: map}
     returns: list
+    let:
+      older: "[['move.date', '<', tryton_date(from)], ['move.company', '=', tryton_company()]]"
+      loose: "[['reconciliation', '=', null], ['invoice_payments', '=', null], ['move.journal.type', '!=', 'revenue']]"
     is: >-
-      list == 'services' ? [['type', '=', 'service'], ['code', '!=', null]]
-      : [['move.date', '<', tryton_date(from)], ['move.company', '=', tryton_company()]] + (list == 'invoices' ? [['type', '=', 'out'], ['state', '=', 'posted']]
-      : [['account', 'in', tryton_accounts_of(kinds, 'receivable')], ['reconciliation', '=', null], ['invoice_payments', '=', null],
-         ['move.journal.type', '!=', 'revenue']])
+      list == 'services' ? [['type', '=', 'service'], ['code', '!=', null]] : list == 'invoices' ? older + [['type', '=', 'out'], ['state', '=', 'posted']]
+      : older + [['account', 'in', tryton_accounts_of(kinds, 'receivable')]] + loose
 
   # `row` is an invoice or a line.
   tryton_open_item:

@@ -254,12 +254,21 @@ functions:
   vendure_shipping:
     takes: {order: vendure_order}
     returns: [vendure_item]
-    is: >-
-      order.shippingLines.map(line, cel.bind(undone, line.discounts.filter(discount, discount.adjustmentSource == 'CANCEL_ORDER'),
-      {'description': line.shippingMethod.name, 'shipping': true, 'quantity': 1,
-       'net': line.discountedPrice - sum(undone.map(discount, discount.amount)),
-       'gross': line.discountedPriceWithTax - sum(undone.map(discount, discount.amountWithTax))}))
-      .filter(item, item.gross != 0).map(item, merge(item, {'rate': vendure_shipping_rate(item, order.taxSummary.map(row, row.taxRate))}))
+    let:
+      items: "order.shippingLines.map(line, vendure_shipping_item(line)).filter(item, item.gross != 0)"
+    is: "items.map(item, merge(item, {'rate': vendure_shipping_rate(item, order.taxSummary.map(row, row.taxRate))}))"
+
+  vendure_shipping_item:
+    takes: {line: map}
+    returns: map
+    let:
+      undone: "line.discounts.filter(discount, discount.adjustmentSource == 'CANCEL_ORDER')"
+    is:
+      description: line.shippingMethod.name
+      shipping: true
+      quantity: 1
+      net: "line.discountedPrice - sum(undone.map(discount, discount.amount))"
+      gross: "line.discountedPriceWithTax - sum(undone.map(discount, discount.amountWithTax))"
 
   # The API has no tax rate for shipping. It is the order's rate that fits best, or the sum of its rates where several taxes add up.
   vendure_shipping_rate:
@@ -415,7 +424,7 @@ functions:
     is: >-
       vendure_shares(refund.lines, order)
       + (refund.shipping == 0 || size(shipping) == 0 ? []
-        : [{'rate': shipping[0].rate, 'quantity': 1, 'net': shipping[0].net * refund.shipping / shipping[0].gross, 'gross': refund.shipping}])
+        : [{'shipping': true, 'rate': shipping[0].rate, 'quantity': 1, 'net': shipping[0].net * refund.shipping / shipping[0].gross, 'gross': refund.shipping}])
 
   # Null unless those make up the amount, apart from rounding.
   vendure_refund_parts:
@@ -423,10 +432,11 @@ functions:
     returns?: [part]
     let:
       is_explained: "abs(sum(items.map(item, item.gross)) - refund.total) <= sum(items.map(item, item.quantity))"
+      kinds: "items.map(item, [item.rate, default(item.shipping, null)])"
       groups: >-
-        distinct(items.map(item, item.rate)).map(rate, cel.bind(same, items.filter(item, item.rate == rate),
-        {'rate': rate, 'net': sum(same.map(item, item.net)), 'gross': sum(same.map(item, item.gross))})).filter(group, group.gross > 0)
+        distinct(kinds).map(kind, cel.bind(same, items.transformList(i, item, kinds[i] == kind, item),
+        {'rate': kind[0], 'shipping': kind[1], 'net': sum(same.map(item, item.net)), 'gross': sum(same.map(item, item.gross))})).filter(group, group.gross > 0)
       shares: "is_explained && size(groups) > 0 ? vendure_split(refund.total, groups.map(group, group.gross)) : []"
     is: >-
       size(shares) == 0 ? null : groups.transformList(i, group, cel.bind(net, round(shares[i] * group.net / group.gross, 0),
-        {'tax_rate': group.rate, 'net': vendure_money(net, order), 'tax': vendure_money(shares[i] - net, order)}))
+        {'tax_rate': group.rate, 'shipping': group.shipping, 'net': vendure_money(net, order), 'tax': vendure_money(shares[i] - net, order)}))

@@ -86,4 +86,4 @@ types:
     extra?: line_extra
 
   # The share of an item that is refunded.
-  vendure_share: {sku?: text, rate: number, quantity: number, net: number, gross: number}
+  vendure_share: {sku?: text, shipping?: bool, rate: number, quantity: number, net: number, gross: number}

@@ -68,11 +68,11 @@ functions:
   woocommerce_address:
     takes: {address: map}
     returns?: address
+    let:
+      fields: "{'street': 'address_1', 'street2': 'address_2', 'city': 'city', 'region': 'state', 'postal_code': 'postcode', 'country': 'country'}"
     is: >-
-      or_null(address.address_1) == null && or_null(address.country) == null ? null
-      : {'name': coalesce(or_null(address.company), or_null(address.first_name + ' ' + address.last_name), null), 'street': or_null(address.address_1),
-         'street2': or_null(address.address_2), 'city': or_null(address.city), 'region': or_null(address.state), 'postal_code': or_null(address.postcode),
-         'country': or_null(address.country)}
+      or_null(address.address_1) == null && or_null(address.country) == null ? null : merge(fields.transformMap(ours, theirs, or_null(address[theirs])),
+      {'name': coalesce(or_null(address.company), or_null(address.first_name + ' ' + address.last_name), null)})
 
   # A compound tax is on the price with the other taxes.
   woocommerce_rate:
@@ -115,12 +115,20 @@ functions:
     takes: {document: map, rates: map, cent: number}
     returns: [woocommerce_item]
     is: >-
-      flatten((document.line_items + document.fee_lines + document.shipping_lines).map(line, woocommerce_shares(line, rates, cent).map(share,
-      merge(share, {'sku': or_null(default(line.sku, null)), 'shipping': has(line.method_title), 'quantity': default(line.quantity, 1), 'line': line,
-        'description': coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)),
-          has(line.method_title) ? 'Shipping' : 'Fee'),
-        'discount': has(line.subtotal) ? woocommerce_number(line.subtotal) - share.net : 0,
-        'discount_tax': has(line.subtotal) ? woocommerce_number(line.subtotal_tax) - share.tax : 0}))))
+      flatten((document.line_items + document.fee_lines + document.shipping_lines).map(line,
+      woocommerce_shares(line, rates, cent).map(share, merge(share, woocommerce_item_head(line, share.net, share.tax)))))
+
+  woocommerce_item_head:
+    takes: {line: map, net: number, tax: number}
+    returns: map
+    is:
+      line: line
+      sku: "or_null(default(line.sku, null))"
+      shipping: has(line.method_title)
+      quantity: "default(line.quantity, 1)"
+      description: "coalesce(or_null(default(line.name, null)), or_null(default(line.method_title, null)), has(line.method_title) ? 'Shipping' : 'Fee')"
+      discount: "has(line.subtotal) ? woocommerce_number(line.subtotal) - net : 0"
+      discount_tax: "has(line.subtotal) ? woocommerce_number(line.subtotal_tax) - tax : 0"
 
   # The shop may round each line or only their sum. So amounts that had to be rounded may each move by a cent towards the stated sum.
   # A larger difference stays, and the process holds the order.
@@ -144,34 +152,55 @@ functions:
       nets: "woocommerce_round(items.map(one, one.net), dec(order.total) - tax, cent, order.currency)"
       taxes: "woocommerce_round(items.map(one, one.tax), tax, cent, order.currency)"
     is: >-
-      items.transformList(i, item, item.net != 0 || item.quantity != 0 && !item.shipping, cel.bind(net, money(nets[i], order.currency),
-      cel.bind(discount, round(price(item.discount + (order.prices_include_tax ? item.discount_tax : 0), order.currency)),
-      {'sku': item.sku, 'description': item.description, 'shipping': item.shipping, 'quantity': item.quantity,
-       'unit_price': unit_price(net, item.quantity), 'stocked': item.sku == null && '_reduced_stock' in woocommerce_all_meta(item.line) ? true : null,
-       'extra': has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null,
-       'liability': !has(item.line.quantity) && item.tax == 0 && item.description in tip_fees() ? 'tip' : null,
-       'discount': discount > 0 ? discount : null, 'net': net, 'tax': money(taxes[i], order.currency), 'tax_rate': item.rate})))
+      items.transformList(i, item, item.net != 0 || item.quantity != 0 && !item.shipping,
+      woocommerce_line(item, money(nets[i], order.currency), money(taxes[i], order.currency), order.prices_include_tax))
+
+  woocommerce_line:
+    takes: {item: woocommerce_item, net: money, tax: money, prices_include_tax: bool}
+    returns: line
+    let:
+      discount: "round(price(item.discount + (prices_include_tax ? item.discount_tax : 0), net.currency))"
+    is:
+      sku: item.sku
+      description: item.description
+      shipping: item.shipping
+      quantity: item.quantity
+      unit_price: "unit_price(net, item.quantity)"
+      stocked: "item.sku == null && '_reduced_stock' in woocommerce_all_meta(item.line) ? true : null"
+      extra: "has(item.line.quantity) ? line_extra({'sku': item.sku, 'meta': woocommerce_all_meta(item.line)}) : null"
+      liability: "!has(item.line.quantity) && item.tax == 0 && item.description in tip_fees() ? 'tip' : null"
+      discount: "discount > 0 ? discount : null"
+      net: net
+      tax: tax
+      tax_rate: item.rate
 
   # The refund by tax rate; null unless its lines, which are negative, explain all of the amount.
   woocommerce_refund_parts:
     takes: {items: [woocommerce_item], amount: money, currency: text}
     returns?: [part]
     let:
+      groups: "index_by(items.map(one, one.net != 0 || one.tax != 0, merge(one, {'key': '%.4f %s'.format([one.rate, one.shipping])})), 'key')"
       parts: >-
-        index_by(items.map(one, one.net != 0 || one.tax != 0, merge(one, {'key': '%.4f'.format([one.rate])})), 'key').transformList(rate,
-        some,
-        cel.bind(tax, round(price(-sum(some.map(one, one.tax)), currency)),
-        {'tax_rate': dec(rate), 'tax': tax, 'net': round(price(-sum(some.map(one, one.net + one.tax)), currency)) - tax}))
+        groups.transformList(key, some, cel.bind(tax, round(price(-sum(some.map(one, one.tax)), currency)), {'tax_rate': dec(key.split(' ')[0]),
+        'shipping': some[0].shipping ? true : null, 'tax': tax, 'net': round(price(-sum(some.map(one, one.net + one.tax)), currency)) - tax}))
     is: "sum(parts.map(part, part.net + part.tax)) == amount ? parts : null"
 
   woocommerce_refunds:
     takes: {refunds: list, by_bank: bool, rates: map, cent: number, currency: text}
     returns: [refund]
-    is: >-
-      refunds.map(refund, dec(refund.amount) != 0, cel.bind(amount, money(refund.amount, currency),
-      merge(woocommerce_moment(refund, 'date_created'), {'id': system_name() + '-' + string(refund.id), 'amount': amount, 'reason': or_null(refund.reason),
-       'by_bank': by_bank, 'parts': woocommerce_refund_parts(woocommerce_items(refund, rates, cent), amount, currency),
-       'goods': woocommerce_refunded(refund).map(line, {'sku': line.sku.trim(), 'quantity': -line.quantity, 'net': round(price(-dec(line.total), currency))})})))
+    is: "refunds.map(refund, dec(refund.amount) != 0, merge(woocommerce_refund(refund, rates, cent, currency), {'by_bank': by_bank}))"
+
+  woocommerce_refund:
+    takes: {refund: map, rates: map, cent: number, currency: text}
+    returns: refund
+    let:
+      own:
+        id: "system_name() + '-' + string(refund.id)"
+        amount: "money(refund.amount, currency)"
+        reason: or_null(refund.reason)
+        parts: "woocommerce_refund_parts(woocommerce_items(refund, rates, cent), money(refund.amount, currency), currency)"
+        goods: "woocommerce_refunded(refund).map(line, {'sku': line.sku.trim(), 'quantity': -line.quantity, 'net': round(price(-dec(line.total), currency))})"
+    is: "merge(woocommerce_moment(refund, 'date_created'), own)"
 
   woocommerce_refunded:
     takes: {refund: map}

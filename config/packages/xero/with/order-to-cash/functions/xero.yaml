@@ -85,12 +85,11 @@ functions:
       is_exact: >-
         line.quantity > 0 && round(line.quantity, 4) == line.quantity && round(line.quantity * unit, 2) == line.net.amount
         && (!is_overridden || abs(line.tax.amount) <= abs(unit))
+      text: "(is_exact ? '' : string(line.quantity) + ' × ') + coalesce(or_null(line.description), 'Item') + (has(line.sku) ? ' (' + line.sku + ')' : '')"
+      taxed: "tax == null ? {} : is_overridden ? {'TaxType': tax.code, 'TaxAmount': line.tax.amount} : {'TaxType': tax.code}"
     is: >-
-      merge({'Description': ((is_exact ? '' : string(line.quantity) + ' × ') + coalesce(or_null(line.description), 'Item')
-          + (has(line.sku) ? ' (' + line.sku + ')' : '')).substring(0, 4000),
-        'Quantity': is_exact ? line.quantity : 1, 'UnitAmount': is_exact ? unit : line.net.amount,
-        'AccountCode': xero_line_account(line)},
-      tax == null ? {} : is_overridden ? {'TaxType': tax.code, 'TaxAmount': line.tax.amount} : {'TaxType': tax.code})
+      merge({'Description': text.substring(0, 4000), 'Quantity': is_exact ? line.quantity : 1, 'UnitAmount': is_exact ? unit : line.net.amount,
+      'AccountCode': xero_line_account(line)}, taxed)
 
   xero_lines:
     takes: {order: order}
@@ -113,6 +112,7 @@ functions:
       net: "money(sum(lines.map(line, line.LineAmount)) - (invoice.LineAmountTypes == 'Inclusive' ? tax : 0), invoice.CurrencyCode)"
       tax: "money(tax, invoice.CurrencyCode)"
       tax_rate: "size(rows) > 0 ? dec(rows[0].rate) : null"
+      shipping?: "lines[0].AccountCode == xero_setting('shipping') && xero_setting('shipping') != xero_setting('sales') ? true : null"
       booking: "{'account': lines[0].AccountCode, 'tax_type': default(lines[0].TaxType, 'NONE')}"
 
   xero_invoice:

@@ -43,7 +43,7 @@ operations:
     steps:
       hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
       company: {when: odoo_relies_on_user(), call: confirm_company}
-      found: {call: find_document, with: {type: input.type, reference: input.reference}}
+      found: {call: find_document, with: {type: input.type, reference: input.reference}, known: odoo_none_if_new(input)}
       ours:
         when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
         call: confirm_customer
@@ -53,12 +53,12 @@ operations:
       resolved:
         when: "!steps.is_posted"
         call: resolve_lines
-        with: {order: input.order, sales_order_id?: input.sales_order_id}
+        with: {order: input.order, sales_order_id?: input.sales_order_id, hint?: input.hint}
       currency:
         when: steps.found.row == null
         call: find_currency
         with: {code: input.order.total.currency}
-      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
+      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
       position:
         when: "odoo_id(default(steps.customer.position, false)) != null && !has(input.sales_order_id)"
         call: confirm_position
@@ -66,7 +66,7 @@ operations:
       ship_to:
         unless: steps.found.row != null
         call: ensure_ship_to
-        with: {customer_id: steps.customer.id, order: input.order}
+        with: {customer_id: steps.customer.id, order: input.order, hint?: input.hint}
       values:
         when: "steps.found.row == null"
         result:
@@ -77,18 +77,17 @@ operations:
           partner_shipping_id: steps.ship_to.id
           currency_id: steps.currency.id
           invoice_date: input.date
-          invoice_line_ids: >-
-            steps.resolved.lines.map(line, [0, 0, merge(merge(merge(merge(
-              {'name': line.name, 'product_id': line.product_id, 'quantity': line.quantity, 'price_unit': line.price},
-              line.tax_ids == null ? {} : {'tax_ids': [[6, 0, line.tax_ids]]}),
-              line.account_id == null ? {} : {'account_id': line.account_id}),
-              has(line.sale_line) ? {'sale_line_ids': [[4, line.sale_line]]} : {}), line.values)])
+          invoice_line_ids: "steps.resolved.lines.map(line, [0, 0, odoo_invoice_line(line)])"
       created:
         unless: steps.found.row != null
-        call: create
+        call: save
         with:
           model: "'account.move'"
           values: "merge(steps.values, invoice_values(input.order))"
+          fields: "['state']"
+          lines: "'line_ids'"
+          line_fields: odoo_ledger_fields()
+      lines: {when: "default(steps.created.lines, null) != null", result: "steps.created.lines.filter(row, row.display_type in ['product', 'tax', 'rounding', 'payment_term'])"}
       posted:
         unless: steps.is_posted
         call: post_draft
@@ -97,19 +96,24 @@ operations:
           reference: input.reference
           net: "input.order.total - default(input.order.tax, 0)"
           taxes: "has(input.order.tax) ? odoo_wanted(steps.resolved.lines) : []"
-    result: {id: "steps.is_posted ? steps.found.row.id : steps.posted.id"}
+          lines?: steps.lines
+    result:
+      id: "steps.is_posted ? steps.found.row.id : steps.posted.id"
+      is_new: steps.created != null
+      lines: "steps.created == null || steps.posted.is_adjusted ? null : steps.lines"
 
   # Reads by reference, so that a second draft shows: a call that timed out may have been committed late.
   read_draft:
     steps:
       found:
         call: search
+        known: "default(input.lines, null) == null ? null : {'rows': input.lines.filter(row, row.display_type != 'payment_term')}"
         with:
           model: "'account.move.line'"
           domain: >-
             [['parent_state', '=', 'draft'], ['move_id.move_type', '=', input.type], ['move_id.invoice_origin', '=', input.reference],
              ['display_type', 'in', ['product', 'tax', 'rounding']]]
-          fields: "odoo_ledger_fields() + ['currency_id', 'price_unit', 'quantity', 'discount']"
+          fields: odoo_ledger_fields()
         expect:
           - that: "size(distinct(result.rows.map(row, row.move_id[0]))) == 1"
             else: "'Odoo has no draft with the source ' + input.reference + ', or several'"
@@ -157,7 +161,7 @@ operations:
       again:
         when: steps.adjusted != null
         call: read_draft
-        with: input
+        with: "merge(input, {'lines': null})"
       final: {result: "default(steps.again, steps.draft)"}
       exact:
         when: size(input.taxes) > 0
@@ -168,13 +172,14 @@ operations:
         unless: steps.final == null                   # reading it has failed if it is no draft
         call: run
         with: {model: "'account.move'", method: "'action_post'", ids: "[steps.final.id]"}
-    result: {id: steps.final.id}
+    result: {id: steps.final.id, is_adjusted: steps.adjusted != null}
 
   # Returns the posted journal items on the customer's account that fit a domain. `open` is negative where the customer is owed money.
   read_receivables:
     steps:
       found:
         call: search
+        known: "has(input.rows) ? {'rows': input.rows} : null"
         with:
           model: "'account.move.line'"
           domain: "input.domain + [['account_id.account_type', '=', 'asset_receivable'], ['parent_state', '=', 'posted']]"
@@ -194,11 +199,14 @@ operations:
     steps:
       company: {when: odoo_relies_on_user(), call: confirm_company}
       type: {result: "input.amount < 0 ? 'outbound' : 'inbound'"}
-      found: {call: find_payment, with: {reference: input.reference, amount: input.amount}}
+      found:
+        call: find_payment
+        known: "default(input.hint.debts, null) == null ? null : {'row': null}"
+        with: {reference: input.reference, amount: input.amount}
       document:
         when: has(input.document_id)
         call: read_receivables
-        with: {domain: "[['move_id', '=', int(input.document_id)]]"}
+        with: {domain: "[['move_id', '=', int(input.document_id)]]", rows?: input.hint.debts}
         expect:
           - that: "size(result.items) > 0 || default(steps.found.row.state, 'draft') != 'draft'"
             else: "'the document that ' + input.reference + ' pays is not posted in Odoo'"
@@ -217,22 +225,31 @@ operations:
         when: steps.found.row == null
         call: find_method
         with: {account: input.account, provider?: input.provider, type: steps.type}
+      debt: {result: "default(steps.document.items[0], {})"}
+      values:
+        when: steps.found.row == null
+        result:
+          payment_type: steps.type
+          partner_type: "'customer'"
+          partner_id: "default(steps.debt.partner, int(input.customer_id))"
+          destination_account_id?: steps.debt.account
+          currency_id: "coalesce(steps.debt.currency_id, steps.currency.id)"
+          amount: abs(input.amount.amount)
+          date: input.date
+          journal_id: steps.method.journal
+          payment_method_line_id: steps.method.id
+          payment_reference: input.reference
       created:
         unless: steps.found.row != null
-        call: create
+        call: save
         with:
           model: "'account.payment'"
-          values: >-
-            merge({'payment_type': steps.type, 'partner_type': 'customer', 'amount': abs(input.amount.amount), 'date': input.date,
-              'journal_id': steps.method.journal, 'payment_method_line_id': steps.method.id,
-              'payment_reference': input.reference, odoo_names().memo: default(or_null(default(input.text, null)), input.reference)},
-            steps.document == null ? {'partner_id': int(input.customer_id), 'currency_id': steps.currency.id}
-            : cel.bind(first, steps.document.items[0],
-              {'partner_id': first.partner, 'currency_id': first.currency_id, 'destination_account_id': first.account}))
+          fields: odoo_payment_fields()
+          values: "merge(steps.values, {odoo_names().memo: default(or_null(default(input.text, null)), input.reference)})"
       draft:
         when: steps.created != null
         call: find_payment
-        with: {reference: input.reference, amount: input.amount}
+        with: {reference: input.reference, amount: input.amount, row?: steps.created.row}
       payment: {result: "default(steps.draft, steps.found).row"}
       posted:
         unless: "steps.payment.state != 'draft'"
@@ -256,10 +273,11 @@ operations:
     steps:
       found:
         call: search
+        known: "has(input.row) ? {'rows': [input.row]} : null"
         with:
           model: "'account.payment'"
           domain: "[['partner_type', '=', 'customer'], ['payment_reference', '=', input.reference]]"
-          fields: "['state', 'amount', 'currency_id', 'payment_type', 'partner_id']"
+          fields: odoo_payment_fields()
         expect:
           - that: size(result.rows) <= 1
             else: "'Odoo has several payments with the reference ' + input.reference + ': delete the drafts that are too many'"

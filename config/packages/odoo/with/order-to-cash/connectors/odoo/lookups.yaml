@@ -48,6 +48,7 @@ operations:
     steps:
       found:
         call: search
+        known: "default(input.hint.customer.id, '') == input.id ? {'rows': [{'property_account_position_id': input.hint.customer.position}]} : null"
         with: {model: "'res.partner'", domain: "[['id', '=', int(input.id)], ['active', 'in', [true, false]]]", fields: "['property_account_position_id']"}
       note:
         when: size(steps.found.rows) == 0
@@ -96,14 +97,12 @@ operations:
       found:
         when: has(input.order.ship_to)
         call: search
+        known: "default(input.hint.sale, null) == null ? null : {'rows': [{'id': input.hint.sale.ship_to}]}"
         with:
           model: "'res.partner'"
           domain: >-
-            [['commercial_partner_id', '=', int(input.customer_id)], ['active', 'in', [true, false]],
-             ['street', '=', default(input.order.ship_to.street, false)], ['street2', '=', default(input.order.ship_to.street2, false)],
-             ['zip', '=', default(input.order.ship_to.postal_code, false)], ['city', '=', default(input.order.ship_to.city, false)],
-             ['name', '=', default(input.order.ship_to.name, input.order.customer.name)],
-             has(input.order.ship_to.country) ? ['country_id.code', '=', input.order.ship_to.country.upper()] : ['country_id', '=', false]]
+            [['commercial_partner_id', '=', int(input.customer_id)], ['active', 'in', [true, false]]]
+            + odoo_address_domain(input.order.ship_to, input.order.customer.name)
           fields: "['id']"
           limit: 1
       address:
@@ -138,10 +137,11 @@ operations:
       sold:
         when: has(input.sales_order_id)
         call: search
+        known: "default(input.hint.sale.id, 0) == int(input.sales_order_id) ? {'rows': input.hint.sale.lines} : null"
         with:
           model: "'sale.order.line'"
           domain: "[['order_id', '=', int(input.sales_order_id)], ['display_type', '=', false]]"
-          fields: "['product_id', 'product_uom_qty', 'price_unit', odoo_names().sale_taxes]"
+          fields: odoo_sold_fields()
         expect:
           - that: >-
               size(result.rows) >= size(steps.lines) && steps.lines.all(i, line,

@@ -4,34 +4,34 @@
 # tables/odoo_taxes.csv says which sales tax a country and rate are booked with: `code` is its English name, and empty for none. The rate `*` takes any
 # amount of tax, as a tax engine gives it. `account` is the code of a revenue account; if it is empty, the product's is used.
 # A document whose amounts differ stays a draft. Due dates follow the customer's payment terms.
+#
+# A hint says that Odoo had nothing of the order (`is_new`), and has its `customer`, its new `sale`, or the `debts` of its new invoice.
 
 extends: odoo
 
 operations:
-  # A contact person stands for the company. An archived customer is used, and stays archived.
-  ensure_customer:
+  # Returns the customers that fit best. A contact person stands for the company. An archived customer is used, and stays archived.
+  match_customer:
     steps:
       company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
-        when: "!has(input.known_id)"
         call: search
         with:
           model: "'res.partner'"
-          domain: >-
-            [['active', 'in', [true, false]]] + odoo_any([['ref', '=', input.reference]]
-            + (odoo_vat(default(input.customer.tax_id, null)) != null ? [['vat', 'in', [input.customer.tax_id, odoo_vat(input.customer.tax_id)]]] : [])
-            + (default(input.customer.company, false) ? [['name', '=ilike', odoo_literal(input.customer.name.trim())]]
-              : or_null(default(input.customer.email, null)) != null
-              ? [['email_normalized', 'in', [input.customer.email.trim(), input.customer.email.trim().lower()]]] : []))
-          fields: "['ref', 'vat', 'name', 'email_normalized', 'active', 'parent_id', 'commercial_partner_id']"
-        result: >-
-          result.rows.map(row, {'partner': row.commercial_partner_id, 'score': odoo_score(row, input.reference, input.customer)})
-          .filter(one, one.score >= 4)
-      best:
-        result: >-
-          has(input.known_id) ? [[int(input.known_id), input.customer.name]]
-          : cel.bind(top, math.greatest([0] + steps.found.map(one, one.score)),
-          distinct(steps.found.filter(one, one.score == top).map(one, one.partner)))
+          domain: "odoo_buyer_domain(input.reference, input.customer)"
+          fields: "['ref', 'vat', 'name', 'email_normalized', 'active', 'parent_id', 'commercial_partner_id', 'property_account_position_id']"
+        result: "result.rows.map(row, merge(row, {'score': odoo_score(row, input.reference, input.customer)})).filter(row, row.score >= 4)"
+      top: {result: "math.greatest([0] + steps.found.map(row, row.score))"}
+      best: {result: "distinct(steps.found.map(row, row.score == steps.top, row.commercial_partner_id))"}
+    result:
+      best: steps.best
+      customer: >-
+        (steps.found.map(row, steps.best.map(one, one[0]) == [row.id], {'id': string(row.id), 'position': row.property_account_position_id}) + [null])[0]
+
+  ensure_customer:
+    steps:
+      matched: {when: "!has(input.known_id)", call: match_customer, with: input}
+      best: {result: "has(input.known_id) ? [[int(input.known_id), input.customer.name]] : steps.matched.best"}
       unique:
         expect:
           - that: size(steps.best) <= 1
@@ -58,13 +58,13 @@ operations:
       posted: {call: post_document, with: "merge(input, {'type': 'out_invoice'})"}
       invoice:
         call: read_invoice
-        with: {id: "string(steps.posted.id)"}
+        with: {id: "string(steps.posted.id)", hint: "steps.posted.is_new ? {'lines': steps.posted.lines} : null"}
         expect:
           - that: >-
               result.total.currency == input.order.total.currency && (has(input.order.tax)
               ? result.total == input.order.total && result.tax == input.order.tax : result.total - result.tax == input.order.total)
             else: "result.number + ' has ' + result.total + ' with ' + result.tax + ' of tax, but the order has ' + input.order.total"
-    result: steps.invoice
+    result: "has(steps.invoice.hint) ? merge(steps.invoice, {'hint': merge(steps.invoice.hint, {'is_new': default(input.hint.is_new, false)})}) : steps.invoice"
 
   issue_credit_note:
     steps:
@@ -118,11 +118,12 @@ operations:
       # A payment does not change the lines. `edition` is not sent, and tells an invoice that was edited from its cached lines.
       lines:
         call: search
+        known: "default(input.hint.lines, null) == null ? null : {'rows': input.hint.lines}"
         cache: 10m
         with:
           model: "'account.move.line'"
           domain: "[['move_id', '=', int(input.id)], ['display_type', 'in', ['product', 'tax', 'rounding', 'payment_term']]]"
-          fields: "odoo_ledger_fields() + ['display_type', 'discount_date', 'discount_amount_currency']"
+          fields: odoo_ledger_fields()
           edition: "[steps.row.amount_total, steps.row.amount_tax, steps.row.invoice_date_due]"
         result: result.rows
       parts:
@@ -181,6 +182,7 @@ operations:
           fields: "['debit_amount_currency']"
         result: "odoo_money(sum(result.rows.map(row, row.debit_amount_currency)), steps.currency)"
     result:
+      hint?: "has(input.hint) ? {'debts': steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))} : null"
       applied?: steps.applied
       discount?: steps.discount
       written_off?: steps.written_off
@@ -202,13 +204,14 @@ operations:
   find_documents:
     steps:
       company: {when: odoo_relies_on_user(), call: confirm_company}
+      buyer: {when: has(input.buyer), call: match_customer, with: input.buyer}
       fields: {result: "['name', 'state', 'amount_untaxed', 'amount_total', 'currency_id']"}
       invoices:
         call: search
         with:
           model: "'account.move'"
-          domain: "[['move_type', '=', 'out_invoice'], ['posted_before', '=', true]] + odoo_naming('invoice_origin', 'ref', input.reference, input.number)"
-          fields: "steps.fields + ['invoice_origin', 'commercial_partner_id', 'invoice_date']"
+          domain: "[['move_type', '=', 'out_invoice']] + odoo_naming('invoice_origin', 'ref', input.reference, input.number)"
+          fields: "steps.fields + ['invoice_origin', 'commercial_partner_id', 'invoice_date', 'posted_before']"
       sales:
         when: input.sales_orders
         call: search
@@ -219,8 +222,10 @@ operations:
         result: "result.rows.filter(row, !(row.state in ['draft', 'sent']) || default(or_null(row.origin), '').split('/')[0] == input.reference)"
     result:
       documents: >-
-        (default(steps.sales, []) + steps.invoices.rows).map(row, odoo_found(row))
+        (default(steps.sales, []) + steps.invoices.rows.filter(row, row.posted_before)).map(row, odoo_found(row))
         .filter(one, !is_other_source(one.reference, input.reference, input.number))
+      customer_id?: "size(default(steps.buyer.best, [])) == 1 ? string(steps.buyer.best[0][0]) : null"
+      hint: {is_new: "size(default(steps.sales, []) + steps.invoices.rows) == 0", customer?: steps.buyer.customer}
 
   find_invoices:
     steps:
@@ -270,10 +275,7 @@ operations:
         with: {model: "'account.move'", domain: "[['id', 'in', steps.credited_ids]]", fields: "['name']"}
         result: "index_by(result.rows, 'id')"
     result:
-      changes: >-
-        steps.found.rows.map(row, merge({'revision': [string(row.id), row.write_date, row.state, string(row.amount_residual)].join(' '),
-        'changed_at': odoo_to_time(row.write_date)}, row.move_type == 'out_invoice' ? {'id': row.id, 'number': row.name}
-        : {'id': row.reversed_entry_id[0], 'number': steps.credited[string(row.reversed_entry_id[0])][0].name}))
+      changes: "steps.found.rows.map(row, odoo_change(row, steps.credited))"
       more: size(steps.found.rows) == 500
       next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
 
@@ -282,7 +284,7 @@ operations:
       booked:
         call: book_money
         with: "merge(input, has(input.invoice_id) ? {'document_id': input.invoice_id} : {})"
-    result: steps.booked
+    result: {id: steps.booked.id, hint?: "default(input.hint.is_new, false) ? {'is_new': true} : null"}
 
   # Cancels the payment. Before version 18, only its reset to draft takes it off the invoice.
   reverse_payment:
@@ -338,10 +340,8 @@ operations:
           - that: "sum(input.parts.map(part, part.net + part.tax)) == input.total"
             else: "'the parts of the credit note do not add up to ' + input.total"
       period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
-      sold:
-        when: "steps.found.row == null && size(default(input.goods, [])) > 0"
-        call: read_sold
-        with: {id: input.invoice_id, skus: "input.goods.map(one, one.sku)"}
+      skus: {result: "default(input.goods, []).map(one, one.sku) + input.parts.map(part, has(part.shipping), odoo_setting('shipping_product'))"}
+      sold: {when: "steps.found.row == null && size(steps.skus) > 0", call: read_sold, with: {id: input.invoice_id, skus: steps.skus}}
       lines:
         when: "!steps.is_posted"
         result: >-
@@ -435,6 +435,11 @@ operations:
       bank: {when: steps.found.row == null, call: find_method, with: {account: "'bank'", type: "input.amount < 0 ? 'outbound' : 'inbound'"}}
       fees: {when: "steps.found.row == null && input.fees != 0", call: find_accounts, with: {codes: "[odoo_setting('fees_account')]"}}
       currency: {when: steps.found.row == null, call: find_currency, with: {code: input.amount.currency}}
+      items:
+        when: steps.found.row == null
+        result: >-
+          [['Payout', steps.bank.account, input.amount], ['Payout', steps.clearing.account, -input.amount]] + (input.fees == 0 ? []
+          : [['Fees', steps.fees[odoo_setting('fees_account')][0].id, input.fees], ['Fees', steps.clearing.account, -input.fees]])
       created:
         unless: steps.found.row != null
         call: create
@@ -447,10 +452,8 @@ operations:
             journal_id: steps.clearing.journal
             currency_id: steps.currency.id
             line_ids: >-
-              ([['Payout', steps.bank.account, input.amount], ['Payout', steps.clearing.account, -input.amount]] + (input.fees == 0 ? []
-              : [['Fees', steps.fees[odoo_setting('fees_account')][0].id, input.fees], ['Fees', steps.clearing.account, -input.fees]]))
-              .map(one, [0, 0, merge({'name': one[0], 'account_id': one[1], 'currency_id': steps.currency.id, 'amount_currency': one[2].amount,
-                'tax_ids': [[6, 0, []]]}, steps.currency.own ? {'balance': one[2].amount} : {})])
+              steps.items.map(one, [0, 0, merge({'name': one[0], 'account_id': one[1], 'currency_id': steps.currency.id, 'amount_currency': one[2].amount,
+              'tax_ids': [[6, 0, []]]}, steps.currency.own ? {'balance': one[2].amount} : {})])
       draft: {when: steps.created != null, call: find_payout, with: input}
       entry: {result: "default(steps.draft, steps.found).row"}
       posted:

@@ -22,20 +22,20 @@ cases:
       - {step: customer.found, answer: {body: [{id: 7}]}}
       - step: created
         request:
-          path: /json/2/sale.order/create
+          path: /json/2/sale.order/web_save
           body:
-            vals_list:
-              - origin: shop-1001
-                partner_id: 7
-                order_line:
-                  - [0, 0, {product_id: 31, product_uom_qty: 2, price_unit: 33.33, discount: 0, tax_ids: [[6, 0, [4]]]}]
-                  - [0, 0, {product_id: 31, product_uom_qty: 1, price_unit: 33.34, discount: 0, tax_ids: [[6, 0, [4]]]}]
-        answer: {body: [50]}
-      - step: draft.found
+            vals:
+              origin: shop-1001
+              partner_id: 7
+              order_line:
+                - [0, 0, {product_id: 31, product_uom_qty: 2, price_unit: 33.33, discount: 0, tax_ids: [[6, 0, [4]]]}]
+                - [0, 0, {product_id: 31, product_uom_qty: 1, price_unit: 33.34, discount: 0, tax_ids: [[6, 0, [4]]]}]
         answer:
-          body: [{id: 50, name: S00050, state: draft, amount_untaxed: 100.0, currency_id: [1, EUR], partner_id: [7, Acme]}]
+          body:
+            - {id: 50, name: S00050, state: draft, amount_untaxed: 100.0, currency_id: {id: 1, display_name: EUR}, partner_id: {id: 7, display_name: Acme},
+               order_line: [{id: 8, product_id: {id: 31, display_name: Mug}}, {id: 9, product_id: {id: 31, display_name: Mug}}]}
       - {step: confirmed, answer: {body: true}}
-    result: {id: "50", number: S00050}
+    result: {id: "50", number: S00050, hint: {is_new: false, sale: {id: 50, lines: [{id: 8, product_id: [31]}, {id: 9}]}}}
 
   - name: a quotation with another amount is not confirmed
     operation: book_order

@@ -11,7 +11,7 @@ operations:
     steps:
       hooks: {expect: [{that: "odoo_check_sales_order_hooks(input.order) == ''", else: "odoo_check_sales_order_hooks(input.order)"}]}
       company: {when: odoo_relies_on_user(), call: confirm_company}
-      found: {call: find_order, with: {reference: input.reference}}
+      found: {call: find_order, with: {reference: input.reference}, known: odoo_none_if_new(input)}
       ours:
         when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
         call: confirm_customer
@@ -32,7 +32,7 @@ operations:
         expect:
           - that: "size(result.rows) == 1 || steps.currency.own"
             else: "'Odoo has no price list in ' + input.order.total.currency + ': create one under Sales, Products, Pricelists'"
-      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id}}
+      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
       position:
         when: "odoo_id(default(steps.customer.position, false)) != null"
         call: confirm_position
@@ -55,13 +55,17 @@ operations:
               line.tax_ids == null ? {} : {taxes: [[6, 0, line.tax_ids]]}), line.values)]))
       created:
         unless: steps.found.row != null
-        call: create
+        call: save
         with:
           model: "'sale.order'"
           values: "merge(steps.values, sales_order_values(input.order))"
+          fields: odoo_order_fields()
+          lines: "'order_line'"
+          line_fields: odoo_sold_fields()
       draft:
         when: steps.created != null
         call: find_order
+        known: "has(steps.created.row) ? steps.created : null"
         with: {reference: input.reference}
       order: {result: "default(steps.draft, steps.found).row"}
       net: {result: "odoo_money(steps.order.amount_untaxed, steps.order.currency_id[1])"}
@@ -80,12 +84,18 @@ operations:
         when: "input.order.date != date(now) && steps.order.state != 'cancel'"
         call: write
         with: {model: "'sale.order'", ids: "[steps.order.id]", values: {date_order: "input.order.date + ' 12:00:00'"}}
-    result: {id: steps.order.id, number: steps.order.name}
+      sale:
+        when: "default(steps.created.lines, null) != null"
+        result: {id: steps.order.id, ship_to: steps.ship_to.id, lines: "steps.created.lines.map(row, merge(row, {'product_id': [row.product_id[0]]}))"}
+    result:
+      id: steps.order.id
+      number: steps.order.name
+      hint: {is_new: "default(input.hint.is_new, false)", customer?: steps.customer, sale?: steps.sale}
 
   # A warehouse may pick, pack and ship in up to three transfers, each of which waits for the one before.
   deliver_order:
     steps:
-      first: {call: ship_goods, with: {id: input.id}}
+      first: {call: ship_goods, with: {id: input.id, hint?: input.hint}}
       second: {when: "size(steps.first.left) > 0", call: ship_goods, with: {id: input.id}}
       third: {when: "size(default(steps.second.left, [])) > 0", call: ship_goods, with: {id: input.id}}
       delivered:

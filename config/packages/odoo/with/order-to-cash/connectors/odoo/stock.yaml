@@ -10,7 +10,7 @@ operations:
         with:
           model: "'sale.order'"
           domain: "[['origin', '=', input.reference]]"
-          fields: "['name', 'state', 'amount_untaxed', 'currency_id', 'partner_id']"
+          fields: odoo_order_fields()
         expect:
           - that: size(result.rows) <= 1
             else: "'Odoo has several sales orders with the source ' + input.reference + ': delete the quotations that are too many'"
@@ -79,6 +79,7 @@ operations:
         with: {model: "'stock.picking'", method: "'button_validate'", ids: steps.ids}
     result:
       transfers: steps.ids
+      has_left: "default(steps.validated.is_done, false) && size(steps.open) == size(steps.found.moves) && steps.open.all(move, move.picking_code == 'outgoing')"
       was_returned: "size(steps.open) == 0 && steps.found.moves.exists(move, odoo_id(move.origin_returned_move_id) != null && move.state == 'done')"
 
   # Returns the names of the products that are left to deliver.
@@ -87,6 +88,7 @@ operations:
       validated: {call: validate_transfers, with: {id: input.id, returns: false}}
       order:
         call: read_order_lines
+        known: "default(input.hint.is_new, false) && steps.validated.has_left ? {'state': 'sale', 'goods': []} : null"
         with: {id: input.id}
         expect:
           - that: "result.state in ['sale', 'done'] || steps.validated.was_returned"

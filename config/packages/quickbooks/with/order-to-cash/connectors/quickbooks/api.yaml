@@ -134,11 +134,16 @@ operations:
         call: query
         with: {kind: "'Payment'", where: "quickbooks_in('Id', steps.ids)"}
         result: "result.rows.map(row, math.least(quickbooks_applied(row, 'CreditMemo', null), quickbooks_applied(row, 'Invoice', input.row.Id)))"
-    result: >-
-      merge(quickbooks_match(input.row), {'customer_id': input.row.CustomerRef.value, 'due': default(input.row.DueDate, null),
-      'total': money(input.row.TotalAmt, input.row.CurrencyRef.value), 'tax': money(quickbooks_tax(input.row), input.row.CurrencyRef.value),
-      'credited': money(sum(default(steps.credits, [])), input.row.CurrencyRef.value), 'cancelled': quickbooks_is_voided(input.row),
-      'parts': quickbooks_parts(input.setup, input.row)})
+      amounts:
+        result:
+          customer_id: input.row.CustomerRef.value
+          due: "default(input.row.DueDate, null)"
+          total: "money(input.row.TotalAmt, input.row.CurrencyRef.value)"
+          tax: "money(quickbooks_tax(input.row), input.row.CurrencyRef.value)"
+          credited: "money(sum(default(steps.credits, [])), input.row.CurrencyRef.value)"
+          cancelled: quickbooks_is_voided(input.row)
+          parts: "quickbooks_parts(input.setup, input.row)"
+    result: "merge(quickbooks_match(input.row), steps.amounts)"
 
   # Posts an invoice or a credit memo of these `lines`, unless `found` is it. There are no drafts: one that comes out with other amounts is
   # deleted at once, unless somebody has changed or paid it.
@@ -151,6 +156,7 @@ operations:
       code:
         when: "size(steps.taxed) > 0"
         result: "coalesce(input.code, quickbooks_tax_code(input.setup, steps.place, default(steps.taxed[0].tax_rate, 0)), null)"
+      is_coded: {result: "!input.setup.uses_tax || default(steps.lines, []).all(line, line.code != null)"}
       taxable:
         when: "steps.found == null"
         expect:
@@ -158,12 +164,12 @@ operations:
             else: "'there is tax of ' + input.tax + ', but the company has not set up tax'"
           - that: "size(steps.taxed) == 0 || steps.code != null || default(input.tax, 0) == 0"
             else: "'the company has no default tax code: name one in tables/quickbooks_taxes.csv, with the country ' + steps.place.country + ' and the rate *'"
-          - that: "!input.setup.uses_tax || steps.lines.all(line, line.code != null)"
+          - that: "steps.is_coded || default(input.tax, null) != null || !is_taxed_as_at_home(quickbooks_tax_rows(input.setup), steps.place)"
+            else: "'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'"
+          - that: steps.is_coded
             else: >-
-              default(input.tax, null) == null && is_taxed_as_at_home(quickbooks_tax_rows(input.setup), steps.place)
-              ? 'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'
-              : describe_missing_tax('tables/quickbooks_taxes.csv', quickbooks_tax_rows(input.setup), steps.place,
-                default(steps.lines.filter(line, line.code == null)[0].tax_rate, 0)) + ', or names no tax code that exists'
+              describe_missing_tax('tables/quickbooks_taxes.csv', quickbooks_tax_rows(input.setup), steps.place,
+              default(steps.lines.filter(line, line.code == null)[0].tax_rate, 0)) + ', or names no tax code that exists'
       currency: {when: "steps.found == null", call: read_currency, with: {currency: input.total.currency, date: input.record.TxnDate}}
       taxing: {when: "steps.found == null", result: "quickbooks_taxing(input.setup, steps.lines, default(input.tax, null), steps.code)"}
       created:

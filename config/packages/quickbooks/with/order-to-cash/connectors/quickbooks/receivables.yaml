@@ -3,7 +3,7 @@
 # All goods are sold as one service, so no stock is booked. QuickBooks numbers the invoices. Each record has its reference in its private
 # note, which must stay there. There are no drafts: an invoice that comes out with other amounts is deleted at once.
 # Void invoices instead of deleting them. No query lists a deleted one, so it opens an exception only when it is next read for a payment, a
-# credit or a reminder.
+# credit or a reminder. A hint is the record of an invoice that was just created.
 #
 # The names and types in the requests are validated against Intuit's XML schemas (intuit/QuickBooks-V3-PHP-SDK, src/XSD); no real company was
 # called. They do not show which filters QuickBooks accepts, or when it lets tax be overridden: that is from its documentation. Run
@@ -13,11 +13,9 @@ extends: quickbooks
 
 operations:
   # QuickBooks can search only names and email addresses, and shows the last five characters of a tax id. So reference and tax id choose among
-  # the customers of this name or address. A customer has one currency for good, and its name must differ from every other customer's,
-  # vendor's and employee's: a second one gets its reference and currency added.
-  ensure_customer:
+  # the customers of this name or address. Returns those that fit best.
+  match_customer:
     steps:
-      currency: {call: read_currency, with: {currency: input.currency}}
       names:
         result: >-
           cel.bind(name, quickbooks_name(input.customer.name),
@@ -34,15 +32,30 @@ operations:
         call: query
         with: {kind: "'Customer'", where: "'PrimaryEmailAddr = ' + quickbooks_quote(steps.email)"}
         result: "result.rows.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)"
-      fitting:
-        result: >-
-          steps.known != null ? [steps.known]
-          : cel.bind(mailed, default(steps.mailed, []),
-          cel.bind(all, distinct(mailed + steps.named.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)),
-          cel.bind(tail, default(input.customer.tax_id, '').reverse().substring(0, 5).reverse(),
-          ([all.filter(row, default(row.Notes, '').contains(quickbooks_mark(input.reference))),
-            all.filter(row, size(tail) == 5 && default(row.PrimaryTaxIdentifier, '').endsWith(tail)),
-            (default(input.customer.company, false) ? all : mailed).filter(row, !default(row.Job, false))].filter(some, size(some) > 0) + [[]])[0])))
+      all: {result: "distinct(default(steps.mailed, []) + default(steps.named, []).filter(row, default(row.CurrencyRef.value, input.currency) == input.currency))"}
+      tail: {result: "default(input.customer.tax_id, '').reverse().substring(0, 5).reverse()"}
+      by_rule:
+        result:
+          - "steps.known == null ? [] : [steps.known]"
+          - "steps.all.filter(row, default(row.Notes, '').contains(quickbooks_mark(input.reference)))"
+          - "steps.all.filter(row, size(steps.tail) == 5 && default(row.PrimaryTaxIdentifier, '').endsWith(steps.tail))"
+          - "(default(input.customer.company, false) ? steps.all : default(steps.mailed, [])).filter(row, !default(row.Job, false))"
+    result: {best: "(steps.by_rule.filter(some, size(some) > 0) + [[]])[0]", names: steps.names, named: steps.named}
+
+  find_customer:
+    steps:
+      found: {call: match_customer, with: input}
+    result: {id?: "size(steps.found.best) == 1 ? steps.found.best[0].Id : null"}
+
+  # A customer has one currency for good, and its name must differ from every other customer's, vendor's and employee's: a second one gets
+  # its reference and currency added.
+  ensure_customer:
+    steps:
+      currency: {call: read_currency, with: {currency: input.currency}}
+      found: {call: match_customer, with: input}
+      names: {result: steps.found.names}
+      fitting: {result: steps.found.best}
+      email: {result: "or_null(default(input.customer.email, null))"}
       one:
         expect:
           - that: "size(steps.fitting) <= 1"
@@ -60,7 +73,7 @@ operations:
         with:
           kind: "'Customer'"
           record:
-            DisplayName: "steps.names[size(steps.named) + size(flatten(steps.others)) == 0 ? 0 : 1]"
+            DisplayName: "steps.names[size(steps.found.named) + size(flatten(steps.others)) == 0 ? 0 : 1]"
             PrintOnCheckName: "steps.names[0]"
             Notes: "quickbooks_mark(input.reference)"
             CurrencyRef: steps.currency.CurrencyRef
@@ -103,7 +116,15 @@ operations:
           tax?: input.order.tax
           record: "merge(steps.record, invoice_values(input.order))"
       invoice: {call: describe_invoice, with: {row: steps.posted, setup: steps.setup}}
-    result: steps.invoice
+      hint:
+        when: "steps.found.row == null"
+        result:
+          Id: steps.posted.Id
+          DocNumber?: steps.posted.DocNumber
+          CustomerRef: {value: steps.posted.CustomerRef.value}
+          CurrencyRef: steps.posted.CurrencyRef
+          Balance: steps.posted.Balance
+    result: "merge(steps.invoice, {'hint': steps.hint})"
 
   read_invoice:
     steps:
@@ -151,7 +172,8 @@ operations:
     result:
       changes: >-
         steps.changed.map(row, {'id': row.Id, 'number': quickbooks_number(row), 'changed_at': row.MetaData.LastUpdatedTime,
-        'revision': '%s %s %s'.format([row.MetaData.LastUpdatedTime, row.SyncToken, row.Balance])})
+        'revision': '%s %s %s'.format([row.MetaData.LastUpdatedTime, row.SyncToken, row.Balance]),
+        'paid': row.Balance == 0 && !quickbooks_is_voided(row)})
       more: "size(steps.changed) == 1000"
       next?: "size(steps.changed) == 1000 ? {'at': string(timestamp(last(steps.changed).MetaData.LastUpdatedTime))} : null"
 
@@ -160,10 +182,11 @@ operations:
     steps:
       positive:
         expect: [{that: "input.amount > 0", else: "'a payment of ' + input.amount + ' cannot be booked'"}]
-      invoice: {when: "has(input.invoice_id)", call: find_invoice, with: {id: input.invoice_id}}
+      invoice: {when: "has(input.invoice_id)", call: find_invoice, with: {id: input.invoice_id}, known: "default(input.hint, null)"}
       customer_id: {result: "coalesce(steps.invoice.CustomerRef.value, input.customer_id)"}
       found:
         call: find_marked
+        known: "has(input.hint) ? {'row': null} : null"
         with: {kind: "'Payment'", where: "quickbooks_recent(steps.customer_id, input.date)", reference: input.reference}
         result: result.row
       open:

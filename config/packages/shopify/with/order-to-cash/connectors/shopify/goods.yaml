@@ -60,7 +60,9 @@ operations:
           variables: {search: "shopify_search('sku', input.sku)"}
         result: "result.inventoryItems.nodes.filter(one, one.tracked && one.sku == input.sku)"
       single:
-        expect: [{that: "steps.items.all(one, size(one.inventoryLevels.nodes) == 1)", else: "'Shopify keeps ' + input.sku + ' in several locations, or in none'"}]
+        expect:
+          - {that: "size(steps.items) <= 1", else: "'Shopify has several variants with the SKU ' + input.sku + ', and each would get the whole stock'"}
+          - {that: "steps.items.all(one, size(one.inventoryLevels.nodes) == 1)", else: "'Shopify keeps ' + input.sku + ' in several locations, or in none'"}
       changes:
         result: >-
           steps.items.map(one, {'inventoryItemId': one.id, 'locationId': one.inventoryLevels.nodes[0].location.id, 'quantity': input.available,

@@ -10,6 +10,7 @@ operations:
       lines: {result: "input.lines.filter(line, line.amount != 0)"}
       found:
         call: find
+        known: "default(input.hint.is_new, false) ? {'rows': []} : null"
         with:
           model: "'account.move'"
           domain: "[['description', '=', input.reference], ['company', '=', tryton_company()]]"

@@ -1,18 +1,20 @@
 # Customers, invoices and payments. An invoice has the reference as "Reference" and the order's number as "Description", a ledger move
 # has the reference as "Description", and a customer has it as an identifier.
+#
+# A hint says that Tryton had nothing of the order (`is_new`), or has the `balance` of its new invoice.
 
 extends: tryton
 
 operations:
-  # An archived customer counts if no active one fits as well, and stays archived. A replaced one stands for its successor.
-  ensure_customer:
+  # Returns the customers that fit best. An archived one counts if no active one fits as well, and stays archived. A replaced one stands for
+  # its successor.
+  match_customer:
     steps:
-      tax_id: {result: "or_null(regex.replace(default(input.customer.tax_id, ''), '[^A-Za-z0-9]', '').upper())"}
+      tax_id: {result: tryton_compact_tax_id(input.customer)}
       # A company's email address is only that of a contact, so its name counts instead.
       name: {result: "default(input.customer.company, false) ? or_null(default(tryton_text(input.customer.name), '').lower()) : null"}
       email: {result: "default(input.customer.company, false) ? null : or_null(default(input.customer.email, '').lower())"}
       found:
-        when: "!has(input.known_id)"
         call: find
         with:
           model: "'party.party'"
@@ -25,15 +27,24 @@ operations:
           fields: >-
             'name code active replaced_by identifiers.type identifiers.code identifiers.code_compact identifiers.active '
             + 'contact_mechanisms.value contact_mechanisms.active'
-      best:
-        result: >-
-          has(input.known_id) ? [int(input.known_id)]
-          : ([tryton_best(steps.found.rows.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])),
-            steps.tax_id == null ? [] : tryton_best(steps.found.rows.map(party,
-              [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])),
-            tryton_best(steps.found.rows.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])),
-            tryton_best(steps.found.rows.map(party, [party, [party].filter(one, default(one.name, '').lower() == steps.name)]))
-          ].filter(ids, size(ids) > 0) + [[]])[0]
+      parties: {result: steps.found.rows}
+      by_rule:
+        result:
+          - "steps.parties.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])"
+          - >-
+            steps.tax_id == null ? []
+            : steps.parties.map(party, [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])
+          - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])"
+          - "steps.parties.map(party, [party, [party].filter(one, default(one.name, '').lower() == steps.name)])"
+    result:
+      best: "(steps.by_rule.map(pairs, tryton_best(pairs)).filter(ids, size(ids) > 0) + [[]])[0]"
+      rows: steps.parties
+
+  ensure_customer:
+    steps:
+      tax_id: {result: tryton_compact_tax_id(input.customer)}
+      found: {when: "!has(input.known_id)", call: match_customer, with: input}
+      best: {result: "has(input.known_id) ? [int(input.known_id)] : steps.found.best"}
       unique:
         expect:
           - that: "size(steps.best) <= 1"
@@ -67,6 +78,7 @@ operations:
       net: {result: "sum(input.order.lines.map(line, line.net))"}
       found:
         call: find
+        known: "default(input.hint.is_new, false) ? {'rows': []} : null"
         with:
           model: "'account.invoice'"
           domain: >-
@@ -127,7 +139,16 @@ operations:
           - that: "tryton_mismatch(item, steps.net, default(input.order.tax, null)) == null"
             else: "item.number + ': ' + tryton_mismatch(item, steps.net, default(input.order.tax, null))"
       known: {when: "steps.posted == null", call: read_invoice, with: {id: "string(steps.found.posted[0].id)"}}
-    result: "steps.posted == null ? steps.known : tryton_invoice(steps.posted, [])"
+      hint:
+        when: "steps.posted != null"
+        result:
+          balance:
+            id: steps.posted.id
+            number: steps.posted.number
+            account: steps.posted.account
+            party: steps.posted.party.id
+            open: tryton_number(steps.posted.amount_to_pay)
+    result: "steps.posted == null ? steps.known : merge(tryton_invoice(steps.posted, []), {'hint': steps.hint})"
 
   # It is an invoice with negative quantities.
   issue_credit_note:
@@ -201,6 +222,7 @@ operations:
   # A clerk may have written the order's number as "Reference" or as "Description".
   find_documents:
     steps:
+      buyer: {when: has(input.buyer), call: match_customer, with: input.buyer}
       named:
         result: >-
           [['company', '=', tryton_company()], ['OR', ['reference', 'in', [input.reference] + spell_number(input.number)],
@@ -208,16 +230,20 @@ operations:
       fields: {result: "'number reference description state party.replaced_by currency.code untaxed_amount total_amount '"}
       invoices:
         call: find
-        with: {model: "'account.invoice'", domain: "steps.named + [['type', '=', 'out'], ['number', '!=', null]]", fields: "steps.fields + 'invoice_date'"}
-        result: "result.rows.filter(row, tryton_number(row.total_amount) >= 0 && row.invoice_date != null)"
+        with: {model: "'account.invoice'", domain: "steps.named + [['type', '=', 'out']]", fields: "steps.fields + 'invoice_date'"}
       sales:
         when: input.sales_orders
         call: find
         with: {model: "'sale.sale'", domain: steps.named, fields: "steps.fields + 'sale_date invoice_state shipment_state'"}
-        result: "result.rows.filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || tryton_is_own(row, input.reference)))"
+      booked:
+        result: >-
+          default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || tryton_is_own(row, input.reference)))
+          + steps.invoices.rows.filter(row, row.number != null && tryton_number(row.total_amount) >= 0 && row.invoice_date != null)
     result:
+      customer_id?: "size(default(steps.buyer.best, [])) == 1 ? string(steps.buyer.best[0]) : null"
+      hint: {is_new: "size(default(steps.sales.rows, []) + steps.invoices.rows) == 0"}
       documents: >-
-        (default(steps.sales, []) + steps.invoices).filter(row, tryton_is_own(row, input.reference)
+        steps.booked.filter(row, tryton_is_own(row, input.reference)
         || !is_other_source(default(row.reference, ''), input.reference, input.number)
         && spell_number(input.number).exists(number, number in [row.reference, row.description])).map(row, tryton_found(row))
 
@@ -261,7 +287,7 @@ operations:
              ['OR', ['write_date', '>', steps.since], ['id', '>', default(input.cursor.after.id, 0)]]]
           order: "[['write_date', 'ASC'], ['id', 'ASC']]"
           limit: "200"
-          fields: "'number write_date total_amount'"
+          fields: "'number state write_date total_amount'"
         result: {rows: result.rows, credit_notes: "result.rows.filter(row, tryton_number(row.total_amount) < 0).map(row, row.id)"}
       credits:
         when: "size(steps.found.credit_notes) > 0"
@@ -269,7 +295,7 @@ operations:
         with: {model: "'account.invoice'", domain: "[['id', 'in', steps.found.credit_notes]]", fields: "'write_date origin_invoices.number'"}
     result:
       changes: >-
-        steps.found.rows.filter(row, tryton_number(row.total_amount) >= 0).map(row, tryton_change(row, row))
+        steps.found.rows.filter(row, tryton_number(row.total_amount) >= 0).map(row, merge(tryton_change(row, row), {'paid': row.state == 'paid'}))
         + flatten(default(steps.credits.rows, []).map(note, note.origin_invoices.filter(one, one.number != null).map(one, tryton_change(one, note))))
       more: size(steps.found.rows) == 200
       next?: "size(steps.found.rows) == 200 ? {'at': tryton_to_time(last(steps.found.rows).write_date), 'id': last(steps.found.rows).id} : null"
@@ -277,7 +303,11 @@ operations:
   # Money beyond what is open of the invoice stays on the customer's account.
   book_payment:
     steps:
-      invoice: {when: has(input.invoice_id), call: read_balance, with: {id: input.invoice_id, currency: input.amount.currency}}
+      invoice:
+        when: has(input.invoice_id)
+        call: read_balance
+        known: "default(input.hint.balance, null)"
+        with: {id: input.invoice_id, currency: input.amount.currency}
       party: {when: "steps.invoice == null", call: read, with: {model: "'party.party'", id: input.customer_id, fields: "'account_receivable'"}}
       defaults:
         when: "steps.party != null && steps.party.account_receivable == null"
@@ -296,6 +326,7 @@ operations:
           date: input.date
           currency: input.amount.currency
           origin?: "'account.invoice,' + input.invoice_id"
+          hint: {is_new: "default(input.hint.balance, null) != null"}
           obstacle: "input.amount < 0 && has(input.invoice_id) ? 'Tryton takes no negative payment for an invoice' : ''"
           lines: >-
             [{'account': tryton_account(input.account, input.amount.currency, default(input.provider, null)), 'amount': input.amount.amount, 'text': default(input.text, null)},
@@ -409,7 +440,7 @@ operations:
             currency: steps.invoice.currency.id
             lines: >-
               [['create', flatten(steps.parts.map(part,
-              tryton_credit_part(part.net, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
+              tryton_credit_part(part, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
               .map(line, merge(line, default(steps.account, {})))]]
       posted:
         when: "size(steps.known) == 0"
@@ -420,7 +451,9 @@ operations:
           values: {description: "'Credit for ' + steps.invoice.number"}
           net: steps.net
           tax: steps.tax
-          expected: "steps.parts.map(part, {'key': part.groups[0].key, 'tax': -part.tax.amount})"
+          expected: >-
+            distinct(steps.parts.map(part, part.groups[0].key))
+            .map(key, {'key': key, 'tax': -sum(steps.parts.map(part, part.groups[0].key == key, part.tax.amount))})
       note: {result: "steps.posted == null ? steps.known[0] : steps.posted"}
       same:
         expect:

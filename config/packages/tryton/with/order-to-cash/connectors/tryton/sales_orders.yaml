@@ -9,6 +9,7 @@ operations:
       hooks: {expect: [{that: "tryton_check_sales_order_hooks(input.order) == ''", else: "tryton_check_sales_order_hooks(input.order)"}]}
       found:
         call: find
+        known: "default(input.hint.is_new, false) ? {'rows': []} : null"
         with:
           model: "'sale.sale'"
           domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()]]"
@@ -73,7 +74,7 @@ operations:
         expect:
           - that: "steps.last.number != null && !(steps.last.state in ['draft', 'quotation'])"
             else: "'Tryton has left the sale in the state ' + steps.last.state"
-    result: {id: steps.sale.id, number: steps.last.number}
+    result: {id: steps.sale.id, number: steps.last.number, hint?: input.hint}
 
   deliver_order:
     steps:

@@ -57,7 +57,9 @@ operations:
           query: >-
             'query($sku: String!) { found: productVariants(options: {filter: {sku: {eq: $sku}}}) { items { id stockLevels { stockLocationId stockOnHand stockAllocated } } } }'
           variables: {sku: input.sku}
-        expect: [{that: "result.found.items.all(one, size(one.stockLevels) == 1)", else: "'Vendure keeps ' + input.sku + ' in several locations, or in none'"}]
+        expect:
+          - {that: "size(result.found.items) <= 1", else: "'Vendure has several variants with the SKU ' + input.sku + ', and each would get the whole stock'"}
+          - {that: "result.found.items.all(one, size(one.stockLevels) == 1)", else: "'Vendure keeps ' + input.sku + ' in several locations, or in none'"}
         result: "result.found.items.filter(one, one.stockLevels[0].stockOnHand - one.stockLevels[0].stockAllocated != input.available)"
       written:
         unless: "size(steps.variants) == 0"

@@ -1,6 +1,7 @@
 # Xero keeps the receivables. Invoices and credit notes are saved as drafts, compared with what was sent, and only then approved.
 #
-# Lines name no Xero item, so no stock is booked. A paid order takes 11 of the 5,000 calls that Xero allows a day, and the poll 288.
+# Lines name no Xero item, so no stock is booked. A paid order of a known customer takes 5 of the 5,000 calls that Xero allows a day, and
+# the poll 288. A hint is the record of an invoice that was just approved.
 # An invoice has no place for a link by which the customer pays.
 #
 # The requests are validated against Xero's OpenAPI description and its Python library; no real organisation was called. Neither shows which
@@ -10,8 +11,8 @@
 extends: xero
 
 operations:
-  # Names are unique in Xero, so a second customer of a name gets its reference added.
-  ensure_customer:
+  # Returns the contacts that fit best.
+  match_customer:
     steps:
       wanted:
         result:
@@ -33,14 +34,32 @@ operations:
           page_size: 1000
         result: result.rows
       active: {result: "default(steps.contacts, []).filter(one, one.ContactStatus == 'ACTIVE')"}
-      fitting:
-        result: >-
-          steps.known != null ? [steps.known.row]
-          : cel.bind(numbered, steps.contacts.filter(one, default(one.ContactNumber, '') == steps.wanted.number),
-          cel.bind(taxed, steps.active.filter(one, default(one.TaxNumber, '').upper() == default(steps.wanted.tax_id, '"').upper()),
-          cel.bind(alike, steps.active.filter(one, default(input.customer.company, false) ? one.Name.lower() == steps.wanted.name.lower()
-            : default(one.EmailAddress, '').lower() == default(steps.wanted.email, '"').lower()),
-          ([numbered, taxed.filter(one, one in alike), taxed, alike].filter(some, size(some) > 0) + [[]])[0])))
+      rules:
+        when: "steps.known == null"
+        result:
+          numbered: "steps.contacts.filter(one, default(one.ContactNumber, '') == steps.wanted.number)"
+          taxed: "steps.active.filter(one, steps.wanted.tax_id != null && default(one.TaxNumber, '').upper() == steps.wanted.tax_id.upper())"
+          alike: >-
+            steps.active.filter(one, default(input.customer.company, false) ? one.Name.lower() == steps.wanted.name.lower()
+            : steps.wanted.email != null && default(one.EmailAddress, '').lower() == steps.wanted.email.lower())
+    result:
+      wanted: steps.wanted
+      is_name_taken: "steps.active.exists(one, one.Name.lower() == steps.wanted.name.lower())"
+      best: >-
+        steps.known != null ? [steps.known.row] : ([steps.rules.numbered, steps.rules.taxed.filter(one, one in steps.rules.alike), steps.rules.taxed,
+        steps.rules.alike].filter(some, size(some) > 0) + [[]])[0]
+
+  find_customer:
+    steps:
+      found: {call: match_customer, with: input}
+    result: {id?: "steps.found.best.map(one, one.ContactStatus) == ['ACTIVE'] ? steps.found.best[0].ContactID : null"}
+
+  # Names are unique in Xero, so a second customer of a name gets its reference added.
+  ensure_customer:
+    steps:
+      found: {call: match_customer, with: input}
+      wanted: {result: steps.found.wanted}
+      fitting: {result: steps.found.best}
       one:
         expect:
           - that: "size(steps.fitting) <= 1"
@@ -54,8 +73,7 @@ operations:
           kind: "'Contacts'"
           record:
             ContactNumber: steps.wanted.number
-            Name: >-
-              steps.wanted.name + (steps.active.exists(one, one.Name.lower() == steps.wanted.name.lower()) ? ' (' + steps.wanted.number + ')' : '')
+            Name: "steps.wanted.name + (steps.found.is_name_taken ? ' (' + steps.wanted.number + ')' : '')"
             EmailAddress?: steps.wanted.email
             TaxNumber?: steps.wanted.tax_id
             Addresses:
@@ -118,7 +136,10 @@ operations:
           - that: "!xero_is_draft(result.row) && result.row.Total == steps.draft.Total"
             else: "result.row.InvoiceNumber + ' is ' + result.row.Status.lower() + ' and has ' + xero_amounts(result.row) + ' after its approval'"
         result: result.row
-    result: "xero_invoice(coalesce(steps.approved, steps.found))"
+      hint:
+        when: "steps.approved != null"
+        result: {InvoiceNumber: steps.approved.InvoiceNumber, CurrencyCode: steps.approved.CurrencyCode, AmountDue: steps.approved.AmountDue}
+    result: "merge(xero_invoice(coalesce(steps.approved, steps.found)), {'hint': steps.hint})"
 
   issue_credit_note:
     steps:
@@ -178,7 +199,7 @@ operations:
       changes: >-
         steps.changed.map(row, row.Status in ['AUTHORISED', 'PAID', 'VOIDED'], {'id': row.InvoiceID, 'number': default(row.InvoiceNumber, ''),
         'revision': '%s %s %s'.format([parse_time(row.UpdatedDateUTC, 'odata'), row.Status, row.AmountDue]),
-        'changed_at': string(parse_time(row.UpdatedDateUTC, 'odata'))})
+        'changed_at': string(parse_time(row.UpdatedDateUTC, 'odata')), 'paid': row.Status == 'PAID'})
       more: "size(steps.changed) == 500"
       next?: "size(steps.changed) == 500 ? {'page': steps.page + 1} : null"
 
@@ -195,7 +216,11 @@ operations:
   pay_invoice:
     steps:
       reference: {result: "xero_reference(input.reference, 255)"}
-      invoice: {call: read, with: {kind: "'Invoices'", id: input.invoice_id}, result: result.row}
+      invoice:
+        call: read
+        known: "has(input.hint) ? {'row': input.hint} : null"
+        with: {kind: "'Invoices'", id: input.invoice_id}
+        result: result.row
       found: {result: "xero_with_reference(default(steps.invoice.Payments, []), steps.reference)"}
       open:
         when: "size(steps.found) == 0"
