@@ -85,5 +85,5 @@ def start_for_orders(place: Any, sandbox_url: str) -> list[Any]:
     service = harness.Server(place, port, [program], variables).wait_until_ready()
     server = start_server(place, service)
     for key in range(100):  # Spread over the partitions, so that their start is not measured.
-        post_until_answered(server.build_url(f"/Invoice/{key}/open"))
+        post_until_answered(server.build_url(f"/Invoice/{key}/paid"))
     return [server, service]

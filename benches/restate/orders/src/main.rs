@@ -115,6 +115,11 @@ impl Invoice {
         context.set("payment", payment);
         Ok(())
     }
+
+    #[handler]
+    async fn paid(&self, context: SharedObjectContext<'_>) -> HandlerResult<bool> {
+        Ok(context.get::<Json<Value>>("payment").await?.is_some())
+    }
 }
 
 #[tokio::main]
