@@ -269,7 +269,8 @@ def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site
         site.node.run_program("source", "poll", "stock")
         free = site.erp.read_books()["stock"][sku] - 2
         site.node.wait_until(lambda: read_free_stock()[sku] == free, "the ERP's free stock in the shop")
-        assert site.node.list_exceptions() == []
+        [refusal] = site.node.wait_until(site.node.list_exceptions, "the refusal of a SKU that two variants have")
+        assert "several variants with the SKU MUG" in refusal["summary"]
         # Vendure puts the goods of a cancelled order back into its stock, before anybody has seen them.
         order.cancel()
         book(site)

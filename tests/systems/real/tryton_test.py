@@ -36,8 +36,11 @@ class Books:
         return self.integration.call("tryton", operation, data)
 
     def call_twice(self, operation, **data):
-        first = self.call(operation, **data)
-        assert self.call(operation, **data) == first
+        """Only the first answer has a hint of what is new."""
+        first, second = self.call(operation, **data), self.call(operation, **data)
+        for answer in (first, second):
+            answer.pop("hint", None)
+        assert second == first
         return first
 
     def post(self, operation, **data):

@@ -190,10 +190,13 @@ functions:
         product_id: line.product_id
         quantity: line.quantity
         price_unit: line.price
-        tax_ids?: "[[6, 0, line.tax_ids]]"
+        tax_ids?: "default(line.tax_ids, null) != null ? [[6, 0, line.tax_ids]] : null"
         account_id?: line.account_id
-        sale_line_ids?: "[[4, line.sale_line]]"
+        sale_line_ids?: "default(line.sale_line, null) != null ? [[4, line.sale_line]] : null"
     is: "merge(own, line.values)"
+    examples:
+      - line: {name: Mug, product_id: 1, quantity: 2, price: 10, tax_ids: null, account_id: null, values: {}}
+        is: {name: Mug, product_id: 1, quantity: 2, price_unit: 10}
 
   # The tax that lines must have, for each set of Odoo's taxes. `slack` is how far rounding can take it from Odoo's own, in cents.
   odoo_wanted:
