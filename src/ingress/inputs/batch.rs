@@ -5,7 +5,7 @@
 //! anyone and after any crash, it is a duplicate.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::Json;
@@ -180,6 +180,8 @@ pub(crate) struct RowReader {
     header: Option<Header>,
     /// See [`FeedItem::columns`].
     columns: Option<HeaderValue>,
+    /// The time of its first row, which is `now` for the ids of all.
+    began_at: OnceLock<Value>,
 }
 
 impl RowReader {
@@ -209,6 +211,7 @@ impl RowReader {
             message,
             header: None,
             columns: None,
+            began_at: OnceLock::new(),
         })
     }
 
@@ -376,11 +379,12 @@ impl<'i> Import<'i> {
         };
         let body = Value::read_json(&raw, raw.len(), None);
         let body = body.map_err(|error| format!("it is not JSON: {error}"))?.value;
-        let declared = self.receiver.source.batch.as_ref().and_then(|batch| batch.id.as_ref());
-        let id = match declared {
+        let rule = self.receiver.source.batch.as_ref();
+        let id = match rule.and_then(|batch| batch.id.as_ref()) {
             None => format!("batch:{}:{line}", self.reader.parameters.file),
             Some(expr) => {
-                let id = expr.eval(&Scope::new().with("body", &body));
+                let now = self.reader.began_at.get_or_init(|| self.ingress.clock.now().to_string().into());
+                let id = expr.eval(&Scope::new().with("body", &body).with("now", now));
                 id.map_err(|error| format!("`batch.id`: {error}"))?.to_plain_text()
             }
         };
@@ -389,7 +393,7 @@ impl<'i> Import<'i> {
             event_type: self.reader.message.clone(),
             raw,
             body,
-            for_ever: true,
+            for_ever: !rule.is_some_and(|batch| batch.is_timed),
             is_untyped: self.reader.header.is_some(),
             columns: self.reader.columns.clone(),
         })

@@ -159,6 +159,8 @@ pub struct BatchRule {
     pub message: Spanned<String>,
     /// The unique id of a row; `None` means the file's name and the line.
     pub id: Option<Expr>,
+    /// True if `id` reads `now`, so that each import is new.
+    pub is_timed: bool,
     /// The format of the files, if it is declared.
     pub format: Option<BodyFormat>,
 }
@@ -167,8 +169,9 @@ impl BatchRule {
     /// Parses `batch:`. Mistakes are reported to the reader.
     pub(super) fn read(mut fields: Fields<'_>) -> Option<Self> {
         let message = fields.text("message");
-        let names = Names::new(["body"]);
+        let names = Names::new(["body", "now"]);
         let id = fields.optional("id").and_then(|item| reading::compile_expr(&item, &names));
+        let is_timed = id.iter().flat_map(Expr::references).any(|path| path[0] == "now");
         let format = fields.optional("format").and_then(|item| {
             let format = item.deserialize::<BodyFormat>()?;
             if format.kind != FormatKind::Csv {
@@ -180,6 +183,6 @@ impl BatchRule {
             Some(format)
         });
         fields.finish();
-        Some(Self { message: message?, id, format })
+        Some(Self { message: message?, id, is_timed, format })
     }
 }

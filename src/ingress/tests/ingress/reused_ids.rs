@@ -93,3 +93,12 @@ async fn a_row_of_a_later_file_with_a_known_id_is_named_in_the_report() {
     let found = [&report["duplicate"], &report["quarantined"], &report["lines"][0]["line"]];
     assert_eq!(found, [&json!(1), &json!(1), &json!(3)], "{report}");
 }
+
+#[tokio::test]
+async fn now_in_an_id_is_the_same_for_all_rows_of_an_import() {
+    let source = SHOP.replace("messages:", "batch: {message: paid, id: body.id + string(now)}\nmessages:");
+    let world = World::of(&[&source], 10_000, 1 << 20);
+    let text = "id,order,at,amount,note\nL1,A,x,5,a\nL1,A,x,5,a\n";
+    let report = world.api("/v1/batches/shop?format=csv&file=one", &[], text).await.json();
+    assert_eq!([&report["duplicate"], &report["quarantined"]], [&json!(1), &json!(0)], "{report}");
+}
