@@ -23,11 +23,11 @@ pub(crate) use copies::{
 pub use copies::{customer_files, find_roles, sync_system_files, system_files};
 pub(crate) use demo::demo_files;
 pub use packages::{ORDER_TO_CASH, SYNC_TEMPLATES, list_packages};
-pub(crate) use packages::{PACKAGED_TEMPLATES, find_package, list_systems_for};
+pub(crate) use packages::{PACKAGED_TEMPLATES, SCENARIOS, find_package, find_scenario, list_systems_for};
 pub use settings::{EnvSetting, list_settings};
 pub use systems::{PROOF_LEVELS, ShippedSystem, list_systems};
-pub(crate) use templates::choose_systems;
 pub use templates::{TemplateError, list_templates, template_files};
+pub(crate) use templates::{choose_scenario_systems, choose_systems};
 pub use update::{MergedCopy, UNDATED, merge_copy};
 pub(crate) use update::{ORIGINALS, split_head};
 

@@ -20,6 +20,7 @@ mod order_hooks;
 mod packages;
 mod policy;
 mod run;
+mod scenarios;
 mod schema;
 mod store;
 mod tables;

@@ -15,6 +15,7 @@ use super::packages::draft::{FolderDraft, lock_folder};
 use super::{CliError, config_dir};
 use crate::integration::{self, Files, ORDER_TO_CASH, PROOF_LEVELS, SYNC_TEMPLATES};
 use crate::shipped::{ORIGINALS, UNDATED, list_packages};
+use crate::shipped::{SCENARIOS, list_systems_for};
 
 pub(super) mod update;
 
@@ -178,6 +179,13 @@ fn list(out: Printer) -> Result<(), CliError> {
             let line = format!("For `syncline init --template {template} --use`: {}.", names.join(", "));
             parts.push(super::output::wrap(&line, 0));
         }
+        for name in SCENARIOS.map(|scenario| scenario.name) {
+            let line = format!(
+                "For `syncline init --template {name} --use`: {}.",
+                list_systems_for(name).join(", ")
+            );
+            parts.push(super::output::wrap(&line, 0));
+        }
         parts.join("\n\n")
     })
 }
@@ -186,8 +194,11 @@ fn refuse_unknown(name: &str) -> CliError {
     let systems = integration::list_systems();
     if systems.iter().any(|one| one.system == name) {
         let message = format!("`{name}` needs an integration with roles; nothing was written");
+        let mut templates = std::iter::once(ORDER_TO_CASH).chain(SCENARIOS.map(|scenario| scenario.name));
+        let template = templates.find(|template| list_systems_for(template).iter().any(|one| one == name));
+        let template = template.unwrap_or(ORDER_TO_CASH);
         return CliError::input(message)
-            .fix(format!("make one: `syncline init --template {ORDER_TO_CASH} --use {name},…`"));
+            .fix(format!("make one: `syncline init --template {template} --use {name},…`"));
     }
     let failure = CliError::input(format!("there is no connector for `{name}` to add; nothing was written"));
     match suggest(name, systems.iter().map(|one| one.system.as_str())) {

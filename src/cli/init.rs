@@ -14,7 +14,10 @@ use super::packages::draft::{FolderDraft, refuse};
 use super::packages::variables::{extend_example, render_variables};
 use super::{CliError, config_dir};
 use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES, TemplateError};
-use crate::shipped::{PACKAGED_TEMPLATES, choose_systems};
+use crate::shipped::{
+    PACKAGED_TEMPLATES, choose_scenario_systems, choose_systems, find_package, find_scenario,
+    list_systems_for,
+};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -22,7 +25,8 @@ Examples:
   syncline init returns         make ./returns
   syncline init --template      list the templates
   syncline init --template order-to-cash --use shopify,odoo,stripe
-  syncline init --template customer-sync --use odoo,hubspot";
+  syncline init --template customer-sync --use odoo,hubspot
+  syncline init --template employee --use odoo,scim,roundup";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -36,7 +40,7 @@ pub(super) struct Args {
     /// Write this template instead of the small example. Without a name, list them.
     #[arg(long, value_name = "NAME", num_args = 0..=1, default_missing_value = "")]
     template: Option<String>,
-    /// The systems for `order-to-cash` or a sync, separated by commas. `syncline connectors add` lists them.
+    /// The template's systems, separated by commas. `syncline add` lists them.
     #[arg(long = "use", value_name = "SYSTEMS")]
     systems: Vec<String>,
 }
@@ -117,12 +121,27 @@ fn write_integration(directory: &Path, files: &Files) -> Result<Vec<String>, Cli
 
 fn write_template(template: &str, systems: &[String], directory: &Path) -> Result<InitReport, CliError> {
     let explain = |error: TemplateError| refuse(&error.to_string(), &error.suggest_fix());
-    let Some(template) = PACKAGED_TEMPLATES.into_iter().find(|name| *name == template) else {
-        let files = integration::template_files(template, systems, SystemClock.now()).map_err(explain)?;
-        let report = build_report(template, &files, directory, write_integration(directory, &files)?);
-        return Ok(InitReport { settings: integration::list_settings(&files), ..report });
+    let scenario = find_scenario(template).filter(|_| !systems.is_empty());
+    let chosen = match (PACKAGED_TEMPLATES.into_iter().find(|name| *name == template), scenario) {
+        (Some(template), _) => choose_systems(template, systems),
+        (None, Some(scenario)) => choose_scenario_systems(scenario, systems),
+        (None, None) => {
+            let files = integration::template_files(template, systems, SystemClock.now()).map_err(explain)?;
+            let report = build_report(template, &files, directory, write_integration(directory, &files)?);
+            return Ok(InitReport { settings: integration::list_settings(&files), ..report });
+        }
     };
-    let (company, roles) = render_company(template, &choose_systems(template, systems).map_err(explain)?);
+    let (company, roles) = render_company(template, &chosen.map_err(explain)?);
+    if let Some(scenario) = scenario.filter(|scenario| !roles.contains_key(scenario.role)) {
+        let mut able = list_systems_for(template);
+        able.retain(|name| {
+            find_package(name).is_some_and(|one| one.manifest.fills.iter().any(|role| role == scenario.role))
+        });
+        return Err(refuse(
+            &scenario.describe_lack(),
+            &format!("add one of these to --use: {}", able.join(", ")),
+        ));
+    }
     let mut draft = FolderDraft::create(directory)?;
     draft.files.insert(COMPANY.to_owned(), company);
     let expansion = draft.complete()?;

@@ -9,8 +9,40 @@ use syncline_integration::packages::{Package, PackageKind};
 
 use super::read_built_in;
 
-/// The template whose systems fill roles.
+/// The template for orders.
 pub const ORDER_TO_CASH: &str = "order-to-cash";
+
+/// A template that is a package if systems are named, and else an extract of the first releases' files.
+#[derive(Clone, Copy)]
+pub(crate) struct Scenario {
+    pub(crate) name: &'static str,
+    pub(crate) about: &'static str,
+    /// The role without which it can do nothing.
+    pub(crate) role: &'static str,
+}
+
+impl Scenario {
+    pub(crate) fn describe_lack(self) -> String {
+        format!("`{}` needs a system for the role `{}`", self.name, self.role)
+    }
+}
+
+pub(crate) const SCENARIOS: [Scenario; 2] = [
+    Scenario {
+        name: "employee",
+        about: "accounts from the first day to the last; name systems with --use",
+        role: "directory",
+    },
+    Scenario {
+        name: "supplier",
+        about: "checked suppliers and their bills; name systems with --use",
+        role: "payables",
+    },
+];
+
+pub(crate) fn find_scenario(name: &str) -> Option<Scenario> {
+    SCENARIOS.into_iter().find(|scenario| scenario.name == name)
+}
 
 /// The templates for a sync, each with the process of its records.
 pub const SYNC_TEMPLATES: [(&str, &str); 2] = [("customer-sync", "customer"), ("item-sync", "item")];
@@ -46,9 +78,9 @@ pub(crate) fn find_package(name: &str) -> Option<Package> {
 
 /// Returns the systems that have a part in a package of processes, sorted.
 pub(crate) fn list_systems_for(processes: &str) -> Vec<String> {
+    let Some(used) = list_packages().get(processes) else { return Vec::new() };
     let all = list_packages().keys().filter_map(|name| find_package(name));
-    let systems =
-        all.filter(|one| one.manifest.kind == PackageKind::System && one.list_parts().contains(processes));
+    let systems = all.filter(|one| one.manifest.kind == PackageKind::System && one.has_part_in(used));
     systems.map(|one| one.manifest.name).collect()
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use include_dir::File;
 use serde::Serialize;
 
-use super::packages::{FOLDERS, ORDER_TO_CASH, SYNC_TEMPLATES, list_systems_for};
+use super::packages::{FOLDERS, ORDER_TO_CASH, SCENARIOS, SYNC_TEMPLATES, list_systems_for};
 use super::vendor_files;
 
 /// The table beside the packages, with the columns `system`, `about` and `proof`.
@@ -37,7 +37,8 @@ pub struct ShippedSystem {
 pub fn list_systems() -> Vec<ShippedSystem> {
     let catalog = FOLDERS.get_file(CATALOG).and_then(File::contents_utf8).unwrap_or_default();
     let usable = list_systems_for(ORDER_TO_CASH);
-    let names: BTreeSet<String> = vendor_files().into_keys().chain(usable.iter().cloned()).collect();
+    let mut names: BTreeSet<String> = vendor_files().into_keys().chain(usable.iter().cloned()).collect();
+    names.extend(SCENARIOS.iter().flat_map(|scenario| list_systems_for(scenario.name)));
     let synced = SYNC_TEMPLATES.map(|(template, _)| (template, list_systems_for(template)));
     let describe = |system: String| {
         let row = catalog.lines().find_map(|line| line.strip_prefix(system.as_str())?.strip_prefix(','));

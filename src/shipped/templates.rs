@@ -9,7 +9,10 @@ use syncline_integration::packages::Package;
 
 use super::copies::compose_copies;
 use super::excerpt::{extract_processes, list_processes};
-use super::packages::{ORDER_TO_CASH, PACKAGED_TEMPLATES, SYNC_TEMPLATES, find_package, list_systems_for};
+use super::packages::{
+    ORDER_TO_CASH, PACKAGED_TEMPLATES, SYNC_TEMPLATES, Scenario, find_package, find_scenario,
+    list_systems_for,
+};
 use super::{TUTORIAL, default_files, demo_files, read_built_in, vendor_files};
 
 /// The role without which order to cash can book nothing.
@@ -46,10 +49,10 @@ pub enum TemplateError {
     /// No system keeps the books; the list has those that can.
     #[error("order to cash needs an ERP or an accounting system")]
     NoReceivables(Vec<String>),
-    /// A template for a sync cannot use this system.
+    /// A template other than order to cash cannot use this system.
     #[error("`{template}` has no system `{system}`")]
     NotSynced {
-        /// One of [`SYNC_TEMPLATES`].
+        /// The template.
         template: &'static str,
         /// The name that the user gave.
         system: String,
@@ -100,7 +103,11 @@ impl TemplateError {
 pub fn list_templates() -> Vec<(String, String)> {
     let whole = WHOLE_TEMPLATES.into_iter().map(|(name, about)| (name.to_owned(), about.to_owned()));
     let about = "this process of the demo, with all that it needs";
-    whole.chain(list_processes().into_iter().map(|name| (name, about.to_owned()))).collect()
+    let describe = |name: String| {
+        let about = find_scenario(&name).map_or(about, |scenario| scenario.about);
+        (name, about.to_owned())
+    };
+    whole.chain(list_processes().into_iter().map(describe)).collect()
 }
 
 /// Returns the files of a template, by their path in an integration. Polls begin at the start of the day of `now`, in UTC.
@@ -155,5 +162,24 @@ pub(crate) fn choose_systems(
     if !has_roles && chosen.len() < 2 {
         return Err(TemplateError::TooFewSystems(template));
     }
+    Ok(chosen)
+}
+
+/// Returns the packages of the systems for a scenario, in the order in which they take its roles.
+pub(crate) fn choose_scenario_systems(
+    scenario: Scenario,
+    names: &[String],
+) -> Result<Vec<Package>, TemplateError> {
+    let (usable, mut chosen) = (list_systems_for(scenario.name), Vec::<Package>::new());
+    for name in names {
+        let package = find_package(name).filter(|_| usable.contains(name));
+        let package = package
+            .ok_or_else(|| TemplateError::NotSynced { template: scenario.name, system: name.clone() })?;
+        if chosen.iter().all(|known| known.manifest.name != *name) {
+            chosen.push(package);
+        }
+    }
+    // A system with one role would be left without work if one with several came first.
+    chosen.sort_by_key(|package| package.manifest.fills.len());
     Ok(chosen)
 }

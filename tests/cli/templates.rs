@@ -56,7 +56,10 @@ fn every_system_passes_with_a_simple_erp_or_is_one() {
 #[test]
 #[ignore = "full: long"]
 fn every_other_template_passes_lint_and_its_tests() {
-    let is_fixed = |row: &Value| !row["about"].as_str().unwrap().contains("--use");
+    let is_fixed = |row: &Value| {
+        !row["about"].as_str().unwrap().contains("--use")
+            || ["employee", "supplier"].iter().any(|name| row["template"] == *name)
+    };
     let templates = list_names(&["init", "--template"], "template", is_fixed);
     assert!(templates.len() >= 14, "{templates:?}");
     assert!(!templates.iter().any(|name| name == "customer"), "customers have one template, `customer-sync`");

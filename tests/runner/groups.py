@@ -103,6 +103,18 @@ GROUPS = {
             + " ".join(f"tests/systems/real/{name}_test.py" for name in ("plan", "edits", "settings"))
         },
     ),
+    "real-employee": Group(
+        "joiners and leavers in Odoo, a SCIM directory and Roundup",
+        5,
+        ("python", "postgres"),
+        {"real employee": "scripts/systems tests/systems/real/employee_test.py"},
+    ),
+    "real-supplier": Group(
+        "suppliers and bills in Tryton, Odoo and Roundup",
+        8,
+        ("python", "postgres"),
+        {"real supplier": "scripts/systems tests/systems/real/supplier_test.py"},
+    ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
     "servers": Group(

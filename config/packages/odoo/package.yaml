@@ -1,8 +1,8 @@
 package: odoo
 version: 2
 kind: system
-about: Sales orders, invoices, payments, customers and items in Odoo 19.
-fills: [receivables, sales_orders]
+about: Sales orders, invoices, payments, customers, items, employees, suppliers and bills in Odoo 19.
+fills: [receivables, sales_orders, hr, payroll, payables]
 copy_only: [subscribes]
 
 settings:
@@ -60,3 +60,5 @@ changes:
       An order waits if the fiscal position on its customer's contact would replace its tax.
   - version: 2
     note: It books daily summaries, and reads deliveries, stock and credit limits.
+  - version: 2
+    note: It is the HR system or the payroll of the package `employee`, and keeps the vendors and bills of `supplier`.

@@ -2,7 +2,7 @@ package: order-to-cash
 version: 2
 kind: processes
 about: Books the orders of shops and CRMs in the ERP, with their invoices, payments, refunds and payouts.
-needs: [commerce]
+needs: [commerce, texts]
 per_company: true
 routes: {order: order_routing}
 

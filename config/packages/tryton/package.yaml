@@ -1,8 +1,8 @@
 package: tryton
 version: 2
 kind: system
-about: Sales, invoices, payments, customers and items in Tryton 8.2.
-fills: [receivables, sales_orders]
+about: Sales, invoices, payments, customers, items, suppliers and bills in Tryton 8.2.
+fills: [receivables, sales_orders, payables]
 
 settings:
   customer_categories:
@@ -57,3 +57,5 @@ changes:
       as sales at home. Existing documents are taken over, a locked period is refused, and credit notes and returns name their goods.
   - version: 2
     note: It books daily summaries, and reads deliveries, stock and credit limits.
+  - version: 2
+    note: It keeps the vendors and bills of the package `supplier`.

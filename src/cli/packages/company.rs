@@ -42,12 +42,13 @@ pub(in crate::cli) fn render_company(
     let mut text =
         format!("{HEAD}\nsince: {}       # systems are read from this day on (UTC)\n", format_today());
     let (mut roles, manifests) = (BTreeMap::new(), systems.iter().map(|one| &one.manifest));
-    if template == ORDER_TO_CASH {
+    let open_roles = list_roles(&list_packages()[template]);
+    if !open_roles.is_empty() {
         let _ = write!(
             text,
             "{ZONE}\n# Which system does what. The work of a role with `none` is left out.\nroles:\n"
         );
-        for role in list_roles(&list_packages()[template]) {
+        for role in open_roles {
             let filler = manifests.clone().find(|one| one.fills.iter().any(|own| own == role));
             let _ = writeln!(text, "  {role}: {}", filler.map_or("none", |one| &one.system));
             roles.extend(filler.map(|one| (role.to_owned(), one.system.clone())));

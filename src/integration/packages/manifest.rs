@@ -1,6 +1,6 @@
 //! A package: its files, and what its `package.yaml` offers to users.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 use syncline_model::document::{Item, Place, Problem, Reader, Spanned, YamlNode};
@@ -158,9 +158,11 @@ impl Package {
         self
     }
 
-    /// Returns the packages for which it has a folder in `with/`.
-    pub fn list_parts(&self) -> BTreeSet<&str> {
-        self.files.keys().filter_map(|path| Some(path.strip_prefix("with/")?.split_once('/')?.0)).collect()
+    /// Returns true if this system has files for a package of processes, or fills one of its roles.
+    pub fn has_part_in(&self, used: &Self) -> bool {
+        let folder = format!("with/{}/", used.manifest.name);
+        self.files.keys().any(|path| path.starts_with(&folder))
+            || self.manifest.fills.iter().any(|role| used.files.contains_key(&format!("roles/{role}.yaml")))
     }
 
     /// Returns the name by which problems refer to one of its files.

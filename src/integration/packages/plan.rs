@@ -163,7 +163,7 @@ fn plan_system<'p>(
     }
     let takes_part = |used: &&ChosenPackage| match &used.systems {
         Some(systems) => systems.iter().any(|name| name.value == system.name.value),
-        None => package.list_parts().contains(used.name.value.as_str()),
+        None => package.has_part_in(&packages.found[&used.name.value]),
     };
     PackageInstance {
         package,
@@ -211,7 +211,7 @@ fn check_uses(file: &CompanyFile, packages: &PackageSet<'_>, reader: &Reader) {
             let known = file.systems.iter().map(|system| system.name.value.as_str());
             return refuse_unknown(reader, name, "`systems` has no", known);
         };
-        if !packages.found[&system.package.value].list_parts().contains(used) {
+        if !packages.found[&system.package.value].has_part_in(&packages.found[used]) {
             name.refuse(
                 reader,
                 format!("`{}` has no part in `{used}`", name.value),

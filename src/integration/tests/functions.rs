@@ -138,7 +138,9 @@ fn read_shipped() -> Tables {
     let company = "since: 2026-12-01\nroles: {receivables: odoo, sales_orders: odoo}\nsystems: {shopify: {}, odoo: {}}\n\
                    uses: {order-to-cash: {}, customer-sync: {}, item-sync: {}}\n";
     let mut files = Files::from([("company.yaml".to_owned(), company.to_owned())]);
-    for name in ["commerce", "order-to-cash", "sync", "customer-sync", "item-sync", "shopify", "odoo"] {
+    for name in
+        ["commerce", "texts", "order-to-cash", "sync", "customer-sync", "item-sync", "shopify", "odoo"]
+    {
         let name = format!("packages/{name}");
         add_folder(
             &Path::new(env!("CARGO_MANIFEST_DIR")).join("../../config").join(&name),

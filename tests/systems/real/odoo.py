@@ -19,7 +19,7 @@ from typing import Any
 from tests.systems.company import overlay
 
 from .odoo_saboteur import Saboteur
-from .odoo_server import DATABASE, Server
+from .odoo_server import DATABASE, EMPLOYEES, SALES, Server
 
 USD_PER_EUR = 1.25
 
@@ -64,10 +64,11 @@ def start_relay(port: int, url: str) -> ThreadingHTTPServer:
 
 class Erp:
     system = "odoo"
+    apps = SALES
 
     def __init__(self, home: Path, work: Path) -> None:
         self.url = os.environ.get("ODOO_URL", "").rstrip("/")
-        self.server = None if self.url else Server(home.resolve(), work.resolve())
+        self.server = None if self.url else Server(home.resolve(), work.resolve(), self.apps)
         self.database = DATABASE if self.server else os.environ["ODOO_DATABASE"]
         self.relay: ThreadingHTTPServer | None = None
         self.keys: dict[str, tuple[int, str]] = {}
@@ -252,3 +253,12 @@ class Erp16(Erp):
     def configure(self, integration: Path) -> None:
         super().configure(integration)
         (integration / "tables/odoo_version.csv").write_text("name,value\nversion,19\n")
+
+
+class Hr(Erp):
+    """An Odoo with the app Employees alone."""
+
+    apps = EMPLOYEES
+
+    def _set_up_company(self) -> None:
+        """The app needs nothing."""

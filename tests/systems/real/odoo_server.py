@@ -10,22 +10,36 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 from tests.kit import node
 
 REQUIREMENTS = Path(__file__).with_name("odoo_requirements.txt")
 DATABASE = "erp"
-MODULES = "sale_management,sale_stock,l10n_de,rpc"
+
+
+@dataclass(frozen=True)
+class Apps:
+    """The modules of a database, and the groups of the connector's user: only those that `connectors check` asks for."""
+
+    modules: str
+    groups: str
+    # Tells the files of this database from those of the others.
+    suffix: str = ""
+
+
+SALES = Apps(
+    "sale_management,sale_stock,l10n_de,rpc",
+    "sales_team.group_sale_salesman_all_leads account.group_account_invoice stock.group_stock_user base.group_partner_manager",
+)
+EMPLOYEES = Apps("hr,rpc", "hr.group_hr_manager", "-hr")
 
 # The country decides which chart of accounts the modules load.
 SET_COUNTRY = "env.company.country_id = env.ref('base.de'); env.cr.commit()"
 
-# The connector's user has only the rights that `connectors check` asks for.
 ADD_KEYS = """
 import json
-groups = ['sales_team.group_sale_salesman_all_leads', 'account.group_account_invoice', 'stock.group_stock_user',
-          'base.group_partner_manager']
 user = env['res.users'].create({'name': 'Syncline', 'login': 'syncline', 'group_ids': [env.ref(name).id for name in groups]})
 users = {'connector': user, 'clerk': env.ref('base.user_admin')}
 keys = {role: [one.id, env['res.users.apikeys'].with_user(one).sudo()._generate(None, role, None)] for role, one in users.items()}
@@ -43,8 +57,9 @@ def find_postgres() -> Path:
 
 
 class Server:
-    def __init__(self, home: Path, work: Path) -> None:
-        self.home, self.work = home, work
+    def __init__(self, home: Path, work: Path, apps: Apps = SALES) -> None:
+        self.home, self.work, self.apps = home, work, apps
+        self.prepared, self.keys = home / f"prepared{apps.suffix}", home / f"keys{apps.suffix}.json"
         self.odoo: node.Server | None = None
         self.cluster: Path | None = None
         self.nowhere: socket.socket | None = None
@@ -61,15 +76,15 @@ class Server:
             pip = [f"{self.home}/venv/bin/python", "-m", "pip", "install", "-q", "--no-compile", "--disable-pip-version-check"]
             subprocess.run([*pip, "-r", REQUIREMENTS], check=True)
             shutil.copy(REQUIREMENTS, stamp)
-        if not (self.home / "keys.json").exists():
+        if not self.keys.exists():
             self._prepare()
 
     def read_keys(self) -> dict[str, tuple[int, str]]:
         """Returns the id and the API key of the users `connector` and `clerk`."""
-        return {role: (user, key) for role, (user, key) in json.loads((self.home / "keys.json").read_text()).items()}
+        return {role: (user, key) for role, (user, key) in json.loads(self.keys.read_text()).items()}
 
     def start(self, port: int) -> None:
-        self._start_postgres(self.home / "prepared")
+        self._start_postgres(self.prepared)
         self.odoo = node.Server(self._command("server", f"--http-port={port}"), self.work / "odoo.log", port, self._variables())
         self.odoo.start(timeout=300)
 
@@ -129,12 +144,12 @@ class Server:
             self._start_postgres(None)
             self._run("server", "-i", "base", "--skip-auto-install", "--stop-after-init")
             self._run("shell", script=SET_COUNTRY)
-            self._run("server", "-i", MODULES, "--skip-auto-install", "--stop-after-init")
-            keys = self._run("shell", script=ADD_KEYS).splitlines()[-1]
+            self._run("server", "-i", self.apps.modules, "--skip-auto-install", "--stop-after-init")
+            keys = self._run("shell", script=f"groups = {self.apps.groups.split()}{ADD_KEYS}").splitlines()[-1]
             self._stop_postgres()
-            shutil.rmtree(self.home / "prepared", ignore_errors=True)
-            shutil.copytree(f"{self.cluster}/data", self.home / "prepared")
-            (self.home / "keys.json").write_text(keys)
+            shutil.rmtree(self.prepared, ignore_errors=True)
+            shutil.copytree(f"{self.cluster}/data", self.prepared)
+            self.keys.write_text(keys)
         finally:
             self.stop()
 

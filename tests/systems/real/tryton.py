@@ -40,6 +40,7 @@ def is_current(stamp: Path, content: str) -> bool:
 
 class Erp:
     system = "tryton"
+    requirements, modules = REQUIREMENTS, ["sale"]
 
     def __init__(self, home: Path, work: Path) -> None:
         self.home, self.work = home.resolve(), work.resolve()
@@ -51,11 +52,11 @@ class Erp:
         """Installs the packages, activates the modules and sets up the company, each unless it is done."""
         self.home.mkdir(parents=True, exist_ok=True)
         database, modules = self.home / f"{DATABASE}.sqlite", self.home / "modules.sqlite"
-        packages = hashlib.sha256(REQUIREMENTS.read_bytes()).hexdigest()
+        packages = hashlib.sha256(self.requirements.read_bytes()).hexdigest()
         if not is_current(self.home / "packages.stamp", packages):
             subprocess.run([sys.executable, "-m", "venv", "--clear", self.home / "venv"], check=True)
             subprocess.run(
-                [self.python, "-m", "pip", "install", "-q", "--disable-pip-version-check", "-r", REQUIREMENTS], check=True
+                [self.python, "-m", "pip", "install", "-q", "--disable-pip-version-check", "-r", self.requirements], check=True
             )
             modules.unlink(missing_ok=True)
             (self.home / "packages.stamp").write_text(packages)
@@ -64,7 +65,7 @@ class Erp:
             (self.home / "password").write_text(secrets.token_hex(12))
             self._remove_database(self.home)
             database.touch()
-            command = ["-d", DATABASE, "--email", "admin@example.test", "-u", "sale", "--activate-dependencies"]
+            command = ["-d", DATABASE, "--email", "admin@example.test", "-u", *self.modules, "--activate-dependencies"]
             variables = self._variables(self.home) | {"TRYTONPASSFILE": str(self.home / "password")}
             subprocess.run([self.home / "venv/bin/trytond-admin", *command], env=variables, check=True)
             self._copy_database(database, modules)
@@ -184,3 +185,14 @@ class Erp:
             "https_proxy": f"http://{NOWHERE}",
             "no_proxy": "127.0.0.1",
         }
+
+
+class Purchasing(Erp):
+    """A Tryton that also buys, pays by SEPA and defers revenue. It needs a home of its own."""
+
+    requirements = HERE / "tryton_more_requirements.txt"
+    modules = ["sale", "purchase", "account_payment_sepa", "account_invoice_defer"]
+
+    def do(self, task: str, *arguments: object) -> Any:
+        """Runs a function of tryton_purchasing.py."""
+        return self._ask_clerk(task, *arguments, script=HERE / "tryton_purchasing.py")

@@ -9,7 +9,9 @@ use syncline_integration::packages::{Package, PackageKind};
 use crate::cli::CliError;
 use crate::cli::packages::company::{CompanyEditor, format_today, list_roles};
 use crate::cli::packages::draft::{FolderDraft, refuse};
-use crate::shipped::{ORDER_TO_CASH, SYNC_TEMPLATES, list_packages, list_systems_for, vendor_files};
+use crate::shipped::{
+    ORDER_TO_CASH, SYNC_TEMPLATES, find_scenario, list_packages, list_systems_for, vendor_files,
+};
 
 /// The packages that a user asks for.
 #[derive(Debug, Default, clap::Args)]
@@ -116,7 +118,8 @@ impl Addition<'_> {
     }
 
     fn has_part(&self, system: &str, processes: &str) -> bool {
-        self.find_package(system).is_ok_and(|package| package.list_parts().contains(processes))
+        let used = self.draft.find_package(processes);
+        self.find_package(system).is_ok_and(|package| used.is_some_and(|used| package.has_part_in(&used)))
     }
 
     /// Returns the systems that work with a package of processes, or that would without a list.
@@ -153,7 +156,7 @@ impl Addition<'_> {
             return Ok(name);
         }
         let mut used = self.file.list_names("uses");
-        used.retain(|used| package.list_parts().contains(used.as_str()));
+        used.retain(|used| self.draft.find_package(used).is_some_and(|used| package.has_part_in(&used)));
         let has_orders = used.iter().any(|used| used == ORDER_TO_CASH);
         let (joined, others): (Vec<String>, Vec<String>) =
             used.into_iter().partition(|used| match processes {
@@ -225,11 +228,13 @@ impl Addition<'_> {
         self.file.set(&["uses", name, "since"], format_today());
         self.check_rivals(members, package)?;
         members.iter().try_for_each(|system| self.fill_roles(system, package))?;
-        if name == ORDER_TO_CASH
-            && self.file.value["companies"].is_null()
-            && self.file.value["roles"]["receivables"].is_null()
-        {
+        let lacks =
+            |role: &str| self.file.value["companies"].is_null() && self.file.value["roles"][role].is_null();
+        if name == ORDER_TO_CASH && lacks("receivables") {
             return Err(refuse("order to cash needs an ERP or an accounting system", &offer));
+        }
+        if let Some(scenario) = find_scenario(name).filter(|scenario| lacks(scenario.role)) {
+            return Err(refuse(&scenario.describe_lack(), &offer));
         }
         if !members.is_empty() {
             self.draft.notes.push(format!("{name} works with: {}.", members.join(", ")));

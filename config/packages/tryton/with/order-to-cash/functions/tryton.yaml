@@ -10,41 +10,6 @@ functions:
     returns: text
     is: "base64_encode(string(merge({'company': tryton_company()}, more)))"
 
-  # Values as trytond/protocols/jsonrpc.py writes them. On SQLite a Boolean is 0 or 1, and a missing rate is a plain 0.
-  tryton_decimal:
-    takes: {number: number}
-    returns: map
-    is: "{'__class__': 'Decimal', 'decimal': string(number)}"
-
-  tryton_number:
-    takes: {value: any}
-    returns: number
-    is: "type(value) == map ? dec(value.decimal) : value"
-
-  tryton_money:
-    takes: {value: any, currency: text}
-    returns: money
-    is: "money(round(tryton_number(value), decimals(currency)), currency)"
-
-  tryton_is_set:
-    takes: {value: any}
-    returns: bool
-    is: "string(value) in ['true', '1']"
-
-  tryton_date:
-    takes: {day: date}
-    returns: map
-    is:
-      __class__: "'date'"
-      year: "int(day.substring(0, 4))"
-      month: "int(day.substring(5, 7))"
-      day: "int(day.substring(8, 10))"
-
-  tryton_to_date:
-    takes: {value: map}
-    returns: date
-    is: "[pad(string(value.year), 4, '0'), pad(string(value.month), 2, '0'), pad(string(value.day), 2, '0')].join('-')"
-
   tryton_to_time:
     takes: {value: map}
     returns: text
@@ -62,21 +27,6 @@ functions:
     takes: {customer: party}
     returns?: text
     is: "or_null(regex.replace(default(customer.tax_id, ''), '[^A-Za-z0-9]', '').upper())"
-
-  # A pattern for `ilike` that fits at least this text in lower case. It may fit others, so the rows must be compared again.
-  tryton_pattern:
-    takes: {text: text}
-    returns: text
-    is: "regex.replace(text, '[^a-z0-9@.+ -]', '_')"
-
-  # Rounds half to even, as Tryton does.
-  tryton_round:
-    takes: {number: number, places: number}
-    returns: number
-    is: "round(number * 2, places) == number * 2 && round(number, places) != number ? round(number / 2, places) * 2 : round(number, places)"
-    examples:
-      - {number: 0.125, places: 2, is: 0.12}
-      - {number: 0.135, places: 2, is: 0.14}
 
   tryton_account:
     takes: {kind: text, currency: text, provider?: text}

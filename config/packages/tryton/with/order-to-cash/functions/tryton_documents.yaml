@@ -1,17 +1,6 @@
 # Customers, orders and invoices as Tryton has them.
 
 functions:
-  # The forms in which Tryton may have a tax id. It keeps a national VAT number without the country's letters.
-  tryton_tax_ids:
-    takes: {given: text, compact: text}
-    returns: [text]
-    is: "distinct([given.trim(), compact] + (tryton_is_eu_vat(compact) ? [compact.substring(2)] : []))"
-
-  tryton_is_eu_vat:
-    takes: {id: text}
-    returns: bool
-    is: "id.matches('^(AT|BE|BG|CY|CZ|DE|DK|EE|EL|ES|FI|FR|HR|HU|IE|IT|LT|LU|LV|MT|NL|PL|PT|RO|SE|SI|SK|XI)[0-9A-Z]{2,12}$')"
-
   # Takes pairs of a party and its identifiers or addresses that fit. Returns the ids of the active parties that fit by an active one,
   # else of all that fit.
   tryton_best:

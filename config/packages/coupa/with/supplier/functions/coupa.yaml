@@ -1,0 +1,51 @@
+# Conversions of Coupa's records.
+
+functions:
+  coupa_to_supplier:
+    takes: {row: map}
+    returns: supplier_record
+    let:
+      own: "default(row['custom-fields'], {})"
+      address: "default(row['primary-address'], {})"
+    is:
+      name: row.name
+      status: "row.status == 'active' ? 'approved' : 'blocked'"
+      country?: address.country.code
+      tax_id?: "or_null(row['tax-id'])"
+      email?: "or_null(row['primary-contact'].email)"
+      street?: or_null(address.street1)
+      postal_code?: "or_null(address['postal-code'])"
+      city?: or_null(address.city)
+      organisation?: "or_null(own['purchasing-org'])"
+      iban?: or_null(own.iban)
+      valid_until?: "or_null(default(own['insured-until'], '').substring(0, 10))"
+    examples:
+      - row: {name: Acme, status: inactive, custom-fields: {iban: "", insured-until: "2027-03-31T00:00:00+02:00"}}
+        is: {name: Acme, status: blocked, valid_until: "2027-03-31"}
+
+  coupa_to_line:
+    takes: {line: map, row: map}
+    returns: bill_line
+    is:
+      description: "coalesce(or_null(default(line.description, null)), row['invoice-number'])"
+      quantity: "dec(line.total) < 0 ? -1 : 1"
+      net: "money(line.total, row.currency.code)"
+      tax_rate: "dec(coalesce(line['tax-rate'], row['tax-rate'], 0))"
+      account: line.account.code
+
+  coupa_to_bill:
+    takes: {row: map}
+    returns: bill_record
+    is:
+      supplier: string(row.supplier.id)
+      number: "row['invoice-number']"
+      date: "row['invoice-date'].substring(0, 10)"
+      due?: "or_null(default(row['net-due-date'], '').substring(0, 10))"
+      total: "money(row['gross-total'], row.currency.code)"
+      withdrawn: "row.status != 'approved'"
+      lines: "row['invoice-lines'].map(line, coupa_to_line(line, row))"
+    examples:
+      - row: {supplier: {id: 7}, status: approved, invoice-number: A-1, invoice-date: "2027-01-01T00:00:00+01:00", gross-total: "119.00", tax-rate: "19.0",
+              currency: {code: EUR}, invoice-lines: [{total: "100.00", account: {code: "4210"}}]}
+        is: {supplier: "7", number: A-1, date: "2027-01-01", total: 119.00 EUR, withdrawn: false,
+             lines: [{description: A-1, quantity: 1, net: 100.00 EUR, tax_rate: 19, account: "4210"}]}

@@ -1,0 +1,2 @@
+tables:
+  odoo_purchase_taxes: {country: country, rate: rate, code: code}

@@ -1,0 +1,30 @@
+# Personio's employees as workers.
+
+functions:
+  # Cut from Personio's local time, because UTC would give the day before.
+  personio_day:
+    takes: {row: map, name: text}
+    returns?: date
+    is: "or_null(default(row[name].value, '').substring(0, 10))"
+
+  personio_worker:
+    takes: {row: map, at: time}
+    returns: worker
+    let:
+      ends: "['termination_date', 'contract_end_date'].map(name, personio_day(row, name)).filter(day, day != null)"
+      months: "default({'monthly': 12, 'yearly': 1}[default(row.fix_salary_interval.value, '')], 0)"
+      salary: "salary_currency() == '' || !has_role('payroll') ? 0 : dec(default(row.fix_salary.value, 0)) * months"
+    is:
+      id: string(row.id.value)
+      name: "(row.first_name.value + ' ' + row.last_name.value).trim()"
+      given_name: or_null(row.first_name.value)
+      family_name: or_null(row.last_name.value)
+      email: "or_null(default(row.email.value, null))"
+      locked: "row.status.value == 'inactive' || default(personio_day(row, 'last_working_day'), '9999') < date(at, company_zone())"
+      employments: [{from: "personio_day(row, 'hire_date')", until: "size(ends) == 0 ? null : math.least(ends)"}]
+      terms:
+        - from: "personio_day(row, 'hire_date')"
+          department: "or_null(default(row.department.value.attributes.name, null))"
+          title: "or_null(default(row.position.value, null))"
+          manager: "or_null(default(row.supervisor.value.attributes.email.value, null))"
+          salary: "salary == 0 ? null : money(salary, salary_currency())"

@@ -1,0 +1,83 @@
+# Roundup 2 with the schema `classic`, through its REST API.
+#
+#   ROUNDUP_URL                      the tracker's address, as `web` in its config.ini, e.g. https://desk.example.com/desk
+#   ROUNDUP_ORIGIN                   the same without the path, e.g. https://desk.example.com; Roundup refuses a write without it
+#   ROUNDUP_USER, ROUNDUP_PASSWORD   of a user with the permission Rest Access, who may create and edit issues and messages
+#
+# For a server in your own network, write `connectors: {roundup: {allow_private: true}}` in company.yaml.
+#
+# Run against Roundup 2.6.0 (tests/systems/real/employee_test.py). Not run: other schemas.
+
+connector: roundup
+title: Roundup
+owner: {team: service-desk, escalate: "#service-desk"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 1h}
+base_url: {ref: "env:ROUNDUP_URL"}
+auth:
+  scheme: basic
+  username: {ref: "env:ROUNDUP_USER"}
+  password: {ref: "env:ROUNDUP_PASSWORD"}
+  headers: {X-Requested-With: rest, Accept: application/json, Origin: {ref: "env:ROUNDUP_ORIGIN"}, Referer: {ref: "env:ROUNDUP_URL"}}
+limits: {concurrency: 1, rate: 10/s}
+timeout: 30s
+retry: {base: 1s, cap: 5m, within: 24h}
+breaker: {failures: 10, open_for: 30s}
+strict: true
+
+outcomes:
+  - {when: "status in [400, 403, 404, 405, 409, 422]", is: failed, detail: "default(body.error.msg, 'Roundup has answered ' + string(status))"}
+  - {when: "status == 412", is: busy, detail: "'somebody has changed the issue meanwhile'"}
+
+operations:
+  # `title` finds each issue that has this text in its title.
+  search:
+    method: GET
+    path: /rest/data/issue
+    query: {title: input.title, "@fields": "'title,status'", "@verbose": "'2'"}
+    result: {issues: body.data.collection}
+
+  read:
+    method: GET
+    path: /rest/data/{input.kind}/{input.id}
+    query: {"@verbose": "'2'", "@protected": "'true'"}
+    result: {values: body.data.attributes, etag: "body.data['@etag']"}
+
+  create:
+    method: POST
+    path: /rest/data/issue
+    body: input.values
+    idempotency: none
+    result: {id: body.data.id}
+
+  # A message that no issue has is shown nowhere. An issue refuses one without an author, which the API does not set.
+  add_message:
+    steps:
+      created: {call: create_message, with: {text: input.text}}
+      read: {call: read, with: {kind: "'msg'", id: steps.created.id}}
+      signed: {call: change, with: {kind: "'msg'", id: steps.created.id, etag: steps.read.etag, values: {author: steps.read.values.creator.id}}}
+    result: {id: steps.created.id}
+
+  create_message:
+    method: POST
+    path: /rest/data/msg
+    body: {content: input.text}
+    idempotency: harmless
+    result: {id: body.data.id}
+
+  change:
+    method: PUT
+    path: /rest/data/{input.kind}/{input.id}
+    headers: {If-Match: input.etag}
+    body: input.values
+    idempotency: natural
+    result: {id: body.data.id}
+
+checks:
+  issues:
+    call: search
+    with: {title: "'[nothing]'"}
+    fix: Check ROUNDUP_URL, and give the user's role the permission Rest Access in schema.py.
+  priority:
+    call: read
+    with: {kind: "'priority'", id: "'name=' + priority()"}
+    fix: Name one of the tracker's priorities in the setting `priority`.

@@ -1,0 +1,15 @@
+package: roundup
+version: 1
+kind: system
+about: Tickets in a Roundup tracker.
+fills: [service_desk, supplier_desk]
+
+settings:
+  priority:
+    about: The priority of new tickets.
+    type: text
+    default: feature
+
+changes:
+  - version: 1
+    note: The first version.

@@ -1,0 +1,15 @@
+package: servicenow
+version: 1
+kind: system
+about: Requests in ServiceNow.
+fills: [service_desk, supplier_desk]
+
+settings:
+  assignment_group:
+    about: The group that gets new requests. It must exist.
+    type: text
+    default: Service Desk
+
+changes:
+  - version: 1
+    note: The first version.

@@ -1,0 +1,106 @@
+# The checks of a bill, which neither Tryton nor Odoo makes before it pays.
+
+functions:
+  # The letters and numbers of a bill's number, without leading zeros.
+  spell_bill_number:
+    takes: {number: text}
+    returns: [text]
+    is: "regex.extractAll(number.upper(), '\\\\pL+|[0-9]+').map(part, regex.replace(part, '^0+([0-9])', '\\\\1'))"
+    examples:
+      - {number: inv-0042/a, is: [INV, "42", A]}
+
+  # The bills that may be this one: by its number in any spelling, or by its total with its day or its digits.
+  list_twins:
+    takes: {bill: bill_record, booked: [booked_bill]}
+    returns: [booked_bill]
+    let:
+      parts: spell_bill_number(bill.number)
+      digits: "parts.filter(part, part.matches('^[0-9]'))"
+      others: "booked.filter(one, !one.cancelled && (one.total.amount < 0) == (bill.total.amount < 0))"
+      equal: "others.filter(one, one.total.currency == bill.total.currency && one.total.amount == bill.total.amount)"
+      by_number: "others.filter(one, spell_bill_number(one.number) == parts || compact(one.number) == compact(bill.number))"
+      by_digits: "equal.filter(one, size(digits) > 0 && spell_bill_number(one.number).filter(part, part.matches('^[0-9]')) == digits)"
+    is: "distinct(by_number + by_digits + equal.filter(one, one.date == bill.date))"
+
+  describe_bill:
+    takes: {bill: {number: text, date: date, total: money}}
+    returns: text
+    is: "bill.number + ' of ' + bill.date + ' over ' + bill.total"
+
+  to_count:
+    takes: {quantity: number}
+    returns: text
+    is: "regex.replace(string(quantity), '[.]0+$', '')"
+
+  compare_line:
+    takes: {sku: text, lines: [bill_line], ordered: [purchase_line]}
+    returns: [text]
+    let:
+      quantity: "sum(lines.map(line, line.quantity))"
+      net: "sum(lines.map(line, line.net))"
+      price: "math.greatest([0] + ordered.map(one, one.price))"
+      billed: "sum(ordered.map(one, one.billed))"
+      wanted: "sum(ordered.map(one, one.ordered))"
+      received: "sum(ordered.map(one, default(one.received, one.ordered)))"
+      most: "round(quantity * price * (100 + price_tolerance()) / 100, decimals(net.currency))"
+      faults:
+        - "net.amount > most ? '%s of %s cost %s, and the order has %s each'.format([to_count(quantity), sku, '' + net, string(price)]) : ''"
+        - "billed > wanted ? '%s of %s are billed, and %s ordered'.format([to_count(billed), sku, to_count(wanted)]) : ''"
+        - "billed <= wanted && billed > received ? '%s of %s are billed, and %s received'.format([to_count(billed), sku, to_count(received)]) : ''"
+    is: "faults.filter(one, one != '')"
+
+  list_mismatches:
+    takes: {bill: bill_record, ordered: [purchase_line]}
+    returns: [text]
+    let:
+      by_sku: "index_by(bill.lines.filter(line, has(line.sku)), 'sku')"
+      orders: "index_by(ordered.filter(line, has(line.sku)), 'sku')"
+      others: "bill.lines.filter(line, !has(line.sku) && line.net.amount > 0)"
+      limits: "order_tolerance().filter(limit, limit.currency == bill.total.currency)"
+      over: "sum(ordered.map(one, one.billed_net - one.ordered * one.price)) + sum(others.map(line, line.net.amount))"
+      excess: "money(round(over, decimals(bill.total.currency)), bill.total.currency)"
+    is: >-
+      flatten(by_sku.transformList(sku, lines, compare_line(sku, lines, default(orders[sku], []))))
+      + (size(limits) == 0 ? others.map(line, line.description + ' is not on the order')
+      : excess > limits[0] ? ['the bills of the order exceed it by ' + excess] : [])
+
+  # What the ERP has otherwise than sourcing. `sent` is the bill as it was booked.
+  list_differences:
+    takes: {bill: bill_record, sent: bill_record, booked: booked_bill, today: date}
+    returns: [text]
+    let:
+      is_same: "booked.total.currency == bill.total.currency && booked.total.amount == bill.total.amount"
+      changed: "['supplier', 'number', 'date', 'due', 'order', 'lines'].filter(name, default(bill[name], '') != default(sent[name], ''))"
+      faults:
+        - "default(bill.withdrawn, false) ? 'it is withdrawn, and the ERP still has it' : ''"
+        - "is_same ? '' : 'it is approved over ' + bill.total + ', and booked over ' + booked.total"
+        - "size(changed) == 0 ? '' : 'it has changed since it was booked: ' + changed.join(', ') + ' (version ' + sha256(string(bill)).substring(0, 6) + ')'"
+        - "booked.date > date(add_days(today, 31)) ? 'its day is more than a month ahead' : ''"
+    is: "!booked.cancelled ? faults.filter(one, one != '') : default(bill.withdrawn, false) ? [] : ['it is cancelled in the ERP, and still approved']"
+
+  list_note_faults:
+    takes: {notes: list, vendor_id: text}
+    returns: [text]
+    is: >-
+      notes.map(one, one.is_held || one.vendor_id != vendor_id,
+      'the credit note ' + one.number + (one.vendor_id != vendor_id ? ', which names it, is of another supplier' : ' is not booked as sourcing has it'))
+
+  # A row of a file is its own only line, unless it has `lines`.
+  list_rows:
+    takes: {row: map}
+    returns: list
+    is: "has(row.lines) ? row.lines : [row]"
+
+  read_bill_line:
+    takes: {row: map, currency: text, number: text}
+    returns: bill_line
+    let:
+      sku: "read_cell(default(row.sku, ''))"
+      net: read_number(row.net)
+    is:
+      description: "coalesce(read_cell(default(row.description, '')), sku, number)"
+      quantity: "sku != null ? read_number(row.quantity) : net < 0 ? -1 : 1"
+      net: "money(net, currency)"
+      tax_rate: "read_number(string(row.tax_rate).replace('%', '').trim())"
+      sku: sku
+      account: "read_cell(default(row.account, ''))"

@@ -1,0 +1,262 @@
+# An approved bill or credit note, under its id in sourcing. One that may be a duplicate waits for a person before it is booked. Any other
+# is booked, since it is owed or disputed, and stays blocked for payment until it fits its order and the receipts.
+
+process: bill
+version: 1
+title: Bill
+owner: {team: accounts-payable, escalate: "#payables"}
+class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
+initial: new
+outside_close: The close covers what is sold. A bill is compared with the ERP until it is paid.
+fields:
+  number: {type: text, search: true}
+  party: {type: text, search: true}
+  total: money
+  record: bill_record
+  supplier: text               # whose turn it has, or for which it is booked
+  vendor_id: text
+  country: text
+  twins: [booked_bill]
+  no_twins: [text]             # the ids of those that a person has told apart
+  sent: bill_record            # as it was when it was checked for those
+  erp_id: text
+  is_new: bool                 # Syncline has just booked it
+  booked: booked_bill
+  faults: [text]
+  accepted: [text]
+  held: bool                   # as the payee has it
+  notes: list                  # its credit notes, as they have reported
+  to_set_off: [text]           # their ids in the ERP
+  was_held: bool               # as the bill that it credits has it
+  is_stale: bool
+  told_paid: bool
+  trouble: text
+
+personal:
+  of: "bill.supplier == null ? [] : [bill.supplier]"
+  fields: [party]
+  erase_in: [paid, dropped]
+
+messages:
+  bill.reported: {is: event, starts: true, data: {bill: bill_record, read_at: text}, revision: data.read_at}
+  bill.turn: {is: event, data: {vendor_id: text, country: text, name: text}}
+  bill.credited: {is: event, data: {id: text, vendor_id: text, number: text, is_held: bool}}
+  bill.accept: {is: command, data: {faults: [text], reason: text}}
+  bill.check: {is: command}
+
+head:
+  Number: bill.number
+  Supplier: bill.supplier
+  Total: bill.total
+  Order: bill.record.order
+
+page:
+  number: bill.number
+  party: bill.party
+  details:
+    Date: bill.record.date
+    Paid on: bill.booked.paid_on
+    Accepted: bill.accepted
+  history:
+    book.ok: "system + ' booked it.'"
+    set_off_credit.ok: "system + ' set a credit note off against it.'"
+    report_payment.ok: "system + ' knows that it is paid.'"
+
+actions:
+  Compare now: {when: "bill.erp_id != null", command: bill.check}
+
+effects:
+  want_turn: {send: {to: {entity: bill.supplier}, event: supplier.turn_wanted}, failure: exception}
+  end_turn: {send: {to: {entity: bill.supplier}, event: supplier.turn_ended}, failure: exception}
+  pass_turn: {send: {to: {entity: message.sender}, event: supplier.turn_ended}, failure: exception}
+  read:
+    call: payables.read_bills
+    with: {vendor_id: bill.vendor_id, reference: "reference_of('bill', entity.key)", since: "date(add_days(bill.record.date, -400))", id: bill.erp_id}
+  book:
+    call: payables.book_bill
+    with: {reference: "reference_of('bill', entity.key)", vendor_id: bill.vendor_id, country: bill.country, bill: bill.sent}
+  read_purchase: {call: payables.read_purchase, with: {number: bill.sent.order, bill_id: bill.erp_id}}
+  tell_payee:
+    send: {to: {process: payee, key: bill.vendor_id}, event: payee.bill}
+    with: {id: bill.erp_id, held: bill.held, is_new: bill.is_new}
+    failure: exception
+  tell_credited:
+    send: {to: {process: bill, key: bill.record.credits}, event: bill.credited}
+    with: {id: bill.erp_id, vendor_id: bill.vendor_id, number: bill.number, is_held: bill.held}
+    failure: exception
+  set_off_credit: {call: payables.set_off_credit, with: {vendor_id: bill.vendor_id, bill_id: bill.erp_id, note_id: "bill.to_set_off[0]"}}
+  report_payment: {when: "has_role('sourcing')", call: sourcing.report_payment, with: {id: entity.key, paid_on: bill.booked.paid_on}, failure: exception}
+
+states:
+  new:
+    set: {record: null, supplier: null, no_twins: [], erp_id: null, is_new: false, booked: null, accepted: [], held: null, notes: [], to_set_off: [],
+          was_held: null, told_paid: false}
+    waits_for: [bill.reported]
+
+  planning:
+    set: {number: bill.record.number, total: bill.record.total, party: "default(bill.party, bill.record.supplier)", is_stale: false}
+    always:
+      - {when: "bill.erp_id != null", to: reading}
+      - {set: {supplier: "'supplier/' + bill.record.supplier"}, call: [want_turn], to: queued}
+
+  queued:
+    after:
+      1h: {to: without_vendor}
+
+  without_vendor:
+    hold:
+      cause: "'Bill without a vendor'"
+      reason: "'the bill ' + bill.number + ' is not booked, because the supplier ' + bill.record.supplier + ' is unknown, has no vendor in the ERP, or waits for another bill'"
+      choices:
+        Wait again: {retry: true}
+    on:
+      retry: {to: planning}
+
+  searching:
+    set: {sent: bill.record}
+    call: [read]
+    on:
+      read.ok:
+        - when: "result.bills.exists(one, one.is_ours)"
+          set: {erp_id: "result.bills.filter(one, one.is_ours)[0].id", is_new: true}
+          call: [end_turn]
+          to: planning
+        - {when: bill.is_stale, call: [end_turn], to: planning}
+        - {when: "default(bill.record.withdrawn, false)", call: [end_turn], to: dropped}
+        - {when: "list_twins(bill.record, result.bills).all(one, one.id in bill.no_twins)", to: booking}
+        - {set: {twins: "list_twins(bill.record, result.bills)"}, call: [end_turn], to: duplicate}
+      "*.failed": {set: {trouble: error.detail}, call: [end_turn], to: refused}
+      "*.dead": {set: {trouble: error.detail}, call: [end_turn], to: refused}
+
+  duplicate:
+    hold:
+      cause: "'Possible duplicate'"
+      reason: "'the bill ' + describe_bill(bill.record) + ' is not booked, because the ERP has ' + bill.twins.map(one, (default(one.is_draft, false) ? 'the draft ' : '') + describe_bill(one)).join(' and ') + ' from ' + bill.party"
+      choices:
+        It is a duplicate: {to: dropped, ask: reason}
+        Somebody has booked it: {when: "size(bill.twins) == 1 && !default(bill.twins[0].is_draft, false)", to: adopting}
+        Search again: {to: planning}
+        It is another bill:
+          retry: true
+          ask: reason
+          confirm: {books: [book], amount: bill.total, text: "system + ' will book a further bill of ' + amount + ' from ' + bill.party + '.'"}
+    on:
+      retry: {set: {no_twins: "bill.twins.map(one, one.id)"}, to: planning}
+
+  adopting:
+    always:
+      - {set: {erp_id: "bill.twins[0].id"}, to: planning}
+
+  booking:
+    call: [book]
+    on:
+      book.ok: {set: {erp_id: result.id, is_new: true}, call: [end_turn], to: planning}
+      "*.failed": {set: {trouble: error.detail}, call: [end_turn], to: refused}
+      "*.dead": {set: {trouble: error.detail}, call: [end_turn], to: refused}
+
+  reading:
+    call: [read]
+    on:
+      read.ok:
+        - {when: "size(result.bills) == 0", set: {trouble: "'the ERP no longer has it as a posted bill'"}, to: refused}
+        - set:
+            booked: "result.bills[0]"
+            faults: "list_differences(bill.record, bill.sent, bill.booked, date(now, company_zone())) + list_note_faults(bill.notes, bill.vendor_id)"
+          to: comparing
+      "*.failed": {set: {trouble: error.detail}, to: refused}
+
+  comparing:
+    always:
+      - {when: "bill.booked.is_open && has(bill.sent.order) && bill.sent.total.amount > 0", to: matching}
+      - to: deciding
+
+  matching:
+    call: [read_purchase]
+    on:
+      read_purchase.ok: {set: {faults: "bill.faults + list_mismatches(bill.sent, result.lines)"}, to: deciding}
+      "*.failed": {set: {trouble: error.detail}, to: refused}
+
+  deciding:
+    set: {faults: "bill.faults.filter(one, !(one in bill.accepted))"}
+    always:
+      - {when: bill.is_stale, to: planning}
+      - {when: "size(bill.faults) == 0 && bill.booked.is_open && size(bill.to_set_off) > 0", to: crediting}
+      - {when: "bill.held != (size(bill.faults) > 0)", set: {held: "size(bill.faults) > 0"}, call: [tell_payee], to: told}
+      - {when: "has(bill.record.credits) && bill.was_held != bill.held", set: {was_held: bill.held}, call: [tell_credited], to: deciding}
+      - {when: "size(bill.faults) > 0", to: mismatch}
+      - {when: bill.booked.cancelled, to: dropped}
+      - {when: bill.booked.is_open, set: {told_paid: false}, to: open}
+      - {when: "!bill.told_paid", set: {told_paid: true}, call: [report_payment], to: paid}
+      - to: paid
+
+  told:
+    always:
+      - {set: {is_new: false}, to: deciding}
+
+  # The rest may be a new item, of which the payee must hear.
+  crediting:
+    call: [set_off_credit]
+    on:
+      set_off_credit.ok: {set: {to_set_off: "bill.to_set_off.filter(id, id != bill.to_set_off[0])", held: null}, to: planning}
+      "*.failed": {set: {trouble: error.detail, held: true}, call: [tell_payee], to: refused}
+      "*.dead": {set: {trouble: error.detail, held: true}, call: [tell_payee], to: refused}
+
+  mismatch:
+    hold:
+      cause: "'Bill does not match'"
+      reason: "'the bill ' + bill.number + ' of ' + bill.party + (bill.booked.is_open ? ' is blocked: ' : ' differs: ') + bill.faults.join('; ')"
+      choices:
+        Accept it:
+          command: bill.accept
+          with: {faults: bill.faults}
+          ask: reason
+          confirm: {amount: bill.booked.total, text: "'The bill of ' + amount + ' from ' + bill.party + ' stays as the ERP has it, and can be paid.'"}
+        Compare again: {retry: true}
+    at: [{time: "now + read_bills_every()", to: planning}]
+    on:
+      retry: {to: planning}
+      bill.accept: {set: {accepted: "bill.accepted + bill.faults.filter(one, one in data.faults)"}, to: planning}
+
+  refused:
+    hold:
+      cause: "bill.erp_id == null ? 'Bill not booked' : 'Bill not compared'"
+      reason: "'the bill ' + bill.number + ' of ' + bill.party + (bill.erp_id == null ? ' is not booked: ' : ' cannot be compared or credited: ') + bill.trouble"
+      choices:
+        Try again: {retry: true}
+    on:
+      retry: {to: planning}
+
+  open:
+    at: [{time: "now + read_bills_every()", to: planning}]
+
+  paid: {waits_for: [bill.reported]}
+  dropped: {waits_for: [bill.reported]}
+
+anywhere:
+  bill.reported:
+    - {when: "data.bill == bill.record && entity.status != 'refused'"}
+    - {when: "entity.status in ['searching', 'booking', 'reading', 'matching', 'crediting']", set: {record: data.bill, is_stale: true}}
+    - {set: {record: data.bill}, to: planning}
+  bill.turn:
+    - when: "entity.status in ['queued', 'without_vendor'] && message.sender == bill.supplier"
+      set: {vendor_id: data.vendor_id, country: data.country, party: data.name}
+      to: searching
+    - {when: "entity.status in ['searching', 'booking'] && message.sender == bill.supplier"}
+    - {call: [pass_turn]}
+  bill.credited:
+    - when: "entity.status in ['open', 'mismatch']"
+      set:
+        notes: "bill.notes.filter(one, one.id != data.id) + [data]"
+        to_set_off: "distinct(bill.to_set_off + [data.id])"
+      to: planning
+    - set:
+        notes: "bill.notes.filter(one, one.id != data.id) + [data]"
+        to_set_off: "distinct(bill.to_set_off + [data.id])"
+        is_stale: true
+  bill.check:
+    - {when: "entity.status in ['open', 'mismatch', 'paid', 'dropped'] && bill.erp_id != null", to: planning}
+    - {when: "bill.erp_id != null", set: {is_stale: true}}
+
+milestones:
+  booked: {reached_in: [open, mismatch, paid, dropped], within: 3d, counts: Bills booked}
+goal: booked

@@ -1,0 +1,2 @@
+tables:
+  tryton_purchase_taxes: {country: country, rate: rate, code: code}
