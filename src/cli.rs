@@ -40,6 +40,7 @@ mod inbox;
 mod init;
 mod journals;
 mod json;
+mod late_events;
 mod lint;
 mod man;
 mod may;

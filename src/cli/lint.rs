@@ -7,6 +7,7 @@ use syncline_actors::document::{Problem, Problems, Severity};
 use syncline_integration::LoadOutcome;
 
 use super::faults::find_faults;
+use super::late_events::describe_late_events;
 use super::output::{Printer, note, wrap};
 use super::paint::Style;
 use super::progress::ProgressLine;
@@ -53,7 +54,8 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         out.print_value(&problems.iter().map(problem).collect::<Vec<_>>(), |_| String::new())?;
     } else {
         let hint = suggest_intake(&checked).unwrap_or_default();
-        out.print_text(&format!("{of_copies}{hint}{}", render(&checked, out)))?;
+        let of_events = checked.integration.as_ref().map(describe_late_events).unwrap_or_default();
+        out.print_text(&format!("{of_copies}{of_events}{hint}{}", render(&checked, out)))?;
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }

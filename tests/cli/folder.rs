@@ -133,7 +133,10 @@ impl Target {
 
     pub(super) fn assert_valid(&self) {
         let linted = self.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
-        assert!(!linted.out.contains("hint:"), "{}", linted.out);
+        // The processes of the first releases are frozen, with the events that they drop.
+        let of_events = linted.out.matches(" these events").count();
+        let allowed = if self.path.join("company.yaml").exists() { 0 } else { of_events };
+        assert_eq!(linted.out.matches("hint:").count(), allowed, "{}", linted.out);
         self.run(&["test"]).assert_exit_code(0);
     }
 }

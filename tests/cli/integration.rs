@@ -8,7 +8,7 @@ use crate::support::program::{Copy, SMALL, syncline};
 fn the_shipped_integration_has_no_problems() {
     let ran = syncline(["lint", "config", "--deny-warnings"]).run().assert_exit_code(0);
     assert!(ran.out.ends_with(" files checked, no problems\n"), "{}", ran.out);
-    assert!(!ran.out.contains("hint:"), "{}", ran.out);
+    assert_eq!(ran.out.matches("hint:").count(), ran.out.matches(" these events").count(), "{}", ran.out);
     assert_eq!(syncline(["lint", "config", "-o", "json"]).run().assert_exit_code(0).json(), json!([]));
 }
 
@@ -247,4 +247,24 @@ fn a_failed_test_names_the_open_exceptions() {
     .unwrap();
     let ran = syncline(["test", config]).run().assert_exit_code(1);
     assert!(ran.out.contains("open exception: failure: "), "{}", ran.out);
+}
+
+#[test]
+fn lint_names_the_events_that_are_dropped_or_wait_without_a_deadline() {
+    let lint = |way: &str, timer: &str| {
+        let copy = Copy::of(SMALL);
+        let process = format!(
+            "process: stay\nversion: 1\nowner: {{team: a, escalate: b}}\ninitial: new\n\
+             messages: {{stay.booked: {{is: event, starts: true}}, stay.begun: {{is: event, out_of_turn: ignore}}, stay.ended: {{is: event{way}}}}}\n\
+             states:\n  new: {{on: {{stay.booked: {{to: booked}}}}}}\n  booked: {{on: {{stay.begun: {{to: there}}}}{timer}}}\n  \
+             there: {{on: {{stay.ended: {{to: gone}}}}}}\n  gone: {{end: completed}}\n"
+        );
+        std::fs::write(copy.file("processes/stay.yaml"), process).unwrap();
+        let said = syncline(["lint", copy.file("").to_str().unwrap()]).run().assert_exit_code(0).out;
+        said.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let said = lint("", "");
+    assert!(said.contains("without an exception: `stay.ended` (in `gone`)"), "{said}");
+    assert!(said.contains("without a deadline: `stay.ended` (in `booked`)"), "{said}");
+    assert!(!lint(", out_of_turn: hold", ", after: {1d: {to: there}}").contains("these events"));
 }

@@ -10,7 +10,7 @@ fields: {order: text, email: text, amount: number, condition: text, ticket: text
 
 messages:
   return.requested: {is: event, starts: true}
-  return.received: {is: event}
+  return.received: {is: event, out_of_turn: hold}  # ask if it comes too late
 
 effects:
   open_ticket:

@@ -83,7 +83,7 @@ messages:
   # Without an amount, all that is left. What was paid for it is paid back.
   invoice.credit: {is: command, data: {amount?: number, reason?: text}}
   invoice.dispute: {is: command, data: {reason: text}}        # the customer objects, and is not reminded
-  invoice.debit_failed: {is: event, data: {why: text}}
+  invoice.debit_failed: {is: event, data: {why: text}, out_of_turn: hold}
   invoice.write_off: {is: command, data: {reason: text}}      # all that is open
 
 head:

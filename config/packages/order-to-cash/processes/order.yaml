@@ -75,11 +75,11 @@ messages:
   order.recheck: {is: command, data: {reason?: text}}
   order.claim: {is: command, data: {amount: money, payer: text, date: date}, out_of_turn: ignore}      # from a transfer that names it
   order.shipped: {is: event, out_of_turn: ignore}
-  order.delivery_changed: {is: event}
+  order.delivery_changed: {is: event, out_of_turn: hold}
   credit.judged: {is: event, data: {refusal?: text}, out_of_turn: ignore}
   customer.lookup: {is: event, data: {record: text, id: text}, out_of_turn: ignore}
   debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
-  debtor.refused: {is: event, data: {why: text}}
+  debtor.refused: {is: event, data: {why: text}, out_of_turn: ignore}
   payment.booked: {is: event, out_of_turn: ignore}
   invoice.status_changed: {is: event, data: {status: text}, out_of_turn: ignore}
 
@@ -604,7 +604,7 @@ states:
       order.reported: {set: {report: data, found: null}, to: planning}
     at: [{time: "now + end_after()", to: cancelled}]
 
-  completed: {end: completed, reopen: {order.reported: paid, invoice.status_changed: paid}}
+  completed: {end: completed, reopen: {order.reported: paid, order.delivery_changed: paid, invoice.status_changed: paid}}
   booked_by_hand: {call: [settle_credit], end: completed}
   cancelled: {end: cancelled, reopen: {order.reported: reversed, invoice.status_changed: reversed}}
   left_out: {end: cancelled, reopen: {order.reported: skipped}}

@@ -67,9 +67,9 @@ messages:
     data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
            shares?: [payment_share], account?: text, provider?: text, booked_in?: text}      # the invoice or order that has it already
     out_of_turn: hold
-  invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}}
-  invoice.released: {is: event, data: {amount: money, why: text}}
-  order.invoiced: {is: event, data: {numbers: [text]}}
+  invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}, out_of_turn: hold}
+  invoice.released: {is: event, data: {amount: money, why: text}, out_of_turn: hold}
+  order.invoiced: {is: event, data: {numbers: [text]}, out_of_turn: hold}
   payment.book_payout: {is: command, data: {provider?: text, fees: number}}
   payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`

@@ -1,0 +1,80 @@
+//! The hints of `lint` about events that a process would drop or keep waiting, without telling anybody.
+
+use std::sync::Arc;
+
+use syncline_actors::process::{OutOfTurn, Process, StateDef, TimerDue, Trigger};
+use syncline_integration::Integration;
+
+use super::describe::list_newest;
+use super::output::wrap;
+
+/// Returns a paragraph for each process and kind. They are no warnings, so that older files still pass `--deny-warnings`.
+pub(super) fn describe_late_events(integration: &Integration) -> String {
+    let mut hints = String::new();
+    // Master data has checks of its own for what waits.
+    for process in list_newest(integration).filter(|process| !process.is_master_data) {
+        let name = &process.name;
+        hints += &render(
+            &format!("`{name}` drops these events once it has ended, without an exception"),
+            &list_events(process, is_dropped),
+            "write `out_of_turn: hold` or `ignore`, or `reopen` the end",
+        );
+        hints += &render(
+            &format!("`{name}` can keep these events waiting without a deadline"),
+            &list_events(process, is_kept_waiting),
+            "take the event in that state, or give the state an `after`",
+        );
+    }
+    hints
+}
+
+/// An event that arrives in a state.
+struct Arrival<'p> {
+    process: &'p Process,
+    event: &'p Arc<str>,
+    way: OutOfTurn,
+    state: &'p StateDef,
+}
+
+fn is_dropped(Arrival { event, way, state, .. }: &Arrival<'_>) -> bool {
+    *way == OutOfTurn::Defer && state.end.is_some() && !state.reopen.contains_key(*event)
+}
+
+fn is_kept_waiting(Arrival { process, event, way, state }: &Arrival<'_>) -> bool {
+    let trigger = Trigger::Message(Arc::clone(event));
+    let has_deadline = state.timers.iter().any(|timer| !matches!(timer.due, TimerDue::Every(_)));
+    let is_at_rest =
+        state.end.is_none() && state.hold.is_none() && state.call.is_empty() && state.always.is_empty();
+    matches!(way, OutOfTurn::Defer | OutOfTurn::Hold)
+        && is_at_rest
+        && !has_deadline
+        && !state.on.contains_key(&trigger)
+        && !process.anywhere.contains_key(&trigger)
+}
+
+/// Returns each event that `is_affected` in some state, with the first such state. An event that only begins an entity is left out, and
+/// so is the first state, for which the engine has a deadline of its own.
+fn list_events(process: &Process, is_affected: fn(&Arrival<'_>) -> bool) -> Vec<String> {
+    let later = || process.states.iter().filter(|(name, _)| **name != process.initial);
+    let events = process.messages.iter().filter(|(event, def)| {
+        let trigger = Trigger::Message(Arc::clone(event));
+        let is_taken_later = process.anywhere.contains_key(&trigger)
+            || later().any(|(_, state)| state.on.contains_key(&trigger));
+        !def.is_command && (!def.starts || is_taken_later)
+    });
+    events
+        .filter_map(|(event, def)| {
+            let way = def.out_of_turn;
+            let (name, _) =
+                later().find(|(_, state)| is_affected(&Arrival { process, event, way, state }))?;
+            Some(format!("`{event}` (in `{name}`)"))
+        })
+        .collect()
+}
+
+fn render(finding: &str, events: &[String], fix: &str) -> String {
+    if events.is_empty() {
+        return String::new();
+    }
+    format!("{}\n    {fix}\n\n", wrap(&format!("hint: {finding}: {}", events.join(", ")), 4).trim())
+}
