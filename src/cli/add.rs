@@ -179,10 +179,11 @@ fn list(out: Printer) -> Result<(), CliError> {
             let line = format!("For `syncline init --template {template} --use`: {}.", names.join(", "));
             parts.push(super::output::wrap(&line, 0));
         }
-        for name in SCENARIOS.map(|scenario| scenario.name) {
+        for scenario in SCENARIOS {
+            let name = scenario.name;
             let line = format!(
                 "For `syncline init --template {name} --use`: {}.",
-                list_systems_for(name).join(", ")
+                scenario.list_systems().join(", ")
             );
             parts.push(super::output::wrap(&line, 0));
         }

@@ -14,10 +14,7 @@ use super::packages::draft::{FolderDraft, refuse};
 use super::packages::variables::{extend_example, render_variables};
 use super::{CliError, config_dir};
 use crate::integration::{self, EnvSetting, Files, ORDER_TO_CASH, SYNC_TEMPLATES, TemplateError};
-use crate::shipped::{
-    PACKAGED_TEMPLATES, choose_scenario_systems, choose_systems, find_package, find_scenario,
-    list_systems_for,
-};
+use crate::shipped::{PACKAGED_TEMPLATES, choose_scenario_systems, choose_systems, find_scenario};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -132,15 +129,8 @@ fn write_template(template: &str, systems: &[String], directory: &Path) -> Resul
         }
     };
     let (company, roles) = render_company(template, &chosen.map_err(explain)?);
-    if let Some(scenario) = scenario.filter(|scenario| !roles.contains_key(scenario.role)) {
-        let mut able = list_systems_for(template);
-        able.retain(|name| {
-            find_package(name).is_some_and(|one| one.manifest.fills.iter().any(|role| role == scenario.role))
-        });
-        return Err(refuse(
-            &scenario.describe_lack(),
-            &format!("add one of these to --use: {}", able.join(", ")),
-        ));
+    if let Some((message, fix)) = scenario.and_then(|one| one.find_lack(|role| roles.contains_key(role))) {
+        return Err(refuse(&message, &fix));
     }
     let mut draft = FolderDraft::create(directory)?;
     draft.files.insert(COMPANY.to_owned(), company);

@@ -17,26 +17,53 @@ pub const ORDER_TO_CASH: &str = "order-to-cash";
 pub(crate) struct Scenario {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
-    /// The role without which it can do nothing.
-    pub(crate) role: &'static str,
+    /// The roles without which it can do nothing.
+    roles: &'static [&'static str],
+    /// The package through which it books.
+    pub(crate) base: Option<&'static str>,
 }
 
 impl Scenario {
-    pub(crate) fn describe_lack(self) -> String {
-        format!("`{}` needs a system for the role `{}`", self.name, self.role)
+    /// Returns the systems that have a part in it, or fill a role that it needs.
+    pub(crate) fn list_systems(self) -> Vec<String> {
+        let mut names = list_systems_for(self.name);
+        names.extend(self.roles.iter().flat_map(|role| list_fillers(role)));
+        names.sort();
+        names.dedup();
+        names
+    }
+
+    /// Returns the message and the fix if a role that it needs is not filled.
+    pub(crate) fn find_lack(self, is_filled: impl Fn(&str) -> bool) -> Option<(String, String)> {
+        let role = self.roles.iter().find(|role| !is_filled(role))?;
+        let fix = format!("add one of these to --use: {}", list_fillers(role).join(", "));
+        Some((format!("`{}` needs a system for the role `{role}`", self.name), fix))
     }
 }
 
-pub(crate) const SCENARIOS: [Scenario; 2] = [
+fn list_fillers(role: &str) -> Vec<String> {
+    let fills = |package: &&Package| package.manifest.fills.iter().any(|own| own == role);
+    list_packages().values().filter(fills).map(|package| package.manifest.name.clone()).collect()
+}
+
+pub(crate) const SCENARIOS: [Scenario; 3] = [
     Scenario {
         name: "employee",
         about: "accounts from the first day to the last; name systems with --use",
-        role: "directory",
+        roles: &["directory"],
+        base: None,
     },
     Scenario {
         name: "supplier",
         about: "checked suppliers and their bills; name systems with --use",
-        role: "payables",
+        roles: &["payables"],
+        base: None,
+    },
+    Scenario {
+        name: "subscription",
+        about: "invoices of billing, with deferred revenue; name systems with --use",
+        roles: &["billing", "receivables"],
+        base: Some(ORDER_TO_CASH),
     },
 ];
 

@@ -170,7 +170,7 @@ pub(crate) fn choose_scenario_systems(
     scenario: Scenario,
     names: &[String],
 ) -> Result<Vec<Package>, TemplateError> {
-    let (usable, mut chosen) = (list_systems_for(scenario.name), Vec::<Package>::new());
+    let (usable, mut chosen) = (scenario.list_systems(), Vec::<Package>::new());
     for name in names {
         let package = find_package(name).filter(|_| usable.contains(name));
         let package = package

@@ -1,4 +1,4 @@
-//! `init --template` for employees and suppliers.
+//! `init --template` for employees, suppliers and subscriptions.
 
 use super::folder::Target;
 
@@ -9,6 +9,7 @@ fn each_system_passes_lint_and_the_cases() {
         ("employee", "personio,scim,servicenow"),
         ("supplier", "tryton,roundup,vies,mollie"),
         ("supplier", "odoo,coupa,servicenow"),
+        ("subscription", "stripe,tryton,salesforce"),
     ] {
         let target = Target::with_packages(template, systems);
         target.write("people/people.yaml", "people: {anna: [], boris: []}\n");
@@ -22,6 +23,8 @@ fn they_combine_with_each_other_and_with_orders() {
     assert!(target.preview("add employee --use odoo", 2).contains("needs a system for the role `directory`"));
     target.change("add employee --use scim,roundup,odoo", 0);
     target.change("add supplier --use odoo,roundup", 0);
+    target.change("add stripe", 0);
+    target.change("add subscription --use stripe", 0);
     target.change("add customer-sync", 0);
     assert_eq!(target.read_yaml("company.yaml")["roles"]["supplier_desk"], "roundup");
     target.run(&["lint"]).assert_exit_code(0);

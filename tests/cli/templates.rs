@@ -58,7 +58,7 @@ fn every_system_passes_with_a_simple_erp_or_is_one() {
 fn every_other_template_passes_lint_and_its_tests() {
     let is_fixed = |row: &Value| {
         !row["about"].as_str().unwrap().contains("--use")
-            || ["employee", "supplier"].iter().any(|name| row["template"] == *name)
+            || ["employee", "supplier", "subscription"].iter().any(|name| row["template"] == *name)
     };
     let templates = list_names(&["init", "--template"], "template", is_fixed);
     assert!(templates.len() >= 14, "{templates:?}");

@@ -115,6 +115,12 @@ GROUPS = {
         ("python", "postgres"),
         {"real supplier": "scripts/systems tests/systems/real/supplier_test.py"},
     ),
+    "real-subscription": Group(
+        "invoices of a fake Stripe Billing in Tryton, by month",
+        4,
+        ("python",),
+        {"real subscription": "scripts/systems tests/systems/real/subscription_test.py"},
+    ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
     "servers": Group(

@@ -5,6 +5,10 @@ about: Tickets in a Roundup tracker.
 fills: [service_desk, supplier_desk]
 
 settings:
+  author:
+    about: The user in whose name messages are written.
+    type: text
+    default: admin
   priority:
     about: The priority of new tickets.
     type: text

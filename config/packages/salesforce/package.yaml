@@ -1,7 +1,8 @@
 package: salesforce
 version: 2
 kind: system
-about: Salesforce's won opportunities as orders, its accounts as customers, and its products.
+about: Salesforce's won opportunities as orders, its accounts as customers, and its products. It keeps entitlements and forecasts.
+fills: [success]
 
 settings:
   order_fields:

@@ -1,8 +1,8 @@
 package: stripe
 version: 2
 kind: system
-about: Payments, payment links, refunds, payouts, customers and products of Stripe.
-fills: [payments]
+about: Payments, payment links, refunds, payouts, subscriptions, customers and products of Stripe.
+fills: [payments, billing]
 copy_only: [subscribes]
 
 changes:
@@ -13,3 +13,5 @@ changes:
       Links switch Managed Payments off, and payments have the day in the company's zone.
   - version: 2
     note: It collects SEPA direct debits.
+  - version: 2
+    note: It is the billing system of the package `subscription`.

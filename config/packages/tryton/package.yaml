@@ -2,7 +2,7 @@ package: tryton
 version: 2
 kind: system
 about: Sales, invoices, payments, customers, items, suppliers and bills in Tryton 8.2.
-fills: [receivables, sales_orders, payables]
+fills: [receivables, sales_orders, payables, revenue]
 
 settings:
   customer_categories:
@@ -58,4 +58,4 @@ changes:
   - version: 2
     note: It books daily summaries, and reads deliveries, stock and credit limits.
   - version: 2
-    note: It keeps the vendors and bills of the package `supplier`.
+    note: It keeps the vendors and bills of the package `supplier`, and defers the revenue of `subscription`.

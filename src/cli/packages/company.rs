@@ -10,7 +10,7 @@ use syncline_integration::packages::{COMPANY, Package};
 use super::draft::FolderDraft;
 use super::yaml_edit::{read_value, render_lines, set_member, set_value};
 use crate::cli::CliError;
-use crate::shipped::{ORDER_TO_CASH, list_packages};
+use crate::shipped::{ORDER_TO_CASH, find_scenario, list_packages};
 
 pub(super) const HEAD: &str = "\
 # yaml-language-server: $schema=.schema/company.json
@@ -42,7 +42,9 @@ pub(in crate::cli) fn render_company(
     let mut text =
         format!("{HEAD}\nsince: {}       # systems are read from this day on (UTC)\n", format_today());
     let (mut roles, manifests) = (BTreeMap::new(), systems.iter().map(|one| &one.manifest));
-    let open_roles = list_roles(&list_packages()[template]);
+    let base = find_scenario(template).and_then(|scenario| scenario.base);
+    let used = || base.into_iter().chain([template]).map(|name| &list_packages()[name]);
+    let open_roles: Vec<&str> = used().flat_map(list_roles).collect();
     if !open_roles.is_empty() {
         let _ = write!(
             text,
@@ -60,14 +62,25 @@ pub(in crate::cli) fn render_company(
         let _ = writeln!(text, "  {}:{package}", one.system);
     }
     let names: Vec<&str> = manifests.map(|one| one.system.as_str()).collect();
-    let keys = if template == ORDER_TO_CASH {
-        ADAPTATION.to_owned()
-    } else {
-        format!("    systems: [{}]\n", names.join(", "))
-    };
+    text.push_str("\nuses:\n");
+    for package in used() {
+        let (name, own_roles) = (&package.manifest.name, list_roles(package));
+        // Only those with a role join the base, or a CRM that keeps entitlements would also bring its deals as orders.
+        let is_member = |one: &&Package| {
+            if name == template {
+                one.has_part_in(package)
+            } else {
+                one.manifest.fills.iter().any(|role| own_roles.contains(&&**role))
+            }
+        };
+        let members: Vec<&str> =
+            systems.iter().filter(is_member).map(|one| one.manifest.system.as_str()).collect();
+        let listed = format!("    systems: [{}]\n", members.join(", "));
+        let _ = write!(text, "  {name}:\n{}", if template == ORDER_TO_CASH { ADAPTATION } else { &listed });
+    }
     let example =
         roles.get("receivables").map(String::as_str).or_else(|| names.first().copied()).unwrap_or_default();
-    let _ = write!(text, "\nuses:\n  {template}:\n{keys}\n# For a system in your own network:\n");
+    text.push_str("\n# For a system in your own network:\n");
     let _ = writeln!(text, "# connectors: {{{example}: {{allow_private: true}}}}");
     (text, roles)
 }

@@ -11,10 +11,10 @@ from pathlib import Path
 from tests.systems.company import overlay, set_key
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
-from kit import Integration, Node, Refused, Server, money  # noqa: E402, F401
+from kit import Answer, Integration, Node, Refused, Server, money  # noqa: E402, F401
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
-BUSY = {"counting"}
+BUSY = {"counting", "awaiting_books"}
 
 
 class SharedNode(Node):
@@ -34,7 +34,8 @@ class Scenario:
         for system in use.split(","):
             overlay(self.integration.folder, "connectors", system, allow_private=True, timeout="10s")
         self.set_key("zone", "Europe/Berlin")
-        self.set_key("uses", {template: {"settings": settings or {}}})
+        if settings:
+            self.set_key("uses", {template: {"settings": settings}})
         (self.integration.folder / "people").mkdir()
         (self.integration.folder / "people/people.yaml").write_text(json.dumps({"people": {name: [] for name in people}}))
         for name in people:

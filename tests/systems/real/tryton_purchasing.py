@@ -1,8 +1,9 @@
-"""Does a buyer's and a treasurer's work in a running Tryton with proteus. Reads one request as JSON, and prints the result."""
+"""Buys, pays and reads revenue in a running Tryton with proteus. Reads one request as JSON, and prints the result."""
 
 import datetime
 import json
 import sys
+from collections import defaultdict
 from decimal import Decimal
 from xmlrpc.client import Fault
 
@@ -172,6 +173,34 @@ def read_bills(party):
 def read_vendors(tax_id):
     parties = Model.get("party.party").find([("identifiers.code_compact", "=", tax_id)])
     return [{"id": one.id, "name": one.name, "organisations": [category.name for category in one.categories]} for one in parties]
+
+
+def set_up_deferrals():
+    settings = Model.get("account.configuration")(1)
+    settings.deferred_account_revenue = find("account.account", code="2.3.2")
+    settings.save()
+
+
+def read_revenue(name):
+    """Returns the revenue by month of a customer's invoices and their deferrals."""
+    invoices = Model.get("account.invoice").find([("party.name", "=", name), ("move", "!=", None)])
+    deferrals = Model.get("account.invoice.deferred").find([("invoice_line.invoice", "in", [one.id for one in invoices])])
+    months = defaultdict(Decimal)
+    for move in [one.move for one in invoices] + [move for one in deferrals for move in one.moves]:
+        for line in move.lines:
+            months[f"{move.date:%Y-%m}"] += (
+                line.credit - line.debit if line.account.type.revenue and move.state == "posted" else 0
+            )
+    return {month: f"{amount:.2f}" for month, amount in months.items() if amount}
+
+
+def read_customer(name):
+    (party,) = Model.get("party.party").find([("name", "=", name)])
+    return f"{party.receivable:z.2f}"
+
+
+def read_balance(code):
+    return f"{find('account.account', code=code).balance:z.2f}"
 
 
 def main():

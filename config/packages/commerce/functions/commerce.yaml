@@ -165,3 +165,15 @@ functions:
     examples:
       - parts: [{tax_rate: 19, net: 1 EUR, tax: 0.19 EUR}, {tax_rate: 19, net: 5 EUR, tax: 0.95 EUR, shipping: true}, {tax_rate: 19, net: 2 EUR, tax: 0.38 EUR}]
         is: [{tax_rate: 19, net: 3 EUR, tax: 0.57 EUR}, {tax_rate: 19, net: 5 EUR, tax: 0.95 EUR, shipping: true}]
+
+  # The same for a guest and for the account that they open later. A company's email address is only a contact's.
+  debtor_key:
+    takes: {source: text, customer: party}
+    returns: text
+    is: >-
+      sha256(coalesce(default(customer.company, false) ? null : or_null(default(customer.email, null)),
+        has(customer.id) ? source + ' ' + customer.id : null,
+        customer.name + ' ' + default(customer.address.postal_code, '')).lower()).substring(0, 16)
+    examples:
+      - {source: shop, customer: {id: "7", name: Ada, email: Ada@example.com}, is: "b5fc85e55755f9e0"}
+      - {source: crm, customer: {id: "7", name: Acme, company: true, email: ada@example.com}, is: "d54320b48ac2c49e"}

@@ -99,18 +99,6 @@ functions:
     examples:
       - {line: {quantity: 2, description: Mug, net: 20 EUR}, is: "2 × Mug: 20.00 EUR"}
 
-  # The same for a guest and for the account that they open later. A company's email address is only a contact's.
-  debtor_key:
-    takes: {source: text, customer: party}
-    returns: text
-    is: >-
-      sha256(coalesce(default(customer.company, false) ? null : or_null(default(customer.email, null)),
-        has(customer.id) ? source + ' ' + customer.id : null,
-        customer.name + ' ' + default(customer.address.postal_code, '')).lower()).substring(0, 16)
-    examples:
-      - {source: shop, customer: {id: "7", name: Ada, email: Ada@example.com}, is: "b5fc85e55755f9e0"}
-      - {source: crm, customer: {id: "7", name: Acme, company: true, email: ada@example.com}, is: "d54320b48ac2c49e"}
-
   # The name of the system that an order's key begins with.
   shop_of:
     takes: {key: text}

@@ -94,7 +94,7 @@ functions:
     returns: [text]
     let:
       fillers: "[system_for('receivables'), system_for('payments'), system_for('tax'), system_for('mail')]"
-      shops: "systems_of('order-to-cash').filter(name, !(name in fillers)) + own_shops()"
+      shops: "systems_of('order-to-cash').filter(name, !(name in fillers)) + own_shops() + (size(systems_of('subscription')) > 0 ? ['billing'] : [])"
     is: "flatten(order_numbers(text).transformList(i, number, i < 10, shops.map(shop, shop + '-' + to_key(number))))"
 
   # The keys under which a shop may have reported a payout in the week before the bank had it.

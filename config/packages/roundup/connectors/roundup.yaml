@@ -39,7 +39,7 @@ operations:
   read:
     method: GET
     path: /rest/data/{input.kind}/{input.id}
-    query: {"@verbose": "'2'", "@protected": "'true'"}
+    query: {"@verbose": "'2'"}
     result: {values: body.data.attributes, etag: "body.data['@etag']"}
 
   create:
@@ -50,17 +50,10 @@ operations:
     result: {id: body.data.id}
 
   # A message that no issue has is shown nowhere. An issue refuses one without an author, which the API does not set.
-  add_message:
-    steps:
-      created: {call: create_message, with: {text: input.text}}
-      read: {call: read, with: {kind: "'msg'", id: steps.created.id}}
-      signed: {call: change, with: {kind: "'msg'", id: steps.created.id, etag: steps.read.etag, values: {author: steps.read.values.creator.id}}}
-    result: {id: steps.created.id}
-
   create_message:
     method: POST
     path: /rest/data/msg
-    body: {content: input.text}
+    body: {content: input.text, author: author()}
     idempotency: harmless
     result: {id: body.data.id}
 
@@ -81,3 +74,7 @@ checks:
     call: read
     with: {kind: "'priority'", id: "'name=' + priority()"}
     fix: Name one of the tracker's priorities in the setting `priority`.
+  author:
+    call: read
+    with: {kind: "'user'", id: "'username=' + author()"}
+    fix: Name one of the tracker's users in the setting `author`.

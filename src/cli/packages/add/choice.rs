@@ -217,6 +217,15 @@ impl Addition<'_> {
             }
             return Ok(());
         }
+        if let Some(base) = find_scenario(name)
+            .and_then(|one| one.base)
+            .filter(|base| self.file.get(&["uses", base]).is_none())
+        {
+            return Err(refuse(
+                &format!("`{name}` books through `{base}`"),
+                &format!("run `syncline add {base}` first"),
+            ));
+        }
         let able = self.list_members(name);
         let members = if systems.is_empty() { &able } else { systems };
         if is_sync(name) && members.len() < 2 {
@@ -233,8 +242,8 @@ impl Addition<'_> {
         if name == ORDER_TO_CASH && lacks("receivables") {
             return Err(refuse("order to cash needs an ERP or an accounting system", &offer));
         }
-        if let Some(scenario) = find_scenario(name).filter(|scenario| lacks(scenario.role)) {
-            return Err(refuse(&scenario.describe_lack(), &offer));
+        if let Some((message, fix)) = find_scenario(name).and_then(|one| one.find_lack(|role| !lacks(role))) {
+            return Err(refuse(&message, &fix));
         }
         if !members.is_empty() {
             self.draft.notes.push(format!("{name} works with: {}.", members.join(", ")));

@@ -10,7 +10,7 @@ operations:
         call: search
         with: {title: steps.mark}
         result: "result.issues.filter(one, one.title.contains(steps.mark) && default(one.status.name, '') != 'resolved')"
-      message: {unless: "size(steps.found) > 0", call: add_message, with: {text: input.text}}
+      message: {unless: "size(steps.found) > 0", call: create_message, with: {text: input.text}}
       created:
         unless: "size(steps.found) > 0"
         call: create
@@ -21,7 +21,7 @@ operations:
     steps:
       issue: {call: read, with: {kind: "'issue'", id: input.id}}
       is_closed: {result: "default(steps.issue.values.status.name, '') == 'resolved'"}
-      message: {unless: steps.is_closed, call: add_message, with: {text: input.text}}
+      message: {unless: steps.is_closed, call: create_message, with: {text: input.text}}
       closed:
         unless: steps.is_closed
         call: change

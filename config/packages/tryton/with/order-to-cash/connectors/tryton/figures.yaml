@@ -78,10 +78,12 @@ operations:
 
   list_entries:
     steps:
+      # A deferral only moves invoiced revenue to other months.
       wanted:
         result: >-
           [['company', '=', tryton_company()], ['id', '>', input.cursor.after], ['period.type', '=', 'standard'],
-           ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)]]
+           ['date', '>=', tryton_date(input.from)], ['date', '<=', tryton_date(input.until)],
+           ['OR', ['origin', '=', null], ['origin', 'not like', 'account.invoice.deferred,%']]]
       debts: {result: "tryton_accounts_of(input.cursor.kinds, 'receivable')"}
       ids:
         when: has(input.since)

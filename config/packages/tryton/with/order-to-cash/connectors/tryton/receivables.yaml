@@ -150,7 +150,7 @@ operations:
             open: tryton_number(steps.posted.amount_to_pay)
     result: "steps.posted == null ? steps.known : merge(tryton_invoice(steps.posted, []), {'hint': steps.hint})"
 
-  # It is an invoice with negative quantities.
+  # It is an invoice with negative quantities. A product gets a negative price instead, since nothing is returned.
   issue_credit_note:
     steps:
       note:
@@ -161,7 +161,8 @@ operations:
           date: input.date
           order: >-
             merge(input.order, {'total': -input.order.total, 'tax': -input.order.tax,
-            'lines': input.order.lines.map(line, merge(line, {'quantity': -line.quantity, 'net': -line.net, 'tax': -line.tax}))})
+            'lines': input.order.lines.map(line, merge(merge(line, {'net': -line.net, 'tax': -line.tax}),
+            has(line.sku) ? {'unit_price': -line.unit_price} : {'quantity': -line.quantity}))})
         expect: [{that: "!result.cancelled && result.total == -input.order.total", else: "result.number + ' is cancelled, or is not of ' + input.order.total"}]
     result: {id: steps.note.id, number: steps.note.number, total: -steps.note.total, tax: -steps.note.tax}
 

@@ -1,0 +1,53 @@
+# The invoices of Stripe Billing, for the tie-out. They count as a shop's, beside Stripe's figures as a payment provider.
+
+connector: stripe_billing
+title: Stripe Billing
+owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: batch, criticality: normal, failure_tolerance: 1d}
+base_url: {ref: "env:STRIPE_URL", default: "https://api.stripe.com"}
+auth:
+  scheme: bearer
+  token: {ref: "env:STRIPE_KEY"}
+  headers: {Stripe-Version: 2026-12-16.endive}
+limits: {concurrency: 2, rate: 4/s}
+timeout: 60s
+retry: {base: 1s, cap: 5m, within: 4h}
+breaker: {failures: 10, open_for: 30s}
+strict: true
+response_max: 8388608
+
+outcomes:
+  - {when: "status in [400, 402, 403, 404]", is: failed, detail: body.error.message}
+
+operations:
+  list:
+    method: GET
+    path: "/v1/{input.kind}"
+    query: {limit: "100", starting_after?: input.after, invoice?: input.invoice, "created[gte]?": input.created_from, "expand[0]?": input.expand}
+    result: {items: body.data, more: body.has_more}
+
+  # Stripe cannot list invoices by their last change.
+  read_figures:
+    input: figures_request
+    returns: figures_page
+    steps:
+      page:
+        call: list
+        with: {kind: "'invoices'", after?: input.cursor, created_from: "int(timestamp(input.from) - duration('400d'))", expand: "'data.payments'"}
+      invoices: {result: "steps.page.items.filter(one, one.status != 'draft' && (one.total != 0 || one.amount_due != 0))"}
+      notes:
+        each: "steps.invoices.filter(one, one.pre_payment_credit_notes_amount + one.post_payment_credit_notes_amount != 0)"
+        call: list
+        with: {kind: "'credit_notes'", invoice: item.id}
+        result: "result.items.filter(note, note.status == 'issued')"
+      by_invoice: {result: "index_by(flatten(steps.notes), 'invoice')"}
+      for_balance:
+        result: >-
+          steps.invoices.map(one, default(steps.by_invoice[one.id], [])
+          .map(note, default(note.customer_balance_transaction, null) != null, stripe_state_balance_note(note, one)))
+    result:
+      next?: "steps.page.more ? last(steps.page.items).id : null"
+      limits: "['Changes of invoices that are more than 400 days older than the period are not read.']"
+      sales: >-
+        steps.invoices.map(one, one.total < 0 ? stripe_state_balance_note(one, one) : stripe_state_sale(one, default(steps.by_invoice[one.id], [])))
+        + flatten(steps.for_balance)

@@ -1,0 +1,102 @@
+# An invoice of billing as the reports of order to cash, and what is deferred of it.
+#
+# A customer's balance is a liability, like a gift card: a negative invoice or a credit note fills it, and later invoices are paid from it.
+
+functions:
+  to_order:
+    takes: {invoice: billed_invoice, number: text, date: date, lines: [billed_line], total: money}
+    returns: order
+    is:
+      number: number
+      date: date
+      customer: invoice.customer
+      lines: "lines.map(line, merge(line.transformMap(name, value, !(name in ['from', 'until']), value), {'quantity': 1, 'unit_price': line.net}))"
+      tax: "sum(lines.map(line, line.tax))"
+      total: total
+
+  negate_lines:
+    takes: {lines: [billed_line]}
+    returns: [billed_line]
+    is: "lines.map(line, merge(line, {'net': -line.net, 'tax': -line.tax}))"
+
+  # What has not come back by the provider is set against the invoice, and a person pays back any rest.
+  to_refund:
+    takes: {credit: billed_credit}
+    returns: refund
+    let:
+      rates: "index_by(credit.lines, 'tax_rate')"
+    is:
+      id: "default(credit.refunds[0].id, credit.id)"
+      date: credit.date
+      amount: credit.total
+      reason: "'Credit ' + credit.number"
+      by_bank: "size(credit.refunds) == 0"
+      goods: "credit.lines.map(line, has(line.sku) && line.net.amount > 0, {'sku': line.sku, 'quantity': 1, 'net': line.net})"
+      parts: "rates.transformList(rate, lines, {'tax_rate': lines[0].tax_rate, 'net': sum(lines.map(line, line.net)), 'tax': sum(lines.map(line, line.tax))})"
+
+  list_credits:
+    takes: {invoice: billed_invoice}
+    returns: [billed_credit]
+    let:
+      voided: {id: "'void'", number: "'for the voided ' + invoice.number", date: "default(invoice.voided_on, invoice.date)", lines: invoice.lines,
+             total: invoice.total, refunds: [], to_balance: invoice.total * 0}
+    is: "invoice.credits + (has(invoice.voided_on) ? [voided] : [])"
+
+  # The part of a service that lies before its document is earned at once, and so is one that ends in that month.
+  list_deferred:
+    takes: {lines: [billed_line], day: date}
+    returns: [deferred_line]
+    let:
+      later: "lines.filter(line, has(line.until) && line.net.amount != 0 && line.until.substring(0, 7) > day.substring(0, 7))"
+    is: >-
+      later.map(line, {'sku': default(line.sku, null), 'net': line.net, 'date': day, 'from': math.greatest(line.from, day), 'until': line.until,
+      'days': count_days(math.greatest(line.from, day), line.until), 'all_days': count_days(line.from, line.until)})
+
+  count_days:
+    takes: {from: date, until: date}
+    returns: number
+    is: "(timestamp(until) - timestamp(from)).getHours() / 24 + 1"
+    examples:
+      - {from: 2027-01-15, until: 2027-02-14, is: 31}
+
+  to_own_sale:
+    takes: {invoice: billed_invoice}
+    returns: map
+    let:
+      credits: "list_credits(invoice).filter(credit, credit.to_balance.amount == 0)"
+      paid: {id: "'balance-' + to_key(invoice.number)", date: invoice.date, amount: invoice.from_balance, gift_card: true}
+    is:
+      key: "'billing-' + to_key(invoice.number)"
+      order: "to_order(invoice, invoice.number, invoice.date, invoice.lines, invoice.total)"
+      payments: "(invoice.from_balance.amount > 0 ? [paid] : []) + invoice.payments"
+      refunds: "credits.map(credit, to_refund(credit))"
+      deferred: "list_deferred(invoice.lines, invoice.date) + flatten(credits.map(credit, list_deferred(negate_lines(credit.lines), credit.date)))"
+
+  # An invoice of nothing, such as for a trial, is no order.
+  list_sales:
+    takes: {invoice: billed_invoice}
+    returns: list
+    is: "invoice.total.amount < 0 || invoice.lines.all(line, line.net.amount == 0) ? [] : [to_own_sale(invoice)]"
+
+  # What goes to the balance: credit notes that leave their invoice as it is, and a negative invoice. The amounts of `order` are positive.
+  list_notes:
+    takes: {invoice: billed_invoice}
+    returns: list
+    let:
+      own: "invoice.total.amount < 0 ? [{'number': invoice.number, 'date': invoice.date, 'lines': negate_lines(invoice.lines), 'total': -invoice.total}] : []"
+    is: >-
+      (own + invoice.credits.filter(credit, credit.to_balance.amount != 0)).map(note, {'key': 'billing-' + to_key(note.number),
+      'order': to_order(invoice, note.number, note.date, note.lines, note.total), 'deferred': list_deferred(negate_lines(note.lines), note.date)})
+
+  # Why it cannot be booked as billing has it; empty if it can.
+  find_obstacle:
+    takes: {invoice: billed_invoice}
+    returns: text
+    let:
+      divided: >-
+        invoice.credits.filter(credit, size(credit.refunds) > 1
+        || ([credit.to_balance] + credit.refunds.map(one, one.amount)).exists(part, part.amount != 0 && part != credit.total))
+    is: >-
+      size(divided) > 0 ? 'its credit note ' + divided[0].number + ' is paid back in several ways'
+      : has(invoice.voided_on) && invoice.from_balance.amount != 0 ? 'it is voided, and has changed the balance of its customer'
+      : math.least(invoice.from_balance.amount, 0) != math.least(invoice.total.amount, 0) ? 'it collects an earlier debt from the balance of its customer' : ''

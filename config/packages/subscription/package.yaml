@@ -1,0 +1,28 @@
+package: subscription
+version: 1
+kind: processes
+about: Books what billing invoices through order to cash, defers its revenue, and keeps entitlements and renewal forecasts in step.
+needs: [commerce, texts]
+per_company: true
+
+settings:
+  billing_group:
+    about: The group that may amend subscriptions and decide about their invoices, besides admins.
+    type: text
+    default: finance
+
+hooks:
+  crm_account:
+    about: The id of a subscription's account in the CRM.
+    takes: {subscription: subscription_facts}
+    returns?: text
+    default: "default(subscription.account, null)"
+  service_zone:
+    about: The zone in which a subscription's first and last day are counted.
+    takes: {subscription: subscription_facts}
+    returns: text
+    default: company_zone()
+
+changes:
+  - version: 1
+    note: The first version.

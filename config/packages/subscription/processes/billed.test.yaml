@@ -1,0 +1,56 @@
+# The cases begin on 24 November 2025 at 16:00 UTC.
+process: billed
+from: billing_changes
+roles: {revenue: true, receivables.issue_credit_note: true}
+
+data:
+  billed.changed: {since: "2025-01-01T00:00:00Z"}
+  billed.listed: {since: "2025-12-01T00:00:00Z"}
+
+answers:
+  read:
+    invoice: {number: A-1, date: 2025-11-15, at: "2025-11-15T12:00:00Z", customer: {id: cus_1, name: Acme, email: ap@acme.example}, total: 30 EUR, from_balance: 0 EUR,
+              lines: [{sku: SEAT, description: Seat, net: 30 EUR, tax: 0 EUR, tax_rate: 0, from: 2025-11-15, until: 2025-12-14}],
+              payments: [], credits: [], is_written_off: false}
+  defer: {missing: 0}
+  issue_note: {id: "5", number: CN-1, total: 30 EUR, tax: 0 EUR}
+  fill_balance: {id: "6"}
+
+cases:
+  - name: an invoice becomes an order, and is deferred once the ERP has it
+    steps:
+      - when: billed.changed
+      - {when: read.ok, then: {calls: {report: {to: order/billing-A-1, data: {shipped: true, collect: false, order: {total: 30 EUR}}}}}}
+      - {wait: 3s, then: {calls: {defer: {reference: billing-A-1, lines: [{net: 30 EUR, from: 2025-11-15, until: 2025-12-14, days: 30, all_days: 30}]}}}}
+      - {when: defer.ok, result: {missing: 1}, then: {state: awaiting_books}}
+      - wait: 3s
+      - {when: defer.ok, then: {state: booked}}
+      - when: billed.changed
+      - {when: read.ok, then: {state: booked, calls: []}}
+
+  - name: one from before the go-live is left alone until it changes
+    steps:
+      - when: billed.listed
+      - {when: read.ok, then: {state: left_out, calls: []}}
+      - {when: billed.changed, data: {since: "2025-12-01T00:00:00Z"}}
+      - {when: read.ok, then: {state: booked, calls: {report: {data: {since: "2025-12-01T00:00:00Z"}}}}}
+
+  - name: a negative invoice is a credit note that fills the balance
+    steps:
+      - when: billed.changed
+      - when: read.ok
+        result:
+          invoice: {number: A-2, date: 2025-11-15, at: "2025-11-15T12:00:00Z", customer: {id: cus_1, name: Acme, email: ap@acme.example}, total: -30 EUR, from_balance: -30 EUR,
+                    lines: [{description: Unused, net: -30 EUR, tax: 0 EUR, tax_rate: 0}], payments: [], credits: [], is_written_off: false}
+      - {when: debtor.found, from: debtor/a, data: {id: "7"}, then: {calls: {issue_note: {reference: billing-A-2, order: {total: 30 EUR}}}}}
+      - {when: issue_note.ok, then: {calls: {fill_balance: {account: gift_card, amount: 30 EUR}}}}
+      - {when: fill_balance.ok, then: {state: booked}}
+
+  - name: what cannot be booked as billing has it is a question
+    steps:
+      - when: billed.changed
+      - when: read.ok
+        result:
+          invoice: {number: A-3, date: 2025-11-15, at: "2025-11-15T12:00:00Z", customer: {id: cus_1, name: Acme, email: ap@acme.example}, total: 30 EUR, from_balance: 10 EUR, voided_on: 2025-11-20,
+                    lines: [{description: Seat, net: 30 EUR, tax: 0 EUR, tax_rate: 0}], payments: [], credits: [], is_written_off: false}
+        then: {state: unsupported, calls: []}

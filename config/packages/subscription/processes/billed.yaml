@@ -1,0 +1,233 @@
+# An invoice of the billing system, under its id there. It is read whenever it changes, and reported to order to cash like an order that
+# has shipped. That books it with its payments and credits. What goes to the customer's balance belongs to no order, and is booked
+# here. Once its lines are in the ERP, their revenue is deferred.
+
+process: billed
+version: 1
+title: Invoice of billing
+owner: {team: accounts-receivable, escalate: "#receivables"}
+class: {latency: realtime, criticality: high, failure_tolerance: 1h}
+initial: new
+outside_close: Its orders are in the close.
+fields:
+  number: {type: text, search: true}
+  customer: {type: text, search: true}
+  invoice: billed_invoice
+  since: text                  # the go-live
+  has_changed: bool            # after that; an older invoice is left alone until then
+  is_stale: bool
+  sales: list
+  notes: list                  # for the balance
+  noted: [text]                # the keys of those that are booked
+  customer_id: text
+  note_id: text
+  told: text                   # the digest of those that its orders have
+  deferred: [text]             # the digests of those whose revenue is deferred
+  to_defer: list
+  tries: number
+  by_hand: [text]              # what a person has booked
+  trouble: text
+
+personal:
+  of: "billed.invoice == null ? [] : ['debtor/' + debtor_key('billing', billed.invoice.customer)]"
+  fields: [customer, invoice.customer]
+  also: [sales, notes, to_defer, trouble]
+  erase_in: [booked]
+
+messages:
+  billed.changed: {is: event, starts: true, data: {since: text}}
+  billed.listed: {is: event, starts: true, data: {since: text}}
+  debtor.found: {is: event, data: {id: text}, out_of_turn: ignore}
+  debtor.refused: {is: event, data: {why: text}, out_of_turn: ignore}
+
+head:
+  Number: billed.number
+  Customer: billed.customer
+  Orders: "default(billed.sales, []).map(sale, 'order/' + sale.key)"
+
+page:
+  number: billed.number
+  party: billed.customer
+  total: billed.invoice.total
+  history:
+    issue_note.ok: "system + ' issued credit note ' + result.number + ' for the balance of the customer.'"
+    defer.ok: "result.missing == 0 ? system + ' spreads its revenue over the months of the service.' : null"
+
+effects:
+  read: {call: billing.read_billed_invoice, with: {id: entity.key}}
+  report:
+    send: {to: {process: order, key: item.key}, event: order.reported}
+    each: billed.sales
+    with:
+      order: item.order
+      changed_at: string(now)
+      shipped: true
+      shipped_on: {date: item.order.date}
+      collect: false
+      since: "timestamp(billed.invoice.at) < timestamp(billed.since) ? billed.since : null"
+      payments: item.payments
+      refunds: item.refunds
+    failure: exception
+  ask_debtor:
+    send: {to: {process: debtor, key: "debtor_key('billing', billed.invoice.customer)"}, event: debtor.wanted}
+    with: {customer: billed.invoice.customer, currency: billed.invoice.total.currency}
+    failure: exception
+  issue_note:
+    when: "has_role('receivables.issue_credit_note')"
+    call: receivables.issue_credit_note
+    with: {reference: "company_prefix() + billed.notes[0].key", customer_id: billed.customer_id, date: "billed.notes[0].order.date", order: "billed.notes[0].order"}
+  fill_balance:
+    call: receivables.book_refund
+    with:
+      reference: "company_prefix() + billed.notes[0].key + '/balance'"
+      credit_note_id: billed.note_id
+      customer_id: billed.customer_id
+      account: "'gift_card'"
+      date: "billed.notes[0].order.date"
+      amount: "billed.notes[0].order.total"
+  defer:
+    when: "has_role('revenue')"
+    call: revenue.defer_revenue
+    with: {reference: "company_prefix() + billed.to_defer[0].key", lines: "billed.to_defer[0].deferred"}
+
+states:
+  new:
+    set: {invoice: null, has_changed: false, told: null, deferred: [], by_hand: [], sales: [], noted: [], customer_id: null}
+    waits_for: [billed.changed, billed.listed]
+
+  reading:
+    set: {is_stale: false, tries: 0}
+    call: [read]
+    on:
+      read.ok:
+        - {when: "!has(result.invoice)", to: resting}
+        - {set: {invoice: result.invoice, number: result.invoice.number, customer: result.invoice.customer.name}, to: planning}
+      "*.failed": {set: {trouble: error.detail}, to: refused}
+
+  planning:
+    set: {trouble: find_obstacle(billed.invoice)}
+    always:
+      - {when: "timestamp(billed.invoice.at) < timestamp(billed.since) && !billed.has_changed", to: resting}
+      - {when: "billed.trouble in billed.by_hand", to: resting}
+      - {when: "billed.trouble != ''", to: unsupported}
+      - set:
+          sales: list_sales(billed.invoice)
+          notes: "list_notes(billed.invoice).filter(note, note.order.date >= date(billed.since) && !(note.key in billed.noted))"
+        to: reporting
+
+  reporting:
+    always:
+      - {when: "billed.told != sha256(string(billed.sales))", set: {told: sha256(string(billed.sales))}, call: [report], to: noting}
+      - to: noting
+
+  noting:
+    always:
+      - {when: "size(billed.notes) == 0", to: choosing}
+      - {when: "!has_role('receivables.issue_credit_note')", set: {trouble: "'the connector of the ERP writes no credit note without an invoice'"}, to: unsupported}
+      - {when: "billed.customer_id == null", to: identifying}
+      - to: issuing
+
+  identifying:
+    call: [ask_debtor]
+    waits_for: [debtor.found, debtor.refused]
+    on:
+      debtor.found: {set: {customer_id: data.id}, to: noting}
+      debtor.refused: {set: {trouble: data.why}, to: refused}
+
+  issuing:
+    call: [issue_note]
+    on:
+      issue_note.ok: {set: {note_id: result.id}, to: filling}
+      "*.failed": {set: {trouble: error.detail}, to: refused}
+
+  filling:
+    call: [fill_balance]
+    on:
+      fill_balance.ok: {set: {noted: "billed.noted + [billed.notes[0].key]", notes: "billed.notes.filter(note, !(note.key in billed.noted))"}, to: noting}
+      "*.failed": {set: {trouble: error.detail}, to: refused}
+
+  # What was invoiced before the go-live is deferred as it was then.
+  choosing:
+    set:
+      to_defer: >-
+        ((timestamp(billed.invoice.at) < timestamp(billed.since) ? [] : billed.sales) + list_notes(billed.invoice).filter(note, note.key in billed.noted))
+        .filter(one, has_role('revenue') && size(one.deferred) > 0 && !(sha256(one.key + string(one.deferred)) in billed.deferred))
+    always:
+      - {when: "size(billed.to_defer) > 0 && !billed.is_stale", to: awaiting_books}
+      - {when: "billed.invoice.is_written_off && !('write-off' in billed.by_hand) && !billed.is_stale", to: written_off}
+      - to: resting
+
+  awaiting_books:
+    at: [{time: "now + duration(billed.tries < 10 ? '3s' : billed.tries < 20 ? '1m' : '1h')", to: deferring}]
+
+  deferring:
+    call: [defer]
+    on:
+      defer.ok:
+        - {when: "result.missing == 0", set: {deferred: "billed.deferred + [sha256(billed.to_defer[0].key + string(billed.to_defer[0].deferred))]"}, to: choosing}
+        - {when: "billed.tries < 44", set: {tries: "billed.tries + 1"}, to: choosing}
+        - {set: {trouble: "'after a day, the ERP still lacks a line with its product and amount'"}, to: not_deferred}
+      "*.failed": {set: {trouble: error.detail}, to: not_deferred}
+      "*.dead": {set: {trouble: error.detail}, to: not_deferred}
+
+  not_deferred:
+    hold:
+      cause: "'Revenue not deferred'"
+      reason: "'the revenue of ' + billed.to_defer[0].order.number + ' is not spread over its months: ' + billed.trouble"
+      choices:
+        Try again: {retry: true}
+        It is deferred by hand: {to: deferred_by_hand, ask: reason}
+    on:
+      retry: {to: reading}
+
+  deferred_by_hand:
+    always:
+      - {set: {deferred: "billed.deferred + [sha256(billed.to_defer[0].key + string(billed.to_defer[0].deferred))]"}, to: choosing}
+
+  refused:
+    hold:
+      cause: "'Invoice of billing not booked'"
+      reason: "'the invoice ' + entity.key + ' of billing is not booked as it is now: ' + billed.trouble"
+      choices:
+        Try again: {retry: true}
+    on:
+      retry: {to: reading}
+
+  unsupported:
+    hold:
+      cause: "'Invoice of billing to book by hand'"
+      reason: "'the invoice ' + billed.number + ' of billing is not booked as it is now, because ' + billed.trouble"
+      choices:
+        I book it and its later changes by hand: {retry: true, ask: reason}
+    on:
+      retry: {set: {by_hand: "billed.by_hand + [billed.trouble]"}, to: resting}
+
+  written_off:
+    hold:
+      cause: "'Written off in billing'"
+      reason: "'billing has given up the invoice ' + billed.number + ' of ' + billed.customer + ', which is still open in the ERP. Write it off on its page, if you agree'"
+      choices:
+        It is seen to: {retry: true}
+    on:
+      retry: {set: {by_hand: "billed.by_hand + ['write-off']"}, to: resting}
+
+  resting:
+    always:
+      - {when: billed.is_stale, to: reading}
+      - {when: "billed.told == null", to: left_out}
+      - to: booked
+
+  booked: {waits_for: [billed.changed, billed.listed]}
+  left_out: {waits_for: [billed.changed, billed.listed]}
+
+anywhere:
+  billed.changed:
+    - {when: "entity.status in ['reading', 'identifying', 'issuing', 'filling', 'deferring']", set: {has_changed: true, is_stale: true}}
+    - {set: {since: data.since, has_changed: true}, to: reading}
+  billed.listed:
+    - {when: "entity.status in ['new', 'booked', 'left_out']", set: {since: data.since}, to: reading}
+    - {}
+
+milestones:
+  booked: {reached_in: [booked, left_out], within: 2d, counts: Invoices of billing}
+goal: booked

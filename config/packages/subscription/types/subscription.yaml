@@ -1,0 +1,35 @@
+# What billing says. It computes all amounts, also those of prorations. Its days are the company's.
+
+types:
+  # `from` and `until` are the first and the last day of the service.
+  billed_line: {sku?: text, description: text, net: money, tax: money, tax_rate: number, from?: date, until?: date}
+
+  # Its amounts are positive. Its total is paid back (`refunds`), put on the customer's balance, or else taken off what they owe.
+  billed_credit: {id: text, number: text, date: date, lines: [billed_line], total: money, refunds: [{id: text, amount: money}], to_balance: money}
+
+  billed_invoice:
+    number: text
+    date: date
+    at: text
+    customer: party
+    lines: [billed_line]
+    total: money
+    from_balance: money        # what the customer's balance has paid of it; negative if it has added to that
+    payments: [payment]        # those that billing has collected. A transfer comes with the bank's statement
+    credits: [billed_credit]
+    voided_on?: date
+    is_written_off: bool
+
+  # `state` is pending, active, suspended or ended. `price` is for one in a period, and absent if it depends on use.
+  subscription_facts:
+    customer: party
+    account?: text
+    currency: text
+    state: text
+    starts_at: text
+    renews_at: text
+    ends_at?: text
+    items: [{id: text, sku: text, quantity: number, price?: price}]
+
+  # Of the line that has this SKU and `net`, which is negative in a credit note, `days` of `all_days` are earned from `from` to `until`.
+  deferred_line: {sku?: text, net: money, date: date, from: date, until: date, days: number, all_days: number}
