@@ -75,7 +75,11 @@ pub(super) fn is_utf8_instead(declared: &'static Encoding, line: &[u8]) -> bool 
     let mut others = text.chars().filter(|letter| !letter.is_ascii());
     if declared == WINDOWS_1252 {
         // Beyond Latin Extended-A and Romanian, up to the last character of two bytes.
-        let may_be_chance = |letter| matches!(letter, '\u{180}'..='\u{217}' | '\u{21c}'..='\u{7ff}');
+        let is_rare = |letter| matches!(letter, '\u{180}'..='\u{217}' | '\u{21c}'..='\u{7ff}');
+        // macOS writes `ü` as `u` and such an accent.
+        let is_accent =
+            |letter| matches!(letter, '\u{300}'..='\u{304}' | '\u{306}'..='\u{30c}' | '\u{327}' | '\u{328}');
+        let may_be_chance = |letter| is_rare(letter) && !is_accent(letter);
         return others.enumerate().any(|(before, letter)| before >= 2 || !may_be_chance(letter));
     }
     others.any(|letter| !declared.encode(letter.encode_utf8(&mut [0; 4])).2)
@@ -177,6 +181,7 @@ mod tests {
         ] {
             assert_eq!(decode(text.as_bytes(), Some(declared), None, false), (text.into(), None));
         }
+        assert_eq!(decode_as(WINDOWS_1252, "Mu\u{308}ller".as_bytes()).0, "Mu\u{308}ller");
         assert_eq!(decode_as(WINDOWS_1252, b"M\xfcller\nM\xc3\xbcller").0, "Müller\nMüller");
     }
 

@@ -4,7 +4,7 @@ cases:
   - name: rows as a spreadsheet saves them
     file: staff.csv
     text: |
-      id;name;email;first_day;last_day;salary;currency;valid_from;locked
+      ID;Name;Email;First Day;Last day;Salary;Currency;Valid from;LOCKED
       007;Ada  Lind ;Ada@example.com;1.3.2020;;60000,50;EUR;2027-03-01;
       8;Bo Berg;;2020-01-01;31.03.2027;;;;Yes
     then:

@@ -1,4 +1,4 @@
-"""A small Stripe Billing. It computes nothing: a test states each amount. Stripe's library judges the requests, and the members of objects."""
+"""A small Stripe Billing, for which a test states each amount. Stripe's library judges the requests and the objects."""
 
 import datetime
 import time

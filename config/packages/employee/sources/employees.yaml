@@ -30,6 +30,11 @@ messages:
       the column `last_day` must be such a day, or empty; a day before 1950 is a placeholder, not a departure: >-
         is_day_or_empty(default(body.last_day, '')) && default(read_day(string(default(body.last_day, ''))), '2') >= '1950'
       the column `zone` must be a zone such as Europe/Berlin, or empty: "default(body.zone, '') == '' || date(now, body.zone) != ''"
+      # Naming each column here also lets its name have any case and blanks.
+      a cell may have 500 characters: >-
+        [default(body.given_name, ''), default(body.email, ''), default(body.user_name, ''), default(body.previous_id, ''),
+        default(body.locked, ''), default(body.department, ''), default(body.title, ''), default(body.manager, ''), default(body.salary, ''),
+        default(body.currency, ''), default(body.valid_from, '')].all(cell, size(string(cell)) <= 500)
     send:
       - event: employee.reported
         to: {process: employee, key: string(body.id)}

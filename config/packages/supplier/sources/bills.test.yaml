@@ -4,7 +4,7 @@ cases:
   - name: rows as a spreadsheet saves them, and what could be misread
     file: bills.csv
     text: |
-      id;supplier;number;date;currency;net;tax_rate;total;order;sku;quantity;account;credits
+      ID;Supplier;Number;Date;Currency;Net;Tax Rate;Total;Order;SKU;Quantity;Account;Credits
       B1;S1;0042;1.3.2027;EUR;1000,50;19%;1190,60;;;;4210;
       B2;S1;G-1;2027-03-01;EUR;-5;0;-5;P1;BOLT;-5;;B1
       B3;S1;R-1;2027-03-01;EUR;1.200;0;1.200;;;;4210;

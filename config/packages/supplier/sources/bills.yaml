@@ -35,6 +35,10 @@ messages:
       a line needs `order`, `sku` and a `quantity` with the sign of `net`, or else `account`: >-
         list_rows(body).all(row, default(row.sku, '') == '' ? default(row.account, '') != ''
         : default(body.order, '') != '' && default(read_number(default(row.quantity, '')), 0) != 0 && read_number(row.quantity) * default(read_number(default(row.net, '')), 0) >= 0)
+      # Naming each column here also lets its name have any case and blanks.
+      a cell may have 1000 characters: >-
+        [default(body.net, ''), default(body.tax_rate, ''), default(body.description, ''), default(body.sku, ''), default(body.quantity, ''), default(body.account, '')]
+        .all(cell, size(string(cell)) <= 1000)
     send:
       - event: bill.reported
         to: {process: bill, key: string(body.id)}

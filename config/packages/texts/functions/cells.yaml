@@ -21,7 +21,7 @@ functions:
   read_cell:
     takes: {cell: any}
     returns?: text
-    is: "or_null(regex.replace(string(cell), '[\\\\s\\\\x{a0}]+', ' '))"
+    is: "or_null(regex.replace(string(cell), '[\\\\s\\\\x{a0}\\\\p{Cc}]+', ' '))"
 
   # Null unless it says yes or no, or is empty.
   read_flag:
