@@ -59,3 +59,5 @@ changes:
     note: It books daily summaries, and reads deliveries, stock and credit limits.
   - version: 2
     note: It keeps the vendors and bills of the package `supplier`, and defers the revenue of `subscription`.
+  - version: 2
+    note: An invoice that Tryton would date later, and so convert at another rate, waits for a person.

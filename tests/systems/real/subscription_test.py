@@ -165,7 +165,7 @@ def test_a_void_and_credit_notes_have_their_own_days_and_undo_what_is_deferred(s
         site.poll()
     assert site.list_questions() == {}
     assert site.read_revenue("Void") == {"10": "31.00", "11": "30.00", "12": "-61.00"}
-    assert [site.read_revenue(name) for name in names[1:]] == [{"10": "31.00", "11": "-0.50", "12": "15.50"}] * 3
+    assert [site.read_revenue(name) for name in names[1:]] == [{"10": "31.00", "11": "7.38", "12": "7.62"}] * 3
     assert [site.erp.do("read_customer", name) for name in names] == ["0.00", "0.00", "54.74", "0.00"]
 
     # The transfer is entered in both systems.
@@ -173,6 +173,17 @@ def test_a_void_and_credit_notes_have_their_own_days_and_undo_what_is_deferred(s
     site.erp.pay(site.node.read_entity(f"order/billing-{reduced['number']}")["fields"]["invoice"], "54.74")
     site.book()
     assert site.erp.do("read_customer", "Due") == "0.00"
+
+
+def test_a_refund_of_unused_time_ends_the_revenue_and_a_credit_of_a_bare_amount_counts_at_once(site):
+    billing = site.billing
+    invoice = billing.issue(billing.add_customer("Gone"), day("10-01"), (36500, day("10-01"), day("10-01", 1)))
+    billing.collect(invoice, day("10-01"))
+    billing.credit(invoice, day("12-01"), 30400, "refund")
+    billing.credit(invoice, day("12-02"), 1000, "refund")
+    billing.list("credit_note_line_item")[-1]["invoice_line_item"] = None
+    site.book()
+    assert site.read_revenue("Gone") == {"10": "31.00", "11": "30.00", "12": "-10.00"}
 
 
 def test_the_tie_out_finds_what_was_billed_and_not_booked(site):
@@ -203,3 +214,14 @@ def test_revenue_that_is_not_deferred_is_found(tmp_path, erp):
         )
         with site.node, pytest.raises(AssertionError, match="31.00"):
             play_a_month(site, "Planted")
+
+
+def test_a_late_invoice_in_dollars_is_not_converted_at_a_later_rate_unasked(site):
+    site.erp.do("add_rate", "USD", day("11-01"), "1")
+    site.billing.issue(site.billing.add_customer("Later"), day("11-02"), (1000, day("11-02"), day("11-03")))
+    site.book()
+    invoice = site.billing.issue(site.billing.add_customer("Dollar"), day("10-15"), (31000, day("10-15"), day("10-16")))
+    invoice["currency"] = "usd"
+    site.poll()
+    site.wait_until_idle()
+    assert "convert it at the other rate of that day" in site.list_questions()[f"order/billing-{invoice['number']}"]

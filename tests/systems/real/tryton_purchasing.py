@@ -181,6 +181,11 @@ def set_up_deferrals():
     settings.save()
 
 
+def add_rate(code, day, rate):
+    currency = find("currency.currency", code=code)
+    create("currency.currency.rate", currency=currency, date=datetime.date.fromisoformat(day), rate=Decimal(rate))
+
+
 def read_revenue(name):
     """Returns the revenue by month of a customer's invoices and their deferrals."""
     invoices = Model.get("account.invoice").find([("party.name", "=", name), ("move", "!=", None)])

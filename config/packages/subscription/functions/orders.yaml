@@ -10,7 +10,7 @@ functions:
       number: number
       date: date
       customer: invoice.customer
-      lines: "lines.map(line, merge(line.transformMap(name, value, !(name in ['from', 'until']), value), {'quantity': 1, 'unit_price': line.net}))"
+      lines: "lines.map(line, merge(line.transformMap(name, value, !(name in ['from', 'until', 'of']), value), {'quantity': 1, 'unit_price': line.net}))"
       tax: "sum(lines.map(line, line.tax))"
       total: total
 
@@ -43,14 +43,15 @@ functions:
     is: "invoice.credits + (has(invoice.voided_on) ? [voided] : [])"
 
   # The part of a service that lies before its document is earned at once, and so is one that ends in that month.
+  # A credit comes off what is not earned yet, as far as that goes.
   list_deferred:
     takes: {lines: [billed_line], day: date}
     returns: [deferred_line]
     let:
       later: "lines.filter(line, has(line.until) && line.net.amount != 0 && line.until.substring(0, 7) > day.substring(0, 7))"
     is: >-
-      later.map(line, {'sku': default(line.sku, null), 'net': line.net, 'date': day, 'from': math.greatest(line.from, day), 'until': line.until,
-      'days': count_days(math.greatest(line.from, day), line.until), 'all_days': count_days(line.from, line.until)})
+      later.map(line, {'sku': default(line.sku, null), 'net': line.net, 'from': math.greatest(line.from, day), 'until': line.until,
+      'share': math.least(1, abs(default(line.of, line.net) / line.net) * count_days(math.greatest(line.from, day), line.until) / count_days(line.from, line.until))})
 
   count_days:
     takes: {from: date, until: date}

@@ -21,7 +21,7 @@ cases:
     steps:
       - when: billed.changed
       - {when: read.ok, then: {calls: {report: {to: order/billing-A-1, data: {shipped: true, collect: false, order: {total: 30 EUR}}}}}}
-      - {wait: 3s, then: {calls: {defer: {reference: billing-A-1, lines: [{net: 30 EUR, from: 2025-11-15, until: 2025-12-14, days: 30, all_days: 30}]}}}}
+      - {wait: 3s, then: {calls: {defer: {reference: billing-A-1, lines: [{net: 30 EUR, from: 2025-11-15, until: 2025-12-14, share: 1}]}}}}
       - {when: defer.ok, result: {missing: 1}, then: {state: awaiting_books}}
       - wait: 3s
       - {when: defer.ok, then: {state: booked}}

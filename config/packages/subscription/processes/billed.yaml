@@ -187,7 +187,7 @@ states:
   refused:
     hold:
       cause: "'Invoice of billing not booked'"
-      reason: "'the invoice ' + entity.key + ' of billing is not booked as it is now: ' + billed.trouble"
+      reason: "'the invoice ' + default(billed.number, entity.key) + ' of billing is not booked as it is now: ' + billed.trouble"
       choices:
         Try again: {retry: true}
     on:

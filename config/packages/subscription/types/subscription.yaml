@@ -1,8 +1,8 @@
 # What billing says. It computes all amounts, also those of prorations. Its days are the company's.
 
 types:
-  # `from` and `until` are the first and the last day of the service.
-  billed_line: {sku?: text, description: text, net: money, tax: money, tax_rate: number, from?: date, until?: date}
+  # `from` and `until` are the first and the last day of the service. `of` is the net amount of the line that it credits.
+  billed_line: {sku?: text, description: text, net: money, tax: money, tax_rate: number, from?: date, until?: date, of?: money}
 
   # Its amounts are positive. Its total is paid back (`refunds`), put on the customer's balance, or else taken off what they owe.
   billed_credit: {id: text, number: text, date: date, lines: [billed_line], total: money, refunds: [{id: text, amount: money}], to_balance: money}
@@ -31,5 +31,5 @@ types:
     ends_at?: text
     items: [{id: text, sku: text, quantity: number, price?: price}]
 
-  # Of the line that has this SKU and `net`, which is negative in a credit note, `days` of `all_days` are earned from `from` to `until`.
-  deferred_line: {sku?: text, net: money, date: date, from: date, until: date, days: number, all_days: number}
+  # Of the line that has this SKU and `net`, which is negative in a credit note, this `share` is earned from `from` to `until`.
+  deferred_line: {sku?: text, net: money, from: date, until: date, share: number}

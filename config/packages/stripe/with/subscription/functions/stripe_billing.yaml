@@ -7,17 +7,19 @@ functions:
     returns: billed_line
     let:
       taxes: "default(line.taxes, [])"
+      product: "default(line.pricing.price_details.product, '')"
       discounts: "size(default(line.pretax_credit_amounts, [])) > 0 ? line.pretax_credit_amounts : default(line.discount_amounts, [])"
       net: "line.amount - sum(discounts.map(one, one.amount)) - sum(taxes.map(one, one.tax_behavior == 'inclusive', one.amount))"
       # A period ends at the moment at which the next begins.
       from: "default(line.period.end, 0) > default(line.period.start, 0) ? date(timestamp(line.period.start), company_zone()) : null"
       next: "from == null ? null : date(timestamp(line.period.end), company_zone())"
     is:
-      sku: "default(skus[line.pricing.price_details.product], null)"
+      sku: "default(skus[product], null)"
       description: "default(line.description, '-')"
       net: "stripe_money(net, currency)"
       tax: "stripe_money(sum(taxes.map(one, one.amount)), currency)"
       tax_rate: "sum(taxes.map(one, one.amount != 0, rates[one.tax_rate_details.tax_rate]))"
+      of?: line.of
       from: from
       until: "from == null ? null : math.greatest(from, date(add_days(next, -1)))"
     examples:
@@ -27,19 +29,23 @@ functions:
         rates: {txr_1: 19}
         skus: {prod_1: SEAT}
         is: {sku: SEAT, description: "-", net: 10 EUR, tax: 1.90 EUR, tax_rate: 19, from: "2024-02-29", until: "2024-03-29"}
+      - {line: {amount: 500, pricing: null}, currency: eur, rates: {}, skus: {}, is: {sku: null, description: "-", net: 5 EUR, tax: 0 EUR, tax_rate: 0, from: null, until: null}}
 
   # A line of a credit note has the product and the period of the line that it credits.
   stripe_to_credit:
     takes: {note: map, lines: list, rates: map, skus: map}
     returns: billed_credit
     let:
-      by_id: "index_by(lines.map(line, {'id': line.id, 'period': line.period, 'pricing': default(line.pricing, null)}), 'id')"
+      by_id: >-
+        index_by(lines.map(line, {'id': line.id, 'period': line.period, 'pricing': default(line.pricing, null),
+        'of': stripe_to_line(line, note.currency, rates, skus).net}), 'id')
+      credited: "note.lines.data.map(line, merge(line, {'credits': default(line.invoice_line_item, '')}))"
       refunded: "sum(note.refunds.map(one, one.amount_refunded))"
     is:
       id: note.id
       number: note.number
       date: "date(timestamp(default(note.effective_at, note.created)), company_zone())"
-      lines: "note.lines.data.map(line, stripe_to_line(merge(line, default(by_id[default(line.invoice_line_item, '')][0], {})), note.currency, rates, skus))"
+      lines: "credited.map(line, stripe_to_line(merge(line, default(by_id[line.credits][0], {})), note.currency, rates, skus))"
       total: "stripe_money(note.total, note.currency)"
       refunds: "note.refunds.map(one, default(one.type, 'refund') == 'refund', {'id': one.refund, 'amount': stripe_money(one.amount_refunded, note.currency)})"
       to_balance: >-

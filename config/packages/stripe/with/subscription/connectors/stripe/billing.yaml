@@ -54,7 +54,7 @@ operations:
       events: {result: "steps.page.items.filter(event, !(event.type in ['invoice.upcoming', 'invoice.created', 'invoice.deleted']) && default(event.data.object.status, '') != 'draft')"}
     result:
       changes: >-
-        steps.events.map(event, {'id': event.id, 'kind': steps.place.type == 2 ? 'subscription' : 'invoice', 'changed_at': string(timestamp(event.created)),
+        steps.events.reverse().map(event, {'id': event.id, 'kind': steps.place.type == 2 ? 'subscription' : 'invoice', 'changed_at': string(timestamp(event.created)),
         'subject': steps.place.type == 1 ? event.data.object.invoice : event.data.object.id})
       next?: "steps.page.more ? merge(steps.place, {'after': last(steps.page.items).id}) : steps.place.type < 2 ? {'type': steps.place.type + 1} : null"
       more: "steps.page.more || steps.place.type < 2"

@@ -225,6 +225,29 @@ operations:
             merge(input.values, {'invoice_date': tryton_date(steps.date), 'accounting_date': steps.date == input.date ? null : tryton_date(input.date),
             'payment_term_date': tryton_date(steps.today)})
           fields: tryton_invoice_fields()
+      # It converts at the rate of the invoice's day, not at that of the books (`get_currency_date`).
+      rates:
+        each: "steps.date == input.date ? [] : [steps.date, input.date]"
+        call: find
+        cache: 10m
+        with:
+          model: "'company.company'"
+          domain: "[['id', '=', tryton_company()]]"
+          context: {date: tryton_date(item)}
+          fields: "'currency.code currency.rate'"
+        result: "merge(result.rows[0].currency, {'day': item})"
+      foreign:
+        each: "steps.rates.filter(own, own.code != input.net.currency)"
+        call: find
+        cache: 10m
+        with: {model: "'currency.currency'", domain: "[['code', '=', input.net.currency]]", context: {date: tryton_date(item.day)}, fields: "'rate'"}
+        result: "[tryton_number(result.rows[0].rate), tryton_number(item.rate)]"
+      converted:
+        expect:
+          - that: "size(distinct(steps.foreign)) <= 1"
+            else: >-
+              'Tryton would date it ' + steps.date + ' instead of ' + input.date + ', and convert it at the other rate of that day. '
+              + 'Book it no earlier than ' + steps.date + ', or by hand'
       discounts: {result: "input.net < 0 ? [] : tryton_discount_writes(steps.dated.line_lines)"}
       moved: {when: "size(steps.discounts) > 0", call: write, with: {model: "'account.invoice'", id: input.id, values: {lines: steps.discounts}}}
       filled:

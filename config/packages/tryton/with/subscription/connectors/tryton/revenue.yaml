@@ -17,7 +17,7 @@ operations:
     expect: []                                        # a line is found by its amount
     steps:
       products: {each: input.lines, expect: [{that: has(item.sku), else: "'a line has a period and no product, which Tryton cannot defer'"}]}
-      fields: {result: "'journal line_lines.amount line_lines.product.code'"}
+      fields: {result: "'journal move.date line_lines.amount line_lines.product.code'"}
       invoices:
         call: find
         with: {model: "'account.invoice'", domain: "tryton_invoice_domain(input.reference) + [['state', 'in', ['posted', 'paid']]]", fields: steps.fields}
@@ -31,17 +31,25 @@ operations:
       posted:
         result: >-
           index_by(flatten((steps.invoices.rows + default(steps.notes.rows, [])).map(row, row.line_lines.map(line,
-          {'id': line.id, 'journal': row.journal, 'key': default(line.product.code, '') + ' ' + string(round(tryton_number(line.amount) * 1000, 0))}))), 'key')
+          {'id': line.id, 'journal': row.journal, 'booked_on': tryton_to_date(row.move.date),
+          'key': default(line.product.code, '') + ' ' + string(round(tryton_number(line.amount) * 1000, 0))}))), 'key')
       keys: {result: "input.lines.map(line, line.sku + ' ' + string(round(line.net.amount * 1000, 0)))"}
       # Equal lines are taken in their order.
       found:
         result: >-
           steps.keys.transformList(i, key, default(steps.posted[key][size(steps.keys.transformList(j, other, j < i && other == key, j))], null))
+      known: {result: "input.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"}
+      # If its period was closed, an invoice is booked later. The days before that are earned with it.
       deferred:
-        each: "input.lines.transformList(i, line, steps.found[i] != null, merge(line, steps.found[i]))"
+        each: "steps.known.map(line, line.until.substring(0, 7) > line.booked_on.substring(0, 7), merge(line, {'start': math.greatest(line.from, line.booked_on)}))"
         call: defer_line
-        with: item
-    result: {missing: "size(input.lines) - size(steps.deferred)"}
+        with:
+          id: item.id
+          journal: item.journal
+          from: item.start
+          until: item.until
+          share: "item.share * ((timestamp(item.until) - timestamp(item.start)).getHours() + 24) / ((timestamp(item.until) - timestamp(item.from)).getHours() + 24)"
+    result: {missing: "size(input.lines) - size(steps.known)"}
 
   # Tryton's form fills in the line's amount in the company's currency.
   defer_line:
@@ -69,7 +77,7 @@ operations:
         with:
           model: "'account.invoice.deferred'"
           id: steps.id
-          values: {amount: "tryton_decimal(round(tryton_number(steps.whole.amount) * input.days / input.all_days, steps.currency.currency.digits))"}
+          values: {amount: "tryton_decimal(round(tryton_number(steps.whole.amount) * round(input.share, 12), steps.currency.currency.digits))"}
       run: {unless: "!steps.is_draft", call: press, with: {model: "'account.invoice.deferred'", id: steps.id, button: "'run'"}}
       # Tryton 8.2 adds what rounding leaves to the last month with the wrong sign (`create_moves`), so 1,200.00 would earn 1,200.02.
       reference: {result: "'Rounding of deferral ' + string(steps.id)"}
