@@ -21,7 +21,7 @@ pub(crate) fn demo_files() -> Files {
     let (mut files, mut lock) = (extract_processes(&TEMPLATES), PackageLock::default());
     files.extend(default_files().into_iter().filter(|(path, _)| NOTICES.contains(&path.as_str())));
     files.extend(read_built_in(&OWN_FILES));
-    for name in ["commerce", ORDER_TO_CASH] {
+    for name in ["commerce", "texts", ORDER_TO_CASH] {
         let package = &list_packages()[name];
         lock.pin(package);
         files.extend(

@@ -218,3 +218,10 @@ fn the_list_of_systems_has_each_ones_level_of_proof() {
     let described = list_names(&["connectors", "add"], "system", |row| row["proof"] == "description");
     assert!(described.iter().any(|name| name == "adyen") && !described.iter().any(|name| name == "bamboohr"));
 }
+
+#[test]
+fn the_integration_of_the_demo_has_all_its_packages() {
+    let target = Target::new();
+    target.run(&["init", "--template", "sandbox"]).assert_exit_code(0);
+    target.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
+}
