@@ -236,7 +236,7 @@ fn list_views(integration: &Integration, is_meant: impl Fn(&ViewSource) -> bool)
     views.map(|view| format!("{} {}", view.name, view.version)).collect()
 }
 
-pub(super) fn list_newest(integration: &Integration) -> impl Iterator<Item = &Process> {
+fn list_newest(integration: &Integration) -> impl Iterator<Item = &Process> {
     let catalog = &integration.catalog;
     catalog.names().into_iter().filter_map(|name| catalog.newest(name)).map(|process| &**process)
 }

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use syncline_actors::process::{OutOfTurn, Process, StateDef, TimerDue, Trigger};
 use syncline_integration::Integration;
 
-use super::describe::list_newest;
 use super::output::wrap;
 
 /// Returns a paragraph for each process and kind. They are no warnings, so that older files still pass `--deny-warnings`.
 pub(super) fn describe_late_events(integration: &Integration) -> String {
     let mut hints = String::new();
+    let newest = integration.catalog.names().into_iter().filter_map(|name| integration.catalog.newest(name));
     // Master data has checks of its own for what waits.
-    for process in list_newest(integration).filter(|process| !process.is_master_data) {
+    for process in newest.filter(|process| !process.is_master_data) {
         let name = &process.name;
         hints += &render(
             &format!("`{name}` drops these events once it has ended, without an exception"),
@@ -29,18 +29,18 @@ pub(super) fn describe_late_events(integration: &Integration) -> String {
 }
 
 /// An event that arrives in a state.
-struct Arrival<'p> {
+struct EventInState<'p> {
     process: &'p Process,
     event: &'p Arc<str>,
     way: OutOfTurn,
     state: &'p StateDef,
 }
 
-fn is_dropped(Arrival { event, way, state, .. }: &Arrival<'_>) -> bool {
+fn is_dropped(EventInState { event, way, state, .. }: &EventInState<'_>) -> bool {
     *way == OutOfTurn::Defer && state.end.is_some() && !state.reopen.contains_key(*event)
 }
 
-fn is_kept_waiting(Arrival { process, event, way, state }: &Arrival<'_>) -> bool {
+fn is_kept_waiting(EventInState { process, event, way, state }: &EventInState<'_>) -> bool {
     let trigger = Trigger::Message(Arc::clone(event));
     let has_deadline = state.timers.iter().any(|timer| !matches!(timer.due, TimerDue::Every(_)));
     let is_at_rest =
@@ -54,7 +54,7 @@ fn is_kept_waiting(Arrival { process, event, way, state }: &Arrival<'_>) -> bool
 
 /// Returns each event that `is_affected` in some state, with the first such state. An event that only begins an entity is left out, and
 /// so is the first state, for which the engine has a deadline of its own.
-fn list_events(process: &Process, is_affected: fn(&Arrival<'_>) -> bool) -> Vec<String> {
+fn list_events(process: &Process, is_affected: fn(&EventInState<'_>) -> bool) -> Vec<String> {
     let later = || process.states.iter().filter(|(name, _)| **name != process.initial);
     let events = process.messages.iter().filter(|(event, def)| {
         let trigger = Trigger::Message(Arc::clone(event));
@@ -66,7 +66,7 @@ fn list_events(process: &Process, is_affected: fn(&Arrival<'_>) -> bool) -> Vec<
         .filter_map(|(event, def)| {
             let way = def.out_of_turn;
             let (name, _) =
-                later().find(|(_, state)| is_affected(&Arrival { process, event, way, state }))?;
+                later().find(|(_, state)| is_affected(&EventInState { process, event, way, state }))?;
             Some(format!("`{event}` (in `{name}`)"))
         })
         .collect()

@@ -254,7 +254,7 @@ fn lint_names_the_events_that_are_dropped_or_wait_without_a_deadline() {
     let lint = |way: &str, timer: &str| {
         let copy = Copy::of(SMALL);
         let process = format!(
-            "process: stay\nversion: 1\nowner: {{team: a, escalate: b}}\ninitial: new\n\
+            "process: stay\nversion: 1\nowner: {{team: a, escalate: b}}\neffects: {{}}\ninitial: new\n\
              messages: {{stay.booked: {{is: event, starts: true}}, stay.begun: {{is: event, out_of_turn: ignore}}, stay.ended: {{is: event{way}}}}}\n\
              states:\n  new: {{on: {{stay.booked: {{to: booked}}}}}}\n  booked: {{on: {{stay.begun: {{to: there}}}}{timer}}}\n  \
              there: {{on: {{stay.ended: {{to: gone}}}}}}\n  gone: {{end: completed}}\n"

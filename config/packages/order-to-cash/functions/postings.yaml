@@ -10,8 +10,15 @@ functions:
       is_whole: >-
         order.invoice == null && !has(order.report.since) && invoice.open == invoice.total
         && default(order.report.payments, []).map(one, one.amount) == [invoice.total]
-      plan: "is_whole ? plan_sale(list_facts(order, key, today), order.books + order.plan.postings, describe_erp(order, default(order.not_before, null))) : null"
-    is: "plan != null && plan.next == 'payment' ? plan.postings[0] : null"
+    is: >-
+      is_whole
+      ? find_payment_posting(plan_sale(list_facts(order, key, today), order.books + order.plan.postings, describe_erp(order, default(order.not_before, null))))
+      : null
+
+  find_payment_posting:
+    takes: {plan: plan}
+    returns?: posting
+    is: "plan.next == 'payment' ? plan.postings[0] : null"
 
   # A posting of the kind payment, as its invoice keeps it.
   to_booked:
