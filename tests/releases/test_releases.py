@@ -324,8 +324,8 @@ class LaterReleaseTests(ReleaseTests):
         del effects["order 2"]
         expected = {
             "invoice 2": [
-                ["sends other content with read", "has other fields: dispute, fresh_until, mandate"],
-                ["sends other content with read", "has other fields: fresh_until, mandate"],
+                ["sends other content with read", "has other fields: dispute, fresh_until, mandate, unconfirmed"],
+                ["sends other content with read", "has other fields: fresh_until, mandate, unconfirmed"],
             ],
             "payment 3": [["has other fields: orders"], ["has other fields: by_orders, orders"]],
         }
