@@ -56,5 +56,5 @@ fn the_installed_package_works_from_an_empty_folder() {
     assert!(as_user("init").contains("config/processes/request.yaml"));
     as_user("lint");
     as_user("test");
-    assert!(as_user("demo --once --orders 20").contains("money agrees to the cent"));
+    assert!(as_user("demo --once --orders 20").contains("the tie-out finds no difference"));
 }

@@ -182,9 +182,9 @@ fn print_endpoints(stage: &DemoStage, directory: &Path) {
          \x20 exceptions   http://{node}/\n\
          \x20 processes    http://{node}/processes\n\
          \x20 an order     http://{node}/entities/order/webshop-100001\n\
-         \x20 a supplier   http://{node}/v1/entities/supplier/SUP-00011/timeline\n\
+         \x20 a supplier   http://{node}/entities/supplier/SUP-00011\n\
          \x20 the close    http://{node}/close\n\
-         \x20 an employee  http://{node}/v1/entities/employee/W-000006\n\
+         \x20 an employee  http://{node}/entities/employee/W-000004\n\
          \x20 metrics      http://{node}/metrics\n\
          \x20 ledger       http://{sandbox}/ledger/summary\n\
          \x20 faults       http://{sandbox}/faults\n\

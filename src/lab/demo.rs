@@ -1,13 +1,13 @@
 //! The demo: a node with its real store, the simulated systems, and a day of trouble in a minute.
 //!
-//! Plays orders on the order-to-cash package, and the templates for subscriptions, employees and suppliers, some hundreds of instances
+//! Plays the packages for orders, subscriptions, employees and suppliers, some hundreds of instances
 //! together. Webhooks arrive twice, out of order and with mistakes; people edit records at the systems' screens, correct what is missing,
 //! decide and change their minds. The systems that the node calls fail in every possible way, the ERP has an outage, and while calls wait
 //! for it the node is killed and restarted. At the end the books must balance: the messages that senders got acknowledged, the node's
 //! journal, and the records of the systems.
 //!
 //! ```text
-//! stage    node and sandbox: start, kill, restart             order, subscription, amendment, employee, supplier: one kind each:
+//! stage    node and sandbox: start, kill, restart             order, subscription, employee, supplier: one kind each:
 //! senders  webhooks and events, retried until acknowledged    plays an instance by its number, and compares it with the systems
 //! people   screens, commands, decisions                       agree    compares entities with the systems' records
 //! basket   an order as the shop has it                        journal  reads the node's messages and entities
@@ -16,8 +16,6 @@
 //! ```
 
 mod agree;
-mod amendment;
-mod applied;
 mod basket;
 mod books;
 mod close;
@@ -82,7 +80,7 @@ impl DemoPlan {
     fn count(&self, kind: &BusinessKind) -> u64 {
         match kind.name {
             order::KIND => self.orders,
-            order::INVOICE | order::PAYMENT => 0,
+            order::INVOICE | order::PAYMENT | subscription::BILLED | supplier::BILL => 0,
             _ => self.others,
         }
     }
@@ -174,8 +172,8 @@ fn no_secrets(_: &EntityId) -> Vec<String> {
     Vec::new()
 }
 
-/// The play of a kind whose entities come of orders.
-fn with_orders(_: Arc<DemoStage>, _: u64) -> PlayFuture {
+/// The play of a kind whose entities come of other plays.
+fn with_others(_: Arc<DemoStage>, _: u64) -> PlayFuture {
     Box::pin(async { Ok(Vec::new()) })
 }
 
@@ -192,7 +190,7 @@ const KINDS: &[BusinessKind] = &[
         name: order::INVOICE,
         agree: "invoices agree everywhere",
         systems: "ERP",
-        play: with_orders,
+        play: with_others,
         check: order::check_invoice,
         secrets: no_secrets,
     },
@@ -200,30 +198,30 @@ const KINDS: &[BusinessKind] = &[
         name: order::PAYMENT,
         agree: "payments agree everywhere",
         systems: "ERP",
-        play: with_orders,
+        play: with_others,
         check: order::check_payment,
         secrets: no_secrets,
     },
     BusinessKind {
         name: subscription::KIND,
         agree: "subscriptions agree everywhere",
-        systems: "quotes, billing, ERP, revenue, customer success",
+        systems: "billing",
         play: |stage, number| Box::pin(subscription::play(stage, number)),
         check: subscription::check,
         secrets: no_secrets,
     },
     BusinessKind {
-        name: amendment::KIND,
-        agree: "amendments agree everywhere",
-        systems: "quotes, billing, revenue, customer success",
-        play: |stage, number| Box::pin(amendment::play(stage, number)),
-        check: amendment::check,
+        name: subscription::BILLED,
+        agree: "what is billed is booked",
+        systems: "billing, ERP",
+        play: with_others,
+        check: subscription::check_billed,
         secrets: no_secrets,
     },
     BusinessKind {
         name: employee::KIND,
         agree: "employees agree everywhere",
-        systems: "HR, directory, payroll, ITSM",
+        systems: "directory",
         play: |stage, number| Box::pin(employee::play(stage, number)),
         check: employee::check,
         secrets: no_secrets,
@@ -231,10 +229,18 @@ const KINDS: &[BusinessKind] = &[
     BusinessKind {
         name: supplier::KIND,
         agree: "suppliers agree everywhere",
-        systems: "sourcing, ERP, bank, tax registry, ITSM, chat",
+        systems: "ERP",
         play: |stage, number| Box::pin(supplier::play(stage, number)),
         check: supplier::check,
-        secrets: supplier::all_accounts,
+        secrets: supplier::list_accounts,
+    },
+    BusinessKind {
+        name: supplier::BILL,
+        agree: "bills agree everywhere",
+        systems: "ERP",
+        play: with_others,
+        check: supplier::check_bill,
+        secrets: no_secrets,
     },
 ];
 

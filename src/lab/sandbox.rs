@@ -59,6 +59,7 @@ mod hr;
 mod itsm;
 pub mod ledger;
 mod notify;
+mod office;
 pub mod opportunity;
 mod payments;
 mod payroll;
@@ -217,12 +218,12 @@ impl Sandbox {
             .filter(|name| *name != simulated::OF_EXAMPLE && !Self::FOR_PACKAGE.contains(name))
     }
 
-    /// Returns these names after those of the systems for the order-to-cash package.
+    /// Returns these names after those of the systems for the packages.
     pub fn list_all_systems() -> impl Iterator<Item = &'static str> {
         Self::FOR_PACKAGE.into_iter().chain(Self::systems())
     }
 
-    const FOR_PACKAGE: [&str; 2] = ["accounts", "webshop"];
+    const FOR_PACKAGE: [&str; 3] = ["accounts", "office", "webshop"];
 
     /// Acts as a person at the screen of a system, e.g. `PUT` on `screen/suppliers/SUP-1`. Never meets a fault. Returns status and
     /// body of the answer.

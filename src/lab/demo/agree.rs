@@ -6,15 +6,13 @@ use rust_decimal::Decimal;
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
 
-use super::applied::ChangeCounts;
-use crate::sandbox::{LedgerSnapshot, Sandbox};
+use crate::sandbox::Sandbox;
 
 /// An entity as read from the node.
 #[derive(Debug)]
 pub(super) struct EntitySample {
     pub(super) id: EntityId,
     pub(super) state: String,
-    pub(super) reached: Vec<String>,
     pub(super) fields: Value,
     /// Number of messages waiting in its mailbox.
     pub(super) waiting: u64,
@@ -46,24 +44,19 @@ pub(super) struct KindComparison {
     pub(super) wrong: Vec<String>,
 }
 
-/// The records and changes of all systems, and the mistakes found in them.
+/// The records of all systems, and the mistakes found in them.
 #[derive(Debug)]
 pub(super) struct SystemsAudit {
     held: BTreeMap<&'static str, SystemRecords>,
-    applied: ChangeCounts,
     /// By kind of entity.
     pub(super) compared: BTreeMap<String, KindComparison>,
-    /// Other mistakes, by the check that failed.
-    pub(super) broken: BTreeMap<&'static str, Vec<String>>,
 }
 
 impl SystemsAudit {
-    pub(super) fn new(sandbox: &Sandbox, ledger: &LedgerSnapshot) -> Self {
+    pub(super) fn new(sandbox: &Sandbox) -> Self {
         Self {
             held: Sandbox::list_all_systems().map(|system| (system, sandbox.list_records(system))).collect(),
-            applied: ChangeCounts::new(ledger),
             compared: BTreeMap::new(),
-            broken: BTreeMap::new(),
         }
     }
 
@@ -75,16 +68,6 @@ impl SystemsAudit {
     /// Returns all records of one kind in a system.
     pub(super) fn records(&self, system: &str, kind: &str) -> impl Iterator<Item = &Value> {
         self.held.get(system).and_then(|held| held.get(kind)).into_iter().flat_map(BTreeMap::values)
-    }
-
-    /// Counts how often an operation (`erp.create_invoice`) was applied to a subject.
-    pub(super) fn count_changes(&self, operation: &str, about: &str) -> u64 {
-        self.applied.count(operation, about)
-    }
-
-    /// Reports a failed check.
-    pub(super) fn report(&mut self, check: &'static str, what: String) {
-        self.broken.entry(check).or_default().push(what);
     }
 
     /// Counts a comparison, and reports it if it failed.
@@ -114,20 +97,6 @@ impl SystemsAudit {
             let found = found.cloned().unwrap_or_default();
             let detail = format!("entity {}, system {}", want.to_json(), found.to_json());
             self.check(seen, format!("{what} {path}").trim_end(), is_equal(want, &found), &detail);
-        }
-    }
-
-    /// Checks that a system has no record with this key.
-    pub(super) fn check_absent(&mut self, seen: &EntitySample, system: &str, kind: &str, key: &str) {
-        let found = self.record(system, kind, key);
-        let detail = found.as_ref().map(Value::to_json).unwrap_or_default();
-        self.check(seen, &format!("{system} {kind} {key} is gone"), found.is_none(), &detail);
-    }
-
-    /// Reports values that must be masked but are shown.
-    pub(super) fn check_masked(&mut self, check: &'static str, seen: &EntitySample) {
-        for whole in &seen.shown {
-            self.report(check, format!("{} shows {whole}", seen.id));
         }
     }
 }

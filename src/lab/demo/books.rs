@@ -10,7 +10,7 @@ use super::agree::SystemsAudit;
 use super::journal::MessageVerdicts;
 use super::senders::NOISE;
 use super::stage::DemoStage;
-use super::{Error, Expectation, KINDS, PlayResults, close, journal, notices, supplier, watch};
+use super::{Error, Expectation, KINDS, PlayResults, close, journal, notices, watch};
 use crate::sandbox::LedgerSnapshot;
 use crate::sandbox::ledger::Violation;
 
@@ -109,7 +109,7 @@ pub(super) async fn balance(
 ) -> Result<Books, Error> {
     let operate = stage.operate().await.expect("the node lives at the end");
     let ledger = stage.sandbox.ledger();
-    let mut audit = SystemsAudit::new(&stage.sandbox, &ledger);
+    let mut audit = SystemsAudit::new(&stage.sandbox);
     let mut books = Books { took, timed_out: stage.patience.has_timed_out(), ..Books::default() };
     let mut must: BTreeMap<String, &Expectation> =
         ends.expectations.iter().map(|must| (must.entity.to_string(), must)).collect();
@@ -219,12 +219,8 @@ fn check_changes(books: &mut Books, ledger: &LedgerSnapshot, dealt: u64) {
     books.add_check(TWICE, format!("{} changes", total.applied), wrong);
 }
 
-/// Adds the checks of single kinds, and the comparison of fields for all kinds.
+/// Adds the comparison of fields for all kinds.
 fn compare_fields(books: &mut Books, mut audit: SystemsAudit) {
-    supplier::check_incidents(&mut audit);
-    for (what, detail) in supplier::CHECKS {
-        books.add_check(what, detail.to_owned(), audit.broken.remove(what).unwrap_or_default());
-    }
     let mut fields = 0;
     for kind in KINDS {
         let compared = audit.compared.remove(kind.name).unwrap_or_default();

@@ -119,7 +119,7 @@ async fn read_entity(
         shown.retain(|whole| text.contains(whole));
     }
     let (fields, waiting) = (watch::entity_fields(&entity), entity.waiting.len() as u64);
-    Ok((EntitySample { id, state: entity.status, reached: entity.reached, fields, waiting, shown }, entries))
+    Ok((EntitySample { id, state: entity.status, fields, waiting, shown }, entries))
 }
 
 async fn read_timeline(operate: &Arc<dyn Operate>, id: &EntityId) -> Result<Vec<TimelineEntry>, Error> {

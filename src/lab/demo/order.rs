@@ -190,7 +190,9 @@ pub(super) fn check(audit: &mut SystemsAudit, seen: &EntitySample) {
     let total =
         MoneyAmount::from_value(&seen.field("total")).map(|total| total.to_string()).unwrap_or_default();
     let fields = [("order.total", total.into()), ("order.customer.name", seen.field("customer"))];
-    audit.check_record(seen, "webshop", "order", &seen.text("number"), &fields);
+    if seen.key().starts_with("webshop-") {
+        audit.check_record(seen, "webshop", "order", &seen.text("number"), &fields);
+    }
     for invoice in list_invoices(&seen.fields) {
         let fields = [
             ("sale", seen.key().into()),

@@ -16,15 +16,10 @@ use tokio::sync::RwLock;
 use super::patience::{Patience, TimedOut};
 use super::senders::Senders;
 use super::{DemoPlan, Error, trouble};
-use crate::sandbox::{Sandbox, SandboxConfig, chat};
+use crate::sandbox::{Sandbox, SandboxConfig};
 
 /// The secret that every sender signs with. Only the demo uses it.
 pub(super) const SECRET: &str = "whsec_ZGVtby1vZi1zeW5jbGluZS1zZW5kZXItc2VjcmV0";
-
-/// The people: `anna` is the buyer who edits suppliers, and commands from this machine count as `boris`, the treasury, who is also in the chat.
-fn people() -> String {
-    format!("people: {{anna: [], boris: [local, {}]}}", chat::USER)
-}
 
 /// The times of notices in the shipped integration, and those of the demo, whose day lasts a minute.
 const NOTICE_TIMES: [(&str, &str); 2] = [("wait: 1m", "wait: 1s"), ("remind: 1d", "remind: 10s")];
@@ -139,7 +134,6 @@ impl DemoStage {
 
 /// Adapts the integration to the size of the demo. A large demo raises the rate limits, which would otherwise dominate the result.
 fn adapt_files(mut files: Files, plan: &DemoPlan) -> Files {
-    files.insert("people/people.yaml".to_owned(), people());
     if let Some(notices) = files.get_mut("notices/notices.yaml") {
         *notices = NOTICE_TIMES.iter().fold(notices.clone(), |text, (from, to)| text.replace(from, to));
     }

@@ -99,21 +99,6 @@ impl DemoStage {
         read.map_err(|_over| StallError(format!("{id} cannot be read")))
     }
 
-    /// Waits until the fields of an entity meet a condition.
-    pub(super) async fn wait_for_fields(
-        &self,
-        kind: &str,
-        key: &str,
-        fits: impl Fn(&Value) -> bool,
-    ) -> Result<(), StallError> {
-        let there = self.wait_until(&to_entity_id(kind, key), |entity| fits(&entity_fields(entity))).await;
-        there.map_err(|last| {
-            let last =
-                last.map_or_else(|| "nobody knows it".to_owned(), |entity| entity.fields.get().to_owned());
-            StallError(format!("{kind}/{key} is never as it should be: {last}"))
-        })
-    }
-
     /// Waits until an entity is in one of its final states, and returns the expectation that it stays there.
     pub(super) async fn wait_for_end(
         &self,

@@ -25,7 +25,7 @@ const TEXT_MAX: usize = 40_000;
 const PAGE_MAX: usize = 999;
 
 /// The user id of the person who clicks buttons.
-pub(crate) const USER: &str = "U07BORIS";
+const USER: &str = "U07BORIS";
 
 /// A message in a channel.
 #[derive(Debug)]

@@ -19,8 +19,8 @@ use super::emit::Emitter;
 use super::faults::{Faults, RetryAfter, VendorFault};
 use super::ledger::{KeyStatus, Ledger, LedgerRequest, LedgerWebhook, digest};
 use super::{
-    accounts, bank, billing, books, chat, cpq, crm, directory, erp, hr, itsm, notify, payments, payroll,
-    revenue, s4, shop, sourcing, success, support, tax, taxreg, warehouse, webshop,
+    accounts, bank, billing, books, chat, cpq, crm, directory, erp, hr, itsm, notify, office, payments,
+    payroll, revenue, s4, shop, sourcing, success, support, tax, taxreg, warehouse, webshop,
 };
 
 /// Creates a system.
@@ -29,6 +29,7 @@ type NewSystem = fn() -> Box<dyn System>;
 /// All systems, by name.
 const SYSTEMS: &[(&str, NewSystem)] = &[
     ("accounts", || Box::new(accounts::SimulatedErp::default())),
+    ("office", || Box::new(office::Office::default())),
     ("webshop", || Box::new(webshop::Webshop::default())),
     ("crm", || Box::new(crm::Crm::new())),
     ("erp", || Box::new(erp::Erp::new())),
