@@ -49,6 +49,8 @@ pub struct TieOutSystem {
 pub struct TieOutPlan {
     /// The company; empty if there is only one, and it has no name.
     pub company: String,
+    /// The region in which it is read and compared.
+    pub region: Option<String>,
     /// The zone of its days.
     pub zone: TimeZone,
     /// The beginning of the references that Syncline writes for it.

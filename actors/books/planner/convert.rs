@@ -189,6 +189,7 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
         can_return_all: erp.is_set("return_order"),
         can_return_some: erp.is_set("return_goods"),
         ships: erp.is_set("ships"),
+        bills_parts: erp.is_set("ships") && erp.is_set("bills_parts"),
         found: erp.get("found").map(|_| erp.read_all("found", read_found)).transpose()?,
         customer: erp.read_text("customer_id"),
         not_before: erp.read_optional("not_before", PageRecord::read_day)?,
@@ -245,6 +246,9 @@ fn write_order_line(line: &SaleLine, sale: &SaleFacts, order: &Value) -> Value {
     let price = line.amount.net.checked_div(line.quantity).unwrap_or_default().round_dp(8);
     let amounts = [("unit_price", price), ("net", line.amount.net), ("tax", line.amount.tax)];
     members.extend(amounts.map(|(name, amount)| (SmolStr::from(name), sale.to_money(amount).into())));
+    if !sale.is_taxed {
+        members.remove("tax");
+    }
     Value::map(members)
 }
 
@@ -256,11 +260,14 @@ fn write_order(posting: &SalePosting, sale: &SaleFacts, order: &Value) -> Option
         });
     (matches!(posting.kind, PostingKind::SalesOrder | PostingKind::Invoice) && !is_whole).then(|| {
         let sum = add_up(&posting.lines);
-        Value::map([
-            ("date", posting.day.to_string().into()),
-            ("lines", Value::list(posting.lines.iter().map(|line| write_order_line(line, sale, order)))),
-            ("tax", sale.to_money(sum.tax).into()),
-            ("total", sale.to_money(sum.gross()).into()),
+        to_map([
+            ("date", Some(posting.day.to_string().into())),
+            (
+                "lines",
+                Some(Value::list(posting.lines.iter().map(|line| write_order_line(line, sale, order)))),
+            ),
+            ("tax", sale.is_taxed.then(|| sale.to_money(sum.tax).into())),
+            ("total", Some(sale.to_money(sum.gross()).into())),
         ])
     })
 }

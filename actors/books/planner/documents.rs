@@ -15,7 +15,7 @@ impl SalePlanner<'_> {
         let (Self { sale, books, .. }, due) = (self, self.find_due());
         let is_part_due =
             due.is_part && find_difference(&due.lines, &books.list_invoiced(), &sale.total).is_some();
-        let edition = if is_part_due { &due.edition } else { &sale.edition };
+        let edition = if is_part_due && !self.erp.ships { &due.edition } else { &sale.edition };
         let is_stale =
             |order: &&SalePosting| order.fact != *edition || sale.is_withdrawn() || books.is_overtaken(order);
         if let Some(order) = books.find_unbilled().filter(is_stale) {
@@ -44,6 +44,10 @@ impl SalePlanner<'_> {
     /// Books a sales order for the goods that wait after a partial shipment.
     fn plan_remainder(self) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
+        if self.erp.ships {
+            return self
+                .plan_amendment(books.list_sales_orders().next().filter(|_| sale.cancelled.is_none())?);
+        }
         match find_difference(&sale.lines, &books.list_invoiced(), &sale.total)? {
             OrderDifference::More { lines, .. } if sale.cancelled.is_none() => {
                 self.plan_sales_order(&lines, &sale.edition, self.follow_invoices(sale.placed))
@@ -86,6 +90,23 @@ impl SalePlanner<'_> {
         self.books.list(PostingKind::Invoice).map(|invoice| invoice.day).fold(day, Date::max)
     }
 
+    /// Invoices further goods that have left of a sales order which the ERP ships in parts.
+    fn plan_further_part(self, due: &DueLines, invoiced: &[SaleLine], day: Date) -> Option<SalePlan> {
+        let order =
+            self.books.list_sales_orders().next().filter(|_| self.erp.bills_parts && due.day.is_some())?;
+        let OrderDifference::More { lines, set_off } =
+            find_difference(&due.lines, invoiced, &self.sale.total)?
+        else {
+            return None;
+        };
+        let invoice = self.draft(PostingKind::Invoice, &self.choose_reference(), day).for_fact(&due.edition);
+        Some(SalePlan::post(SalePosting {
+            id: order.id.clone(),
+            goods: set_off,
+            ..invoice.with_lines(lines)
+        }))
+    }
+
     fn plan_edit(self, due: &DueLines) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
         let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(due.day.unwrap_or(sale.changed)));
@@ -101,12 +122,15 @@ impl SalePlanner<'_> {
         if last.amount.currency() != sale.total.currency() {
             return by_hand(&format!("it is invoiced in {}", last.amount.currency()));
         }
+        if let Some(plan) = self.plan_further_part(due, &invoiced, day) {
+            return Some(plan);
+        }
         if !sale.is_taxed {
-            let is_same = add_up(&invoiced).net == sale.total.amount
+            let is_same = add_up(&invoiced).net == add_up(&due.lines).net
                 && count_goods(&invoiced)
                     .into_iter()
                     .filter(|(_, has)| !has.is_zero())
-                    .eq(count_goods(&sale.lines));
+                    .eq(count_goods(&due.lines));
             return if is_same { None } else { by_hand("its system states no tax") };
         }
         match find_difference(&due.lines, &invoiced, &sale.total)? {

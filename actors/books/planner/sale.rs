@@ -94,6 +94,8 @@ pub(super) struct ErpView {
     pub(super) can_return_some: bool,
     /// People ship in the ERP, so a sales order of which goods have left cannot be replaced.
     pub(super) ships: bool,
+    /// Each day's shipments of that sales order get an invoice.
+    pub(super) bills_parts: bool,
     /// `None` until it has been searched since the last report.
     pub(super) found: Option<Vec<FoundDocument>>,
     pub(super) customer: SmolStr,

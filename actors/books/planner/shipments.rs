@@ -2,7 +2,8 @@
 //!
 //! An order that is not paid gets an invoice for each day on which some of it is shipped. Each such invoice has a sales order of its own,
 //! and a last one holds the rest, so that an edit or a cancellation never meets a sales order that is invoiced in part.
-//! If the ERP ships, the order keeps its one sales order instead, and is invoiced when all of it has left.
+//! If the ERP ships, the order keeps its one sales order instead. A deal of a CRM is then invoiced in the same parts, and any
+//! other order when all of it has left.
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
@@ -75,13 +76,19 @@ impl SalePlanner<'_> {
         let whole =
             |day| DueLines { lines: sale.lines.clone(), edition: sale.edition.clone(), day, is_part: false };
         let whole_day = sale.find_whole_day();
-        if self.erp.ships {
+        if self.erp.ships && !self.erp.bills_parts {
             let ended = sale.cancelled.filter(|_| !sale.shipments.is_empty());
             return whole(whole_day.or(ended).filter(|_| !books.is_invoiced()));
         }
-        let shipped = if sale.is_taxed { self.list_shipped_before(whole_day) } else { Vec::new() };
+        let shipped = if sale.is_taxed || self.erp.bills_parts {
+            self.list_shipped_before(whole_day)
+        } else {
+            Vec::new()
+        };
+        let follows_part =
+            books.list(PostingKind::Invoice).next_back().is_none_or(|one| one.fact.contains(PART));
         if shipped.is_empty() {
-            return whole(whole_day.filter(|_| !books.is_invoiced()));
+            return whole(whole_day.filter(|_| !books.is_invoiced() || self.erp.bills_parts && follows_part));
         }
         let (ordered, billed) = (count_goods(&sale.lines), count_goods(&books.list_invoiced()));
         let is_unbilled = |goods: &GoodsCount| !subtract(goods, &billed).is_empty();
@@ -108,8 +115,6 @@ impl SalePlanner<'_> {
                 return due;
             }
         }
-        let follows_part =
-            books.list(PostingKind::Invoice).next_back().is_none_or(|one| one.fact.contains(PART));
         whole(whole_day.filter(|_| follows_part || sale.payments.is_empty() && is_unbilled(&ordered)))
     }
 }

@@ -5,6 +5,11 @@ about: HubSpot's won deals as orders, its companies as customers, and its produc
 copy_only: [subscribes]
 
 settings:
+  bill_parent:
+    about: Whether the parent of a deal's company gets its invoice. The goods still go to the company itself.
+    with: order-to-cash
+    type: bool
+    default: false
   order_fields:
     about: The internal names of further properties of a deal, which the hook `order_extra` can then read.
     with: order-to-cash

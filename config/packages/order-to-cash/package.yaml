@@ -47,6 +47,10 @@ settings:
     about: The shops that get the ERP's free stock of each SKU.
     type: [text]
     default: []
+  send_status_to:
+    about: The CRMs that get the ERP's ids and the status of each of their deals.
+    type: [text]
+    default: []
   check_credit:
     about: Holds an unpaid order that would take its customer over their credit limit, until they pay.
     type: bool
@@ -170,8 +174,8 @@ changes:
       transfer may name its order.
   - version: 2
     note: >-
-      Adds daily summaries, shipping in the ERP, shipments and stock for shops, credit limits, classes of reminders, disputes, direct debit
-      and a second person. Each is off until you set it.
+      Adds daily summaries, shipping in the ERP, shipments and stock for shops, credit limits, classes of reminders, disputes, direct debit,
+      a second person, and the status of deals for CRMs. Each is off until you set it.
   - version: 2
     fixes: money
     note: A refund of shipping comes off the account for shipping, and a person is asked if a shop cancels a shipment that is booked.

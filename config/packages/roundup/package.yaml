@@ -2,7 +2,7 @@ package: roundup
 version: 1
 kind: system
 about: Tickets in a Roundup tracker.
-fills: [service_desk, supplier_desk]
+fills: [service_desk, supplier_desk, support]
 
 settings:
   author:

@@ -5,6 +5,11 @@ about: Salesforce's won opportunities as orders, its accounts as customers, and 
 fills: [success]
 
 settings:
+  bill_parent:
+    about: Whether the parent of a deal's account gets its invoice. The goods still go to the account itself.
+    with: order-to-cash
+    type: bool
+    default: false
   order_fields:
     about: The API names of further fields of an opportunity, which the hook `order_extra` can then read.
     with: order-to-cash

@@ -42,6 +42,13 @@ print(json.dumps([
 ]))
 """
 
+LIST_MESSAGES = """
+import json, sys, roundup.instance
+db = roundup.instance.open(sys.argv[1]).open("admin")
+[issue] = (one for one in db.issue.list() if db.issue.get(one, "title").endswith(sys.argv[2]))
+print(json.dumps([db.msg.get(one, "content") for one in sorted(db.issue.get(issue, "messages"), key=int)]))
+"""
+
 
 class Program:
     """A server behind a proxy, which may cut its answers."""
@@ -113,3 +120,7 @@ class Desk(Program):
 
     def read_issues(self):
         return json.loads(self.run("python", "-c", LIST_ISSUES, self.tracker))
+
+    def read_messages(self, reference):
+        """Returns the texts of the one issue that has this reference."""
+        return json.loads(self.run("python", "-c", LIST_MESSAGES, self.tracker, f"[{reference}]"))

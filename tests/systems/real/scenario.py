@@ -11,7 +11,7 @@ from pathlib import Path
 from tests.systems.company import overlay, set_key
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
-from kit import Answer, Integration, Node, Refused, Server, money  # noqa: E402, F401
+from kit import Answer, Integration, Node, Refused, Server, money, to_json  # noqa: E402, F401
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
 BUSY = {"counting", "awaiting_books"}

@@ -131,6 +131,9 @@ class Erp:
     def ship(self, reference: str, tracking: str, quantities: dict[str, int]) -> None:
         self._ask_clerk("ship", reference, tracking, quantities)
 
+    def take_back(self, reference: str, quantities: dict[str, int]) -> None:
+        self._ask_clerk("take_back", reference, quantities)
+
     def sabotage(self, changes: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """Makes the changes of tryton_saboteur.py, and returns the numbers of the `documents` of each."""
         done: list[dict[str, Any]] = self._ask_clerk("sabotage", changes, script=SABOTEUR)

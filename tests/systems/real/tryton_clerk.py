@@ -90,6 +90,25 @@ def ship(reference, tracking, quantities):
         shipment.click(button)
 
 
+def take_back(reference, quantities):
+    """Makes a return of the sale, as its button does, and receives the goods."""
+    sale = find("sale.sale", reference=reference)
+    wizard = Wizard("sale.return_sale", [sale])
+    wizard.execute("return_")
+    back = find("sale.sale", origin=f"sale.sale,{sale.id}")
+    for line in list(back.lines):
+        if line.product and line.product.code in quantities:
+            price, line.quantity = line.unit_price, -quantities[line.product.code]
+            line.unit_price = price
+        else:
+            back.lines.remove(line)
+    for button in ("quote", "confirm"):
+        back.click(button)
+    (shipment,) = back.shipment_returns
+    for button in ("receive", "do"):
+        shipment.click(button)
+
+
 def call(model, method, *arguments):
     return getattr(Model.get(model)._proxy, method)(*arguments, config.get_config().context)
 
@@ -160,7 +179,7 @@ def read_books():
 
 def main():
     request = json.load(sys.stdin)
-    tasks = {task.__name__: task for task in (add_products, add_customer, pay, credit, cancel, ship, call, read_books)}
+    tasks = {task.__name__: task for task in (add_products, add_customer, pay, credit, cancel, ship, take_back, call, read_books)}
     with config.set_xmlrpc_session(request["url"], "admin", request["password"]):
         json.dump(tasks[request["task"]](*request["arguments"]), sys.stdout, default=str)
 

@@ -81,6 +81,12 @@ functions:
     returns: text
     is: "order.lines.exists(line, has(line.liability)) ? 'it has a gift card or a tip, which this connector cannot book as a liability' : ''"
 
+  # For a connector that cannot choose payment terms.
+  refuse_terms:
+    takes: {order: order}
+    returns: text
+    is: "has(order.terms) ? 'it has the payment terms ' + order.terms + ', and this connector books only those of the customer' : ''"
+
   # Lowers the prices of goods so that they fit into `net`, as when a part of their value was set off against an exchange.
   fit_goods:
     takes: {goods: [credited_goods], net: money}

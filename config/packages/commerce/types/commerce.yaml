@@ -41,6 +41,7 @@ types:
     customer: party
     ship_to?: address
     purchase_order?: text      # the customer's own number
+    terms?: text               # the ERP's name for its payment terms, if they are not just the customer's
     lines: [line]
     tax?: money                # absent if nobody has taxed it yet
     total: money               # as its system states it, and never added up from the lines: they are checked against it
@@ -50,6 +51,7 @@ types:
   order_report:
     order: order
     changed_at: text           # sorts by time; an older report is ignored
+    deal?: bool                # its system takes no money and moves no goods, as a CRM
     cancelled?: bool
     cancelled_on?: moment      # without it, the day of the first report that says so; likewise `shipped_on`
     shipped?: bool             # true once nothing is left to ship; absent if the system does not track shipping
@@ -70,6 +72,16 @@ types:
 
   # A shipment of the ERP or a warehouse, as a shop's `report_shipments` gets it.
   sent_shipment: {date: date, goods: [{sku: text, quantity: number}], carrier?: text, tracking?: text}
+
+  # How far a deal has come, as its CRM's `report_status` gets it. `state` is held, booked, partly_shipped, shipped, paid or cancelled.
+  deal_status:
+    number: text
+    state: text
+    text: text
+    customer: party
+    customer_id?: text         # in the ERP
+    sales_order?: text
+    waiting: [text]            # the SKUs that are still to be shipped
 
   # Goods of the order's lines that were refunded or cancelled. `fate` is unsent, returned (into stock), kept, or unknown.
   withdrawal: {sku: text, quantity: number, fate: text, date: date, at?: text}

@@ -70,7 +70,7 @@ functions:
       ordered: "flatten(list_postings(order.books, 'sales_order').map(one, list_sales_orders(order.books).exists(id, id == one.id), one.lines))"
       shipped: "flatten(list_shipments(order).map(one, one.goods))"
       extra: "subtract_goods(shipped, ordered.filter(line, has(line.sku))).filter(one, one.sku in subtract_goods(shipped, count_goods_to_ship(order)).map(more, more.sku))"
-      goods: "(size(lacking) > 0 ? lacking : extra).map(one, string(one.quantity == int(one.quantity) ? int(one.quantity) : one.quantity) + ' × ' + one.sku).join(', ')"
+      goods: "describe_goods(size(lacking) > 0 ? lacking : extra)"
       note: "{'kind': 'note', 'fact': 'shipped too many: ' + goods, 'date': order.sale.date, 'amount': order.sale.total * 0}"
       too_few: "ask('delivery', 'Shipped short', 'has nothing left to ship in the ERP, and lacks ' + goods + ': ship that, or take it off the order in the shop')"
       too_many: "ask('stock', 'Shipped too many', 'has shipped ' + goods + ' more than was ordered: get that back, or invoice it in the ERP')"
@@ -95,7 +95,7 @@ functions:
         shipped: is_done
         shipped_on: "is_done ? {'date': math.greatest([order.sale.date] + parts.map(one, one.date))} : null"
         shipments: parts
-    is: "is_shipped_by_erp(order) ? merge(order.report, facts) : order.report"
+    is: "is_shipped_by_erp(order) ? merge(merge(order.report, facts), is_read ? describe_returns(order) : {}) : order.report"
 
   # The SKU's record in the process `stock`.
   name_stock:

@@ -47,7 +47,7 @@ functions:
     returns: text
     is: >-
       sha256(goods_digest(order) + string(addresses(order)) + default(order.customer.email, '').lower()
-      + default(order.customer.tax_id, '')).substring(0, 16)
+      + default(order.customer.tax_id, '') + default(order.terms, '')).substring(0, 16)
 
   # A release covers the goods, the total, the customer and the addresses.
   release_digest:

@@ -109,7 +109,7 @@ functions:
       order: order.sale
       changed_on: "change_day(order.report, today)"
       shipped_on: "!has_left(order, has_role('warehouse')) ? null : has(order.report.shipped_on) ? planned_day(order.report.shipped_on, since) : shipping_day(order, today)"
-      shipments: "has(order.report.shipments) && has(order.report.order.tax) ? with_days(order.report.shipments, since) : null"
+      shipments: "has(order.report.shipments) && (has(order.report.order.tax) || is_billed_in_parts(order)) ? with_days(order.report.shipments, since) : null"
       prepaid_on?: order.prepaid_on
       cancelled_on?: order.cancelled_on
       payments: "with_days(default(order.report.payments, []), since)"
@@ -130,6 +130,7 @@ functions:
       return_goods: has_role('sales_orders.return_goods')
       deliver_goods: has_role('sales_orders.deliver_goods')
       ships: is_shipped_by_erp(order)
+      bills_parts: is_billed_in_parts(order)
       found?: order.found
       customer_id?: order.customer_id
       not_before: not_before

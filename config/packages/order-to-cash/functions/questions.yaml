@@ -16,7 +16,7 @@ functions:
     takes: {order: order_progress}
     returns?: plan
     let:
-      of_erp: "is_shipped_by_erp(order) ? ask_for_delivery(order) : null"
+      of_erp: "is_shipped_by_erp(order) ? coalesce(ask_for_delivery(order), ask_for_return(order), null) : null"
     is: >-
       of_erp != null ? of_erp : has_role('sales_orders') && order.shipped && size(list_unnamed_goods(order)) > 0 ? ask_for_stock(order)
       : default(order.stopped_id, null) != null && needs_shipment(order) ? ask_for_release(order.stopped_id) : is_unshipped(order) ? ask_for_shipment(order) : null

@@ -34,6 +34,8 @@ fields:
   hook_reason: text            # why it is held or left out
   released: text               # the digest of the order that a person has released
   granted: text                # the same for one that fits its customer's credit limit
+  agreed: text                 # the edition of a deal that the warehouse has
+  told_status: text            # the digest of a deal's status that was passed on
   promised: money              # what counts against that limit, and is not invoiced
   promised_by: text            # the id of that customer
   summarized: bool             # it is booked in the daily summaries
@@ -226,6 +228,11 @@ effects:
     when: "order.step == 'tell_shop'"
     call: {connector: "shop_of(entity.key)", operation: "'report_shipments'"}
     with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_told_shipments(order), complete: order.shipped}
+  tell_status:
+    when: "tells_status(entity.key, order)"
+    send: {to: {process: deal, key: entity.key}, event: deal.changed}
+    with: "describe_deal(order, order.told_status == 'held' ? order.hook_reason : null)"
+    failure: exception
   doubt_stock:
     when: "order.plan.topic == 'return' && shop_of(entity.key) in send_stock_to()"
     send: {to: {process: stock, key: "name_stock(shop_of(entity.key), item.sku)"}, event: stock.doubted}
@@ -273,6 +280,7 @@ effects:
       date: "order.plan.postings[0].date"
       order: planned_order(order)
       sales_order_id: "default(order.plan.postings[0].id, null)"
+      is_part?: "is_billed_in_parts(order) && has(order.plan.order) ? true : null"
       hint?: "recall_hint(order, now)"
     keep:
       plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})"
@@ -315,7 +323,7 @@ effects:
       tax_document: "has_role('tax') && !has(order.report.order.tax) ? item.reference : null"
     failure: exception
   note_order:
-    when: "has_role('support') && size(list_postings(order.books, 'invoice')) == 1"
+    when: "has_role('support') && !(is_deal(order) && has_role('support.note_status')) && size(list_postings(order.books, 'invoice')) == 1"
     call: support.note_order
     with: {reference: entity.key, customer: order.sale.customer, text: "'Order ' + order.number + ', invoice ' + order.invoice + ', ' + order.total"}
     failure: exception
@@ -399,6 +407,7 @@ states:
       - when: "!order.checked && needs_check(order) && order.invoice == null && or_null(hold_order(order.sale)) != null && !is_released(order)"
         set: {hook_reason: hold_order(order.sale), step: "'hold'"}
         to: held
+      - {when: is_renegotiated(order), set: {hook_reason: "'It was changed after the warehouse got it'", step: "'edit'"}, to: held}
       - when: "order.summarized && order.plan.next in ['invoice', 'credit', 'refund', 'rest', 'payment']"
         set:
           plan: "as_summarized(order, entity.key)"
@@ -428,6 +437,10 @@ states:
       - {when: "order.plan.next == 'ask'", to: asking}
       - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next, checked: "order.checked || needs_check(order)"}, to: posting}
       - {when: "shop_of(entity.key) in send_shipments_to() && default(order.told, '') != digest_shipments(order)", set: {step: "'tell_shop'"}, to: posting}
+      - when: "tells_status(entity.key, order) && default(order.told_status, '') != digest_deal(order)"
+        set: {told_status: digest_deal(order)}
+        call: [tell_status]
+        to: planning
       - {when: "order.question != null", set: {plan: order.question}, to: asking}
       - {when: "order.invoice == null && order.called_off", to: withdrawn}
       - {when: "order.invoice == null", to: awaiting_shipment}
@@ -479,6 +492,7 @@ states:
     set:
       books: "order.books + order.plan.postings"
       sales_order_id: "default(find_sales_order(order.books).id, null)"
+      agreed: "is_deal(order) && order.sales_order_id != null ? default(order.agreed, order.edition) : default(order.agreed, null)"
       sales_order: "coalesce(find_sales_order(order.books).number, order.invoice != null ? order.sales_order : null, null)"
     always:
       - {when: "order.plan.postings.exists(one, one.kind == 'invoice')", to: invoiced}
@@ -498,8 +512,10 @@ states:
       - {time: "order.step == 'sync' ? now + duration('1h') : null", set: {plan: ask_for_customer(order.customer)}, to: asking}
 
   held:
+    set: {told_status: "'held'"}
+    call: [tell_status]
     hold:
-      cause: "order.step == 'credit_check' ? 'Over the credit limit' : 'Order on hold'"
+      cause: "default({'credit_check': 'Over the credit limit', 'edit': 'Deal changed after its release'}[order.step], 'Order on hold')"
       reason: >-
         'order ' + order.number + ' is on hold: ' + order.hook_reason
         + (is_called_off(order) ? '. It is cancelled, but was paid or shipped: release it, and it is invoiced and credited' : '')
@@ -556,6 +572,7 @@ states:
 
   answered:
     always:
+      - {when: "message.choice == 'Release it' && order.step == 'edit'", set: {agreed: order.edition}, to: planning}
       - {when: "message.choice == 'Release it'", set: {released: release_digest(order.sale)}, call: [settle_credit], to: editing}
       - when: "message.choice == 'They are for something else'"
         set: {plan: "merge(order.plan, {'postings': order.plan.postings.map(one, merge(one, {'kind': 'note', 'fact': one.kind + '/' + one.id}))})"}
@@ -665,7 +682,7 @@ close:
     invoiced: "order.total * (order.invoice != null ? 1 : 0)"
     booked_by_hand: "order.total * (order.invoice == null && entity.status == 'booked_by_hand' ? 1 : 0)"
     unbilled: "order.total * (order.invoice == null && !(entity.status in ['booked_by_hand', 'held', 'skipped', 'left_out']) ? 1 : 0)"
-    on_hold: "order.total * (entity.status == 'held' ? 1 : 0)"
+    on_hold: "order.total * (entity.status == 'held' && order.invoice == null ? 1 : 0)"
     left_out: "order.total * (entity.status in ['skipped', 'left_out'] ? 1 : 0)"
   open_items: {unbilled: Unbilled shipments, on_hold: Orders on hold}
   unsettled:

@@ -11,6 +11,9 @@
 
 role: receivables
 
+leaves: [reference, id, number, numbers, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
+         provider, purpose, sku, liability, terms, url]
+
 operations:
   # Takes the customer that has this reference, else this tax id, else this email address (for a `company`: this name, in any letter case), and
   # creates one if there is none. Fails if several fit equally well. Changes no existing customer's data.
@@ -26,9 +29,9 @@ operations:
     input: buyer
     returns: {id?: text}
 
-  # Posts an invoice. If the order has no `tax`, the system computes its own.
+  # Posts an invoice. If the order has no `tax`, the system computes its own. With `is_part`, its sales order gets several invoices.
   issue_invoice:
-    input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text, hint?: map}
+    input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text, is_part?: bool, hint?: map}
     returns: invoice
 
   # With `reference`, which is that of a payment of `amount` or else of a credit note, it may say what is `booked` under it. A restore has

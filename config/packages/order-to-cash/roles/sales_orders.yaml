@@ -4,6 +4,8 @@
 
 role: sales_orders
 
+leaves: [reference, id, number, customer_id, hint, cursor, country, sku, skus, liability, terms]
+
 operations:
   # Confirms a sales order. Its tax may differ from the order's by rounding; the invoice's does not.
   book_order:
@@ -45,7 +47,7 @@ operations:
     returns: {}
 
   # For the setting `erp_ships`: what has left of an order. `skus` are those of its products that are shipped at all, and `complete` is
-  # true once the ERP will ship no more, also if somebody has given goods up.
+  # true once the ERP will ship no more, also if somebody has given goods up. `returns` are back in its stock.
   read_deliveries:
     optional: true
     input: {id: text}
@@ -62,6 +64,12 @@ operations:
     optional: true
     input: {cursor: map, page?: number}
     returns: {changes: [{sku: text, available: number, changed_at: text}], next?: map, more: bool}
+
+  # The same for these goods, of which a deal's status names those that are short. A service is left out.
+  read_stock:
+    optional: true
+    input: {skus: [text]}
+    returns: {stock: [{sku: text, available: number}]}
 
 # With `--set sku=…`, the orders have a product, and one of them is delivered and returned.
 verify:

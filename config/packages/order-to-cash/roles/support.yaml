@@ -7,6 +7,12 @@ operations:
     input: {reference: text, customer: party, text: text}
     returns: {id: text}
 
+  # Keeps one ticket for a deal, and adds each new `text` to it. A deal then gets no `note_order`.
+  note_status:
+    optional: true
+    input: {reference: text, title: text, text: text, is_done: bool}
+    returns: {}
+
 verify:
   sample: {currency: EUR, country: DE, tax_rate: 19}
   steps:

@@ -26,6 +26,7 @@ types:
     return_order: bool
     return_goods: bool
     ships: bool                # people ship there
+    bills_parts?: bool         # and each day's shipments get an invoice
     found?: [found_document]   # absent until it is searched
     customer_id?: text
     not_before?: date

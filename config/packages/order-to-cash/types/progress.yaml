@@ -17,6 +17,8 @@ types:
     customer_id?: text
     released?: text
     granted?: text
+    agreed?: text
+    sales_order?: text
     summarized: bool
     sales_order_id?: text
     tracking?: {carrier?: text, tracking?: text}
@@ -77,4 +79,5 @@ types:
   # An order of a customer with a credit limit. `status` is new, held or accepted, and `next` is its amount from the next reading on.
   credit_claim: {order: text, amount: money, next: money, status: text}
 
-  sales_order_delivery: {id: text, shipments: [sent_shipment], skus: [text], complete: bool}
+  sales_order_delivery: {id: text, shipments: [sent_shipment], skus: [text], complete: bool, returns?: [goods_return]}
+  goods_return: {id: text, date: date, goods: [{sku: text, quantity: number}]}

@@ -39,7 +39,7 @@ operations:
   read:
     method: GET
     path: /rest/data/{input.kind}/{input.id}
-    query: {"@verbose": "'2'"}
+    query: {"@verbose": "string(default(input.verbose, 2))"}
     result: {values: body.data.attributes, etag: "body.data['@etag']"}
 
   create:

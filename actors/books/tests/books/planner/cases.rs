@@ -353,3 +353,40 @@ fn its_cancellation_takes_the_rest_off_and_asks_for_what_has_left() {
     assert!(steps.iter().any(|step| step.starts_with("reduction")), "{steps:?}");
     assert_eq!(steps.last().unwrap(), "ask: was cancelled after it was shipped: do 1 × MUG come back?");
 }
+
+/// A deal of ten mugs, of which the ERP has shipped six.
+fn ship_six_of_a_deal(is_taxed: bool) -> Sale {
+    let erp = json!({"book_order": true, "reduce_order": true, "deliver_goods": true, "ships": true, "bills_parts": true});
+    let mut sale = Sale::new().with_erp(&erp);
+    sale.edit(&[("MUG", 10, 100_000)]);
+    if !is_taxed {
+        let line = json!({"sku": "MUG", "description": "MUG", "quantity": 10, "net": euros(100_000)});
+        sale.facts["order"] = json!({"number": "7", "date": DAY, "total": euros(100_000), "lines": [line]});
+    }
+    sale.report(&json!({}));
+    let total = if is_taxed { "714.00" } else { "600.00" };
+    assert_eq!(
+        sale.report(&json!({"shipments": [ship(DAY, 6)], "changed_on": LATER})),
+        [format!("invoice shop-7 2026-11-30 {total}"), "part_delivery shop-7 2026-11-30 0.00".to_owned()]
+    );
+    sale
+}
+
+#[test]
+fn each_shipment_of_a_deal_is_invoiced_under_its_one_sales_order() {
+    for (is_taxed, total, day) in [(true, "476.00", LATER), (false, "400.00", LATER), (true, "476.00", DAY)] {
+        let news = json!({"shipments": [ship(DAY, 6), ship(day, 4)], "shipped_on": day});
+        assert_eq!(
+            ship_six_of_a_deal(is_taxed).report(&news),
+            [format!("invoice shop-7/2 {day} {total}"), format!("delivery shop-7 {day} 0.00")]
+        );
+    }
+}
+
+#[test]
+fn the_rest_of_a_deal_is_taken_off_or_added_by_a_person() {
+    let mut sale = ship_six_of_a_deal(true);
+    assert_eq!(sale.edit(&[("MUG", 8, 80_000)]).report(&json!({})), ["reduction shop-7 2026-12-02 0.00"]);
+    let question = "ask: was enlarged after a part had left: add 1 × MUG to sales order shop-7 in the ERP";
+    assert_eq!(sale.edit(&[("MUG", 9, 90_000)]).report(&json!({})), [question]);
+}

@@ -31,3 +31,29 @@ operations:
           etag: steps.issue.etag
           values: {status: "'resolved'", messages: "steps.issue.values.messages.map(one, one.id) + [steps.message.id]"}
     result: {}
+
+  note_order:
+    steps:
+      noted: {call: note_status, with: {reference: input.reference, title: "'Order of ' + input.customer.name", text: input.text, is_done: true}}
+    result: {id: input.reference}
+
+  # An issue that somebody has set to another status is resolved only once its order is done.
+  note_status:
+    steps:
+      mark: {result: "'[' + input.reference + ']'"}
+      found: {call: search, with: {title: steps.mark}, result: "result.issues.filter(one, one.title.contains(steps.mark))"}
+      issue: {when: "size(steps.found) > 0", call: read, with: {kind: "'issue'", id: "steps.found[0].id"}}
+      earlier: {result: "default(steps.issue.values.messages, []).map(one, int(one.id))"}
+      newest: {when: "size(steps.earlier) > 0", call: read, with: {kind: "'msg'", id: "string(math.greatest(steps.earlier))", verbose: 3}}
+      is_known: {result: "default(steps.newest.values.content, '').trim() == input.text"}
+      message: {unless: steps.is_known, call: create_message, with: {text: input.text}}
+      values: {result: {messages: "steps.earlier.map(id, string(id)) + [default(steps.message.id, '')]", status?: "input.is_done ? 'resolved' : null"}}
+      created:
+        unless: "size(steps.found) > 0"
+        call: create
+        with: {values: "merge(steps.values, {'title': input.title + ' ' + steps.mark, 'priority': priority()})"}
+      added:
+        unless: "steps.issue == null || steps.is_known"
+        call: change
+        with: {kind: "'issue'", id: "steps.found[0].id", etag: steps.issue.etag, values: steps.values}
+    result: {}

@@ -6,7 +6,7 @@ functions:
     is: >-
       [{'type': 'line_items',
        'properties': distinct(['name', 'hs_sku', 'quantity', 'price', 'amount', 'recurringbillingfrequency', 'hs_position_on_quote'] + line_fields())},
-      {'type': 'companies', 'properties': ['name', 'address', 'address2', 'city', 'state', 'zip', 'country']},
+      {'type': 'companies', 'properties': ['name', 'address', 'address2', 'city', 'state', 'zip', 'country'] + (bill_parent() ? ['hs_parent_company_id'] : [])},
       {'type': 'contacts', 'properties': ['firstname', 'lastname', 'email', 'address', 'city', 'state', 'zip', 'country']}]
 
   hubspot_batches:
@@ -69,7 +69,25 @@ functions:
   hubspot_buyer:
     takes: {deal: hubspot_deal}
     returns?: hubspot_link
-    is: "coalesce(hubspot_company(deal), hubspot_contact(deal), null)"
+    is: "coalesce(deal.parent, hubspot_company(deal), hubspot_contact(deal), null)"
+
+  hubspot_parent_id:
+    takes: {deal: hubspot_deal}
+    returns?: text
+    is: "hubspot_text(default(hubspot_company(deal).properties, {}), 'hs_parent_company_id')"
+
+  hubspot_address:
+    takes: {properties: map}
+    returns?: address
+    let:
+      address:
+        street: "hubspot_text(properties, 'address')"
+        street2: "hubspot_text(properties, 'address2')"
+        city: "hubspot_text(properties, 'city')"
+        region: "hubspot_text(properties, 'state')"
+        postal_code: "hubspot_text(properties, 'zip')"
+        country: hubspot_country(properties)
+    is: "['address', 'city', 'zip', 'country'].all(name, hubspot_text(properties, name) == null) ? null : address"
 
   # A country is free text. Returns its code; null if there is none, and the text if it is not known.
   hubspot_country:
@@ -90,10 +108,7 @@ functions:
       email: email
       company: "size(deal.companies) > 0"
       name: "coalesce(hubspot_text(buyer, 'name'), or_null(default(buyer.firstname, '') + ' ' + default(buyer.lastname, '')), email)"
-      address: >-
-        ['address', 'city', 'zip', 'country'].all(name, hubspot_text(buyer, name) == null) ? null
-        : {'street': hubspot_text(buyer, 'address'), 'street2': hubspot_text(buyer, 'address2'), 'city': hubspot_text(buyer, 'city'),
-           'region': hubspot_text(buyer, 'state'), 'postal_code': hubspot_text(buyer, 'zip'), 'country': hubspot_country(buyer)}
+      address: hubspot_address(buyer)
 
   # `amount` is the net price: after the line's discount, and without tax.
   hubspot_line:
@@ -131,10 +146,14 @@ functions:
         number: deal.id
         date: "date(hubspot_first_win(deal), deal.account.timezone)"
         customer: hubspot_customer(deal)
+        ship_to?: >-
+          !has(deal.parent) || hubspot_address(hubspot_company(deal).properties) == null ? null
+          : merge(hubspot_address(hubspot_company(deal).properties), {'name': hubspot_company(deal).properties.name})
         total: total
         extra: order_extra(deal.properties)
         lines: >-
           size(deal.lines) == 0 ? [{'description': deal.properties.dealname, 'quantity': 1, 'unit_price': unit_price(total, 1), 'net': total}]
           : hubspot_sort(deal.lines).map(line, dec(line.quantity) != 0, hubspot_line(line, currency))
       changed_at: string(timestamp(deal.changed_at))
+      deal: "true"
       cancelled: "deal.outcome == 'lost'"

@@ -12,6 +12,7 @@ types:
     lines?: [hubspot_link]
     companies?: [hubspot_link]
     contacts?: [hubspot_link]
+    parent?: hubspot_link      # of its company, with the setting `bill_parent`
 
   # An associated record. It has no properties if it could not be read.
   hubspot_link: {id: text, types: [{category: text, typeId: number, label?: text}], properties?: map}

@@ -18,10 +18,13 @@ functions:
   salesforce_query:
     takes: {cursor: {since: text, after?: text}, won_stages: [text], multiple_currencies: bool}
     returns: text
+    let:
+      parts: "['Street', 'City', 'State', 'PostalCode', 'Country']"
+      parent: "bill_parent() ? ['Account.ParentId', 'Account.Parent.Name'] + parts.map(part, 'Account.Parent.Billing' + part) : []"
     is: >-
       'SELECT ' + salesforce_select(['Id', 'Name', 'Amount', 'CloseDate', 'IsWon', 'IsClosed', 'SystemModstamp']
         + (multiple_currencies ? ['CurrencyIsoCode'] : []) + ['AccountId', 'Account.Name']
-        + flatten(['Billing', 'Shipping'].map(kind, ['Street', 'City', 'State', 'PostalCode', 'Country'].map(part, 'Account.' + kind + part))), order_fields())
+        + flatten(['Billing', 'Shipping'].map(kind, parts.map(part, 'Account.' + kind + part))) + parent, order_fields())
       + ', (SELECT ' + salesforce_select(['Product2.Name', 'ProductCode', 'Quantity', 'UnitPrice', 'TotalPrice'], line_fields())
       + ' FROM OpportunityLineItems ORDER BY SortOrder, Id)'
       + ', (SELECT Contact.Email FROM OpportunityContactRoles ORDER BY IsPrimary DESC, Id LIMIT 1)'
@@ -97,6 +100,7 @@ functions:
       currency: "opportunity.organization.multiple_currencies ? opportunity.CurrencyIsoCode : opportunity.organization.currency"
       total: "round(price(opportunity.Amount, currency))"
       lines: opportunity.OpportunityLineItems.records
+      payer: "default(opportunity.Account.Parent, opportunity.Account)"
     is:
       order:
         number: opportunity.Id
@@ -104,14 +108,15 @@ functions:
         total: total
         extra: order_extra(opportunity)
         customer:
-          id: opportunity.AccountId
-          name: opportunity.Account.Name
+          id: "default(opportunity.Account.ParentId, opportunity.AccountId)"
+          name: payer.Name
           company: true
-          address: "salesforce_address(opportunity.Account, 'Billing')"
+          address: "salesforce_address(payer, 'Billing')"
           email: "or_null(default(opportunity.OpportunityContactRoles.records[0].Contact.Email, null))"
-        ship_to: "salesforce_address(opportunity.Account, 'Shipping')"
+        ship_to: "coalesce(salesforce_address(opportunity.Account, 'Shipping'), payer == opportunity.Account ? null : salesforce_address(opportunity.Account, 'Billing'), null)"
         lines: >-
           size(lines) == 0 ? [{'description': opportunity.Name, 'quantity': 1, 'unit_price': unit_price(total, 1), 'net': total}]
           : lines.map(line, salesforce_line(line, currency))
       changed_at: string(salesforce_time(opportunity.SystemModstamp))
+      deal: "true"
       cancelled: "opportunity.IsClosed && !opportunity.IsWon"

@@ -29,7 +29,8 @@ messages:
       the opportunity needs an amount: "body.Amount != null"
       the opportunity needs an account: "body.Account != null"
       the account's countries must be in tables/salesforce_countries.csv: >-
-        ['BillingCountry', 'ShippingCountry'].all(field, default(salesforce_country(default(body.Account[field], null)), 'XX').matches('^[A-Z]{2}$'))
+        [default(body.Account.BillingCountry, null), default(body.Account.ShippingCountry, null), default(body.Account.Parent.BillingCountry, null)]
+        .all(name, default(salesforce_country(name), 'XX').matches('^[A-Z]{2}$'))
       the opportunity has too many products to be read: body.OpportunityLineItems.done
     send:
       - event: order.reported

@@ -96,3 +96,19 @@ functions:
       date: tryton_to_date(shipment.effective_date)
       tracking: or_null(shipment.reference)
       goods: "own.map(move, move.quantity > 0, {'sku': move.product.code, 'quantity': move.quantity})"
+
+  # The sale's line for a line of an invoice: the first with its product or, without one, its text.
+  tryton_origin:
+    takes: {values: map, sold: list}
+    returns?: text
+    let:
+      same: "sold.filter(line, line.product == default(values.product, null) && (line.product != null || line.description == values.description))"
+    is: "size(same) == 0 ? null : 'sale.line,' + string(same[0].id)"
+
+  # Goods have come back by a return of the sale, which Tryton's button makes, or by a move that names the one by which they left.
+  tryton_returned_domain:
+    takes: {sale: map}
+    returns: list
+    is: >-
+      [['state', '=', 'done'], ['from_location.type', '=', 'customer'], ['OR', ['origin', 'in', sale.moves.map(move, 'stock.move,' + string(move.id))],
+      ['origin.sale.origin', '=', 'sale.sale,' + string(sale.id), 'sale.line']]]

@@ -122,10 +122,20 @@ operations:
         each: "size(steps.deals) == 0 ? [] : hubspot_associated_types()"
         call: read_associated
         with: {type: item.type, properties: item.properties, deals: steps.deals}
+      whole:
+        result: >-
+          steps.deals.map(deal, merge(deal, {'account': steps.account, 'cut': deal.id in steps.associated[0].cut,
+          'lines': default(steps.associated[0].by_deal[deal.id], []), 'companies': default(steps.associated[1].by_deal[deal.id], []),
+          'contacts': default(steps.associated[2].by_deal[deal.id], [])}))
+      parent_ids: {result: "distinct(steps.whole.map(deal, hubspot_parent_id(deal) != null, hubspot_parent_id(deal)))"}
+      parents:
+        when: "size(steps.parent_ids) > 0"
+        call: read_records
+        with: {type: "'companies'", ids: steps.parent_ids, properties: "hubspot_associated_types()[1].properties"}
+        result: "index_by(result.records, 'id')"
     result:
       deals: >-
-        steps.deals.map(deal, merge(deal, {'account': steps.account, 'cut': deal.id in steps.associated[0].cut,
-        'lines': default(steps.associated[0].by_deal[deal.id], []), 'companies': default(steps.associated[1].by_deal[deal.id], []),
-        'contacts': default(steps.associated[2].by_deal[deal.id], [])}))
+        steps.whole.map(deal, cel.bind(id, hubspot_parent_id(deal), id == null ? deal
+        : merge(deal, {'parent': {'deal': deal.id, 'id': id, 'types': [], 'properties': default(steps.parents[id][0].properties, null)}})))
       more: steps.page.more
       next: "steps.page.more ? last(steps.page.ids) : null"

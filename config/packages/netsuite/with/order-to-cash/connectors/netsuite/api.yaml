@@ -120,6 +120,7 @@ operations:
   prepare_sale:
     steps:
       place: {result: tax_place(input.order)}
+      terms: {expect: [{that: "refuse_terms(input.order) == ''", else: refuse_terms(input.order)}]}
       liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       rates:
         result: "has(input.order.tax) ? distinct(input.order.lines.map(line, line.tax_rate)) : []"

@@ -12,10 +12,11 @@ operations:
         call: search
         with:
           model: "'stock.move'"
-          domain: "[['picking_id.sale_id', '=', int(input.id)], ['state', '!=', 'cancel'], ['origin_returned_move_id', '=', false]]"
-          fields: "['picking_id', 'picking_code', 'state', 'product_id', odoo_names().moved]"
-        result: result.rows
-      sent: {result: "steps.moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
+          domain: "[['picking_id.sale_id', '=', int(input.id)], ['state', '!=', 'cancel']]"
+          fields: "['picking_id', 'picking_code', 'state', 'product_id', 'origin_returned_move_id', odoo_names().moved]"
+        result: {out: "result.rows.filter(row, row.origin_returned_move_id == false)", all: result.rows}
+      sent: {result: "steps.moves.out.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
+      back: {result: "steps.moves.all.filter(move, move.state == 'done' && move.picking_code == 'incoming' && move.origin_returned_move_id != false)"}
       known:
         when: "size(steps.sent) > 0"
         call: ask
@@ -26,15 +27,20 @@ operations:
         call: search
         with:
           model: "'stock.picking'"
-          domain: "[['id', 'in', steps.sent.map(move, move.picking_id[0])]]"
+          domain: "[['id', 'in', (steps.sent + steps.back).map(move, move.picking_id[0])]]"
           fields: "['date_done'] + keys(steps.known.answer)"
           order: "'date_done, id'"
       skus: {call: read_skus, with: {ids: "(steps.sent + steps.order.goods).map(one, one.product_id[0])"}}
     result:
       id: input.id
-      complete: "steps.moves.all(move, move.state == 'done')"
+      complete: "steps.moves.out.all(move, move.state == 'done')"
       skus: "steps.skus.transformList(id, sku, sku != null, sku)"
-      shipments: "default(steps.transfers.rows, []).map(row, odoo_shipment(row, steps.sent.filter(move, move.picking_id[0] == row.id), steps.skus))"
+      shipments: >-
+        default(steps.transfers.rows, []).map(row, odoo_shipment(row, steps.sent.filter(move, move.picking_id[0] == row.id), steps.skus))
+        .filter(one, size(one.goods) > 0)
+      returns: >-
+        default(steps.transfers.rows, []).map(row, cel.bind(one, odoo_shipment(row, steps.back.filter(move, move.picking_id[0] == row.id), steps.skus),
+        {'id': string(row.id), 'date': one.date, 'goods': one.goods})).filter(one, size(one.goods) > 0)
 
   read_skus:
     steps:
@@ -83,3 +89,10 @@ operations:
         'changed_at': odoo_to_time(math.greatest(steps.times[string(row.id)].map(one, one.at)))})
       more: size(steps.found.rows) == 500
       next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
+
+  read_stock:
+    steps:
+      products:
+        call: search
+        with: {model: "'product.product'", domain: "[['default_code', 'in', input.skus], odoo_stocked('')]", fields: "['default_code', 'qty_available', 'outgoing_qty']"}
+    result: {stock: "steps.products.rows.map(row, {'sku': row.default_code, 'available': round(row.qty_available - row.outgoing_qty, 6)})"}

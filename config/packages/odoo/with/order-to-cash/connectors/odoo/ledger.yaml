@@ -53,7 +53,12 @@ operations:
       resolved:
         when: "!steps.is_posted"
         call: resolve_lines
-        with: {order: input.order, sales_order_id?: input.sales_order_id, hint?: input.hint}
+        with:
+          order: input.order
+          sales_order_id?: "default(input.is_part, false) ? null : input.sales_order_id"
+          part_of?: "default(input.is_part, false) ? input.sales_order_id : null"
+          hint?: input.hint
+      terms: {when: "steps.found.row == null && has(input.order.terms)", call: find_terms, with: {name: input.order.terms}}
       currency:
         when: steps.found.row == null
         call: find_currency
@@ -77,6 +82,7 @@ operations:
           partner_shipping_id: steps.ship_to.id
           currency_id: steps.currency.id
           invoice_date: input.date
+          invoice_payment_term_id?: steps.terms.id
           invoice_line_ids: "steps.resolved.lines.map(line, [0, 0, odoo_invoice_line(line)])"
       created:
         unless: steps.found.row != null

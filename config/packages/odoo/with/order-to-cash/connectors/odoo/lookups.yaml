@@ -169,6 +169,11 @@ operations:
         when: "steps.rates.exists(one, has(one.row.account))"
         call: find_accounts
         with: {codes: "steps.rates.filter(one, has(one.row.account)).map(one, one.row.account)"}
+      whole:
+        when: has(input.part_of)
+        call: search
+        with: {model: "'sale.order.line'", domain: "[['order_id', '=', int(input.part_of)], ['display_type', '=', false]]", fields: "['product_id']"}
+        result: "index_by(result.rows.map(row, {'id': row.id, 'product': row.product_id[0]}), 'product')"
       by_rate:
         result: >-
           index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, {
@@ -177,7 +182,7 @@ operations:
     result:
       lines: >-
         cel.bind(taxes, odoo_names().sale_taxes, steps.lines.transformList(i, line, merge(merge(line, steps.by_rate[line.rate][0]),
-        steps.sold == null ? {'product_id': steps.products[line.code][0].id}
+        steps.sold == null ? {'product_id': steps.products[line.code][0].id, 'sale_line': default(steps.whole[string(steps.products[line.code][0].id)][0].id, null)}
         : {'product_id': steps.sold.rows[i].product_id[0], 'tax_ids': steps.sold.rows[i][taxes], 'sale_line': steps.sold.rows[i].id})))
 
   # Returns a list of taxes for each row of odoo_taxes.csv. It is empty if the row has no code.
@@ -247,3 +252,12 @@ operations:
           - that: "odoo_id(result.rows[0].payment_account_id) != null"
             else: "'the journal ' + steps.code + ' has no outstanding account for manual ' + input.type + ' payments'"
     result: {id: "steps.found.rows[0].id", journal: "steps.found.rows[0].journal_id[0]", account: "steps.found.rows[0].payment_account_id[0]"}
+
+  find_terms:
+    steps:
+      found:
+        call: search
+        cache: 10m
+        with: {model: "'account.payment.term'", domain: "[['name', '=', input.name]]", fields: "['id']"}
+        expect: [{that: "size(result.rows) == 1", else: "'Odoo has no payment terms named ' + input.name + ', or several'"}]
+    result: {id: "steps.found.rows[0].id"}

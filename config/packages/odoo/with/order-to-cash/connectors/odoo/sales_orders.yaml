@@ -41,10 +41,12 @@ operations:
         unless: steps.found.row != null
         call: ensure_ship_to
         with: {customer_id: steps.customer.id, order: input.order}
+      terms: {when: "steps.found.row == null && has(input.order.terms)", call: find_terms, with: {name: input.order.terms}}
       values:
         when: "steps.found.row == null"
         result:
           origin: input.reference
+          payment_term_id?: steps.terms.id
           client_order_ref: odoo_order_text(input.order)
           partner_id: int(steps.customer.id)
           partner_shipping_id: steps.ship_to.id

@@ -86,6 +86,7 @@ operations:
   issue_invoice:
     steps:
       hooks: {expect: [{that: "quickbooks_check_invoice_hooks(input.order) == ''", else: "quickbooks_check_invoice_hooks(input.order)"}]}
+      terms: {expect: [{that: "refuse_terms(input.order) == ''", else: refuse_terms(input.order)}]}
       liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       setup: {call: read_setup}
       found:

@@ -28,7 +28,7 @@ operations:
           fields: tryton_address_fields('')
     result: "steps.created == null ? steps.known[0] : steps.created"
 
-  # Returns the customer with `invoice_address`: the one that Tryton marks for invoices, else the order's, else the first.
+  # Returns the customer with `invoice_address`: the one that Tryton marks for invoices, else the order's, else the first. The order's terms replace theirs.
   # A customer that was replaced since its order arrived stands for its successor.
   prepare_customer:
     steps:
@@ -45,8 +45,15 @@ operations:
         when: "size(steps.fixed) == 0"
         call: ensure_address
         with: {party: steps.party, address: "merge(default(input.order.customer.address, {}), {'name': null})"}
+      terms:
+        when: has(input.order.terms)
+        call: find
+        cache: 10m
+        with: {model: "'account.invoice.payment_term'", domain: "[['name', '=', input.order.terms]]", fields: "'id'"}
+        expect: [{that: "size(result.rows) == 1", else: "'Tryton has no payment terms named ' + input.order.terms + ', or several'"}]
+        result: {customer_payment_term: "result.rows[0].id"}
     result: >-
-      merge(steps.party, steps.address == null ? {'invoice_address': steps.fixed[0].id}
+      merge(merge(steps.party, default(steps.terms, {})), steps.address == null ? {'invoice_address': steps.fixed[0].id}
       : {'invoice_address': steps.address.id, 'addresses': steps.party.addresses + [steps.address]})
 
   # For a document that has our reference, but another `party` than `customer_id`. That is right only if one has replaced the other.
@@ -159,7 +166,7 @@ operations:
         with: {model: "'sale.sale'", id: input.id, button: "'process'", fields: input.fields + ' state to_ship'}
     result: default(steps.processed, steps.sale)
 
-  # Creates the draft of an invoice that has no sale.
+  # Creates the draft of an invoice with lines of its own. Those of a part name the `sold` lines, so their sale knows what is invoiced.
   draft_invoice:
     steps:
       found: {call: find, with: {model: "'account.invoice'", domain: tryton_invoice_domain(input.reference), fields: tryton_invoice_fields()}}
@@ -194,7 +201,8 @@ operations:
             currency: steps.lines.currency
             lines: >-
               [['create', steps.lines.lines.map(line, merge(
-              {'currency': steps.lines.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue)}, line.values))]]
+              {'currency': steps.lines.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue),
+              'origin': tryton_origin(line.values, default(input.sold, []))}, line.values))]]
     result: {id: "steps.created == null ? steps.found.rows[0].id : steps.created.id"}
 
   # Posts the draft `id` with `values`. It must then have `net`, and `tax` if that is given. `expected` is a list of {key, tax}: the amount

@@ -76,13 +76,14 @@ operations:
     steps:
       hooks: {expect: [{that: "tryton_check_invoice_hooks(input.order) == ''", else: "tryton_check_invoice_hooks(input.order)"}]}
       net: {result: "sum(input.order.lines.map(line, line.net))"}
+      is_part: {result: "default(input.is_part, false) && has(input.sales_order_id)"}
       found:
         call: find
         known: "default(input.hint.is_new, false) ? {'rows': []} : null"
         with:
           model: "'account.invoice'"
           domain: >-
-            has(input.sales_order_id)
+            has(input.sales_order_id) && !steps.is_part
             ? ['OR', tryton_invoice_domain(input.reference), [['sales', 'in', [int(input.sales_order_id)]], tryton_is_live()]]
             : tryton_invoice_domain(input.reference)
           fields: "'state number currency.code untaxed_amount tax_amount party.name sales.id'"
@@ -99,14 +100,14 @@ operations:
       sale:
         when: "size(steps.found.ids) == 0 && has(input.sales_order_id)"
         call: read_sale
-        with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount'"}
+        with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount' + (steps.is_part ? ' line_lines.product line_lines.description' : '')"}
         expect:
-          - that: "tryton_is_set(result.to_invoice)"
+          - that: "steps.is_part || tryton_is_set(result.to_invoice)"
             else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: it is not confirmed, or its invoice was cancelled'"
       # A confirmed sale cannot be edited. If its order was, after goods have left, the invoice has lines of its own.
       is_alone:
         result: >-
-          !has(input.sales_order_id) || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
+          !has(input.sales_order_id) || steps.is_part || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
           && tryton_number(steps.sale.untaxed_amount) != steps.net.amount
       of_sale:
         unless: "steps.sale == null || steps.is_alone"
@@ -116,7 +117,7 @@ operations:
       alone:
         when: "size(steps.found.ids) == 0 && steps.is_alone"
         call: draft_invoice
-        with: {reference: input.reference, customer_id: input.customer_id, order: input.order}
+        with: {reference: input.reference, customer_id: input.customer_id, order: input.order, sold?: steps.sale.line_lines}
       values:
         result:
           reference: input.reference
@@ -132,7 +133,7 @@ operations:
           net: steps.net
           tax?: input.order.tax
           expected: tryton_order_taxes(input.order)
-          fill_taxes: "!has(input.order.tax) && !has(input.sales_order_id)"
+          fill_taxes: "!has(input.order.tax) && steps.is_alone"
       same:
         each: steps.found.posted
         expect:

@@ -90,6 +90,7 @@ operations:
   # Without tax in the order, each line of a sale at home gets the tax rate of its account.
   issue_invoice:
     steps:
+      terms: {expect: [{that: "refuse_terms(input.order) == ''", else: refuse_terms(input.order)}]}
       hooks: {expect: [{that: "xero_check_invoice_hooks(input.order) == ''", else: "xero_check_invoice_hooks(input.order)"}]}
       reference: {result: "xero_reference(input.reference, 255)"}
       rates: {expect: [{that: "xero_find_lack(input.order) == ''", else: xero_find_lack(input.order)}]}

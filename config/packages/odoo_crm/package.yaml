@@ -1,0 +1,15 @@
+package: odoo_crm
+version: 1
+kind: system
+about: The confirmed quotations of Odoo 19's CRM and Sales apps as orders, for a company whose books are in another ERP.
+
+settings:
+  send_terms:
+    about: Whether a quotation's payment terms go to the ERP, which must have terms of the same name. Otherwise the customer's apply there.
+    with: order-to-cash
+    type: bool
+    default: true
+
+changes:
+  - version: 1
+    note: The first version.

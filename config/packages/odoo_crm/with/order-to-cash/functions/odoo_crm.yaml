@@ -1,0 +1,98 @@
+# Turns a quotation of Odoo into the report of an order. Odoo writes an empty field as `false`.
+
+functions:
+  odoo_crm_time:
+    takes: {text: text}
+    returns: time
+    is: "timestamp(text.replace(' ', 'T') + 'Z')"
+
+  odoo_crm_text:
+    takes: {value: any}
+    returns?: text
+    is: "value == false ? null : or_null(value)"
+
+  odoo_crm_money:
+    takes: {amount: number, currency: text}
+    returns: money
+    is: "round(price(amount, currency))"
+
+  # A quotation with all that it refers to.
+  odoo_crm_deal:
+    takes: {deal: map, parts: map}
+    returns: map
+    let:
+      billed: "parts.contacts[string(deal.partner_invoice_id[0])][0]"
+      shipped: "parts.contacts[string(deal.partner_shipping_id[0])][0]"
+      lines: >-
+        default(parts.lines[string(deal.id)], []).map(line, merge(line, {'taxes': line.tax_ids.map(id, parts.taxes[string(id)][0]),
+        'product': line.product_id == false ? null : parts.products[string(line.product_id[0])][0]}))
+    is: "merge(deal, {'lines': lines, 'billed': billed, 'shipped': shipped, 'payer': parts.payers[string(billed.commercial_partner_id[0])][0]})"
+
+  odoo_crm_address:
+    takes: {contact: map}
+    returns?: address
+    let:
+      address:
+        name: "coalesce(odoo_crm_text(contact.name), contact.commercial_partner_id[1])"
+        street: odoo_crm_text(contact.street)
+        street2: odoo_crm_text(contact.street2)
+        postal_code: odoo_crm_text(contact.zip)
+        city: odoo_crm_text(contact.city)
+        country: odoo_crm_text(contact.country_code)
+    is: "[contact.street, contact.zip, contact.city, contact.country_code].all(part, odoo_crm_text(part) == null) ? null : address"
+
+  # If Odoo rounds the tax of the whole, the line with the most tax takes the difference.
+  odoo_crm_lines:
+    takes: {deal: map, is_taxed: bool}
+    returns: [line]
+    let:
+      currency: "deal.currency_id[1]"
+      nets: "deal.lines.map(line, odoo_crm_money(line.price_subtotal, currency))"
+      taxes: "deal.lines.transformList(i, line, odoo_crm_money(line.price_total, currency) - nets[i])"
+      largest: "taxes.transformList(i, tax, tax == math.greatest(taxes), i)"
+      rest: "odoo_crm_money(deal.amount_tax, currency) - sum(taxes)"
+    is: >-
+      deal.lines.transformList(i, line, {'sku': odoo_crm_text(default(line.product.default_code, false)), 'description': line.name,
+      'quantity': line.product_uom_qty, 'unit_price': unit_price(nets[i], line.product_uom_qty), 'net': nets[i],
+      'tax': !is_taxed ? null : i == largest[0] ? taxes[i] + rest : taxes[i], 'tax_rate': is_taxed ? sum(line.taxes.map(tax, tax.amount)) : null})
+
+  # The customer is the company of the invoice address, so a parent pays for its branch. Without any tax, the ERP adds its own.
+  odoo_crm_report:
+    takes: {deal: map}
+    returns: order_report
+    let:
+      is_taxed: "deal.lines.exists(line, size(line.taxes) > 0)"
+    is:
+      order:
+        number: deal.name
+        date: "date(odoo_crm_time(deal.date_order), company_zone())"
+        customer:
+          id: string(deal.payer.id)
+          name: deal.payer.name
+          company: deal.payer.is_company
+          email: "coalesce(odoo_crm_text(deal.billed.email), odoo_crm_text(deal.payer.email), null)"
+          tax_id: odoo_crm_text(deal.payer.vat)
+          address: odoo_crm_address(deal.billed)
+        ship_to: odoo_crm_address(deal.shipped)
+        purchase_order: odoo_crm_text(deal.client_order_ref)
+        terms: "send_terms() && deal.payment_term_id != false ? deal.payment_term_id[1] : null"
+        lines: "odoo_crm_lines(deal, is_taxed)"
+        tax: "is_taxed ? odoo_crm_money(deal.amount_tax, deal.currency_id[1]) : null"
+        total: "odoo_crm_money(deal.amount_total, deal.currency_id[1])"
+      changed_at: string(odoo_crm_time(deal.write_date))
+      deal: "true"
+      cancelled: "deal.state != 'sale'"
+
+  odoo_crm_stated_sale:
+    takes: {deal: map}
+    returns: stated_sale
+    is:
+      id: "system_name() + '-' + string(deal.id)"
+      number: deal.name
+      link: "'/odoo/sale.order/' + string(deal.id)"
+      customer: {name: "deal.partner_invoice_id[1]"}
+      placed_at: string(odoo_crm_time(deal.date_order))
+      shipped_at: string(odoo_crm_time(deal.date_order))
+      cancelled_at: "deal.state == 'sale' ? null : string(odoo_crm_time(deal.write_date))"
+      total: "odoo_crm_money(deal.amount_total, deal.currency_id[1])"
+      untaxed: "deal.amount_tax == 0"
