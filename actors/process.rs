@@ -13,12 +13,13 @@ use syncline_expr::mapping::Mapping;
 use syncline_expr::subscription::Subscription;
 use syncline_model::class::ServiceClass;
 use syncline_model::decision::Ending;
-use syncline_model::definitions::{DataType, RoleOperation};
+use syncline_model::definitions::{DataType, LeavingFields, RoleOperation};
 use syncline_model::document::table::Tables;
 use syncline_model::document::{Place, Spanned};
 use syncline_model::entity::amount::AmountFields;
 use syncline_model::entity::search::SearchFields;
 use syncline_model::envelope::OutcomeClass;
+use syncline_model::id::EntityId;
 use syncline_model::ownership::{Ownership, root};
 use syncline_model::people::People;
 use syncline_model::value::mask::Mask;
@@ -75,6 +76,8 @@ pub struct Process {
     pub owner: Owner,
     /// Its urgency and importance.
     pub class: ServiceClass,
+    /// The region in which all its entities are kept. Its expressions see and write ids without it.
+    pub region: Option<Arc<str>>,
     /// The state in which an instance begins.
     pub initial: Arc<str>,
     /// The position of `initial` in the file.
@@ -144,6 +147,11 @@ impl Process {
             return None;
         }
         self.fields.get(root(path))?.ownership.as_ref()
+    }
+
+    /// Returns the key of one of its entities as its expressions see it.
+    pub fn show_key<'e>(&self, entity: &'e EntityId) -> &'e str {
+        if self.region.is_some() { entity.local_key() } else { entity.key() }
     }
 
     /// Returns the fields by which people find its entities.
@@ -249,6 +257,8 @@ pub struct CalledRole {
     pub name: Arc<str>,
     /// The operation, as the role describes it.
     pub contract: RoleOperation,
+    /// Set if its connector is central, so that only declared fields may be sent.
+    pub leaving: Option<LeavingFields>,
 }
 
 /// A message to another entity.
@@ -473,6 +483,12 @@ pub struct Catalog {
 }
 
 impl Catalog {
+    /// Completes an id with the region of its process.
+    pub fn locate(&self, entity: EntityId) -> Option<EntityId> {
+        let region = self.newest(entity.kind()).and_then(|process| process.region.clone());
+        entity.within(region.as_deref()).ok()
+    }
+
     /// Adds a definition. If the same name and version exists, keeps and returns the existing one.
     pub fn add(&mut self, mut process: Process) -> Option<Arc<Process>> {
         let versions = self.processes.entry(process.name.clone()).or_default();

@@ -55,6 +55,7 @@ impl ViewedEntity<'_> {
         let values: Vec<Value> = head.chain(more).collect();
         let values =
             values.iter().flat_map(|value| value.as_list().unwrap_or_else(|| std::slice::from_ref(value)));
-        values.filter_map(|value| EntityId::parse(value.as_text()?).ok()).collect()
+        let region = self.process.region.as_deref();
+        values.filter_map(|value| EntityId::parse(value.as_text()?).ok()?.within(region).ok()).collect()
     }
 }

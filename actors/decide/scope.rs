@@ -129,7 +129,7 @@ impl<'d> Draft<'d> {
         let (subject, state) = (&self.envelope.subject, &self.state);
         Value::map([
             ("kind", Value::from(subject.kind())),
-            ("key", Value::from(subject.key())),
+            ("key", Value::from(self.process.show_key(subject))),
             ("status", Value::from(&*state.status)),
             ("began_at", Value::from(state.began_at.to_string())),
             ("reason", state.compensating.as_deref().map_or(Value::Null, Value::from)),
@@ -155,10 +155,18 @@ impl<'d> Draft<'d> {
             ("source", Value::from(source)),
             ("type", Value::from(name)),
             ("correlation_id", Value::from(&*self.envelope.correlation_id)),
-            ("sender", payload.sender.clone()),
+            ("sender", self.show_sender(&payload.sender)),
             ("choice", choice),
             ("person", self.find_person().map_or(Value::Null, |person| Value::from(&**person))),
         ])
+    }
+
+    /// Returns the id of a sender without the region of the process, as the process itself writes ids.
+    fn show_sender(&self, sender: &Value) -> Value {
+        match self.process.region.as_deref().zip(sender.as_text()) {
+            Some((region, id)) => Value::from(id.replacen(&format!("/@{region}:"), "/", 1)),
+            None => sender.clone(),
+        }
     }
 
     /// Returns the results of steps that are not undone, by name; the newest if a step ran more than once.

@@ -53,7 +53,9 @@ impl Draft<'_> {
         };
         let text = expr.eval(&scope).map_err(|error| error.to_string())?.to_plain_text();
         let found = match target {
-            SendTarget::Id(_) => EntityId::parse(&text),
+            SendTarget::Id(_) => {
+                EntityId::parse(&text).and_then(|id| id.within(self.process.region.as_deref()))
+            }
             SendTarget::Key { process, .. } => EntityId::new(process, &self.add_region(text)),
         };
         found.map_err(|error| format!("`{}` gives no receiver: {error}", expr.source()))

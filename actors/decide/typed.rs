@@ -51,8 +51,11 @@ pub(super) fn fit_input(name: &str, def: &EffectDef, input: Value) -> Result<Val
             role.name, def.operation
         )));
     }
-    role.contract
-        .input
-        .fit(&input)
-        .map_err(|misfit| reject(format!("effect `{name}`: {}", misfit.below("with"))))
+    let kind = &role.contract.input;
+    let input =
+        kind.fit(&input).map_err(|misfit| reject(format!("effect `{name}`: {}", misfit.below("with"))))?;
+    Ok(match &role.leaving {
+        Some(leaving) => leaving.withhold_others(kind, &input),
+        None => input,
+    })
 }

@@ -9,6 +9,7 @@ use crate::document::{Fields, Item, Place, Spanned, YamlNode, suggest};
 mod data_type;
 mod function;
 pub mod keys;
+mod leaving;
 mod outline;
 mod role;
 mod table_type;
@@ -16,6 +17,7 @@ mod type_parser;
 
 pub use data_type::{DataType, Misfit, ShapeMember, ShapeMembers};
 pub use function::{FunctionBody, SignatureKind, SignatureType, TypedFunction};
+pub use leaving::LeavingFields;
 pub use outline::ValueOutline;
 pub use role::{BusinessRole, RoleOperation};
 
@@ -36,6 +38,8 @@ pub struct SharedDefinitions {
     pub tables: BTreeMap<String, Spanned<Vec<TypedColumn>>>,
     /// The roles.
     pub roles: BTreeMap<Arc<str>, BusinessRole>,
+    /// The connectors outside their company's region.
+    pub central: BTreeSet<String>,
     /// The integration's definitions, if a process's own lie over them. Functions without versions call these.
     pub underlying: Option<Arc<SharedDefinitions>>,
 }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::document::Item;
+
 /// Prefix of the ids of all letters. External messages may not use it.
 pub const LETTER_PREFIX: &str = "entity:";
 
@@ -114,6 +116,21 @@ impl EntityId {
         region_in(&self.key)
     }
 
+    /// Returns its key without the region.
+    pub fn local_key(&self) -> &str {
+        self.region().map_or(&self.key, |region| &self.key[region.len() + 2..])
+    }
+
+    /// Binds it to `region`, unless it is bound already.
+    pub fn within(self, region: Option<&str>) -> Result<Self, IdError> {
+        match region {
+            Some(region) if self.region().is_none() => {
+                Self::new(&self.kind, &format!("@{region}:{}", self.key))
+            }
+            _ => Ok(self),
+        }
+    }
+
     /// Returns its shard: FNV-1a (Fowler, Noll, Vo) over `kind/key`, folded onto the shards of its region, or onto all shards if it has
     /// none. Must never change: it determines where data are stored.
     pub fn shard(&self) -> ShardId {
@@ -152,6 +169,16 @@ pub fn region_shards(region: &str) -> (u16, u16) {
 pub fn is_region(text: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     !text.is_empty() && text.len() <= REGION_BYTES_MAX && text.bytes().all(plain)
+}
+
+/// Reads the name of a region, and reports one that is not valid.
+pub fn parse_region(item: &Item<'_>) -> Option<Arc<str>> {
+    let name = item.text()?;
+    if !is_region(&name.value) {
+        let message = format!("`{}` is not a name of a region", name.value);
+        name.refuse(item.reader(), message, "write 1 to 31 small letters, digits or `-`, e.g. `region: eu`");
+    }
+    Some(name.value.into())
 }
 
 /// Returns the region in a key: `eu` for `@eu:4711`.

@@ -16,6 +16,7 @@ pub static PROCESS: KeyTable = KeyTable {
         Key::optional("title", "the name for people"),
         Key::mandatory("owner", "its [owner](#owner)").table(&OWNER),
         Key::optional("class", "its [class](#class)").table(&CLASS),
+        Key::optional("region", "the [region](regions.md) that keeps all its entities"),
         Key::mandatory("initial", "the state in which an entity begins"),
         Key::optional("fields", "[the data](#fields) that an entity holds").by_name().or_type("string array").table(&FIELD),
         Key::optional("amount", "the amount at stake, for [the inbox](exceptions.md#the-inbox)").members(&[

@@ -11,7 +11,7 @@ use syncline_model::definitions::{DataType, RoleOperation};
 use syncline_model::document::{Fields, Item, Reader, Spanned, YamlKind, YamlNode};
 use syncline_model::entity::amount::AmountFields;
 use syncline_model::envelope::OutcomeClass;
-use syncline_model::id::check_kind;
+use syncline_model::id::{check_kind, parse_region};
 use syncline_model::ownership::{ConflictPolicy, Ownership};
 use syncline_model::value::Value;
 use syncline_model::value::mask::Mask;
@@ -83,6 +83,7 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         title: top.optional_text("title").map_or_else(|| name.value.clone(), |title| title.value),
         owner: top.map("owner").map_or_else(Owner::default, reading::parse_owner),
         class: top.optional_map("class").map(ServiceClass::read).unwrap_or_default(),
+        region: top.optional("region").and_then(|item| parse_region(&item)),
         initial: initial.as_ref().map(|initial| initial.value.as_str().into()).unwrap_or_default(),
         initial_place: initial.map_or_else(|| node.place.clone(), |initial| initial.place),
         is_master_data: record.is_some(),
@@ -555,7 +556,7 @@ fn resolve_role(effect: &Item<'_>, connector: &mut Arc<str>, operation: &str) ->
         RoleOperation { input: DataType::Any, returns: DataType::Any, is_optional: false, is_offered: true }
     });
     *connector = role.filler.as_ref().map_or(&role.name, |filler| &filler.value).clone();
-    Some(Box::new(CalledRole { name: role.name.clone(), contract }))
+    Some(Box::new(CalledRole { name: role.name.clone(), contract, leaving: role.leaving.clone() }))
 }
 
 fn read_names(fields: &mut Fields<'_>, key: &str) -> Vec<Arc<str>> {

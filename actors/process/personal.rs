@@ -45,6 +45,8 @@ pub struct PersonalRules {
     erase_in: Vec<String>,
     /// True if an erased entity goes on taking messages.
     pub is_reusable: bool,
+    /// True if its process has a region, which `of` then does not see in the key.
+    hides_region: bool,
 }
 
 impl PersonalRules {
@@ -94,6 +96,7 @@ impl PersonalRules {
             keep_years: keys.optional_number_within("keep_years", 1_u32..=100).map(|years| years.value),
             erase_in: keys.texts("erase_in").into_iter().map(check_state).collect(),
             is_reusable: keys.boolean("reusable", false),
+            hides_region: top.get("region").is_some(),
         };
         if rules.is_reusable && top.get("record").is_some() {
             keys.item().refuse(
@@ -122,21 +125,13 @@ impl PersonalRules {
 
     /// Returns the entities that this one belongs to; none while it lacks the fields that say so.
     pub fn list_owners(&self, entity: &EntityId, state: &State) -> Vec<EntityId> {
-        let about = Value::map([("key", Value::from(entity.key()))]);
+        let key = if self.hides_region { entity.local_key() } else { entity.key() };
+        let about = Value::map([("key", Value::from(key))]);
         let scope = Scope::new().with(entity.kind(), &state.fields).with("entity", &about);
         let found = self.of.as_ref().and_then(|of| of.eval(&scope).ok()).unwrap_or_default();
         let ids = found.as_list().unwrap_or_else(|| std::slice::from_ref(&found)).iter();
-        let mut owners: Vec<_> = ids.filter_map(|id| EntityId::parse(id.as_text()?).ok()).collect();
         // As in a letter, a key without a region means the entity's own.
-        for owner in owners.iter_mut().filter(|owner| owner.region().is_none()) {
-            if let Some(Ok(bound)) = entity
-                .region()
-                .map(|region| EntityId::new(owner.kind(), &format!("@{region}:{}", owner.key())))
-            {
-                *owner = bound;
-            }
-        }
-        owners
+        ids.filter_map(|id| EntityId::parse(id.as_text()?).ok()?.within(entity.region()).ok()).collect()
     }
 
     /// Returns true if an entity's state allows an erasure.

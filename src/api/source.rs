@@ -125,6 +125,9 @@ pub struct PollState {
     /// The broker's word for the queue: `queue`, `topic`, `stream`, `subscription` or `replication slot`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queue_kind: Option<String>,
+    /// The region whose nodes read it, if its processes have one. Its entity is then `poll/@<region>:<source>`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
     /// The state of the entity `poll/<source>`; empty before the first poll. For a queue: `reading`, `not read` or `paused`.
     pub status: String,
     /// True if it has failed for longer than its class tolerates.

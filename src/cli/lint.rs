@@ -55,7 +55,8 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     } else {
         let hint = suggest_intake(&checked).unwrap_or_default();
         let of_events = checked.integration.as_ref().map(describe_late_events).unwrap_or_default();
-        out.print_text(&format!("{of_copies}{of_events}{hint}{}", render(&checked, out)))?;
+        let of_regions = describe_crossings(&checked);
+        out.print_text(&format!("{of_copies}{of_events}{of_regions}{hint}{}", render(&checked, out)))?;
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }
@@ -72,6 +73,21 @@ fn suggest_intake(checked: &LoadOutcome) -> Option<String> {
     let hint = wrap(&format!("hint: these sources refuse webhooks in a spike: {names}"), 4);
     let fix = "add `intake: 256 MiB` to store them, or `intake: off` to hide this hint";
     (!names.is_empty()).then(|| format!("{}\n    {fix}\n\n", hint.trim()))
+}
+
+/// Returns a paragraph on what each central system gets.
+fn describe_crossings(checked: &LoadOutcome) -> String {
+    let crossings = checked.integration.iter().flat_map(|one| integration::list_crossings(&one.catalog));
+    let join = |fields: std::collections::BTreeSet<String>| Vec::from_iter(fields).join(", ");
+    let hints = crossings.map(|(name, crossing)| {
+        let sent = format!(
+            "hint: `{name}` is central. Amounts, days and these fields leave the region: {}",
+            join(crossing.sent)
+        );
+        let withheld = format!("withheld, unless you add them to `may_leave`: {}", join(crossing.withheld));
+        format!("{}\n    {}\n\n", wrap(&sent, 4).trim(), wrap(&withheld, 4).trim())
+    });
+    hints.collect::<Vec<_>>().concat()
 }
 
 /// Returns a paragraph on each known fault of copied files. They are no warnings, so that such files still pass `--deny-warnings`.

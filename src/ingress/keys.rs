@@ -32,7 +32,7 @@ pub static SOURCE: KeyTable = KeyTable {
             Key::optional("only", "`handshake`: it only answers [handshakes](#handshakes)"),
         ]),
         Key::optional("optional", "`true`: without any secret the node starts without the source"),
-        Key::optional("region", "the [region](cluster.md#regions) that keeps messages in quarantine"),
+        Key::optional("region", "the [region](regions.md) that keeps messages in quarantine"),
         Key::optional("retention", "how long message ids are remembered"),
         Key::optional("body_max", "maximum size of its bodies, e.g. `20 MiB`; `http.body_max` by default, at most half of `limits.in_flight_bytes`"),
         Key::optional("intake", "maximum size of the webhooks that wait in its [intake](intake.md) during a spike, e.g. `256 MiB`. With `off`, or without the key, they are refused"),

@@ -325,6 +325,11 @@ impl Ingress {
         self.receivers.values().map(|receiver| &receiver.source)
     }
 
+    /// Returns the entity that polls the source with this name.
+    pub fn locate_poll(&self, source: &str) -> Option<syncline_model::id::EntityId> {
+        self.receivers.get(source)?.source.locate_poll()
+    }
+
     /// Returns the number of messages of a source that this node has ignored since its start because the source's file says so, by type.
     pub fn count_ignored(&self, source: &str) -> BTreeMap<String, u64> {
         self.ignored.counts_for(source)

@@ -18,7 +18,7 @@ use syncline_model::class::ServiceClass;
 use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item, Spanned, YamlKind};
 use syncline_model::envelope::Evidence;
-use syncline_model::id::{EntityId, IdError, is_region};
+use syncline_model::id::{EntityId, IdError, parse_region};
 use syncline_model::people::Owner;
 use syncline_model::value::mask::Mask;
 
@@ -67,6 +67,8 @@ pub struct SourceDef {
     pub secrets: Vec<SecretDef>,
     /// The region that messages must not leave before they are understood; `None` if they may be stored anywhere.
     pub region: Option<Arc<str>>,
+    /// True if its processes are kept in that region, so that only nodes there poll it. Set once the integration is loaded.
+    pub is_bound: bool,
     /// The time for which message ids are remembered; never shorter than the period in which the sender retries.
     pub retention: Duration,
     /// Maximum size of its bodies in bytes, instead of `http.body_max`.
@@ -105,6 +107,11 @@ impl SourceDef {
     /// Returns true if the source asks for its messages on a schedule.
     pub fn is_polled(&self) -> bool {
         self.poll.is_some() || self.watch.is_some()
+    }
+
+    /// Returns the entity that polls it, or reads its queue.
+    pub fn locate_poll(&self) -> Option<EntityId> {
+        EntityId::new("poll", &self.name).ok()?.within(self.region.as_deref().filter(|_| self.is_bound)).ok()
     }
 
     /// Returns true if its files are whole messages, each with an id of its own.
@@ -157,10 +164,12 @@ impl SendRule {
     /// # Errors
     /// The key is not valid.
     pub fn subject(&self, source: &str, key: &str) -> Result<EntityId, IdError> {
-        if self.by_alias {
-            return letter::alias(self.system.as_deref().unwrap_or(source), &self.process.value, key);
-        }
-        EntityId::new(&self.process.value, key)
+        let id = if self.by_alias {
+            letter::alias(self.system.as_deref().unwrap_or(source), &self.process.value, key)?
+        } else {
+            EntityId::new(&self.process.value, key)?
+        };
+        id.within(self.region.as_deref())
     }
 }
 
@@ -222,6 +231,8 @@ pub struct SendRule {
     pub map: Mapping,
     /// The type that the process declares for the data, once the integration is loaded.
     pub data_type: Option<DataType>,
+    /// The region of the process, likewise.
+    pub region: Option<Arc<str>>,
 }
 
 /// Parses a source. Mistakes are reported to the reader.
@@ -311,6 +322,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         optional,
         secrets,
         region,
+        is_bound: false,
         retention,
         body_max,
         intake,
@@ -376,15 +388,6 @@ fn parse_intake(item: &Item<'_>, takes_webhooks: bool) -> Option<usize> {
         item.refuse("only webhooks wait in an intake, and this source takes none", "delete `intake`");
     }
     size
-}
-
-fn parse_region(item: &Item<'_>) -> Option<Arc<str>> {
-    let name = item.text()?;
-    if !is_region(&name.value) {
-        let message = format!("`{}` is not a name of a region", name.value);
-        name.refuse(item.reader(), message, "write 1 to 31 small letters, digits or `-`, e.g. `region: eu`");
-    }
-    Some(name.value.into())
 }
 
 /// Checks that secrets for handshakes and the rules that ask for them go together.
@@ -579,6 +582,7 @@ fn parse_send(item: &Item<'_>, names: &Names, each: &[Arc<EachRule>]) -> Option<
         by_match,
         system: None,
         data_type: None,
+        region: None,
         when,
         time,
         correlation,

@@ -57,7 +57,7 @@ pub use environment::keys as environment_keys;
 pub use files::{Error, Files, PARTS, hash_files, read_files};
 pub use loader::streams::keys as stream_keys;
 pub use loader::views::keys as view_keys;
-pub use loader::{compile_schema_file, find_incompatibilities};
+pub use loader::{RegionCrossing, compile_schema_file, find_incompatibilities, list_crossings};
 
 /// A checked integration.
 #[derive(Debug)]

@@ -24,6 +24,7 @@ mod polls;
 mod processes;
 mod queues;
 mod reads;
+mod regions;
 mod schema_versions;
 mod slos;
 mod sources;
@@ -35,6 +36,7 @@ pub(crate) mod views;
 mod watches;
 
 pub use encodings::compile_schema_file;
+pub use regions::{RegionCrossing, list_crossings};
 pub use schema_versions::find_incompatibilities;
 pub(crate) use schema_versions::version_pointers;
 
@@ -92,6 +94,7 @@ impl<'l> Loader<'l> {
         let presets = self.load_presets();
         let mut sources = self.load_sources(&presets, &schemas);
         sources::add_data_types(&mut sources, &catalog);
+        self.bind_sources(&mut sources, &catalog);
         self.add_watches(&sources, &mut connectors);
         self.link_systems(&mut catalog, &sources, &connectors);
         aliases::add_systems(&mut sources, &catalog);
@@ -144,6 +147,7 @@ impl<'l> Loader<'l> {
         };
         self.check_notice_teams(&integration);
         self.check_overlay(&integration);
+        self.check_crossings(&integration);
         integration
     }
 

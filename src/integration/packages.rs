@@ -20,6 +20,7 @@ mod lock;
 mod manifest;
 mod names;
 mod plan;
+mod regions;
 mod rename;
 mod rows;
 mod senders;

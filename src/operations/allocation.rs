@@ -45,7 +45,7 @@ impl OperationsService {
             query.chosen.iter().filter_map(|id| EntityId::parse(id).ok()).filter(|id| id.kind() == among);
         let suggested = suggested.as_list().unwrap_or_default().iter();
         let named: Vec<EntityId> =
-            chosen.chain(suggested.filter_map(|key| EntityId::new(among, key.as_text()?).ok())).collect();
+            chosen.chain(suggested.filter_map(|key| self.locate(among, key.as_text()?))).collect();
         let _turn = self.readers.acquire().await;
         let lists = [
             self.load_candidates(self.search_numbered(among, &query.find).await?, &amount).await?,
@@ -69,6 +69,10 @@ impl OperationsService {
         })
     }
 
+    fn locate(&self, process: &str, key: &str) -> Option<EntityId> {
+        self.host().catalog().locate(EntityId::new(process, key).ok()?)
+    }
+
     /// Returns the candidates with a party's name, or else with its first word: banks shorten names.
     async fn load_by_party(
         &self,
@@ -85,7 +89,7 @@ impl OperationsService {
     /// Searches a process by text and by key. The highest keys come first, since the newest records are most likely open.
     async fn search_numbered(&self, process: &str, text: &str) -> Result<(Vec<EntityId>, bool), Refusal> {
         let (mut found, is_cut) = self.search_process(process, text).await?;
-        found.extend(EntityId::new(process, text).ok());
+        found.extend(self.locate(process, text));
         found.reverse();
         Ok((found, is_cut))
     }

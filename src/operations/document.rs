@@ -195,7 +195,7 @@ pub(super) fn to_card(viewed: ViewedEntity<'_>) -> RecordCard {
     let [number, status, party, total, open, due] = viewed.compute(exprs.unwrap_or_default());
     RecordCard {
         id: viewed.id.to_string(),
-        number: to_text(&number).unwrap_or_else(|| viewed.id.key().to_owned()),
+        number: to_text(&number).unwrap_or_else(|| viewed.id.local_key().to_owned()),
         status: to_text(&status).unwrap_or_else(|| viewed.state.status.replace('_', " ")),
         party: to_text(&party).unwrap_or_default(),
         total: MoneyAmount::from_value(&total),

@@ -35,7 +35,7 @@ use syncline_base::deliver::{Deliver as _, Priority, Reply};
 use syncline_base::guard::Guard;
 use syncline_base::telemetry::{self, ConnectorGauges, GaugeSnapshot, Metrics};
 use syncline_connector::protocol::ProtocolList;
-use syncline_host::{Host, POLL, QUARANTINE, RECONCILE};
+use syncline_host::{Host, QUARANTINE, RECONCILE};
 use syncline_ingress::Ingress;
 use syncline_integration::Files;
 use syncline_journal::{ExceptionFilter, SharedJournal};
@@ -427,7 +427,7 @@ impl api::Operate for OperationsService {
         let mut items = Vec::new();
         for source in self.ingress.sources() {
             let is_read = source.is_polled() || source.consume.is_some();
-            let poll = EntityId::new(POLL, &source.name).ok().filter(|_| is_read);
+            let poll = source.locate_poll().filter(|_| is_read);
             let state = match &poll {
                 Some(poll) => self.router.state(poll).await.map_err(|error| to_refusal(&error))?,
                 None => None,
@@ -978,7 +978,7 @@ impl OperationsService {
         let (mut polls, mut files, mut queues) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
         for source in self.ingress.sources().filter(|source| source.is_polled() || source.consume.is_some()) {
             // Each poll is reported by the node that holds it.
-            let Ok(poll) = EntityId::new(POLL, &source.name) else { continue };
+            let Some(poll) = source.locate_poll() else { continue };
             if let Ok(Some(state)) = self.host().state(&poll).await {
                 polls.insert(source.name.to_string(), polls::is_late(&state));
                 let waiting = self.ingress.files_waiting(&source.name);

@@ -54,7 +54,8 @@ impl OperationsService {
     pub(super) fn list_links(&self, value: &Value) -> Vec<String> {
         let read = |value: &Value| {
             let id = EntityId::parse(value.as_text()?).ok()?;
-            self.host().catalog().newest(id.kind()).map(|_| id.to_string())
+            let catalog = self.host().catalog();
+            catalog.newest(id.kind()).and_then(|_| Some(catalog.locate(id)?.to_string()))
         };
         let values = value.as_list().unwrap_or_else(|| std::slice::from_ref(value));
         values.iter().map(read).collect::<Option<_>>().unwrap_or_default()

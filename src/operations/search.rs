@@ -87,7 +87,7 @@ impl OperationsService {
         let own = EntityId::parse(text).ok().into_iter();
         let keyed =
             self.host().catalog().iter().filter_map(|process| EntityId::new(&process.name, text).ok());
-        found.extend(own.chain(keyed));
+        found.extend(own.chain(keyed).filter_map(|id| self.host().catalog().locate(id)));
         let exception = parse_exception_id(text).ok();
         let exception = exception.into_iter().map(|(id, number)| (id, Some(number)));
         let candidates = exception.chain(found.into_iter().map(|id| (id, None)));

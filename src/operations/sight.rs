@@ -171,7 +171,7 @@ impl OperationsService {
         let text = |name: &str| state.field(name).and_then(Value::as_text).unwrap_or_default();
         let sees_origin = match id.kind() {
             QUARANTINE => self.sees_source(text("source")),
-            POLL => self.sees_source(id.key()),
+            POLL => self.sees_source(id.local_key()),
             TIE_OUT_CAUSE => self.sees_process(text("process")),
             RECONCILE => self.sees_process(text("kind")),
             RECORD_BRAKE | RECORD_LIST | RECORD_SYNC => {

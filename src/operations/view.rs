@@ -378,6 +378,7 @@ pub(crate) fn to_api_source(
     state: Option<&State>,
     ignored: BTreeMap<String, u64>,
 ) -> api::SourceDetails {
+    let region = source.region.as_deref().filter(|_| source.is_bound).map(str::to_owned);
     let poll = source.poll.as_ref().map(|poll| (poll.call.value.clone(), &poll.schedule));
     let watch = source.watch.as_ref().map(|watch| (watch.describe(), &watch.schedule));
     let poll = poll.or(watch).map(|(call, schedule)| api::PollState {
@@ -385,6 +386,7 @@ pub(crate) fn to_api_source(
         schedule: schedule.to_string(),
         broker: None,
         queue_kind: None,
+        region: region.clone(),
         status: state.map(|state| state.status.to_string()).unwrap_or_default(),
         late: state.is_some_and(polls::is_late),
         fields: state.map(polls::summarize).unwrap_or_default(),
@@ -394,6 +396,7 @@ pub(crate) fn to_api_source(
         schedule: "always".to_owned(),
         broker: Some(consume.connector.value.clone()),
         queue_kind: Some(consume.describe_kind().to_owned()),
+        region: region.clone(),
         status: state.map(|state| polls::describe_reading(state).to_owned()).unwrap_or_default(),
         late: state.is_some_and(polls::is_late),
         fields: state.map(polls::summarize).unwrap_or_default(),

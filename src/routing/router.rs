@@ -104,6 +104,19 @@ impl Router {
         self.regions.admit(entity).map_err(|error| DeliverError::Region(error.to_string()))
     }
 
+    /// Rejects an entity outside the region of its process, which would be a second one for the same document.
+    fn check_process_region(&self, entity: &EntityId) -> Result<(), DeliverError> {
+        let process = (!self.regions.is_empty()).then(|| self.host.catalog().newest(entity.kind())).flatten();
+        match process.and_then(|process| process.region.as_deref()) {
+            Some(region) if entity.region() != Some(region) => Err(DeliverError::Region(format!(
+                "process `{kind}` is kept in region `{region}`: write {kind}/@{region}:{}",
+                entity.local_key(),
+                kind = entity.kind()
+            ))),
+            _ => Ok(()),
+        }
+    }
+
     /// Returns the counts of the messages acknowledged to senders outside.
     pub fn acks(&self) -> &AckCounter {
         &self.acks
@@ -249,6 +262,7 @@ impl Deliver for Router {
     /// Waits a while if no node holds the entity's shard; see [`DeliverError::NotOwner`].
     async fn deliver(&self, mut message: Envelope, priority: Priority) -> Result<Reply, DeliverError> {
         self.check_region(&message.subject)?;
+        self.check_process_region(&message.subject)?;
         if let Some(rejection) = super::reserved::reject_foreign(&message) {
             return Ok(rejection);
         }

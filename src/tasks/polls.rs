@@ -14,7 +14,7 @@ use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::clock::SharedClock;
 use syncline_base::deliver::{DeliverError, Priority, Reply};
-use syncline_host::{Host, POLL};
+use syncline_host::Host;
 use syncline_ingress::cursor;
 use syncline_ingress::source::{SourceDef, WatchRule};
 use syncline_integration::Integration;
@@ -128,7 +128,7 @@ fn to_poll_source(source: &SourceDef) -> Option<PollSource> {
         ("start", start),
     ]);
     Some(PollSource {
-        entity: EntityId::new(POLL, &source.name).ok()?,
+        entity: source.locate_poll()?,
         schedule: schedule.clone(),
         class: source.class,
         settings,

@@ -134,7 +134,7 @@ impl<'q> QueueWorker<'q> {
             queues,
             source,
             consume,
-            entity: EntityId::new(POLL, &source.name).ok()?,
+            entity: source.locate_poll()?,
             settings,
             configured: None,
             failing_since: None,

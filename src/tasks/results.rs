@@ -54,7 +54,8 @@ impl ResultSink for ResultRouter {
             return Box::pin(tie_outs.store_page(row, result)).await;
         }
         let cursor = row.effect.input.get("cursor").cloned().unwrap_or_default();
-        match Box::pin(ingress.store_page_asked_at(row.entity.key(), row.since, &cursor, result)).await {
+        match Box::pin(ingress.store_page_asked_at(row.entity.local_key(), row.since, &cursor, result)).await
+        {
             Ok(told) => StoredResult::Replaced(told),
             Err(PollError::Unusable(why)) => StoredResult::Unusable(why),
             Err(PollError::Later(why)) => StoredResult::Later(why),

@@ -77,9 +77,10 @@ pub struct TieOutRunner {
     trails: PageLoopDetector,
 }
 
-/// Joins a name with the company's, if that has one.
+/// Joins a name with the company's name and region, if it has them.
 fn qualify(name: &str, plan: &TieOutPlan) -> String {
-    if plan.company.is_empty() { name.to_owned() } else { format!("{name}:{}", plan.company) }
+    let region = plan.region.as_ref().map(|region| format!("@{region}:")).unwrap_or_default();
+    if plan.company.is_empty() { region + name } else { format!("{region}{name}:{}", plan.company) }
 }
 
 fn locate_run(plan: &TieOutPlan) -> Result<EntityId, IdError> {
@@ -252,7 +253,7 @@ impl TieOutRunner {
             });
             let json =
                 work.await.map_err(|error| error.to_string()).flatten().map_err(TieOutError::Broken)?;
-            let file = self.write_file(json).await?;
+            let file = self.write_file(plan.region.as_deref(), json).await?;
             self.store_report(plan, month, file).await?;
         }
         Ok(if can_build_on { "kept" } else { "dropped" })
@@ -281,11 +282,10 @@ impl TieOutRunner {
         let records = Value::Int(i64::try_from(lists.map(<[Value]>::len).sum::<usize>()).unwrap_or(i64::MAX));
         let write = async {
             let before = read_text(&self.load(&row.entity).await?, "last");
-            self.write_file(format!(
-                "{before} {}\n{}",
-                row.effect.connector,
-                conceal_customers(page).to_json()
-            ))
+            self.write_file(
+                row.entity.region(),
+                format!("{before} {}\n{}", row.effect.connector, conceal_customers(page).to_json()),
+            )
             .await
         };
         match write.await {
@@ -318,14 +318,20 @@ impl TieOutRunner {
     }
 
     /// Stores a file, and returns its name. That is plain text: a reference would let people download it whatever their rights.
-    async fn write_file(&self, content: impl Into<Bytes>) -> Result<String, TieOutError> {
+    async fn write_file(
+        &self,
+        region: Option<&str>,
+        content: impl Into<Bytes>,
+    ) -> Result<String, TieOutError> {
         let blob = Blob::new(content.into(), None, None);
-        self.blobs.write(None, &blob).await?;
-        Ok(format!("{}:{}", blob.reference.size, blob.reference.hash))
+        self.blobs.write(region, &blob).await?;
+        let region = region.map(|region| format!("@{region}")).unwrap_or_default();
+        Ok(format!("{}:{}{region}", blob.reference.size, blob.reference.hash))
     }
 
     /// Reads a file of [`Self::write_file`]; `None` if it has expired.
     async fn read_file(&self, name: &str) -> Result<Option<Bytes>, TieOutError> {
+        let (name, region) = name.split_once('@').map_or((name, None), |(name, region)| (name, Some(region)));
         let (size, hash) = name.split_once(':').unwrap_or_default();
         let file = BlobRef {
             hash: hash.to_owned(),
@@ -333,7 +339,7 @@ impl TieOutRunner {
             media_type: None,
             filename: None,
         };
-        match self.blobs.read(None, &file).await {
+        match self.blobs.read(region, &file).await {
             Err(BlobError::Missing(_)) => Ok(None),
             read => Ok(Some(read?)),
         }

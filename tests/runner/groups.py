@@ -121,6 +121,18 @@ GROUPS = {
         ("python",),
         {"real subscription": "scripts/systems tests/systems/real/subscription_test.py"},
     ),
+    "real-deals": Group(
+        "deals of Odoo's CRM in Tryton and Roundup",
+        6,
+        ("python", "postgres"),
+        {"real deals": "scripts/systems tests/systems/real/deal_test.py"},
+    ),
+    "real-regions": Group(
+        "two regions on Redis, and a real Tryton",
+        3,
+        ("python", "redis"),
+        {"real regions": "scripts/systems tests/systems/real/region_test.py"},
+    ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
     "servers": Group(

@@ -50,6 +50,7 @@ pub static ROLE: KeyTable = KeyTable {
             Key::mandatory("returns", "types"),
             Key::optional("optional", "`true`: a connector may leave it out"),
         ]),
+        Key::optional("leaves", "the fields with text that a [central system](regions.md#posting-centrally) must get"),
         Key::optional("verify", "its [test kit](#test-kits)"),
     ],
 };
@@ -59,5 +60,8 @@ pub static ROLE: KeyTable = KeyTable {
 pub static COMPANY: KeyTable = KeyTable {
     title: "Company",
     intro: "`company.yaml`, beside the folders.",
-    keys: &[Key::mandatory("roles", "by role: the connector that fills it, or `none`, the default")],
+    keys: &[
+        Key::mandatory("roles", "by role: the connector that fills it, or `none`, the default"),
+        Key::optional("central", "by connector that is [outside the region](regions.md#posting-centrally): further fields that it may get"),
+    ],
 };

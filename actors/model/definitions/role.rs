@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{DataType, SharedDefinitions, is_identifier, refuse_twice, suggest_among};
+use super::{DataType, LeavingFields, SharedDefinitions, is_identifier, refuse_twice, suggest_among};
 use crate::document::{Item, Place, Spanned, YamlNode};
 
 /// The word in `company.yaml` for a role that nobody fills.
@@ -20,6 +20,10 @@ pub struct BusinessRole {
     pub operations: BTreeMap<Arc<str>, RoleOperation>,
     /// The connector that fills it, and the place that says so.
     pub filler: Option<Spanned<Arc<str>>>,
+    /// The fields with text without which a central connector cannot fill it; `None` if none can.
+    pub leaves: Option<Vec<String>>,
+    /// Set if its connector is central: those fields, and the ones that the user has added.
+    pub leaving: Option<LeavingFields>,
     /// Its test kit, which can only be parsed once the connectors are.
     pub kit: Option<Arc<YamlNode>>,
     /// The position of its definition.
@@ -63,6 +67,8 @@ impl SharedDefinitions {
             .filter_map(|(name, item)| Some((name.value.as_str().into(), self.parse_operation(item)?)))
             .collect();
         let kit = top.optional("verify").map(|kit| Arc::new(kit.node().clone()));
+        let leaves =
+            top.node("leaves").map(|_| top.texts("leaves").into_iter().map(|one| one.value).collect());
         top.finish();
         let Some(name) = name else { return };
         if !is_identifier(&name.value) {
@@ -77,6 +83,8 @@ impl SharedDefinitions {
             name: name.value.as_str().into(),
             operations,
             filler: None,
+            leaves,
+            leaving: None,
             kit,
             place: name.place,
         };
@@ -131,7 +139,46 @@ impl SharedDefinitions {
             }
             role.filler = Some(filler.map(Arc::from));
         }
+        for (name, item) in top.optional_entries("central") {
+            self.add_central(&name, &item);
+        }
         top.finish();
+    }
+
+    /// Limits the roles of a central connector to the fields that may leave. `item` lists those that the user adds.
+    fn add_central(&mut self, name: &Spanned<String>, item: &Item<'_>) {
+        let added: Vec<_> = item.list().unwrap_or_default().iter().filter_map(Item::text).collect();
+        let is_filler =
+            |role: &&mut BusinessRole| role.filler.as_ref().is_some_and(|one| *one.value == name.value);
+        let mut inputs = Vec::new();
+        for role in self.roles.values_mut().filter(is_filler) {
+            let Some(own) = &role.leaves else {
+                let message = format!("role `{}` does not say what a central system must get", role.name);
+                name.refuse(
+                    item.reader(),
+                    message,
+                    "keep this system in the region, or give that role to another",
+                );
+                continue;
+            };
+            let added = added.iter().map(|field| field.value.clone());
+            role.leaving = Some(LeavingFields::new(own.iter().cloned().chain(added)));
+            inputs.extend(role.operations.values().map(|operation| operation.input.clone()));
+        }
+        for field in &added {
+            let only = LeavingFields::new([field.value.clone()]);
+            if !inputs.iter().any(|input| only.concerns(input)) {
+                let (mut all, none) = (BTreeSet::new(), LeavingFields::default());
+                inputs.iter().for_each(|input| none.sort_fields(input, &mut BTreeSet::new(), &mut all));
+                let fix = suggest_among(&field.value, all.iter().map(String::as_str));
+                field.refuse(
+                    item.reader(),
+                    format!("no call to `{}` has `{}`", name.value, field.value),
+                    fix,
+                );
+            }
+        }
+        self.central.insert(name.value.clone());
     }
 
     /// Makes a role, or one `role.operation`, count as filled or not, for a test case. Unknown names change nothing.

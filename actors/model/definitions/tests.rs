@@ -102,3 +102,22 @@ fn a_connector_need_not_offer_what_is_optional() {
     assert_eq!(filled("roles: {books: xero}"), [true, true, false]);
     assert_eq!(filled("roles: {books: none}"), [false; 3]);
 }
+
+#[test]
+fn a_central_system_gets_only_the_text_that_is_declared() {
+    let types = "types:
+  call: {reference: text, hint?: map, lines: [{sku?: text, note: text, net: money}], buyer: {name: text, address?: {city?: text, country?: text}}}
+  order: {number: text}";
+    let kind = read(types, "roles: {}").0.types["call"].clone();
+    let json = r#"{"reference": "R-1", "hint": {"name": "Ada"}, "lines": [{"sku": "A", "note": "for Ada", "net": "1 EUR"}],
+        "buyer": {"name": "Ada", "address": {"city": "Kiel", "country": "DE"}}}"#;
+    let value = kind.fit(&Value::from_json(json.as_bytes(), usize::MAX).unwrap()).unwrap();
+    let leaving = LeavingFields::new(["reference", "sku", "address.country", "ty"].map(str::to_owned));
+    assert_eq!(
+        leaving.withhold_others(&kind, &value).to_json(),
+        concat!(
+            r#"{"buyer":{"address":{"country":"DE"},"name":"withheld R-1"},"#,
+            r#""lines":[{"net":{"amount":1.00,"currency":"EUR"},"note":"withheld R-1","sku":"A"}],"reference":"R-1"}"#
+        )
+    );
+}

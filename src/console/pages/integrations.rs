@@ -75,7 +75,7 @@ fn render_state(source: &SourceDetails) -> Markup {
     html! {
         @if let Some(backlog) = source.intake.as_ref().filter(|backlog| backlog.requests > 0) { (backlogs::render_state(backlog)) " " }
         @if let Some(poll) = &source.poll {
-            a href={ "/entities/poll/" (source.name) } { (poll.status) }
+            a href={ "/entities/poll/" @if let Some(region) = &poll.region { "@" (region) ":" } (source.name) } { (poll.status) }
             @if let Some(at) = poll.fields.get("done_at") { ", last run " (at) }
             @if let Some(cursor) = poll.fields.get("cursor") { ", read up to " (cursor) }
             @if poll.late { strong { " failing" } }

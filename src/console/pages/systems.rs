@@ -249,7 +249,7 @@ fn render_waiting_messages(source: &SourceDetails, poll: &PollState) -> Markup {
     html! {
         p {
             "Reads the " (poll.queue_kind.as_deref().unwrap_or("queue")) " "
-            a href={ "/entities/poll/" (source.name) } { (name) } " for " (source.title) ": "
+            a href={ "/entities/poll/" @if let Some(region) = &poll.region { "@" (region) ":" } (source.name) } { (name) } " for " (source.title) ": "
             @match waiting {
                 None => "not counted yet",
                 Some(0) => "no messages wait",

@@ -85,9 +85,14 @@ async fn serve(ingress: &Ingress, request: Request<Body>) -> Result<MessageOutco
         return Err(sender.refuse());
     }
     let who = sender.who;
-    if command.entity.kind() == "poll" && &*command.name == "poll.rewind" {
-        command.data =
-            ingress.resolve_rewind(command.entity.key(), &command.data).map_err(HttpProblem::bad_request)?;
+    if command.entity.kind() == "poll" {
+        let name = command.entity.local_key().to_owned();
+        if let Some(poll) = ingress.locate_poll(&name) {
+            command.entity = poll;
+        }
+        if &*command.name == "poll.rewind" {
+            command.data = ingress.resolve_rewind(&name, &command.data).map_err(HttpProblem::bad_request)?;
+        }
     }
     let envelope = command.into_envelope(ingress, &who, &key, &parts.headers, &body.bytes);
     if let Some(proposed) = ingress.rights.admit(&who, &envelope).await? {

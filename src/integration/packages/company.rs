@@ -1,14 +1,15 @@
 //! Parses `company.yaml`: the companies, their systems, and how each package is adapted.
 
 use syncline_books::TieOutRules;
-use syncline_model::document::{Fields, Item, Place, Spanned, YamlNode};
+use syncline_model::document::{Fields, Item, Place, Spanned, YamlKind, YamlNode};
+use syncline_model::id::parse_region;
 use syncline_model::money::find_decimals;
 
 use super::tree::check_name;
 use crate::environment::Overlay;
 
 /// The keys that describe one company.
-const COMPANY_KEYS: [&str; 4] = ["zone", "currency", "roles", "tie_out"];
+const COMPANY_KEYS: [&str; 5] = ["zone", "currency", "region", "roles", "tie_out"];
 
 /// Values by names that are checked once the packages are known.
 pub(super) type NamedNodes = Vec<(Spanned<String>, YamlNode)>;
@@ -31,6 +32,7 @@ pub(super) struct LegalEntity {
     pub(super) is_main: bool,
     pub(super) zone: String,
     pub(super) currency: Option<String>,
+    pub(super) region: Option<Spanned<String>>,
     pub(super) roles: Vec<(Spanned<String>, Spanned<String>)>,
     pub(super) uses: Vec<(Spanned<String>, Adaptation)>,
     pub(super) tie_out: TieOutRules,
@@ -41,6 +43,8 @@ pub(super) struct ChosenSystem {
     pub(super) name: Spanned<String>,
     pub(super) package: Spanned<String>,
     pub(super) company: Option<Spanned<String>>,
+    /// Set if it is outside its company's region: the list of further fields that it may get.
+    pub(super) central: Option<YamlNode>,
     pub(super) since: Option<String>,
     pub(super) adaptation: Adaptation,
 }
@@ -133,15 +137,32 @@ fn parse_adaptation(fields: &mut Fields<'_>) -> Adaptation {
 
 fn parse_system((name, item): (Spanned<String>, Item<'_>)) -> ChosenSystem {
     check_name(item.reader(), &name, &['_']);
-    let (package, company, since, adaptation) = read_keys(&item, |fields| {
+    let (package, company, central, since, adaptation) = read_keys(&item, |fields| {
         (
             fields.optional_text("is"),
             fields.optional_text("company"),
+            parse_central(fields),
             parse_since(fields),
             parse_adaptation(fields),
         )
     });
-    ChosenSystem { package: package.unwrap_or_else(|| name.clone()), name, company, since, adaptation }
+    ChosenSystem {
+        package: package.unwrap_or_else(|| name.clone()),
+        name,
+        company,
+        central,
+        since,
+        adaptation,
+    }
+}
+
+fn parse_central(fields: &mut Fields<'_>) -> Option<YamlNode> {
+    let (is_central, listed) = (fields.boolean("central", false), fields.optional("may_leave"));
+    if let Some(listed) = listed.as_ref().filter(|_| !is_central) {
+        listed.refuse("only a central system is kept from getting all fields", "add `central: true`");
+    }
+    let none = || YamlNode { place: fields.item().place().clone(), kind: YamlKind::List(Vec::new()) };
+    is_central.then(|| listed.map_or_else(none, |listed| listed.node().clone()))
 }
 
 fn parse_use((name, item): (Spanned<String>, Item<'_>)) -> ChosenPackage {
@@ -161,7 +182,17 @@ fn parse_company(fields: &mut Fields<'_>) -> LegalEntity {
         list_entries(fields, "roles").into_iter().filter_map(|(role, item)| Some((role, item.text()?)));
     let (zone, roles) = (zone.unwrap_or_else(|| "UTC".to_owned()), roles.collect());
     let tie_out = fields.optional("tie_out").map(|item| TieOutRules::parse(&item)).unwrap_or_default();
-    LegalEntity { name: String::new(), is_main: true, zone, currency, roles, uses: Vec::new(), tie_out }
+    let region = fields.optional("region").and_then(|item| parse_region(&item).and(item.text()));
+    LegalEntity {
+        name: String::new(),
+        is_main: true,
+        zone,
+        currency,
+        region,
+        roles,
+        uses: Vec::new(),
+        tie_out,
+    }
 }
 
 fn parse_companies(top: &mut Fields<'_>) -> Vec<LegalEntity> {

@@ -14,6 +14,7 @@ use super::lock::PackageSet;
 use super::manifest::Package;
 use super::names::{CompanyNames, InstanceDocuments, choose_names, choose_user_names, name_table};
 use super::plan::{InstanceFile, PackageInstance, SHARED, plan_instances};
+use super::regions::{bind_process, build_central, check_systems};
 use super::rename::{Renaming, collect_values};
 use super::senders::SendingSystem;
 use super::tie_out::plan_tie_outs;
@@ -159,6 +160,7 @@ impl Expander<'_> {
         check()?;
         packages.report_unused();
         let mut instances = plan_instances(&file, &packages, reader);
+        check_systems(&file, &instances, reader);
         check()?;
         for instance in instances.iter_mut().filter(|_| self.is_for_cases) {
             instance.parts.insert(SHARED);
@@ -286,6 +288,7 @@ impl Expander<'_> {
             self.add_variables(instance, file, &node, &names);
             let (folder, rest) = file.inner.split_once('/').unwrap_or_default();
             names.rename_document(folder, &mut node);
+            bind_process(instance, file, &mut node);
             if let Some((source, since)) = get_text(&node, "source").zip(since)
                 && file.text.contains(FIRST_CURSOR)
             {
@@ -403,7 +406,8 @@ impl Expander<'_> {
         }
         let roles =
             YamlNode { place: file.place.clone(), kind: YamlKind::Map(roles.into_values().collect()) };
-        self.out.documents.insert(COMPANY.to_owned(), build_map(&file.place, [("roles", roles)]));
+        let entries = [("roles", roles)].into_iter().chain(build_central(file));
+        self.out.documents.insert(COMPANY.to_owned(), build_map(&file.place, entries));
     }
 
     fn check_overlay(&self, file: &CompanyFile) {

@@ -4,6 +4,8 @@ use syncline_model::document::{Key, KeyTable};
 
 const ZONE: Key = Key::optional("zone", "the time zone of its days and months; UTC by default");
 const CURRENCY: Key = Key::optional("currency", "the currency of its books");
+const REGION: Key =
+    Key::optional("region", "the [region](regions.md) in which its records are kept and its steps run");
 const ROLES: Key =
     Key::optional("roles", "by role: the system or connector that fills it, or `none`, the default");
 const TIE_OUT: Key =
@@ -23,11 +25,14 @@ pub static COMPANY: KeyTable = KeyTable {
         Key::optional("since", "the day (in UTC) or the time from which systems are read. Earlier orders are left out"),
         ZONE,
         CURRENCY,
+        REGION,
         ROLES,
         TIE_OUT,
         Key::optional("systems", "by a name of your choice").by_name().or_type("null").members(&[
             Key::optional("is", "its package, if that has another name"),
             Key::optional("company", "the company that it belongs to"),
+            Key::optional("central", "`true` if it is outside that company's region: it then gets [only declared fields](regions.md#posting-centrally)"),
+            Key::optional("may_leave", "further fields that it gets, such as `customer.tax_id`"),
             SINCE,
             SETTINGS,
             HOOKS,
@@ -39,10 +44,11 @@ pub static COMPANY: KeyTable = KeyTable {
             SETTINGS,
             HOOKS,
         ]),
-        Key::optional("companies", "by name, in place of `zone`, `currency`, `roles` and `tie_out` at the top").by_name().members(&[
+        Key::optional("companies", "by name, in place of `zone`, `currency`, `region`, `roles` and `tie_out` at the top").by_name().members(&[
             Key::optional("main", "`true` for exactly one, whose processes and sources keep their plain names"),
             ZONE,
             CURRENCY,
+            REGION,
             ROLES,
             TIE_OUT,
             Key::optional("uses", "by package, what differs for this company").by_name().members(&[SETTINGS, HOOKS]),

@@ -62,7 +62,10 @@ impl CompanyNames {
         (!receivers.is_empty()).then(|| SendingSystem {
             name: instance.name.clone(),
             kind: instance.package.manifest.system.clone(),
-            company: instance.company.map(|one| if one.is_main { String::new() } else { one.name.clone() }),
+            company: instance.company.map(|one| {
+                let region = one.region.as_ref().map(|region| format!("@{}", region.value));
+                format!("{}{}", if one.is_main { "" } else { &one.name }, region.unwrap_or_default())
+            }),
             since: since.unwrap_or_default().to_owned(),
             receivers: of_all.collect(),
             variables: BTreeMap::new(),

@@ -1,6 +1,6 @@
 //! Refuses to rename a system, to move it to another company or to let it start later, once a store has booked for it.
 //!
-//! Its name and its company are in the ids of its orders. Under other ids, the next report of each would book it again. So would a
+//! Its name, its company and that one's region are in the ids of its orders. Under other ids, the next report of each would book it again. So would a
 //! second name for the same account.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +25,7 @@ pub struct SendingSystem {
     pub(super) name: String,
     /// Its name in its package.
     pub(super) kind: String,
-    /// Empty for the main company; `None` if a hook chooses for each message.
+    /// Empty for the main company, and with `@eu` at its end for a region; `None` if a hook chooses for each message.
     pub(super) company: Option<String>,
     pub(super) since: String,
     /// The processes of all companies that could have entities from it.
@@ -53,6 +53,7 @@ pub fn compare_senders(
         let company = company.as_deref().unwrap_or("*");
         // The company that it has left may be gone from the files.
         let has_booked = |before: &str| {
+            let before = before.split('@').next().unwrap_or(before);
             receivers
                 .iter()
                 .any(|process| has_entities(process) || has_entities(&format!("{process}_{before}")))
@@ -132,6 +133,9 @@ pub fn find_twin_senders(
 }
 
 fn describe_company(company: &str) -> String {
+    if let Some((company, region)) = company.split_once('@') {
+        return format!("{} in region `{region}`", describe_company(company));
+    }
     match company {
         "" => "the main company".to_owned(),
         "*" => "the companies that a hook chooses".to_owned(),

@@ -314,6 +314,8 @@ fn a_system_that_has_booked_keeps_its_name_its_company_and_its_start() {
     let other_main = TWO.replace("main: true, ", "").replace("us: {", "us: {main: true, ");
     assert!(change(TWO, &other_main, true).unwrap_err().contains("`erp` has booked for the main company"));
     assert_eq!(change(TWO, &other_main, false), Ok(2));
+    let moved = change(TWO, &TWO.replace("us: {", "us: {region: us, "), true).unwrap_err();
+    assert!(moved.contains("the same again for company `us` in region `us`"), "{moved}");
     let renamed = TWO.replace("far", "west");
     assert!(change(TWO, &renamed, true).unwrap_err().contains("`west` takes the place of `far`"));
     assert!(change(TWO, &renamed.replace("03-01", "06-01"), true).is_err(), "it may have booked today");
@@ -390,4 +392,34 @@ fn a_package_refuses_settings_that_cannot_work_in_any_company() {
     let one = format!("{ONE}    settings: {{greeting: Bye}}\n");
     let expected = "company.yaml … that is no greeting";
     check_refusals([one, TWO.replace("Hi", "Bye")].map(|company| (build_folder(&company), expected)));
+}
+
+#[test]
+fn each_source_of_a_company_builds_its_keys_in_that_region() {
+    let integration = load(&build_folder(&TWO.replace("us: {", "us: {region: us, ")));
+    let locate = |name: &str| {
+        let source = &integration.sources[name];
+        let subject = source.messages["line"].send[0].subject(name, "7").unwrap();
+        format!("{subject} {}", source.locate_poll().unwrap())
+    };
+    assert_eq!(locate("far_sales"), "sale_us/@us:7 poll/@us:far_sales");
+    assert_eq!(locate("erp_sales"), "sale/7 poll/erp_sales");
+}
+
+#[test]
+fn what_would_leave_a_region_undeclared_is_refused() {
+    let central = format!("region: eu\n{}", ONE.replace("  erp:", "  erp: {central: true}"));
+    let mut both = build_folder(&TWO.replace("us: {", "us: {region: us, "));
+    let source = ERP[3].1.replace("erp_sales", "own").replace("system_name()", "'own'");
+    let second = source.lines().last().unwrap().replace("process: sale", "process: sale_us");
+    both.insert("sources/own.yaml".to_owned(), format!("{source}{second}\n"));
+    check_refusals([
+        (build_folder(&central), "role `books` does not say what a central system must get"),
+        (
+            build_folder(&central.replace("region: eu\n", "")),
+            "`erp` is central, and its company has no region",
+        ),
+        (build_folder(&ONE.replace("  erp:", "  erp: {may_leave: [text]}")), "add `central: true`"),
+        (both, "`sale_us` is kept in region `us` and `sale` is not"),
+    ]);
 }

@@ -71,6 +71,7 @@ pub(super) fn plan_tie_outs(
         };
         Some(TieOutPlan {
             company: company.name.clone(),
+            region: company.region.as_ref().map(|region| region.value.clone()),
             zone: TimeZone::get(&company.zone).unwrap_or(TimeZone::UTC),
             prefix: if company.is_main { String::new() } else { format!("{}-", company.name) },
             rules: company.tie_out.clone().with_summaries(instances.iter().any(is_summarizing)),

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use syncline_actors::entity::State;
-use syncline_actors::id::EntityId;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{
@@ -11,7 +10,6 @@ use syncline_api::{
     TieOutProgress, TieOutReport, TieOutStatus,
 };
 use syncline_books::{BookMonth, BookedByHand, TieOutPlan};
-use syncline_host::POLL;
 use syncline_tasks::polls;
 use syncline_tasks::sync::read_count;
 use syncline_tasks::tie_out::TieOutError;
@@ -142,7 +140,7 @@ impl OperationsService {
                 report.add_doubt(format!("Calls to {} are paused.", system.title));
             }
             for source in &system.sources {
-                let Ok(poll) = EntityId::new(POLL, source) else { continue };
+                let Some(poll) = self.ingress.locate_poll(source) else { continue };
                 let state =
                     self.router.state(&poll).await.map_err(|error| to_refusal(&error))?.unwrap_or_default();
                 let is_behind = polls::is_late(&state) || &*state.status == "failed";
