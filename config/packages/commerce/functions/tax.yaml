@@ -94,3 +94,23 @@ functions:
       : rate == 0 && is_in_eu(place.country) && default(place.tax_id, '') == '' ? ', for a customer without a VAT number' : '')
     examples:
       - {file: t.csv, rows: [], place: {country: CY}, rate: 19, is: 't.csv has no row for 19 % in the country "CY"'}
+
+  # The row that `describe_missing_tax` asks for, with the ERP's taxes of that rate to choose from.
+  offer_tax:
+    takes: {text: text, taxes: [{value: text, label: text, rate?: number}]}
+    returns: row_offer
+    let:
+      rate: "regex.extractAll(text, ' row for ([0-9.]+) %')[0]"
+      supply: "(regex.extractAll(text, ' with the supply ([a-z_]+)') + [''])[0]"
+      country: "(regex.extractAll(text, ' in the country \"([A-Z]+)\"') + [''])[0]"
+      fitting: "taxes.filter(tax, !has(tax.rate) || tax.rate == dec(rate))"
+    is:
+      title: "'Tax code for ' + rate + ' %' + (country == '' ? '' : ' in ' + country) + (supply == '' ? '' : ' (' + supply.replace('_', ' ') + ')')"
+      table: name_table(text)
+      key: {country: "supply in ['reverse_charge', 'export'] ? '' : country", rate: rate, supply: supply}
+      column: "'code'"
+      choices: "fitting.map(tax, {'value': tax.value, 'label': tax.label})"
+    examples:
+      - text: 'tables/t.csv has no row for 20 % in the country "FR"'
+        taxes: [{value: A, label: a, rate: 20}, {value: B, label: b, rate: 19}]
+        is: {title: Tax code for 20 % in FR, table: t, key: {country: FR, rate: "20", supply: ""}, column: code, choices: [{value: A, label: a}]}

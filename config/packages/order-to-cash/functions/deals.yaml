@@ -18,10 +18,19 @@ functions:
     returns: bool
     is: "is_deal(order) && erp_ships() && !order.called_off && default(order.agreed, order.edition) != order.edition"
 
+  # A cancellation credits all that is open, so what comes back after it needs no credit note.
   list_returns:
     takes: {order: order_progress}
     returns: [goods_return]
-    is: "is_deal(order) ? flatten(default(order.deliveries, []).map(one, default(one.returns, []))) : []"
+    is: >-
+      !is_deal(order) ? [] : flatten(default(order.deliveries, []).map(one, default(one.returns, [])))
+      .filter(back, !default(order.called_off, false) || order.books.exists(one, default(one.fact, '') == 'return-' + back.id))
+
+  # False without the order's tax, or if it has these goods at several prices.
+  can_price:
+    takes: {back: goods_return, order: order}
+    returns: bool
+    is: "has(order.tax) && back.goods.all(one, size(distinct(order.lines.map(line, default(line.sku, '') == one.sku, line.unit_price))) < 2)"
 
   # A credit note at the order's prices, which a person pays back if the invoice was paid.
   to_refund:
@@ -47,7 +56,7 @@ functions:
     takes: {order: order_progress}
     returns: map
     let:
-      returns: "has(order.sale.tax) ? list_returns(order) : []"
+      returns: "list_returns(order).filter(back, can_price(back, order.sale))"
       known: "default(order.report.refunds, []).map(one, one.id)"
       new: "returns.filter(one, !('return-' + one.id in known))"
     is: >-
@@ -61,12 +70,11 @@ functions:
     examples:
       - {goods: [{sku: MUG, quantity: 2.0}, {sku: TEA, quantity: 0.5}], is: "2 × MUG, 0.5 × TEA"}
 
-  # Without the order's tax, the amount of a credit note is not known.
   ask_for_return:
     takes: {order: order_progress}
     returns?: plan
     let:
-      open: "has(order.sale.tax) ? [] : list_returns(order).filter(back, !order.books.exists(one, default(one.fact, '') == 'return-' + back.id))"
+      open: "list_returns(order).filter(back, !can_price(back, order.sale) && !order.books.exists(one, default(one.fact, '') == 'return-' + back.id))"
       goods: "describe_goods(flatten(open.map(back, back.goods)))"
       notes: "open.map(back, {'kind': 'note', 'fact': 'return-' + back.id, 'date': back.date, 'amount': order.sale.total * 0})"
     is: "size(open) == 0 ? null : merge(ask('change', 'Return to credit', 'got back ' + goods + ': credit that on its invoice'), {'postings': notes})"
@@ -83,13 +91,15 @@ functions:
     let:
       sent: "subtract_goods(flatten(list_shipments(order).map(one, one.goods)), [])"
       waiting: "order.called_off || has_left(order, has_role('warehouse')) ? [] : subtract_goods(count_goods_to_ship(order), sent)"
+      stocked: "flatten(default(order.deliveries, []).map(one, one.skus))"
+      goods: "size(stocked) == 0 ? waiting : waiting.filter(one, one.sku in stocked)"
       back: "subtract_goods(flatten(list_returns(order).map(one, one.goods)), [])"
       sentences:
         - ["hold != null", "'On hold: ' + default(hold, '')"]
         - [order.called_off, "'Cancelled'"]
         - ["default(order.sales_order, null) != null", "'Sales order ' + default(order.sales_order, '')"]
         - ["size(sent) > 0", "'Shipped: ' + describe_goods(sent)"]
-        - ["size(waiting) > 0", "'To ship: ' + describe_goods(waiting)"]
+        - ["size(goods) > 0", "'To ship: ' + describe_goods(goods)"]
         - ["size(back) > 0", "'Returned: ' + describe_goods(back)"]
       invoices: "list_postings(order.books, 'invoice').map(one, 'Invoice ' + one.number + ' is ' + default(order.statuses[to_key(one.number)], 'open'))"
     is:

@@ -6,16 +6,18 @@ functions:
     returns: [credit_claim]
     let:
       counted: "claims.map(one, one.order == order && one.status == 'accepted' && status == 'accepted' && one.amount.amount > amount.amount, one.amount)"
-    is: "claims.filter(one, one.order != order) + [{'order': order, 'amount': (counted + [amount])[0], 'next': amount, 'status': status}]"
+      had_room: "claims.exists(one, one.order == order && one.status == 'accepted')"
+    is: "claims.filter(one, one.order != order) + [{'order': order, 'amount': (counted + [amount])[0], 'next': amount, 'status': status, 'was_accepted': had_room}]"
 
-  # Judges up to a hundred orders, the new ones first. One that is held hears only when it fits.
+  # Judges up to a hundred orders. One that is edited keeps its place before those that are held. One that is held hears only when it fits.
   judge_credit:
     takes: {claims: [credit_claim], owed: money, limit?: money}
     returns: [{order: text, refusal?: text}]
     let:
       used: "owed + sum(claims.map(one, one.status == 'accepted' && one.amount.currency == owed.currency, one.amount))"
       is_comparable: "limit != null && limit.currency == owed.currency && claims.all(one, one.status != 'accepted' || one.amount.currency == owed.currency)"
-      waiting: "claims.filter(one, one.status == 'held') + claims.filter(one, one.status == 'new').transformList(i, one, i < 100, one)"
+      new: "claims.filter(one, one.status == 'new').transformList(i, one, i < 100, one)"
+      waiting: "new.filter(one, default(one.was_accepted, false)) + claims.filter(one, one.status == 'held') + new.filter(one, !default(one.was_accepted, false))"
       small: "waiting.filter(one, is_comparable && one.amount.currency == owed.currency && used + one.amount <= limit).transformList(i, one, i < 100, one)"
       fitting: "small.transformList(i, one, used + sum(small.transformList(j, other, j <= i, other.amount)) <= limit, one)"
       taken: "used + sum(fitting.map(one, one.amount))"

@@ -56,6 +56,34 @@ functions:
       'quantity': line.product_uom_qty, 'unit_price': unit_price(nets[i], line.product_uom_qty), 'net': nets[i],
       'tax': !is_taxed ? null : i == largest[0] ? taxes[i] + rest : taxes[i], 'tax_rate': is_taxed ? sum(line.taxes.map(tax, tax.amount)) : null})
 
+  # A discount on the whole is a line of its own in Odoo. It comes off the other lines of its rate, so that parts and returns have their share.
+  odoo_crm_spread:
+    takes: {lines: [line]}
+    returns: [line]
+    let:
+      numbered: "lines.transformList(i, line, {'at': i, 'key': tax_key(line), 'line': line})"
+      rates: >-
+        index_by(numbered, 'key').transformMap(key, same, {'off': same.filter(one, one.line.net < 0 && one.line.quantity > 0),
+        'on': same.filter(one, one.line.net > 0)})
+      spread: "rates.transformList(key, rate, size(rate.off) > 0 && size(rate.on) > 0 && sum((rate.on + rate.off).map(one, one.line.net)) >= 0, rate)"
+      lowered: "index_by(flatten(spread.map(rate, odoo_crm_lower(rate.on, rate.off.map(one, one.line)))), 'at')"
+      gone: "flatten(spread.map(rate, rate.off.map(one, one.at)))"
+    is: "numbered.map(one, !(one.at in gone), default(lowered[string(one.at)][0].line, one.line))"
+    examples:
+      - lines: [{quantity: 10, net: 1000 EUR, tax: 190 EUR, tax_rate: 19}, {quantity: 1, net: -100 EUR, tax: -19 EUR, tax_rate: 19}]
+        is: [{quantity: 10, unit_price: {amount: 90, currency: EUR}, net: 900 EUR, tax: 171 EUR, tax_rate: 19}]
+
+  odoo_crm_lower:
+    takes: {numbered: [{at: number, line: line}], discounts: [line]}
+    returns: list
+    let:
+      weights: "numbered.map(one, one.line.net)"
+      nets: "allocate(sum(weights) + sum(discounts.map(line, line.net)), weights)"
+      taxes: "has(discounts[0].tax) ? allocate(sum(numbered.map(one, one.line.tax)) + sum(discounts.map(line, line.tax)), weights) : []"
+    is: >-
+      numbered.transformList(i, one, {'at': one.at, 'line': merge(one.line, merge({'net': nets[i], 'unit_price': unit_price(nets[i], one.line.quantity)},
+      size(taxes) == 0 ? {} : {'tax': taxes[i]}))})
+
   # The customer is the company of the invoice address, so a parent pays for its branch. Without any tax, the ERP adds its own.
   odoo_crm_report:
     takes: {deal: map}
@@ -76,7 +104,7 @@ functions:
         ship_to: odoo_crm_address(deal.shipped)
         purchase_order: odoo_crm_text(deal.client_order_ref)
         terms: "send_terms() && deal.payment_term_id != false ? deal.payment_term_id[1] : null"
-        lines: "odoo_crm_lines(deal, is_taxed)"
+        lines: "odoo_crm_spread(odoo_crm_lines(deal, is_taxed))"
         tax: "is_taxed ? odoo_crm_money(deal.amount_tax, deal.currency_id[1]) : null"
         total: "odoo_crm_money(deal.amount_total, deal.currency_id[1])"
       changed_at: string(odoo_crm_time(deal.write_date))

@@ -19,7 +19,9 @@ messages:
   deal:
     require:
       each tax must be a percentage: "body.lines.all(line, line.taxes.all(tax, tax.amount_type == 'percent'))"
-      each line must be in its product's own unit: "body.lines.all(line, line.product == null || line.product_uom_id[0] == line.product.uom_id[0])"
+      each line must be in its product's own unit, not in dozens or the like; change it on the quotation: >-
+        body.lines.all(line, line.product == null || line.product_uom_id[1] == line.product.uom_id[1])
+      the quotation must have no invoice or down payment in Odoo, since the ERP writes its invoices: "default(body.invoice_count, 0) == 0"
     send:
       - event: order.reported
         to: {process: order, key: "system_name() + '-' + string(body.id)"}

@@ -16,7 +16,7 @@ operations:
              '|', ['state', '=', 'sale'], ['message_ids.subtype_id', '=', steps.confirmed.id]]
           fields: >-
             ['name', 'state', 'date_order', 'write_date', 'client_order_ref', 'partner_invoice_id', 'partner_shipping_id', 'payment_term_id',
-             'currency_id', 'amount_total', 'amount_tax']
+             'currency_id', 'amount_total', 'amount_tax', 'invoice_count']
           limit: input.limit
     result: {rows: steps.found.rows, next: "size(steps.found.rows) == input.limit ? last(steps.found.rows).id : null"}
 

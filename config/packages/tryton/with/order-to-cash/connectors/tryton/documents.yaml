@@ -90,7 +90,12 @@ operations:
         with: {model: "'product.product'", domain: "[['code', 'in', steps.skus]]", fields: tryton_product_fields()}
         result: "index_by(result.rows, 'code')"
       unknown: {result: "steps.skus.filter(sku, !(sku in steps.products) || size(steps.products[sku]) > 1)"}
-      rates: {result: tryton_list_rates(input.order)}
+      # A new customer has no tax rule yet, so an order for another country that states no tax takes the row of the rate 0 there.
+      taxed:
+        result: >-
+          has(input.order.tax) || is_taxed_as_at_home(table('tryton_taxes'), tax_place(input.order)) ? input.order
+          : merge(input.order, {'lines': input.order.lines.map(line, merge(line, {'tax': line.net * 0, 'tax_rate': 0}))})
+      rates: {result: tryton_list_rates(steps.taxed)}
       liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       known:
         expect:
@@ -124,7 +129,7 @@ operations:
     result:
       currency: steps.currency.rows[0].id
       lines: >-
-        flatten(input.order.lines.map(line, tryton_lines(line, input.order, has(line.sku) ? steps.products[line.sku][0] : null,
+        flatten(steps.taxed.lines.map(line, tryton_lines(line, input.order, has(line.sku) ? steps.products[line.sku][0] : null,
         has(line.tax) ? steps.taxes.filter(tax, tax.key == tax_key(line))[0].ids : [])))
 
   # Gives the lines of a draft `document`, which have no taxes, Tryton's own, and returns it. They depend on the customer's tax rule and on

@@ -53,6 +53,7 @@ operations:
         cache: 10m
         with: {model: "'account.account'", domain: tryton_account_domain(steps.codes), fields: "'code'"}
         expect:
+          - {that: "steps.codes.all(code, !code.startsWith('tables/'))", else: "steps.codes.filter(code, code.startsWith('tables/'))[0]"}
           - that: "size(result.rows) == size(steps.codes) && steps.codes.all(code, result.rows.exists(row, row.code == code))"
             else: "'Tryton does not have exactly one open account for each of the codes ' + steps.codes.join(', ')"
         result: "index_by(result.rows, 'code')"
