@@ -58,6 +58,7 @@ mod schema;
 mod show;
 mod sign_in;
 mod source;
+mod statement;
 mod store;
 mod sync;
 mod test;
@@ -182,6 +183,9 @@ enum CliCommand {
     Source(source::SourceCommand),
     /// Import a CSV or NDJSON file.
     Batch(batch::Args),
+    /// Import a bank statement as the bank gives it.
+    #[command(subcommand)]
+    Statement(statement::StatementCommand),
     /// Compare records with other systems; repair or report differences.
     Reconcile(reconcile::Args),
     /// Link existing records, create the others, and find deleted ones.
@@ -336,6 +340,7 @@ pub async fn run(cli: Cli) -> ExitCode {
         CliCommand::Source(command) => command.run(out).await,
         CliCommand::Reconcile(args) => reconcile::run(args, out).await,
         CliCommand::Sync(command) => Box::pin(command.run(out)).await,
+        CliCommand::Statement(command) => Box::pin(command.run(out)).await,
         CliCommand::Batch(args) => Box::pin(batch::run(args, out)).await,
         CliCommand::Connectors(command) => Box::pin(command.run(out)).await,
         CliCommand::Connect(args) => Box::pin(connect::run(args, out)).await,

@@ -9,6 +9,7 @@
 //! Records of both sides are gathered in small groups, such as an order with its invoice. Each group adds its amounts to the report's
 //! rows, and becomes a finding if its sides differ. So the findings of a row add up to its difference, and two of them never cancel out.
 
+mod ageing;
 mod changes;
 mod compare;
 mod facts;
@@ -19,9 +20,11 @@ mod page;
 mod plan;
 mod planner;
 mod record;
+mod remittance;
 mod report;
 mod rules;
 
+pub use ageing::{AgedDebts, CustomerDebt, age_receivables};
 pub use changes::LedgerChanges;
 pub use compare::{BookedByHand, OpenOrder, OrderOutlook, compare, list_open_orders};
 pub use facts::TieOutFacts;
@@ -30,6 +33,7 @@ pub use month::BookMonth;
 pub use page::conceal_customers;
 pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
 pub use planner::{plan_sale, summarize_sale};
+pub use remittance::{compare_names, match_transfer, read_remittance};
 pub use report::{
     FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding, FindingSubject, RowStatus,
     TieOutFinding, TieOutReport, TieOutRow,

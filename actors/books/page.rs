@@ -85,6 +85,10 @@ impl TieOutFacts {
         match plan.systems[system].part {
             SystemPart::Shop | SystemPart::SharedShop => {
                 self.sales.extend(page.read_all("sales", PageRecord::to_sale)?);
+                for goods in self.sales[known.0..].iter_mut().flat_map(|sale| sale.goods.iter_mut().flatten())
+                {
+                    goods.sku = plan.skus.get(&*goods.sku).map_or_else(|| goods.sku.clone(), Into::into);
+                }
             }
             SystemPart::Provider => {
                 self.provider_lines.extend(page.read_all("provider_lines", PageRecord::to_provider_line)?);

@@ -61,8 +61,10 @@ pub struct TieOutPlan {
     pub systems: Vec<TieOutSystem>,
     /// The process that keeps the lines of its bank statements.
     pub payments: String,
-    /// The source that reads its statements as CSV.
+    /// The source to which its statements are uploaded.
     pub bank: String,
+    /// The ledger's SKU for each of a shop's that is another.
+    pub skus: std::collections::BTreeMap<String, String>,
 }
 
 /// The days that one run reads, and the moment at which it began.

@@ -22,3 +22,44 @@ pub static FORMAT: KeyTable = KeyTable {
         Key::optional("guides", "X12 and EDIFACT: [guides](#guides) to use instead of those named after their document, e.g. `[acme/850]`"),
     ],
 };
+
+/// The keys of a bank account's layout.
+#[rustfmt::skip]
+pub static BANK: KeyTable = KeyTable {
+    title: "Bank layouts",
+    intro: "`banks/<name>.yaml`: how to read the CSV or workbook of one account. See [bank statements](statements.md#your-banks-layout).",
+    keys: &[
+        Key::mandatory("bank", "its name"),
+        Key::optional("like", "a shipped layout, to which the other keys add"),
+        Key::optional("account", "the IBAN or number of files that do not name theirs"),
+        Key::optional("currency", "the currency of rows that have none"),
+        Key::optional("columns", "by role: the name of its column, or several, of which the first with a cell counts").members(&[
+            Key::optional("date", "the booking day; needed"),
+            Key::optional("value_date", "the value date"),
+            Key::optional("amount", "the amount before fees"),
+            Key::optional("credit", "instead of `amount`: money that comes in"),
+            Key::optional("debit", "with `credit`: money that leaves"),
+            Key::optional("direction", "marks debits"),
+            Key::optional("net", "the amount after fees"),
+            Key::optional("fee", "instead of `net`: the fee"),
+            Key::optional("currency", "the currency"),
+            Key::optional("balance", "the balance after the row"),
+            Key::optional("account", "your account"),
+            Key::optional("id", "the bank's id of the row"),
+            Key::optional("name", "the other party"),
+            Key::optional("payee", "the other party of a debit"),
+            Key::optional("party_account", "the other party's account"),
+            Key::optional("text", "the remittance text; several are joined"),
+            Key::optional("reference", "the payer's reference"),
+            Key::optional("status", "whether the row is booked"),
+            Key::optional("type", "the kind of transaction"),
+        ]),
+        Key::optional("known_by", "the columns by which a file is recognized; without it, a file must have all of `columns`"),
+        Key::optional("dates", "`day first`, `month first` or `year first`, for dates such as 01/02/2027"),
+        Key::optional("decimals", "`point` or `comma`, for amounts such as 1.250"),
+        Key::optional("name_in_text", "a regular expression whose group finds the other party in the text"),
+        Key::optional("directions", "the words of the column `direction`, under `credit`, `debit` and `none`"),
+        Key::optional("statuses", "the words of the column `status`, under `booked`, `pending` and `failed`; a row with another waits"),
+        Key::optional("types", "the words of the column `type`, under `transfer`, `return` and `other`; only a transfer pays by itself"),
+    ],
+};

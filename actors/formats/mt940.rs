@@ -15,7 +15,8 @@ use syncline_model::value::Value;
 
 use super::FormatError;
 use super::statement::{
-    BankBalance, BankEntry, BankLine, BankStatement, StatementKind, is_reference, join_texts, to_id,
+    BankBalance, BankEntry, BankLine, BankStatement, LineKind, StatementKind, codes, is_reference,
+    join_texts, to_id,
 };
 
 /// Maximum length of an amount. SWIFT allows 15 characters; some banks add zeros in front.
@@ -41,7 +42,8 @@ struct FieldScanner<'t> {
 /// Reads all statements of a file as `{statements: […]}`, with each field as the bank wrote it. O(bytes).
 pub(super) fn read(file: &str) -> Result<Value, FormatError> {
     let statements = read_pages(file, |_, _| {})?.into_iter().map(|statement| {
-        let convert = |entry: &BankEntry| statement.write_line(entry, &entry.lines[0], &entry.former_ids[0]);
+        let convert =
+            |entry: &BankEntry| statement.write_line(entry, &entry.lines[0], &entry.former_ids[0], None);
         statement.to_value(statement.entries.iter().map(convert).collect())
     });
     Ok(Value::map([("statements", Value::list(statements))]))
@@ -50,6 +52,8 @@ pub(super) fn read(file: &str) -> Result<Value, FormatError> {
 /// Reads all statements of a file, with lines that mean the same as those of camt. O(bytes).
 pub(super) fn read_statements(file: &str) -> Result<Vec<BankStatement>, FormatError> {
     read_pages(file, |line, notes| {
+        line.kind = codes::read_mt940(&line.code, &line.information);
+        line.party_account = text::read_party_account(&line.information);
         let (whole, reference) = text::read_whole(&line.information);
         // Dutch banks write only the name of the code in `:86:` that has the reference.
         if !is_reference(&line.reference) || matches!(&*line.reference, "EREF" | "MARF" | "PREF") {
@@ -58,7 +62,7 @@ pub(super) fn read_statements(file: &str) -> Result<Vec<BankStatement>, FormatEr
         line.details = join_texts([&*line.details, notes]);
         let reference = Some(&*line.reference).filter(|reference| !whole.contains(reference));
         line.information = join_texts([&*whole, &line.details, reference.unwrap_or_default()]);
-        line.is_reversal |= line.code.ends_with("RTI");
+        line.is_reversal |= line.kind == LineKind::Return;
     })
 }
 
@@ -168,6 +172,8 @@ fn read_statement(
         balances: Some((opening, closing)),
         is_continued: last.tag == "62M",
         entries,
+        former_account: None,
+        has_own_ids: false,
     })
 }
 

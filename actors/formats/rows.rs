@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use syncline_model::document::rows::describe_spoiled;
 pub use syncline_model::document::rows::{FilePosition, ROW_MAX, Row, RowFormat, RowSplitter, UnclosedQuote};
 pub(super) use syncline_model::document::rows::{count, parse_delimiter};
 use syncline_model::value::{SmolStr, Value};
@@ -25,6 +26,8 @@ pub struct Header {
     width: usize,
     /// The columns whose numbers have a decimal comma.
     comma_numbers: BTreeSet<usize>,
+    /// The columns that nobody reads, so that their cells may be spoiled.
+    unread: BTreeSet<usize>,
 }
 
 impl Header {
@@ -61,7 +64,7 @@ impl Header {
         if row.raw.len() > NAMES_MAX || names.iter().any(|name| name.len() > NAME_MAX) {
             return wrong(&format!("they are too long: each may have {NAME_MAX} bytes, and all {NAMES_MAX}"));
         }
-        Ok(Self { names, width, comma_numbers: BTreeSet::new() })
+        Ok(Self { names, width, comma_numbers: BTreeSet::new(), unread: BTreeSet::new() })
     }
 
     /// Returns the names of the columns.
@@ -80,6 +83,12 @@ impl Header {
                 *own = name.into();
             }
         }
+    }
+
+    /// Says that no other columns than `wanted` are read.
+    pub fn limit_to(&mut self, wanted: &BTreeSet<String>) {
+        self.unread =
+            (0..self.names.len()).filter(|place| !wanted.contains(self.names[*place].as_str())).collect();
     }
 
     /// Reads numbers with a decimal comma in the columns that `dialect` names.
@@ -128,6 +137,9 @@ impl Header {
         let mut pairs = Vec::with_capacity(columns);
         for (place, (name, cell)) in self.names.iter().zip(&row.cells).enumerate() {
             let Some(cell) = cell.as_deref() else { continue };
+            if let Some(why) = describe_spoiled(name, cell).filter(|_| !self.unread.contains(&place)) {
+                return Err(why);
+            }
             let value = if self.comma_numbers.contains(&place) && !cell.trim().is_empty() {
                 let wrong = || format!("`{name}` is not a number with a decimal comma, such as 1.234,50");
                 Value::from(read_comma_number(cell).ok_or_else(wrong)?)

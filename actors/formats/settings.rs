@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
 
 use encoding_rs::Encoding;
 use serde::Deserialize;
@@ -10,6 +11,7 @@ use serde::de::{Deserializer, Error as _, IntoDeserializer as _, MapAccess, Visi
 use syncline_model::document::{Item, suggest};
 
 use super::edi::{EdiStandard, Guide, GuideChoice, Guides, RECEIPT};
+use super::statement::BankLayout;
 
 /// The format of a body, with all that is needed to read and write it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -34,6 +36,8 @@ pub struct BodyFormat {
     pub(super) guide_names: Vec<String>,
     /// The guide for each type of document.
     pub(super) guides: GuideChoice,
+    /// The layouts that the integration declares for its banks' tables.
+    pub(super) banks: Option<Arc<[BankLayout]>>,
 }
 
 /// The kinds of format.
@@ -63,7 +67,7 @@ pub enum FormatKind {
     Mt940,
     /// One file of any type, passed by reference.
     Blob,
-    /// Bank statements as camt.052, 053, 054 or MT940.
+    /// Bank statements as camt, MT940, OFX, BAI2, CSV or a workbook.
     Statement,
 }
 
@@ -193,6 +197,7 @@ impl BodyFormat {
         dialect: Dialect { delimiter: None, skip: 0, comma_numbers: Vec::new(), columns: Vec::new() },
         guide_names: Vec::new(),
         guides: GuideChoice::NONE,
+        banks: None,
     };
 
     /// Returns the format for JSON.
@@ -341,6 +346,7 @@ impl FormatSettings {
             },
             guide_names: self.guides,
             guides: choose_builtin(self.kind),
+            banks: None,
         })
     }
 }

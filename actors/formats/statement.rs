@@ -1,20 +1,31 @@
-//! Bank statements, intraday reports and notifications (camt.053, 052, 054 and MT940), read into one form.
+//! Bank statements, intraday reports and notifications (camt, MT940, OFX, BAI2 and banks' tables), read into one form.
 //!
 //! A file holds statements, a statement entries, and an entry one line for each of its transfers. A [`BankStatement`] is divided into
 //! [`DayPart`]s, and a [`BookingDay`] recognizes the entries that earlier files have brought.
 
+mod bai2;
 mod camt;
+pub(crate) mod codes;
 mod day;
+mod layout;
 mod matching;
+mod ofx;
+mod proposal;
+mod report;
+mod table;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::Arc;
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;
 
-pub use day::{BookingDay, DayOutcome, DayPart, DayRecord};
+pub use day::{BookingDay, DayOutcome, DayPart, DayRecord, ReturnFinder};
+pub use layout::BankLayout;
+pub use proposal::LayoutProposal;
+pub use report::{LineFate, ReportedLine, StatementReport};
 
 use super::{BodyFormat, FormatError, FormatKind, charset, mt940};
 
@@ -34,6 +45,58 @@ pub(crate) enum StatementKind {
     Camt053,
     Camt054,
     Mt940,
+    Ofx,
+    Bai2,
+    Table,
+}
+
+/// What the bank's code or type says of a line.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum LineKind {
+    /// It may be a customer's payment; also if there is no code.
+    #[default]
+    Transfer,
+    /// It takes an earlier line back.
+    Return,
+    /// The bank has kept it of the line before.
+    Fee,
+    /// It is something else, such as interest or an exchange.
+    Other,
+    /// Its code is not known.
+    Unknown,
+}
+
+/// All that a file has.
+#[derive(Debug, Default)]
+pub struct StatementFile {
+    /// The format or the layout by which it was read, for people.
+    pub read_as: String,
+    /// The booked entries.
+    pub statements: Vec<BankStatement>,
+    /// The entries that have failed, which an earlier file may have had as booked.
+    pub failed: Vec<BankStatement>,
+    /// The number of rows that are pending or have failed.
+    pub not_booked: u64,
+    /// The rows that cannot be read: the line, and the reason.
+    pub refused: Vec<(u64, String)>,
+    /// What else a person should know of it.
+    pub notes: Vec<String>,
+    /// True if a row that is not booked has a balance.
+    has_unread_balances: bool,
+}
+
+/// The reason why nothing of a file can be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum StatementError {
+    /// It has a mistake.
+    #[error(transparent)]
+    Unreadable(#[from] FormatError),
+    /// It is a table that no layout fits.
+    #[error("no layout fits its columns ({}): declare one in banks/", .0.names.join(", "))]
+    UnknownLayout(Box<LayoutProposal>),
+    /// It does not name its account, and fits these.
+    #[error("it does not name its account, and fits several: {}", .0.join(", "))]
+    WhichAccount(Vec<String>),
 }
 
 /// The entries of one account in one currency. If it has balances, its entries lead from one to the other.
@@ -51,6 +114,10 @@ pub struct BankStatement {
     /// True for a page of a statement that continues on another.
     pub(crate) is_continued: bool,
     pub(crate) entries: Vec<BankEntry>,
+    /// The name that its account had before it was declared.
+    pub(crate) former_account: Option<String>,
+    /// True if the former ids of its entries are to be their ids.
+    pub(crate) has_own_ids: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -78,6 +145,11 @@ pub(crate) struct BankEntry {
 pub(crate) struct BankLine {
     pub(crate) amount: Decimal,
     pub(crate) is_reversal: bool,
+    pub(crate) kind: LineKind,
+    /// The reason why a person must say whether it counts.
+    pub(crate) doubt: Option<String>,
+    /// The other party's account.
+    pub(crate) party_account: String,
     pub(crate) code: String,
     /// The payer's reference.
     pub(crate) reference: String,
@@ -94,7 +166,8 @@ pub(crate) struct BankLine {
 }
 
 impl StatementKind {
-    const ALL: [Self; 4] = [Self::Camt052, Self::Camt053, Self::Camt054, Self::Mt940];
+    const ALL: [Self; 7] =
+        [Self::Camt052, Self::Camt053, Self::Camt054, Self::Mt940, Self::Ofx, Self::Bai2, Self::Table];
 
     fn name(self) -> &'static str {
         match self {
@@ -102,6 +175,34 @@ impl StatementKind {
             Self::Camt053 => "camt.053",
             Self::Camt054 => "camt.054",
             Self::Mt940 => "mt940",
+            Self::Ofx => "ofx",
+            Self::Bai2 => "bai2",
+            Self::Table => "table",
+        }
+    }
+
+    /// Returns the same for all kinds whose references are alike.
+    fn standard(self) -> &'static str {
+        self.name().split('.').next().unwrap_or_default()
+    }
+}
+
+impl StatementFile {
+    /// Returns the file if all of its rows can be read.
+    ///
+    /// # Errors
+    /// The first that cannot.
+    pub fn require_whole(self) -> Result<Self, FormatError> {
+        let Some((line, why)) = self.refused.first() else { return Ok(self) };
+        Err(FormatError::Unreadable(format!("line {line}: {why}")))
+    }
+}
+
+impl From<StatementError> for FormatError {
+    fn from(error: StatementError) -> Self {
+        match error {
+            StatementError::Unreadable(error) => error,
+            other => Self::Unreadable(other.to_string()),
         }
     }
 }
@@ -112,29 +213,72 @@ impl BodyFormat {
         self.kind == FormatKind::Statement
     }
 
-    /// Reads a file of camt.052, 053, 054 or MT940, whichever its content is. The pages of a statement are joined. O(bytes).
+    /// Gives the format the layouts that an integration declares.
+    pub fn set_banks(&mut self, banks: Arc<[BankLayout]>) {
+        self.banks = Some(banks);
+    }
+
+    /// Reads the booked entries of a file, see [`BodyFormat::read_statement_file`].
     ///
     /// # Errors
-    /// The mistake, with its place; also if the entries of a statement do not lead from its opening to its closing balance.
+    /// The mistake, with its place; also if one row cannot be read.
     pub fn read_statements(
         &self,
         bytes: &[u8],
         content_type: Option<&str>,
     ) -> Result<Vec<BankStatement>, FormatError> {
+        Ok(self.read_statement_file(bytes, content_type, None)?.require_whole()?.statements)
+    }
+
+    /// Reads a file in whichever format its content has. The pages of a statement are joined. `account` chooses a declared layout for a
+    /// table. O(bytes).
+    ///
+    /// # Errors
+    /// The mistake, with its place; also if the entries of a statement do not lead from its opening to its closing balance.
+    pub fn read_statement_file(
+        &self,
+        bytes: &[u8],
+        content_type: Option<&str>,
+        account: Option<&str>,
+    ) -> Result<StatementFile, StatementError> {
         // Byte order marks and the zeros of UTF-16 are skipped.
-        let pages = if bytes.iter().find(|byte| byte.is_ascii_graphic()) == Some(&b'<') {
+        let start: String = bytes
+            .iter()
+            .filter(|byte| byte.is_ascii() && **byte != 0)
+            .take(4096)
+            .map(|byte| char::from(*byte))
+            .collect();
+        let start = start.trim_start().to_ascii_uppercase();
+        let decode = || match charset::find_in_beginning(bytes) {
+            Some(encoding) => encoding.decode(bytes).0,
+            None => self.decode_interchanges(bytes),
+        };
+        let is_mt940 = [":20:", ":25:", ":60F:"].iter().any(|tag| {
+            start.starts_with(tag)
+                || start.match_indices(tag).any(|(at, _)| start[..at].ends_with(['\n', '\r', '@']))
+        });
+        let pages = if start.starts_with("OFXHEADER") || (start.starts_with('<') && start.contains("<OFX>")) {
+            ofx::read(&decode())?
+        } else if start.starts_with('<') {
             let (text, damage) = charset::decode(bytes, self.encoding, content_type, true);
             if damage.is_some() {
                 let why = "its bytes do not fit its encoding: name the right one as `encoding` in `format`";
-                return Err(FormatError::at(&text, text.find('\u{fffd}').unwrap_or_default(), why));
+                return Err(FormatError::at(&text, text.find('\u{fffd}').unwrap_or_default(), why).into());
             }
             camt::read(&text)?
-        } else {
+        } else if start.starts_with("01,") {
+            bai2::read(&decode())?
+        } else if is_mt940 || start.starts_with("{1:") {
             mt940::read_statements(&self.decode_interchanges(bytes))?
+        } else {
+            let file = table::read(&decode(), self.banks.as_deref().unwrap_or_default(), account)?;
+            file.statements.iter().chain(&file.failed).try_for_each(BankStatement::check_size)?;
+            return Ok(file);
         };
         let statements = join_pages(pages);
         statements.iter().try_for_each(BankStatement::check_size)?;
-        Ok(statements)
+        let read_as = statements.first().map_or("", |one| one.kind.name()).to_owned();
+        Ok(StatementFile { read_as, statements, ..StatementFile::default() })
     }
 }
 
@@ -156,20 +300,63 @@ fn join_pages(pages: Vec<BankStatement>) -> Vec<BankStatement> {
     statements
 }
 
-/// Returns `{statements: […]}`, with the ids that the lines have if no other file is known.
-pub(super) fn to_value(statements: &[BankStatement]) -> Value {
+/// Returns `{statements: […]}`, with the ids that the lines have if no other file is known. A line that needs a person has a `doubt`.
+pub fn to_value(statements: &[BankStatement]) -> Value {
     let convert = |statement: &BankStatement| {
-        let (days, unknown) = (statement.split_days(), BookingDay::default());
-        let lines = days.iter().flat_map(|part| unknown.recognize(part).into_lines());
-        statement.to_value(lines.map(|(line, _)| line).collect())
+        let (days, unknown, mut returns) =
+            (statement.split_days(), BookingDay::default(), ReturnFinder::default());
+        let mut outcomes: Vec<_> = days.iter().map(|part| unknown.recognize(part)).collect();
+        for outcome in &mut outcomes {
+            outcome.keep_own_ids();
+            returns.want(outcome);
+        }
+        for (part, outcome) in days.iter().zip(&outcomes) {
+            let mut known = BookingDay::default();
+            known.add(&outcome.to_record().map(|record| record.entries).unwrap_or_default());
+            returns.offer(&part.day(), &known, true);
+        }
+        outcomes.iter_mut().for_each(|outcome| returns.mark(outcome));
+        statement
+            .to_value(outcomes.into_iter().flat_map(DayOutcome::into_lines).map(|(line, _)| line).collect())
     };
     Value::map([("statements", Value::list(statements.iter().map(convert)))])
 }
 
 impl BankStatement {
+    /// Creates a statement without entries and balances.
+    pub(crate) fn new(kind: StatementKind, account: String, currency: String) -> Self {
+        Self {
+            kind,
+            reference: String::new(),
+            origin: String::new(),
+            account,
+            number: String::new(),
+            currency,
+            balances: None,
+            is_continued: false,
+            entries: Vec::new(),
+            former_account: None,
+            has_own_ids: false,
+        }
+    }
+
     /// Returns the account and currency in a form that does not depend on the file's format, e.g. `CH0200000001000000001-EUR`.
     pub fn account_key(&self) -> String {
-        format!("{}-{}", normalize_account(&self.account, &self.currency), self.currency)
+        self.to_key(&self.account)
+    }
+
+    /// Returns the key that its account had before it was declared, if that was another.
+    pub fn former_account_key(&self) -> Option<String> {
+        self.former_account.as_deref().map(|account| self.to_key(account))
+    }
+
+    fn to_key(&self, account: &str) -> String {
+        format!("{}-{}", normalize_account(account, &self.currency), self.currency)
+    }
+
+    /// Returns true if the file gives its lines their ids.
+    pub fn has_own_ids(&self) -> bool {
+        self.has_own_ids
     }
 
     /// Returns the account as the file has it.
@@ -197,7 +384,22 @@ impl BankStatement {
         ])
     }
 
-    pub(crate) fn write_line(&self, entry: &BankEntry, line: &BankLine, id: &str) -> Value {
+    /// `returns` is the id of the line that this one takes back.
+    pub(crate) fn write_line(
+        &self,
+        entry: &BankEntry,
+        line: &BankLine,
+        id: &str,
+        returns: Option<&str>,
+    ) -> Value {
+        let kind = match line.kind {
+            _ if line.is_reversal || returns.is_some() => "return",
+            LineKind::Transfer => "transfer",
+            LineKind::Return => "return",
+            LineKind::Fee => "fee",
+            LineKind::Other => "other",
+            LineKind::Unknown => "unknown",
+        };
         let documents = line.documents.iter().map(|(number, amount)| {
             Value::map([("number", Value::from(&**number)), ("amount", Value::Decimal(*amount))])
         });
@@ -209,6 +411,10 @@ impl BankStatement {
             ("amount", Value::Decimal(line.amount)),
             ("currency", Value::from(&*self.currency)),
             ("reversal", Value::Bool(line.is_reversal)),
+            ("kind", Value::from(kind)),
+            ("returns", returns.map_or(Value::Null, Value::from)),
+            ("doubt", line.doubt.as_deref().map_or(Value::Null, Value::from)),
+            ("party_account", Value::from(&*line.party_account)),
             ("code", Value::from(&*line.code)),
             ("reference", Value::from(&*line.reference)),
             ("bank_reference", Value::from(&*entry.bank_reference)),
@@ -320,5 +526,7 @@ impl IdSequence {
     }
 }
 
+#[cfg(test)]
+mod file_tests;
 #[cfg(test)]
 mod tests;

@@ -21,6 +21,7 @@ mod entity;
 mod evidence;
 mod exception;
 mod figures;
+mod finance;
 mod form;
 mod inbox;
 mod json;
@@ -94,6 +95,11 @@ pub use exception::{
 pub use figures::{
     DayCount, DayRange, FigureQuery, FigureReport, FigureUnit, MapState, NOW, OperateFigures, ProcessFigure,
     ProcessFigures, ProcessMap, ProcessMapStep,
+};
+pub use finance::{
+    AgeingRow, AgeingTable, ConsoleEdit, EditRequest, FetchReport, FetchRequest, LayoutProposal, LineFate,
+    MappingChoice, MappingOffer, OperateFinance, ReportedLine, STATEMENT_BYTES_MAX, SetupFinding,
+    StatementReport, StatementRequest,
 };
 pub use form::{
     DecideRequest, DecisionChoice, DecisionForm, DecisionKind, DecisionPreview, DecisionResult, InputField,

@@ -195,6 +195,10 @@ pub trait Operate:
     async fn load_contracts(&self) -> Result<Arc<crate::Contracts>, Refusal> {
         Ok(Arc::default())
     }
+    /// Returns the operations for finance, if there are any.
+    fn finance(&self) -> Option<&dyn crate::OperateFinance> {
+        None
+    }
     /// Returns the operations for agents, if there are any.
     fn agents(&self) -> Option<&dyn crate::OperateAgents> {
         None

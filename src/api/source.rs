@@ -24,6 +24,9 @@ pub struct SourceDetails {
     pub class: ServiceClassInfo,
     /// True if it sends webhooks to `/hooks/<name>`.
     pub sends: bool,
+    /// True if all that it gets are the bank statements that people upload.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub takes_statements: bool,
     /// The declared format of its files, as in `batch.format`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<FileFormat>,

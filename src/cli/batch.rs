@@ -312,6 +312,14 @@ fn end_line(raw: &[u8]) -> Vec<u8> {
 
 pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let client = Client::new(&args.to)?;
+    let sources: Page<SourceDetails> = client.get_with_retries(&["v1", "sources"], args.patience).await?;
+    if sources.items.iter().any(|source| source.name == args.source && source.takes_statements) {
+        // Its rows are recognized by those around them, so the file is not divided.
+        let (path, content) = (["v1", "batches", &args.source], super::statement::read_file(&args.file)?);
+        let report: BatchReport = client.post_file(&path, &[], content, args.patience).await?;
+        out.print_value(&report, |report| show::render_batch(report, out))?;
+        return if report.quarantined + report.rejected > 0 { Err(CliError::Reported) } else { Ok(()) };
+    }
     let (files, unread) = args.open_files(&client).await?;
     let (mut report, is_single) = (BatchReport { unread, ..BatchReport::default() }, files.len() == 1);
     for file in files {

@@ -166,7 +166,18 @@ impl Client {
         body: Vec<u8>,
         patience: Duration,
     ) -> Result<T, CliError> {
-        self.ask_with_retries(Method::POST, path, query, body, patience).await
+        self.ask_with_retries(Method::POST, path, query, body, (TIMEOUT, patience)).await
+    }
+
+    /// Does the same with a whole file, for which the node may need long.
+    pub(super) async fn post_file<T: DeserializeOwned>(
+        &self,
+        path: &[&str],
+        query: &[(&str, &str)],
+        file: Vec<u8>,
+        patience: Duration,
+    ) -> Result<T, CliError> {
+        self.ask_with_retries(Method::POST, path, query, file, (LONG, patience)).await
     }
 
     /// Sends a GET request, and retries for `patience` while the node is unreachable or busy.
@@ -175,7 +186,7 @@ impl Client {
         path: &[&str],
         patience: Duration,
     ) -> Result<T, CliError> {
-        self.ask_with_retries(Method::GET, path, &[], Vec::new(), patience).await
+        self.ask_with_retries(Method::GET, path, &[], Vec::new(), (TIMEOUT, patience)).await
     }
 
     async fn ask_with_retries<T: DeserializeOwned>(
@@ -184,13 +195,13 @@ impl Client {
         path: &[&str],
         query: &[(&str, &str)],
         body: Vec<u8>,
-        patience: Duration,
+        (timeout, patience): (Duration, Duration),
     ) -> Result<T, CliError> {
         let body = bytes::Bytes::from(body);
         let mut backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(5));
         let mut waited = Duration::ZERO;
         loop {
-            let request = self.request(method.clone(), path, query)?.body(body.clone());
+            let request = self.request(method.clone(), path, query)?.body(body.clone()).timeout(timeout);
             let failure = match self.exchange(request).await {
                 Ok((status, bytes)) if status.is_success() => return self.read(&bytes),
                 Ok((status, bytes)) if !matches!(status.as_u16(), 429 | 502 | 503 | 504) => {

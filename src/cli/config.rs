@@ -19,6 +19,7 @@ use super::paint::Style;
 use super::progress::ProgressLine;
 use super::{CliError, config_dir, test};
 
+mod edits;
 pub(super) mod review;
 
 /// Interval for polling which integration the nodes run.
@@ -103,6 +104,14 @@ pub(super) enum ConfigCommand {
         #[command(flatten)]
         to: NodeOptions,
     },
+    /// List the mappings and layouts that people have added in the console.
+    Edits {
+        /// Write them into the files of this directory, for commands that need no node.
+        #[arg(long, value_name = "DIR")]
+        write: Option<PathBuf>,
+        #[command(flatten)]
+        to: NodeOptions,
+    },
     /// Approve a deployment; the last approval applies it.
     Approve(DeploymentDecision),
     /// Reject a deployment.
@@ -167,6 +176,7 @@ impl ConfigCommand {
                     "From its next start on, each node runs the files of its own directory.".to_owned()
                 })
             }
+            Self::Edits { write, to } => edits::run(&Client::new(&to)?, write.as_deref(), out).await,
             Self::Hash { directory } => out.print_value(&diff::load(&directory)?.hash, String::clone),
             Self::Status { expect, to } => {
                 let running: RunningIntegration = Client::new(&to)?.get(&["v1", "integration"], &[]).await?;

@@ -4,8 +4,10 @@ use std::net::TcpListener;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use syncline_api::ConsoleEdit;
 use syncline_base::config::{Settings, environment};
 use syncline_base::telemetry;
+use syncline_integration::edits;
 use syncline_integration::{Files, Integration};
 use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
@@ -238,8 +240,27 @@ impl NodeLauncher<'_> {
     ) -> Result<Node, LaunchError> {
         let port = port.map(TcpListener::try_clone).transpose();
         let port = port.map_err(|error| CliError::internal(format!("cannot keep the port open: {error}")))?;
+        let integration = add_edits(integration, machine.load_edits().await?);
         Ok(start_on(port, self.settings, machine.with(integration)).await?)
     }
+}
+
+/// Returns an integration with the edits from the console. If they no longer fit its files, it runs without them, and what needs them waits.
+fn add_edits(integration: Integration, all: Vec<ConsoleEdit>) -> Integration {
+    let files = integration.files.clone();
+    let edited = edits::apply(&files, &all);
+    if edited == *files {
+        return Integration { edits: all, ..integration };
+    }
+    let read = read_applied(Ok(edited));
+    let read = read.inspect_err(|why| {
+        tracing::error!(
+            alarm = true,
+            why,
+            "the edits from the console do not fit the files, and are not used"
+        )
+    });
+    read.unwrap_or(integration).as_edited(files, all)
 }
 
 /// Reads files that were applied.

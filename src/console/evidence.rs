@@ -54,15 +54,10 @@ pub(super) fn to_download(name: &str, kind: &str, content: Bytes) -> Response {
     (headers, content).into_response()
 }
 
-/// Reads a request with a signed file, of a caller who is known.
+/// Reads a request with a file, of a caller who is known.
 pub(super) async fn read_upload(body: Body) -> Result<Bytes, HttpProblem> {
     let too_large = || {
-        HttpProblem::new(
-            StatusCode::PAYLOAD_TOO_LARGE,
-            "too-large",
-            "Too large",
-            "a signed file has at most 256 MiB",
-        )
+        HttpProblem::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", "Too large", "a file may have 256 MiB")
     };
     let incomplete = || HttpProblem::bad_request("the file did not arrive completely; send it again");
     if body.size_hint().lower() > EVIDENCE_BYTES_MAX as u64 {

@@ -9,6 +9,7 @@ mod evidence;
 mod extractors;
 mod figures;
 mod files;
+mod finance;
 mod inbox;
 mod operations;
 mod pages;
@@ -69,6 +70,7 @@ pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOpti
         .merge(approvals::routes())
         .merge(proposals::routes())
         .merge(evidence::routes())
+        .merge(finance::routes())
         .merge(privacy::routes())
         .merge(deployments::routes())
         .merge(contracts::routes())

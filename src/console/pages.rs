@@ -26,14 +26,18 @@ mod layout;
 mod linked;
 mod live;
 mod locale;
+mod mappings;
 mod navigation;
+mod receivables;
 mod reconciliations;
 mod record;
 mod records;
 mod search;
+mod setup;
 mod sign_in;
 mod sign_on;
 mod spreadsheet;
+mod statements;
 mod sync;
 mod systems;
 mod titles;
@@ -88,6 +92,9 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(linked::routes())
         .merge(reconciliations::routes())
         .merge(sync::routes())
+        .merge(mappings::routes())
+        .merge(receivables::routes())
+        .merge(setup::routes())
         .route("/exceptions/{kind}/{key}/{number}", get(show_exception))
         .route("/exceptions/decide", post(take_choice))
         .route("/exceptions/retry", post(retry))
@@ -122,6 +129,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .layer(middleware::from_fn_with_state(state.clone(), sign_on::extend_session))
         .layer(middleware::from_fn_with_state(state.clone(), failure::complete_error_page))
         .merge(evidence::upload_routes())
+        .merge(statements::upload_routes())
         .layer(middleware::from_fn_with_state(state.clone(), navigation::load_status))
         .layer(middleware::from_fn_with_state(state.limit_to_nobody(), titles::apply))
         .layer(middleware::from_fn(locale::apply))
@@ -177,7 +185,9 @@ async fn show_exception(
     let open = entity.exceptions.iter().find(|open| open.id == exception);
     let open = open
         .ok_or_else(|| HttpProblem::not_found(format!("{exception} is not open: it has been dealt with")))?;
-    let content = decide::render_page(&entity, open, visitor.may_decide, (&SubmittedValues::default(), None));
+    let offer = mappings::render_offer(&visitor, &backend, &exception).await;
+    let content =
+        decide::render_page(&entity, (open, &offer), visitor.may_decide, (&SubmittedValues::default(), None));
     Ok(HtmlPage::new(&open.summary, Some(&visitor), &content))
 }
 
@@ -209,7 +219,7 @@ async fn take_choice(
     };
     let open =
         open.ok_or_else(|| HttpProblem::not_found(format!("{id} is not open: it has been dealt with")))?;
-    let content = decide::render_page(&shown, open, true, (&typed, problem.as_deref()));
+    let content = decide::render_page(&shown, (open, &Markup::default()), true, (&typed, problem.as_deref()));
     Ok(HtmlPage::new(&open.summary, Some(&visitor), &content).with_status(status).into_response())
 }
 

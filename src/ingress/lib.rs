@@ -58,6 +58,7 @@ use inputs::{admission, body, command, watch, webhook};
 use pipeline::ignored;
 use pipeline::receiver::SourceReceiver;
 pub use pipeline::replay::{ReplayError, ReplayInput};
+pub use pipeline::statements::upload::{StatementUpload, read_statement_files};
 pub use pipeline::{decode, fate, feed, gate};
 use source::SourceDef;
 pub use source::{handshake, preset, versions};

@@ -18,7 +18,7 @@ pub(crate) mod receiver;
 mod rejected;
 pub(crate) mod replay;
 mod reused_id;
-mod statements;
+pub(crate) mod statements;
 mod store;
 mod turns;
 

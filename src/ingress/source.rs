@@ -16,7 +16,7 @@ use syncline_formats::{BodyFormat, CONVERTED};
 use syncline_model::builtin::letter;
 use syncline_model::class::ServiceClass;
 use syncline_model::definitions::DataType;
-use syncline_model::document::{Fields, Item, Spanned, YamlKind};
+use syncline_model::document::{Fields, Item, Spanned, YamlKind, YamlNode};
 use syncline_model::envelope::Evidence;
 use syncline_model::id::{EntityId, IdError, parse_region};
 use syncline_model::people::Owner;
@@ -125,6 +125,12 @@ impl SourceDef {
             return (BodyFormat::json(), true);
         }
         (&self.preset.format, !self.preset.format.is_json())
+    }
+
+    /// Returns true if all that it gets are the bank statements that people upload.
+    pub fn takes_only_statements(&self) -> bool {
+        let is_fed = self.sends || self.watch.is_some() || self.poll.is_some() || self.consume.is_some();
+        self.preset.format.has_statements() && !is_fed
     }
 
     /// Also masks the fields of its messages that are mapped to names covered by `mask`.
@@ -260,7 +266,9 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let unsigned = top.optional("preset").is_none() && top.optional("verify").is_none();
     let consume = top.optional_map("consume");
     let is_queued = consume.is_some();
-    let is_asked = is_queued || poll.is_some() || watch.is_some() || top.optional("batch").is_some();
+    let is_uploaded = unsigned && item.node().get("format").and_then(YamlNode::as_text) == Some("statement");
+    let is_asked =
+        is_uploaded || is_queued || poll.is_some() || watch.is_some() || top.optional("batch").is_some();
     let asked_only = unsigned && is_asked;
     let reads_documents = watch.is_some() && top.node("batch").is_none();
     let poll = poll.and_then(PollRule::read);
@@ -268,6 +276,7 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
     let consume = consume.and_then(ConsumeRule::read);
     let preset = match (asked_only && !is_queued, reads_documents) {
         (true, true) => watch::read_documents(&mut top, watch.as_ref()),
+        (true, false) if is_uploaded => watch::read_documents(&mut top, None),
         (true, false) => Some(Preset::without_webhook()),
         (false, _) => parse_preset(&mut top, presets),
     };

@@ -381,7 +381,7 @@ impl Unpacker {
             (ContentKind::Zip, _) if classify_zip(&file.content) != Ok(ZipKind::Workbook) => {
                 return Err(doubt("it is an office document, but no .xlsx: save it as .xlsx or CSV"));
             }
-            (ContentKind::Zip, _) if wanted.kind != FormatKind::Csv => {
+            (ContentKind::Zip, _) if !matches!(wanted.kind, FormatKind::Csv | FormatKind::Statement) => {
                 return Err(doubt("it is a workbook: read it with `batch` or `format: csv`"));
             }
             (ContentKind::Zip, _) => {

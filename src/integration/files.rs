@@ -35,7 +35,7 @@ pub enum Error {
 }
 
 /// The subdirectories of an integration.
-pub const PARTS: [&str; 18] = [
+pub const PARTS: [&str; 19] = [
     "processes",
     "sources",
     "connectors",
@@ -48,6 +48,7 @@ pub const PARTS: [&str; 18] = [
     "streams",
     VIEWS,
     "edi",
+    BANKS,
     "types",
     "expressions",
     "functions",
@@ -74,6 +75,9 @@ pub const OWN: &str = "packages";
 /// The folder of the files that describe databases.
 pub(crate) const DATABASES: &str = "databases";
 
+/// The folder of the layouts of banks' tables.
+pub(crate) const BANKS: &str = "banks";
+
 /// The folder of the views.
 pub(crate) const VIEWS: &str = "views";
 
@@ -97,6 +101,7 @@ pub fn read_files(directory: &Path) -> Result<Files, Error> {
     }
     // An integration from before there were views may keep other files in a folder of that name.
     files.retain(|name, text| !name.starts_with(VIEWS) || has_key(text, "view"));
+    files.retain(|name, text| !name.starts_with(BANKS) || has_key(text, "bank"));
     if directory.join(ENVIRONMENTS).is_dir() {
         collect(&directory.join(ENVIRONMENTS), ENVIRONMENTS, &mut files)?;
         files.retain(|name, text| !name.starts_with(ENVIRONMENTS) || is_overlay(text));

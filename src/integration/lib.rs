@@ -20,6 +20,7 @@
 //! DIR/schemas/**.avsc, **.proto   schemas of messages in Avro and Protobuf
 //! DIR/databases/**.sql    the tables and columns of databases, for checking SQL
 //! DIR/environments/*.yaml   what differs between test and production
+//! DIR/banks/*.yaml        layouts of the banks' CSV and workbooks
 //! DIR/edi/**.yaml         guides: what X12 and EDIFACT documents look like
 //! ```
 
@@ -42,6 +43,7 @@ use syncline_model::document::table::Tables;
 use syncline_model::document::{ParsedDocuments, Problems};
 
 mod difference;
+pub mod edits;
 mod environment;
 mod files;
 pub mod import;
@@ -90,6 +92,8 @@ pub struct Integration {
     pub hash: String,
     /// The files from which it was read.
     pub files: Arc<Files>,
+    /// The edits from the console that were added to them.
+    pub edits: Vec<syncline_api::ConsoleEdit>,
     /// The same with its packages as plain files.
     pub expanded: Arc<Files>,
     /// Its packages.
@@ -203,7 +207,11 @@ fn load_expansion(
         packages: std::mem::take(&mut expansion.packages),
         senders: expansion.senders.clone(),
         starts: expansion.starts.clone(),
-        tie_outs: packages::complete_plans(std::mem::take(&mut expansion.tie_outs), &loaded.connectors),
+        tie_outs: packages::complete_plans(
+            std::mem::take(&mut expansion.tie_outs),
+            &loaded.connectors,
+            &loaded.tables,
+        ),
         ..loaded
     };
     ((!problems.is_fatal()).then_some(loaded), expansion.reword(problems))

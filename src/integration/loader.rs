@@ -12,6 +12,7 @@ use crate::environment::{ENVIRONMENTS, Overlay};
 use crate::files::{Files, hash_files};
 
 mod aliases;
+mod banks;
 mod connectors;
 mod data_flow;
 mod definitions;
@@ -94,6 +95,7 @@ impl<'l> Loader<'l> {
         let presets = self.load_presets();
         let mut sources = self.load_sources(&presets, &schemas);
         sources::add_data_types(&mut sources, &catalog);
+        self.add_banks(&mut sources);
         self.bind_sources(&mut sources, &catalog);
         self.add_watches(&sources, &mut connectors);
         self.link_systems(&mut catalog, &sources, &connectors);
@@ -137,6 +139,7 @@ impl<'l> Loader<'l> {
             hash,
             expanded: files.clone(),
             files,
+            edits: Vec::new(),
             packages: Vec::new(),
             senders: Vec::new(),
             starts: BTreeMap::new(),

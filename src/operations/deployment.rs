@@ -17,13 +17,14 @@ use syncline_api::{
 };
 use syncline_integration::{self as integration, Integration, package};
 use syncline_journal::SharedJournal;
-use syncline_tasks::deployment;
+use syncline_tasks::deployment::{self, DeploymentKind};
 use syncline_tasks::senders::check_senders;
 
 use super::{OperationsService, store_refusal, to_refusal};
 
 mod approval;
 mod checks;
+mod edits;
 mod effect;
 mod in_force;
 mod proposal;
@@ -143,7 +144,11 @@ impl OperationsService {
 
     /// Returns the state of `deployment/integration`, which is empty if nothing was ever applied.
     async fn load_deployment(&self) -> Result<State, Refusal> {
-        let entity = deployment::entity_id();
+        self.load_deployed(DeploymentKind::Files).await
+    }
+
+    async fn load_deployed(&self, kind: DeploymentKind) -> Result<State, Refusal> {
+        let entity = kind.entity_id();
         let mut state =
             self.router.state(&entity).await.map_err(|error| to_refusal(&error))?.unwrap_or_default();
         if state.seq == 0 {
@@ -180,7 +185,13 @@ impl OperationsService {
                 )));
             }
         };
-        let hash = integration::hash_files(&package::unpack(&files).map_err(Refusal::Malformed)?);
+        let unpacked = package::unpack(&files).map_err(Refusal::Malformed)?;
+        if unpacked.contains_key(integration::edits::EDITS) {
+            return Err(Refusal::Malformed(
+                "edits from the console are no file of an integration".to_owned(),
+            ));
+        }
+        let hash = integration::hash_files(&unpacked);
         if running == hash {
             return Err(Refusal::Conflict("these files run already".to_owned()));
         }
@@ -205,15 +216,21 @@ impl OperationsService {
         let name = if change.is_some() { "deployment.apply" } else { "deployment.end" };
         // With the hash in the id, the second of two deployments at once is not taken for a repetition of the first.
         let id = change.as_ref().map_or_else(|| name.to_owned(), |change| format!("{name}:{}", change.hash));
-        if let Some(Replacement { hash, files, former_hash, former_files }) = change {
+        let kind = change.as_ref().map_or(DeploymentKind::Files, |change| DeploymentKind::of(&change.hash));
+        if let Some(Replacement { hash, mut files, former_hash, mut former_files }) = change {
+            // Edits were checked with the files in force, and outlast them.
+            for packed in
+                [&mut files, &mut former_files].into_iter().filter(|_| kind == DeploymentKind::Edits)
+            {
+                let edits = integration::edits::read(&package::unpack(packed).map_err(Refusal::Broken)?);
+                *packed = package::pack(&integration::edits::write(&edits)).map_err(Refusal::Conflict)?;
+            }
             data.extend([("hash", hash), ("files", files), ("instead_of", former_hash.clone())]);
             data.extend([("former_hash", former_hash), ("former_files", former_files)]);
         }
         let data = Value::map(data.into_iter().map(|(name, text)| (name, Value::from(text))));
         let command = Body::Command(Command { name: name.into(), data });
-        if self.deliver(&deployment::entity_id(), state, &id, command).await?.answer.verdict
-            != Verdict::Applied
-        {
+        if self.deliver(&kind.entity_id(), state, &id, command).await?.answer.verdict != Verdict::Applied {
             return Err(Refusal::Conflict(
                 "another integration was applied meanwhile; look at `syncline config status`".to_owned(),
             ));

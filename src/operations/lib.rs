@@ -76,6 +76,7 @@ mod document;
 mod evidence;
 mod figures;
 mod files;
+mod finance;
 mod inbox;
 mod linked;
 mod list;
@@ -675,6 +676,10 @@ impl api::Operate for OperationsService {
 
     fn privacy(&self) -> Option<&dyn api::OperatePrivacy> {
         self.privacy.is_some().then_some(self)
+    }
+
+    fn finance(&self) -> Option<&dyn api::OperateFinance> {
+        Some(self)
     }
 
     fn deployments(&self) -> Option<&dyn api::OperateDeployments> {

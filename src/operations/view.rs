@@ -408,6 +408,7 @@ pub(crate) fn to_api_source(
         escalate: source.owner.escalate.to_string(),
         class: source.class.into(),
         sends: source.sends,
+        takes_statements: source.takes_only_statements(),
         files: source.batch.as_ref().and_then(|batch| batch.format.as_ref()).map(|format| api::FileFormat {
             delimiter: format.dialect().delimiter.map(char::from),
             encoding: format.encoding().map(|encoding| encoding.name().to_owned()),

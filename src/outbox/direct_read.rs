@@ -7,7 +7,7 @@ use syncline_connector::classify::{AnsweredEffect, AttemptResult, classify, outc
 use syncline_connector::client::{CallDeps, CallValues, RequestError};
 use syncline_connector::contract::OperationDef;
 use syncline_connector::http::wire::WireError;
-use syncline_connector::step_run::{StepRun, StepTurn};
+use syncline_connector::step_run::{StepFailure, StepMode, StepRun, StepTurn};
 use syncline_model::value::Value;
 use tokio::sync::oneshot;
 
@@ -20,6 +20,9 @@ const WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Maximum time for a whole read. Less than the default of `http.request_timeout`, so that the caller learns the reason.
 const READ_MAX: Duration = Duration::from_secs(8);
+
+/// The times that checks wait for a turn.
+const CHECK_WAITS_MAX: usize = 15;
 
 /// The reason why a read has no result. Its texts may quote the system.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,6 +80,29 @@ pub(super) async fn read(
     };
     let ended = tokio::time::timeout(READ_MAX, whole).await;
     ended.unwrap_or_else(|_elapsed| Err(DirectReadError::Unavailable("it takes too long".to_owned())))
+}
+
+/// Runs a connector's checks, and returns what they find. A call that is refused is a finding.
+pub(super) async fn check(
+    site: &ConnectorContext,
+    control: &WorkerControl,
+) -> Result<Vec<StepFailure>, DirectReadError> {
+    let now = || site.deps.clock.now();
+    let (mut run, mut turn) =
+        StepRun::begin_list(site.contract.checks.clone(), Value::Null, StepMode::Checks, now());
+    let mut waits = 0;
+    while let StepTurn::Call(call) = &turn {
+        let answer = match call_in_turn(site, control, &call.operation, &call.input).await {
+            Err(DirectReadError::NoTurn(_)) if waits < CHECK_WAITS_MAX && !control.is_paused() => {
+                waits += 1;
+                continue;
+            }
+            Err(DirectReadError::Refused(_, why)) => Err(why),
+            answer => Ok(answer?),
+        };
+        turn = run.answer(answer, now());
+    }
+    Ok(run.findings().to_vec())
 }
 
 async fn call_in_turn(

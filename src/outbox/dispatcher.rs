@@ -12,6 +12,7 @@ use syncline_connector::contract::ConnectorDef;
 use syncline_connector::http::wire::WireError;
 use syncline_connector::queue::{QueueOptions, QueueReader};
 use syncline_connector::registry::SchemaRegistry;
+use syncline_connector::step_run::StepFailure;
 use syncline_connector::{ConnectorClients, ConnectorDeps, Error, SignInAddress, SignInError};
 use syncline_journal::OutboxStore;
 use syncline_model::class::Latency;
@@ -165,6 +166,25 @@ impl Dispatcher {
         let operation =
             site.contract.operations.get(operation).filter(|found| found.is_read).ok_or_else(unknown)?;
         direct_read::read(site, control, operation, input).await
+    }
+
+    /// Runs a connector's checks, under the limits that its effects have.
+    pub async fn check(&self, connector: &str) -> Result<Vec<StepFailure>, DirectReadError> {
+        let (site, control) = self
+            .lanes
+            .get(connector)
+            .ok_or_else(|| DirectReadError::Unavailable(format!("there is no connector `{connector}`")))?;
+        direct_read::check(site, control).await
+    }
+
+    /// Returns the contracts of all connectors.
+    pub fn list_contracts(&self) -> impl Iterator<Item = &ConnectorDef> {
+        self.lanes.values().map(|(site, _)| -> &ConnectorDef { &site.contract })
+    }
+
+    /// Returns those that have an operation.
+    pub fn list_offering<'d>(&'d self, operation: &'d str) -> impl Iterator<Item = &'d ConnectorDef> {
+        self.list_contracts().filter(move |contract| contract.operations.contains_key(operation))
     }
 
     /// Pauses a connector: no further calls start. Returns false if there is no such connector.

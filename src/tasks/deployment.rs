@@ -19,11 +19,12 @@ use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Command, Envelope};
 use syncline_actors::id::EntityId;
 use syncline_actors::value::Value;
+use syncline_api::ConsoleEdit;
 use syncline_base::clock::SharedClock;
 use syncline_base::codec;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_host::DEPLOYMENT;
-use syncline_integration::{Files, package};
+use syncline_integration::{Files, edits, hash_files, package};
 use syncline_journal::{Error, History, SharedJournal};
 use syncline_routing::{ClusterMembership, Router};
 use tokio::sync::watch;
@@ -38,9 +39,44 @@ pub const PATIENCE: Duration = Duration::from_mins(2);
 /// Prefix of the notes in which each node reports the integration that it runs.
 pub(crate) const KEPT: &str = "deployment/";
 
+/// The beginning of the hash of edits.
+const EDITED: &str = "edits";
+
+/// What is deployed. Each kind has an entity of its own, which the nodes follow alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DeploymentKind {
+    /// An integration's files.
+    Files,
+    /// The edits that people have made in the console, which are added to whichever files run.
+    Edits,
+}
+
+impl DeploymentKind {
+    /// Returns the kind that a hash identifies.
+    pub fn of(hash: &str) -> Self {
+        if hash.starts_with(EDITED) { Self::Edits } else { Self::Files }
+    }
+
+    /// Returns the id of the entity that stores it.
+    pub fn entity_id(self) -> EntityId {
+        EntityId::new(DEPLOYMENT, if self == Self::Files { "integration" } else { EDITED })
+            .expect("it is a legal key")
+    }
+
+    /// Returns the prefix of the notes in which each node reports what it runs.
+    fn prefix(self) -> &'static str {
+        if self == Self::Files { KEPT } else { "deployed-edits/" }
+    }
+}
+
+/// Identifies a list of edits.
+pub fn hash_edits(all: &[ConsoleEdit]) -> String {
+    format!("{EDITED}{}", hash_files(&edits::write(all)))
+}
+
 /// Returns the id of the entity that stores the deployed integration.
 pub fn entity_id() -> EntityId {
-    EntityId::new(DEPLOYMENT, "integration").expect("it is a legal key")
+    DeploymentKind::Files.entity_id()
 }
 
 /// The integration that all nodes should run.
@@ -110,7 +146,20 @@ pub fn may_have_policy(files: &Files) -> bool {
 /// # Errors
 /// If the store does not answer, or the entity is damaged.
 pub async fn load(journal: &SharedJournal) -> Result<Option<Deployment>, Error> {
-    let entity = entity_id();
+    load_kind(journal, DeploymentKind::Files).await
+}
+
+/// Loads the edits in force. Needs no running host.
+///
+/// # Errors
+/// See [`load`].
+pub async fn load_edits(journal: &SharedJournal) -> Result<Vec<ConsoleEdit>, Error> {
+    let files = load_kind(journal, DeploymentKind::Edits).await?.map(|deployed| deployed.files());
+    Ok(edits::read(&files.transpose().map_err(Error::Corrupt)?.unwrap_or_default()))
+}
+
+async fn load_kind(journal: &SharedJournal, kind: DeploymentKind) -> Result<Option<Deployment>, Error> {
+    let entity = kind.entity_id();
     let history = History::rebuild(&entity, &journal.load(&entity).await?);
     let history = history.map_err(|problem| Error::Corrupt(format!("{entity}: {problem}")))?;
     Ok(Deployment::read(&history.state))
@@ -152,8 +201,12 @@ pub struct RunningFiles {
 
 /// Returns the integration that each node runs, by node name. Lists only nodes that have followed a deployment.
 pub fn read_notes(notes: &BTreeMap<String, String>) -> BTreeMap<String, RunningFiles> {
+    read_notes_of(notes, DeploymentKind::Files)
+}
+
+fn read_notes_of(notes: &BTreeMap<String, String>, kind: DeploymentKind) -> BTreeMap<String, RunningFiles> {
     let node = |(key, text): (&String, &String)| {
-        Some((key.strip_prefix(KEPT)?.to_owned(), serde_json::from_str(text).ok()?))
+        Some((key.strip_prefix(kind.prefix())?.to_owned(), serde_json::from_str(text).ok()?))
     };
     notes.iter().filter_map(node).collect()
 }
@@ -184,7 +237,7 @@ pub struct DeploymentFollower {
     pub clock: SharedClock,
     /// The node's name.
     pub node: String,
-    /// Identifies the files that this node runs.
+    /// Identifies the files or the edits that this node runs, and thus what it follows.
     pub hash: String,
     pub cluster: Option<Arc<ClusterMembership>>,
     /// The record that this node cannot run.
@@ -243,10 +296,11 @@ impl DeploymentFollower {
 
     /// Loads a deployment newer than record `seen`, and advances `seen`.
     async fn load_newer(&self, seen: &mut u64) -> Result<Option<Deployment>, Error> {
-        if self.journal.records(&entity_id(), *seen + 1, 1).await?.is_empty() {
+        let kind = DeploymentKind::of(&self.hash);
+        if self.journal.records(&kind.entity_id(), *seen + 1, 1).await?.is_empty() {
             return Ok(None);
         }
-        let Some(deployment) = load(&self.journal).await? else { return Ok(None) };
+        let Some(deployment) = load_kind(&self.journal, kind).await? else { return Ok(None) };
         *seen = deployment.seq;
         Ok(Some(deployment).filter(|found| found.seq > self.refused.load(Ordering::Relaxed)))
     }
@@ -257,19 +311,31 @@ impl DeploymentFollower {
             self.record_running(deployment.seq).await?;
             return Ok(true);
         }
-        let members = self.cluster.iter().flat_map(|cluster| {
-            let members = cluster.members();
-            members.iter().map(|member| member.card.node.to_string()).collect::<Vec<_>>()
-        });
-        let running = read_notes(&self.journal.notes().await?);
-        Ok(is_next(&self.node, deployment.seq, &members.collect(), &running, waits))
+        let running = read_notes_of(&self.journal.notes().await?, DeploymentKind::of(&self.hash));
+        Ok(is_next(&self.node, deployment.seq, &self.list_members(), &running, waits))
+    }
+
+    fn list_members(&self) -> BTreeSet<String> {
+        let members = self.cluster.as_ref().map(|cluster| cluster.members());
+        members.iter().flat_map(|members| members.iter()).map(|member| member.card.node.to_string()).collect()
+    }
+
+    /// Returns true if all other nodes that are up run the same as this one.
+    pub async fn is_run_everywhere(&self) -> bool {
+        let Ok(notes) = self.journal.notes().await else { return false };
+        let running = read_notes_of(&notes, DeploymentKind::of(&self.hash));
+        self.list_members()
+            .iter()
+            .all(|node| *node == self.node || running.get(node).is_some_and(|other| other.hash == self.hash))
     }
 
     /// Stores a note with the hash of this node's integration and the deployment record `seq` that it follows; 0 if it does not run the latest one.
     pub async fn record_running(&self, seq: u64) -> Result<(), Error> {
         let running = RunningFiles { seq, hash: self.hash.clone() };
         let text = serde_json::to_string(&running).expect("a note is written as JSON");
-        self.journal.set_note(&format!("{KEPT}{}", self.node), Some(&text)).await
+        self.journal
+            .set_note(&format!("{}{}", DeploymentKind::of(&self.hash).prefix(), self.node), Some(&text))
+            .await
     }
 
     /// Reports that this node cannot run `deployment`, so that all nodes roll back. Retries until the entity has accepted the report.

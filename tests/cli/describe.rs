@@ -55,7 +55,8 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
         .run()
         .assert_exit_code(0);
     let all = syncline(["describe", path, "--json"]).run().assert_exit_code(0).json();
-    let find = |name: &str| all["processes"].as_array().unwrap().iter().find(|one| one["name"] == name).unwrap();
+    let find =
+        |name: &str| all["processes"].as_array().unwrap().iter().find(|one| one["name"] == name).unwrap();
     let (debtor, order) = (find("debtor"), find("order"));
     assert!(
         debtor["receives_from"]["order"].is_array() && debtor["sends_to"]["order"].is_array(),

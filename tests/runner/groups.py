@@ -127,6 +127,18 @@ GROUPS = {
         ("python", "postgres"),
         {"real deals": "scripts/systems tests/systems/real/deal_test.py"},
     ),
+    "real-bookkeeper": Group(
+        "a bookkeeper's month in Chromium, on Vendure and Tryton",
+        5,
+        ("python", "node", "browser"),
+        {"real bookkeeper": "scripts/systems tests/systems/real/bookkeeper_test.py"},
+    ),
+    "real-master-data": Group(
+        "customers and items between Odoo and Tryton",
+        5,
+        ("python", "postgres"),
+        {"real master data": "scripts/systems tests/systems/real/master_data_test.py"},
+    ),
     "real-regions": Group(
         "two regions on Redis, and a real Tryton",
         3,

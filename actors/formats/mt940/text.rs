@@ -70,6 +70,17 @@ pub(super) fn read_whole(text: &str) -> (String, String) {
     (parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" "), String::new())
 }
 
+/// Returns the other party's account: subfield 31, or what follows `/IBAN/` or `/CNTP/`.
+pub(super) fn read_party_account(text: &str) -> String {
+    if let Some(separator) = find_separator(text) {
+        return join_subfields(&split_subfields(text, separator), |number| number == 31).trim().to_owned();
+    }
+    let codes = split_codes(text);
+    let account =
+        codes.iter().find(|parts| matches!(parts[0], "IBAN" | "CNTP")).and_then(|parts| parts.get(1));
+    account.copied().unwrap_or_default().to_owned()
+}
+
 fn is_remittance(number: u8) -> bool {
     matches!(number, 20..=29 | 60..=63)
 }
@@ -102,12 +113,9 @@ fn split_subfields(text: &str, separator: char) -> Vec<(u8, String)> {
 
 fn join_subfields(subfields: &[(u8, String)], wanted: fn(u8) -> bool) -> String {
     let contents = subfields.iter().filter(|(number, _)| wanted(*number)).map(|(_, content)| content);
+    // One subfield that is too long for the narrow width does not make the bank's width the wide one.
     let [narrow, wide] = SUBFIELD_WIDTHS;
-    let width = if contents.clone().any(|content| content.trim_end().chars().count() > narrow) {
-        wide
-    } else {
-        narrow
-    };
+    let is_wide = contents.clone().any(|content| content.chars().count() == wide);
     let mut text = String::new();
     for content in contents {
         // A keyword of SEPA, such as `SVWZ+`, begins a new word also after a full subfield.
@@ -115,7 +123,8 @@ fn join_subfields(subfields: &[(u8, String)], wanted: fn(u8) -> bool) -> String 
             text.push(' ');
         }
         text.push_str(content);
-        if content.chars().count() < width {
+        let width = content.chars().count();
+        if width < wide && (is_wide || width != narrow) {
             text.push(' ');
         }
     }

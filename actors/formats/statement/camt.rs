@@ -262,6 +262,8 @@ impl CamtReader {
             is_continued: balances
                 .is_some_and(|(.., is_interim)| is_interim && kind == StatementKind::Camt053),
             entries: open.into_iter().map(|one| one.finish(xml)).collect::<Result<_, _>>()?,
+            former_account: None,
+            has_own_ids: false,
         });
         Ok(())
     }
@@ -405,12 +407,21 @@ fn read_line(
     }
     let (text, details) = (join_texts(read_remittance(transfer)), join_texts(details));
     let (text, details) = if text.is_empty() { (details, text) } else { (text, details) };
+    let code = codes.iter().find(|code| !code.is_empty()).map(|code| code.join("/")).unwrap_or_default();
+    let account = if amount < Decimal::ZERO {
+        ["RltdPties/CdtrAcct/Id/IBAN", "RltdPties/CdtrAcct/Id/Othr/Id"]
+    } else {
+        ["RltdPties/DbtrAcct/Id/IBAN", "RltdPties/DbtrAcct/Id/Othr/Id"]
+    };
     BankLine {
         amount,
+        kind: super::codes::read_camt(&code, amount > Decimal::ZERO),
+        doubt: None,
+        party_account: find_text(transfer, &account).to_owned(),
         is_reversal: matches!(find_text(entry, &["RvslInd"]), "true" | "1")
             || transfer.get("RtrInf").is_some()
             || codes.iter().flatten().any(|code| RETURNS.contains(code)),
-        code: codes.iter().find(|code| !code.is_empty()).map(|code| code.join("/")).unwrap_or_default(),
+        code,
         reference: read_reference(transfer).to_owned(),
         name: transfer.get("RltdPties").map_or("", |parties| find_text(parties, &party)).to_owned(),
         text,

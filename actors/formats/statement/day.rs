@@ -4,6 +4,7 @@
 
 mod collective;
 mod notified;
+mod returns;
 
 use std::collections::{HashMap, HashSet};
 use std::fmt::Write as _;
@@ -13,8 +14,9 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
+pub use self::returns::ReturnFinder;
 use super::matching::{self, Recognition};
-use super::{BankEntry, BankLine, BankStatement, IdSequence, StatementKind, is_reference, to_id};
+use super::{BankEntry, BankLine, BankStatement, IdSequence, LineKind, StatementKind, is_reference, to_id};
 
 /// The letters of a name that are compared. Each format cuts names at another length.
 const PARTY_LETTERS: usize = 12;
@@ -43,6 +45,8 @@ pub(super) struct EntryFacts {
     former_ids: Vec<String>,
     /// The id of the collective entry that contains it; usually empty.
     pub(super) within: String,
+    /// The other party's account, and then the numbers in its text.
+    marks: Vec<u64>,
 }
 
 /// The entries that one statement has on one booking day.
@@ -77,6 +81,8 @@ struct RecognizedEntry {
     is_new: bool,
     /// True if this statement is the first to give it a balance.
     is_placed_now: bool,
+    /// The day and the id of the credit that it takes back, or of the debit that may have taken it back.
+    counterpart: Option<(Date, String)>,
 }
 
 /// The news that a statement has for a day.
@@ -125,7 +131,8 @@ impl EntryFacts {
         let mut lines: Vec<(Decimal, String)> =
             entry.lines.iter().map(|line| (line.amount.normalize(), fold_line(line))).collect();
         lines.sort_unstable();
-        let name = if let [only] = &entry.lines[..] { &only.name } else { "" };
+        let is_single = entry.lines[1..].iter().all(|line| line.kind == LineKind::Fee);
+        let name = if is_single { &entry.lines[0].name } else { "" };
         Self {
             id,
             kind,
@@ -139,6 +146,7 @@ impl EntryFacts {
             doubt: String::new(),
             former_ids: Vec::new(),
             within: String::new(),
+            marks: returns::list_marks(entry),
         }
     }
 
@@ -157,9 +165,10 @@ impl EntryFacts {
         let (kind, notified) = (self.kind.name(), u8::from(self.is_notified));
         let before = self.before.map(|before| before.to_string()).unwrap_or_default();
         let former_ids = self.former_ids.join(" ");
+        let marks = self.marks.iter().map(|mark| format!("{mark:x}")).collect::<Vec<_>>().join(" ");
         let _ = writeln!(
             rows,
-            "{id},{kind},{amount},{before},{notified},{reference:x},{text:x},{party:x},{division:x},{doubt},{former_ids},{within}"
+            "{id},{kind},{amount},{before},{notified},{reference:x},{text:x},{party:x},{division:x},{doubt},{former_ids},{within},{marks}"
         );
     }
 
@@ -185,6 +194,13 @@ impl EntryFacts {
             doubt: doubt.to_owned(),
             former_ids: former_ids.split_whitespace().map(str::to_owned).collect(),
             within: cells.get(11).copied().unwrap_or_default().to_owned(),
+            marks: cells
+                .get(12)
+                .copied()
+                .unwrap_or_default()
+                .split_whitespace()
+                .map(number)
+                .collect::<Option<_>>()?,
         })
     }
 
@@ -226,6 +242,10 @@ impl<'s> DayPart<'s> {
             let place = match *balance {
                 Some(before) => format!("balance {}", before.normalize()),
                 None if is_reference(&entry.bank_reference) => format!("reference {}", entry.bank_reference),
+                // A table is no message: each export of the day has the same rows.
+                None if statement.kind == StatementKind::Table => {
+                    format!("text {}", fold_line(&entry.lines[0]))
+                }
                 None => format!("message {}", statement.origin),
             };
             let id = ids.take(&format!("{account}\n{day}\n{}\n{place}", entry.amount.normalize()));
@@ -290,7 +310,7 @@ impl BookingDay {
                     // The statement proves a doubtful notification.
                     (facts.before, facts.doubt) = (new.before, String::new());
                 }
-                return RecognizedEntry { facts, is_new: false, is_placed_now };
+                return RecognizedEntry { facts, is_new: false, is_placed_now, counterpart: None };
             }
             if let Recognition::Doubtful(at) = result {
                 self.entries[at].first_line_id().clone_into(&mut facts.doubt);
@@ -298,7 +318,7 @@ impl BookingDay {
             while self.places.contains_key(&facts.id) || !ids.insert(facts.id.clone()) {
                 facts.id = to_id(&facts.id);
             }
-            RecognizedEntry { is_placed_now: facts.before.is_some(), facts, is_new: true }
+            RecognizedEntry { is_placed_now: facts.before.is_some(), facts, is_new: true, counterpart: None }
         };
         let entries = part.facts.iter().zip(results).map(identify).collect();
         let mut outcome = DayOutcome { part, entries, adopted: Vec::new() };
@@ -387,10 +407,45 @@ impl<'p> DayOutcome<'p> {
         self.doubt_redated(other);
     }
 
+    /// Doubts the new entries that the same day has under the account's former name.
+    pub fn doubt_renamed(&mut self, former: &BookingDay) {
+        let results = matching::recognize(&self.part.facts, &former.entries, self.part.balances);
+        for (entry, result) in self.entries.iter_mut().zip(results).filter(|(entry, _)| entry.is_new) {
+            if let Recognition::Known(at) | Recognition::Doubtful(at) = result {
+                former.entries[at].first_line_id().clone_into(&mut entry.facts.doubt);
+            }
+        }
+    }
+
     /// Returns the place of each new entry, with the former id of its first line. If that id was imported, call [`DayOutcome::keep_former_ids`].
     pub fn list_former_ids(&self) -> Vec<(usize, &'p str)> {
         let entries = self.part.entries.iter().enumerate().filter(|(place, _)| self.entries[*place].is_new);
         entries.filter_map(|(place, entry)| Some((place, entry.former_ids.first()?.as_str()))).collect()
+    }
+
+    /// Returns the day and the amount of the entry at `place`.
+    pub fn describe_entry(&self, place: usize) -> (String, Decimal) {
+        (self.part.day(), self.part.entries[place].amount)
+    }
+
+    /// Doubts the entry at `place`, whose former id another transfer has.
+    pub fn doubt_former_id(&mut self, place: usize) {
+        self.entries[place].facts.doubt = self.part.entries[place].former_ids.concat();
+    }
+
+    /// Gives the new entries the ids that their file has for them, unless they are doubtful.
+    pub fn keep_own_ids(&mut self) {
+        for (place, _) in self.list_former_ids() {
+            if self.part.statement.has_own_ids && self.entries[place].facts.doubt.is_empty() {
+                self.keep_former_ids(place);
+            }
+        }
+    }
+
+    /// Returns the ids of the lines that no earlier file had.
+    pub fn list_new_ids(&self) -> Vec<String> {
+        let new = self.entries.iter().zip(&self.part.entries).filter(|(known, _)| known.is_new);
+        new.flat_map(|(known, entry)| known.facts.list_line_ids(entry)).collect()
     }
 
     /// Lets the lines of the entry at `place` keep the ids under which they were imported.
@@ -430,13 +485,21 @@ impl<'p> DayOutcome<'p> {
         let all = self.entries.into_iter().zip(entries.iter().zip(facts));
         all.filter(|(known, (_, new))| known.facts.division == new.division).flat_map(
             move |(known, (entry, _))| {
-                let ids = known.facts.list_line_ids(entry);
+                let (ids, is_debit) = (known.facts.list_line_ids(entry), known.facts.is_debit());
                 let doubt = Some(known.facts.doubt).filter(|doubt| !doubt.is_empty());
-                entry
-                    .lines
-                    .iter()
-                    .zip(ids)
-                    .map(move |(line, id)| (statement.write_line(entry, line, &id), doubt.clone()))
+                entry.lines.iter().zip(ids).map(move |(line, id)| {
+                    let counterpart = known.counterpart.as_ref().filter(|_| line.kind != LineKind::Fee);
+                    let line = match counterpart {
+                        Some((_, credit)) if is_debit => statement.write_line(entry, line, &id, Some(credit)),
+                        Some((day, _)) => {
+                            let doubt =
+                                Some(format!("a debit of {day} in an earlier file may have taken it back"));
+                            statement.write_line(entry, &BankLine { doubt, ..line.clone() }, &id, None)
+                        }
+                        None => statement.write_line(entry, line, &id, None),
+                    };
+                    (line, doubt.clone())
+                })
             },
         )
     }

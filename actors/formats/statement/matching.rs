@@ -8,7 +8,6 @@ use std::collections::{HashMap, VecDeque};
 
 use rust_decimal::Decimal;
 
-use super::StatementKind;
 use super::day::EntryFacts;
 
 /// The result for one entry of a statement.
@@ -228,7 +227,7 @@ impl EntryMatcher<'_> {
 
     fn relate(&self, entry: &EntryFacts, at: usize) -> EntryRelation {
         let known = &self.known[at];
-        let is_same_standard = (entry.kind == StatementKind::Mt940) == (known.kind == StatementKind::Mt940);
+        let is_same_standard = entry.kind.standard() == known.kind.standard();
         EntryRelation {
             zone: self.zones[at],
             is_other_kind: entry.kind != known.kind,

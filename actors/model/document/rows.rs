@@ -55,6 +55,38 @@ pub fn parse_delimiter(text: &str) -> Option<u8> {
     }
 }
 
+/// The errors that spreadsheets show in a cell, in English, German and French.
+const ERROR_CELLS: [&str; 17] = [
+    "#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NAME?", "#NUM!", "#NULL!", "#SPILL!", "#CALC!", "#ERROR!",
+    "#NV", "#BEZUG!", "#WERT!", "#ZAHL!", "#VALEUR!", "#NOM?", "#NOMBRE!",
+];
+
+/// Returns the cause if a spreadsheet has put an error into a cell, or has rounded a long number to one such as `4.93511E+12`.
+pub fn describe_spoiled(column: &str, cell: &str) -> Option<String> {
+    let cell = cell.trim();
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let why = match cell.as_bytes().first()? {
+        b'#' if ERROR_CELLS.contains(&cell) || (cell.len() >= 3 && cell.bytes().all(|byte| byte == b'#')) => {
+            "a spreadsheet's error: correct the cell"
+        }
+        b'E' if cell.len() == 7 && cell.strip_prefix("Err:").is_some_and(is_digits) => {
+            "a spreadsheet's error: correct the cell"
+        }
+        b'1'..=b'9' => {
+            let (digits, exponent) = cell.split_once("E+")?;
+            let decimals =
+                digits[1..].strip_prefix(['.', ',']).unwrap_or(if digits.len() == 1 { "0" } else { "" });
+            // Spreadsheets write numbers of up to 11 digits in full.
+            let is_long = exponent.parse::<u16>().is_ok_and(|exponent| exponent >= 11);
+            (is_long && is_digits(decimals)).then_some(
+                "a number that a spreadsheet has rounded: format the column as text, and enter it again",
+            )?
+        }
+        _ => return None,
+    };
+    Some(format!("`{cell}` in the column `{column:.80}` is {why}"))
+}
+
 /// A row of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Row {

@@ -179,3 +179,8 @@ changes:
   - version: 2
     fixes: money
     note: A refund of shipping comes off the account for shipping, and a person is asked if a shop cancels a shipment that is booked.
+  - version: 2
+    fixes: money
+    note: >-
+      The source `bank` reads statements as banks give them. A failed transfer no longer pays, a returned one is noticed, and a transfer from
+      another payer than the invoice's customer waits for a person, whose decision teaches that payer.

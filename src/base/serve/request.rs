@@ -24,8 +24,17 @@ use crate::telemetry::{self, trace};
 /// `Retry-After` of a request that timed out, in seconds.
 const RETRY_AFTER: u64 = 2;
 
-/// Routes that accept or build large files. They have their own timeouts for a stalled body.
-const LONG: [&str; 6] = [
+/// Routes that accept or build large files, or wait for another system. They have their own timeouts.
+const LONG: [&str; 15] = [
+    "/edits",
+    "/setup",
+    "/receivables",
+    "/receivables.csv",
+    "/v1/receivables",
+    "/v1/fetch",
+    "/v1/connectors/{name}/check",
+    "/v1/statements",
+    "/statements",
     "/v1/batches/{source}",
     "/v1/audit/export",
     "/v1/audit/check",

@@ -3,17 +3,20 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use syncline_actors::format::statement::{self, STATEMENT_BYTES_MAX};
 use syncline_actors::format::{BodyFormat, FormatKind};
 use syncline_actors::money::MoneyAmount;
 use syncline_actors::value::Value;
 use syncline_books::{TieOutFacts, TieOutPlan};
 use syncline_ingress::rehearse::files::{Rehearsal, RehearsedMessage};
+use syncline_ingress::{StatementUpload, read_statement_files};
 use syncline_integration::Integration;
 
 use crate::cli::CliError;
+use crate::cli::statement::read_file;
 
-/// Maximum size of a file in bytes.
-const FILE_MAX: u64 = 256 << 20;
+const UNBALANCED: &str =
+    "A statement has no balances, so a line that the file lacks is noticed only if the ledger has it.";
 
 /// Adds the receipts and returns of each file to the facts. Takes the company's source for CSV out of the integration.
 pub(super) async fn read_files(
@@ -22,15 +25,27 @@ pub(super) async fn read_files(
     paths: &[PathBuf],
     facts: &mut TieOutFacts,
 ) -> Result<(), CliError> {
-    let (tables, others): (Vec<&PathBuf>, Vec<&PathBuf>) = paths.iter().partition(|path| {
-        path.extension().is_some_and(|ending| {
+    let bank = integration.sources.get(&*plan.bank).filter(|source| source.takes_only_statements());
+    let format =
+        bank.map_or_else(|| BodyFormat::of(FormatKind::Statement), |source| source.preset.format.clone());
+    // The source of an older integration maps each row by itself.
+    let is_mapped = |path: &&PathBuf| {
+        let ending = path.extension().filter(|_| bank.is_none());
+        ending.is_some_and(|ending| {
             ["csv", "tsv", "xlsx"].iter().any(|known| ending.eq_ignore_ascii_case(known))
         })
-    });
+    };
+    let (tables, others): (Vec<&PathBuf>, Vec<&PathBuf>) = paths.iter().partition(is_mapped);
+    let mut statements = Vec::new();
     for path in others {
-        add_statements(plan, &read_file(path)?, facts)
-            .map_err(|why| refuse(path, &why).fix("it must be camt or MT940, or have the ending .csv"))?;
+        let upload = StatementUpload { content: read_file(path)?.into(), ..StatementUpload::default() };
+        let (files, unread) = read_statement_files(&format, &upload, STATEMENT_BYTES_MAX);
+        if let Some(first) = unread.lines.first() {
+            return Err(refuse(path, &first.why).fix("`syncline statement import --preview` says more"));
+        }
+        statements.extend(files.into_iter().flat_map(|file| file.statements));
     }
+    add_statements(plan, &statement::to_value(&statements), facts).map_err(CliError::input)?;
     let Some(first) = tables.first() else { return Ok(()) };
     let source = integration
         .sources
@@ -63,7 +78,7 @@ pub(super) async fn read_files(
             })?;
         }
     }
-    facts.add_limit("A statement as CSV has no balances, so a line that the file lacks is noticed only if the ledger has it.");
+    facts.add_limit(UNBALANCED);
     Ok(())
 }
 
@@ -71,20 +86,7 @@ fn refuse(path: &Path, why: &str) -> CliError {
     CliError::input(format!("cannot read {}: {why}", path.display()))
 }
 
-fn read_file(path: &Path) -> Result<Vec<u8>, CliError> {
-    if std::fs::metadata(path).is_ok_and(|file| file.len() > FILE_MAX) {
-        return Err(
-            refuse(path, &format!("it is larger than {} MiB", FILE_MAX >> 20)).fix("give it in parts")
-        );
-    }
-    std::fs::read(path).map_err(|error| refuse(path, &error.to_string()))
-}
-
-fn add_statements(plan: &TieOutPlan, file: &[u8], facts: &mut TieOutFacts) -> Result<(), String> {
-    let read = BodyFormat::of(FormatKind::Statement)
-        .read(file, file.len(), None)
-        .map_err(|error| error.to_string())?
-        .value;
+fn add_statements(plan: &TieOutPlan, read: &Value, facts: &mut TieOutFacts) -> Result<(), String> {
     for statement in read.get("statements").and_then(Value::as_list).unwrap_or_default() {
         for line in statement.get("lines").and_then(Value::as_list).unwrap_or_default() {
             let get = |name| line.get(name).cloned().unwrap_or_default();
@@ -93,7 +95,15 @@ fn add_statements(plan: &TieOutPlan, file: &[u8], facts: &mut TieOutFacts) -> Re
                 &get("currency").to_plain_text(),
             )
             .map_err(|error| error.to_string())?;
-            if amount.amount.is_sign_positive() || get("reversal").as_bool() == Some(true) {
+            if let Some(doubt) = get("doubt").as_text() {
+                facts.add_limit(&format!(
+                    "A line of {} on {} is left out, because {doubt}.",
+                    get("amount").to_plain_text(),
+                    get("date").to_plain_text()
+                ));
+            } else if get("kind") != "fee".into()
+                && (amount.amount.is_sign_positive() || get("kind") == "return".into())
+            {
                 let known = [
                     ("date", get("date")),
                     ("amount", amount.into()),
@@ -104,6 +114,9 @@ fn add_statements(plan: &TieOutPlan, file: &[u8], facts: &mut TieOutFacts) -> Re
             } else {
                 facts.extend_statements(&get("date").to_plain_text());
             }
+        }
+        if statement.get("closing").is_none_or(Value::is_null) {
+            facts.add_limit(UNBALANCED);
         }
         facts.extend_statements(statement.path("closing.date").and_then(Value::as_text).unwrap_or_default());
     }

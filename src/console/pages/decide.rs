@@ -42,7 +42,7 @@ pub(super) fn path(id: &str) -> String {
 /// Renders the page. `typed` is the person's earlier input, if it was refused with `problem`.
 pub(super) fn render_page(
     entity: &EntityInfo,
-    exception: &ExceptionInfo,
+    (exception, offer): (&ExceptionInfo, &Markup),
     may_decide: bool,
     (typed, problem): (&SubmittedValues, Option<&str>),
 ) -> Markup {
@@ -59,6 +59,7 @@ pub(super) fn render_page(
         @if let Some(problem) = problem { p.said role="alert" { (localize(&problem.replace('`', ""))) } }
         div.split {
             div {
+                (offer)
                 @match &exception.form {
                     Some(form) if may_decide && !form.choices.is_empty() => (render_decision(&exception.id, form, typed, DECIDE)),
                     _ if !may_decide => p.quiet { "You can view this but not decide. Ask an operator." },

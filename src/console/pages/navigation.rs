@@ -7,6 +7,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use maud::{Markup, html};
 use syncline_api::{ConnectorInfo, ConsoleStatus, KnownFault, SignInStatus};
+use syncline_base::config::Role;
 
 use super::inbox::format::{format_count, format_number};
 use super::visitor::Visitor;
@@ -23,22 +24,26 @@ tokio::task_local! {
 /// Maximum number of systems that the banner names.
 const NAMED_MAX: usize = 3;
 
-/// The pages under their headings: address and name. `tests/browser.rs` visits each of them.
+/// The pages under their headings: address and name. `tests/browser.rs` visits each of them. Those without a heading are finance's; the
+/// others are folded, except for admins.
 const PAGES: &[(&str, &[(&str, &str)])] = &[
     (
         "",
         &[
             ("/exceptions", "Inbox"),
             ("/approvals", "Approvals"),
+            ("/statements", "Bank"),
+            ("/receivables", "Receivables"),
             ("/records", "Records"),
             ("/close", "Month close"),
-            ("/activity", "Activity"),
-            ("/evidence", "Evidence"),
+            ("/setup", "Set-up"),
         ],
     ),
     (
         "Reports",
         &[
+            ("/activity", "Activity"),
+            ("/evidence", "Evidence"),
             ("/figures", "Figures"),
             ("/processes", "Processes"),
             ("/slo", "Objectives"),
@@ -105,9 +110,9 @@ fn count_waiting(path: &str) -> u64 {
 
 /// Renders the navigation. On a small screen the button "Menu" opens it, which needs no script.
 pub(super) fn render_navigation(visitor: &Visitor) -> Markup {
-    html! {
-        nav id="menu" popover aria-label="Pages" {
-            @for (heading, pages) in PAGES {
+    let render = |groups: &[(&str, &[(&str, &str)])]| {
+        html! {
+            @for (heading, pages) in groups {
                 @if !heading.is_empty() { p { (heading) } }
                 @for (path, name) in *pages {
                     @let waiting = count_waiting(path);
@@ -116,6 +121,16 @@ pub(super) fn render_navigation(visitor: &Visitor) -> Markup {
                     }
                 }
             }
+        }
+    };
+    let (first, others) = PAGES.split_at(1);
+    let is_within =
+        others.iter().flat_map(|(_, pages)| *pages).any(|(path, _)| belongs_to(&visitor.path, path));
+    html! {
+        nav id="menu" popover aria-label="Pages" {
+            (render(first))
+            @if visitor.who.1.role == Role::Admin { (render(others)) }
+            @else { details open[is_within] { summary { "More" } (render(others)) } }
             @if visitor.is_signed_in {
                 form.out method="post" action="/logout" {
                     a href="/account" { span { (visitor.who.0) } }

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde_json::json;
 use syncline_api::patterns::{ENTITY, EXCEPTION, NOT_BLANK};
 use syncline_api::{self as types, MessageOutcome, Page};
-use syncline_base::config::Role::{Admin, Agent, Viewer};
+use syncline_base::config::Role::{Admin, Agent, Operator, Viewer};
 
 use super::builder::{ApiBuilder, JSON, describe_bytes};
 use crate::schema::refer_to;
@@ -25,6 +25,7 @@ pub(super) fn add_all(api: &mut ApiBuilder) {
     add_privacy(api);
     add_reports(api);
     add_audit(api);
+    add_finance(api);
     add_systems(api);
     add_reconciliation(api);
     add_sync(api);
@@ -319,6 +320,56 @@ fn add_audit(api: &mut ApiBuilder) {
         .option("heads", "With `yes`, the node's own signed heads are checked instead of the body.")
         .body_as(BYTES, describe_bytes())
         .answer::<types::EvidenceCheck>();
+}
+
+fn add_finance(api: &mut ApiBuilder) {
+    api.tag = "Finance";
+    api.post(
+        "/v1/statements",
+        "import_statement",
+        "Import a bank statement, and wait a few seconds for its lines to be booked.",
+    )
+    .option("source", "The source, if several take statements.")
+    .option("account", "The declared account of a table that fits several.")
+    .choice("preview", &["yes"], "Store nothing.")
+    .body_as(BYTES, describe_bytes())
+    .answer::<types::StatementReport>();
+    api.get(
+        "/v1/mappings",
+        "get_mapping",
+        "Ask the ERP for the values of the row for which an exception waits.",
+    )
+    .role(Operator)
+    .parameter(
+        "query",
+        "exception",
+        json!({"type": "string", "pattern": EXCEPTION, "description": "`kind/key#number`."}),
+        true,
+    )
+    .problems(&[404, 409])
+    .answer::<types::MappingOffer>();
+    api.get("/v1/edits", "list_edits", "List the mappings and layouts that were added in the console.")
+        .role(Operator)
+        .answer::<Page<types::ConsoleEdit>>();
+    api.post(
+        "/v1/edits",
+        "submit_edit",
+        "Deploy a mapping or a layout. Send it again while its status is `checking`.",
+    )
+    .body::<types::EditRequest>()
+    .answer::<types::DeploymentReview>();
+    api.post("/v1/fetch", "fetch_orders", "Read one order, or those of some days, from a shop.")
+        .body::<types::FetchRequest>()
+        .answer::<types::FetchReport>();
+    api.get(
+        "/v1/receivables",
+        "age_receivables",
+        "Read the open invoices from each ERP, by customer and age.",
+    )
+    .problems(&[409])
+    .answer::<Page<types::AgeingTable>>();
+    api.post("/v1/connectors/{name}/check", "check_connector", "Run a connector's checks, which only read.")
+        .answer::<Page<types::SetupFinding>>();
 }
 
 fn add_systems(api: &mut ApiBuilder) {

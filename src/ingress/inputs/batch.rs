@@ -30,6 +30,7 @@ use syncline_model::value::Value;
 use crate::pipeline::fate::Fate;
 use crate::pipeline::feed::{FeedItem, FeedSender};
 use crate::pipeline::receiver::SourceReceiver;
+use crate::pipeline::statements::upload::{StatementUpload, to_batch_report};
 use crate::rows::{Header, Row, RowFormat};
 use crate::source::SourceDef;
 use crate::source::columns::ReadColumns;
@@ -87,6 +88,14 @@ async fn serve(
         })
     })?;
     ingress.rights.check(&who, ActionKind::Send, source, None).await?;
+    if receiver.source.takes_only_statements() {
+        let content = axum::body::to_bytes(body, ingress.body_max(receiver)).await;
+        let content =
+            content.map_err(|error| HttpProblem::bad_request(format!("the file cannot be read: {error}")))?;
+        let upload =
+            StatementUpload { source: Some(source.to_owned()), content, ..StatementUpload::default() };
+        return Ok(to_batch_report(&ingress.import_statements(&who, upload).await?));
+    }
     let sender = sender::name(&receiver.source.name, &who.0).into();
     let reader = RowReader::new(&receiver.source, BatchParameters::parse(parameters)?)?;
     let mut import = Import::new(ingress, receiver, sender, reader);
@@ -345,6 +354,9 @@ impl<'i> Import<'i> {
         let source = &self.receiver.source;
         let (mut header, read) = (Header::read(row)?, ReadColumns::find(source, &self.reader.message));
         header.adopt_names(&read.names);
+        if !read.may_read_any {
+            header.limit_to(&read.names);
+        }
         if read.needs_names {
             let names = header.names().join(",").replace(char::is_control, " ");
             self.reader.columns = HeaderValue::from_bytes(names.as_bytes()).ok();

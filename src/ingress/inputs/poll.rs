@@ -41,7 +41,29 @@ impl Ingress {
         self.store_page_asked_at(source, self.clock.now(), cursor, result).await
     }
 
-    /// Does the same for a call that left no earlier than `asked_at`, from which a poll with `by:` counts its overlap.
+    /// Stores the `items` that a person has had read from a polled source. The poll's cursor stays as it is.
+    ///
+    /// # Errors
+    /// See [`PollError`].
+    pub async fn store_fetched(&self, source: &str, page: &Value) -> Result<FateCounts, PollError> {
+        let polled =
+            self.receivers.get(source).and_then(|receiver| Some((receiver, receiver.source.poll.as_ref()?)));
+        let (receiver, poll) =
+            polled.ok_or_else(|| PollError::Unusable(format!("source `{source}` is not polled")))?;
+        let items = page.get("items").and_then(Value::as_list).unwrap_or_default();
+        let pieces = items
+            .iter()
+            .map(|item| poll.to_piece(item))
+            .collect::<Result<Vec<_>, _>>()
+            .map_err(PollError::Unusable)?;
+        let sender = FeedSender { name: &receiver.source.name, by: None };
+        let fates = Box::pin(self.feed(receiver, sender, &pieces, receiver.source.class)).await;
+        let mut counts = FateCounts::default();
+        fates.map_err(PollError::Later)?.into_iter().for_each(|(fate, _)| counts.add(fate));
+        Ok(counts)
+    }
+
+    /// Does the same as [`Ingress::store_page`] for a call that left no earlier than `asked_at`, from which a poll with `by:` counts its overlap.
     ///
     /// # Errors
     /// See [`PollError`].

@@ -14,6 +14,7 @@ use syncline_base::clock::SystemClock;
 use syncline_base::deliver::{Deliver, DeliverError, Priority, Reply};
 use syncline_base::folder::{FileVersion, FolderPart};
 use syncline_base::problem::HttpProblem;
+use syncline_formats::statement::LineFate;
 use syncline_model::builtin::{STATEMENT_CHAIN, STATEMENT_DAY};
 use syncline_model::decision::{Answer, Verdict};
 use syncline_model::envelope::{Body, Envelope};
@@ -22,10 +23,11 @@ use syncline_model::outbox::QUARANTINE;
 use syncline_model::value::Value;
 
 use crate::inputs::poll::PollError;
+use crate::pipeline::feed::FeedSender;
 use crate::pipeline::gate::Schemas;
 use crate::source::SourceDef;
 use crate::verify::KeyRequest;
-use crate::{Ingress, IngressDeps, IngressLimits, SenderApi, StoredMessages};
+use crate::{Ingress, IngressDeps, IngressLimits, SenderApi, StatementUpload, StoredMessages};
 
 /// Maximum size of a file, in bytes.
 const FILE_MAX: usize = 16 << 20;
@@ -109,7 +111,9 @@ impl Rehearsal {
     /// # Errors
     /// It does not read files, or also gets webhooks, for which it needs its secrets.
     pub fn new(source: SourceDef, schemas: Schemas) -> Result<Self, String> {
-        if source.sends || (source.watch.is_none() && source.batch.is_none()) {
+        if source.sends
+            || (source.watch.is_none() && source.batch.is_none() && !source.takes_only_statements())
+        {
             return Err(format!("source `{}` does not only read files", source.name));
         }
         let (listener, name) = (Arc::new(MessageCollector::default()), source.name.clone());
@@ -149,11 +153,27 @@ impl Rehearsal {
     /// # Errors
     /// Why none of it can be read.
     pub async fn read_bytes(&self, name: &str, content: &[u8]) -> Result<Vec<RehearsedMessage>, String> {
+        let receiver = self.ingress.receivers.get(&self.source).ok_or("the source is not served")?;
+        if receiver.source.takes_only_statements() {
+            let upload =
+                StatementUpload { content: Bytes::copy_from_slice(content), ..StatementUpload::default() };
+            let report = self
+                .ingress
+                .take_upload(receiver, FeedSender { name: &self.source, by: None }, &upload)
+                .await;
+            let refused = report
+                .map_err(|error| error.to_string())?
+                .lines
+                .into_iter()
+                .filter(|line| line.fate == LineFate::Refused);
+            let mut messages = std::mem::take(&mut *self.listener.0.lock());
+            messages.extend(refused.map(|line| RehearsedMessage::Quarantined(line.why)));
+            return Ok(messages);
+        }
         let file = FileVersion { name: name.to_owned(), id: "test".to_owned(), ..FileVersion::default() };
         let data = STANDARD.encode(content);
         let part = FolderPart { file: Some(file), data, is_last: true, ..FolderPart::default() };
         let part = serde_json::to_value(part).map_err(|error| error.to_string())?;
-        let receiver = self.ingress.receivers.get(&self.source).ok_or("the source is not served")?;
         let stored = self.ingress.store_part(receiver, &Value::Null, &Value::from(&part)).await;
         if let Err(PollError::Unusable(why) | PollError::Later(why)) = stored {
             return Err(why);

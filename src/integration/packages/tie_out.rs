@@ -7,6 +7,7 @@ use jiff::tz::TimeZone;
 use syncline_books::{READ_FIGURES, SystemPart, TieOutPlan, TieOutSystem};
 use syncline_connector::contract::ConnectorDef;
 use syncline_model::document::YamlNode;
+use syncline_model::document::table::Tables;
 
 use super::company::{CompanyFile, LegalEntity};
 use super::plan::PackageInstance;
@@ -78,6 +79,7 @@ pub(super) fn plan_tie_outs(
             systems,
             payments: company.qualify(PAYMENTS, '_'),
             bank: company.qualify(BANK, '_'),
+            skus: BTreeMap::new(),
         })
     };
     file.companies.iter().filter_map(plan).collect()
@@ -100,7 +102,13 @@ fn list_sources(documents: &BTreeMap<String, YamlNode>, system: &str, processes:
 pub(crate) fn complete_plans(
     mut plans: Vec<TieOutPlan>,
     connectors: &BTreeMap<Arc<str>, ConnectorDef>,
+    tables: &Tables,
 ) -> Vec<TieOutPlan> {
+    let rows = tables.get("skus").into_iter().flat_map(|table| table.iter_rows());
+    let skus: BTreeMap<_, _> = rows
+        .filter_map(|row| Some((row.get("sku")?.to_plain_text(), row.get("erp_sku")?.to_plain_text())))
+        .collect();
+    plans.iter_mut().for_each(|plan| plan.skus.clone_from(&skus));
     let planned: BTreeSet<String> =
         plans.iter().flat_map(|plan| &plan.systems).map(|system| system.name.clone()).collect();
     let others = connectors

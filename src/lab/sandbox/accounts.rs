@@ -19,8 +19,14 @@ use super::call::{
     RecordSet, RepeatBehaviour, System, VendorCall, VendorOperation, VendorOutcome, VendorReply,
 };
 
-const READS: [&str; 5] =
-    ["read_invoice", "find_documents", "find_invoices", "list_changed_invoices", "read_figures"];
+const READS: [&str; 6] = [
+    "read_invoice",
+    "find_documents",
+    "find_invoices",
+    "list_changed_invoices",
+    "list_receivables",
+    "read_figures",
+];
 const WRITES: [&str; 11] = [
     "ensure_customer",
     "issue_invoice",
@@ -63,6 +69,7 @@ impl SimulatedErp {
             "book_refund" => self.documents.book_money(input, "credit_note_id", at),
             "read_invoice" => self.documents.read_invoice(&read_text(input, "id")),
             "find_invoices" => Ok(self.documents.find_invoices(list(input, "numbers"))),
+            "list_receivables" => Ok(self.documents.list_receivables()),
             "list_changed_invoices" => Ok(self.documents.list_changes(input)),
             "find_documents" => {
                 let sale = read_text(input, "reference");

@@ -10,7 +10,7 @@ use syncline_host::timer::{self, TimerDriver};
 use syncline_intake::IntakeDeps;
 use syncline_operations::OperationsService;
 use syncline_tasks::deadlines::{BacklogDelivery, PatientTimers};
-use syncline_tasks::deployment::DeploymentFollower;
+use syncline_tasks::deployment::{DeploymentFollower, hash_edits};
 use syncline_tasks::intake::IntakeNode;
 use syncline_tasks::monitor::Monitor;
 use syncline_tasks::notices::{NoticePlan, Notifier};
@@ -131,7 +131,15 @@ impl Startup<'_> {
         let follower =
             DeploymentFollower::new(sources, node, &operator.config_hash, operator.cluster.clone());
         let (wanted, outdated) = watch::channel(false);
-        self.tasks.spawn_cancellable("deployments", follower.clone().run(wanted));
+        self.tasks.spawn_cancellable("deployments", follower.clone().run(wanted.clone()));
+        let edits = DeploymentFollower::new(
+            sources,
+            node,
+            &hash_edits(&operator.deployments.edits),
+            operator.cluster.clone(),
+        );
+        self.tasks.spawn_cancellable("edits", edits.clone().run(wanted));
+        self.tasks.spawn_cancellable("answered exceptions", Arc::new(operator.clone()).resume_edited(edits));
         (follower, outdated)
     }
 

@@ -82,6 +82,14 @@ impl Machine {
         Ok(deployment::load(&self.journal).await?)
     }
 
+    /// Returns the edits that people have made in the console.
+    ///
+    /// # Errors
+    /// If the store does not answer.
+    pub async fn load_edits(&self) -> Result<Vec<syncline_api::ConsoleEdit>, Error> {
+        Ok(deployment::load_edits(&self.journal).await?)
+    }
+
     /// Returns true if this node has run `deployment` before.
     ///
     /// # Errors

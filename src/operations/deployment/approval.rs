@@ -25,9 +25,10 @@ use syncline_api::{
 use syncline_base::clock::seed;
 use syncline_base::deliver::{Deliver as _, Priority};
 use syncline_host::DEPLOYMENT_REVIEW;
-use syncline_integration::package;
 use syncline_integration::review::{compare_texts, list_changed_files};
+use syncline_integration::{edits, package};
 use syncline_journal::JournalHead;
+use syncline_tasks::deployment::DeploymentKind;
 
 use super::in_force::RulesInForce;
 use super::proposal::{DeploymentProposal, Signatory, StoredReview};
@@ -42,6 +43,9 @@ const ENDED_LISTED: usize = 10;
 
 /// Number of deployments that are read from the store at a time.
 const PAGE: usize = 500;
+
+/// A deployment with the rules that judge it.
+pub(super) type CheckedDraft = (Arc<RulesInForce>, Replacement, DeploymentProposal);
 
 #[syncline_macros::async_impl]
 impl OperateDeployments for OperationsService {
@@ -62,28 +66,7 @@ impl OperateDeployments for OperationsService {
         who: &Principal,
         ask: DeployRequest,
     ) -> Result<DeploymentReview, Refusal> {
-        let Some((rules, change, proposal)) = self.draft(who, ask).await? else {
-            return Ok(DeploymentReview::default());
-        };
-        let verdict = proposal.judge(&rules, self.clock.now());
-        if !verdict.refusals.is_empty() {
-            return Err(Refusal::Forbidden(format!(
-                "nothing was applied: {}",
-                verdict.refusals.join(". Also, ")
-            )));
-        }
-        if verdict.is_clear() {
-            let state = self.load_deployment().await?;
-            self.record_deployment(&state, (&who.0, &proposal.by.act.reason, None), Some(change)).await?;
-            self.settle_reviews().await;
-            return Ok(self.hide_effects(proposal.describe(DeploymentStatus::Deployed, verdict)));
-        }
-        if !verdict.needs.is_empty() {
-            proposal.by.check_listed()?;
-        }
-        let id = self.store_review(who, (&change, &proposal), &verdict).await?;
-        self.release(&id, &rules).await?;
-        Ok(self.show_review(who, &self.load_review(&id).await?, &rules))
+        self.submit_draft(who, self.draft(who, ask).await?).await
     }
 
     async fn list_deployments(&self, who: &Principal) -> Result<Vec<DeploymentReview>, Refusal> {
@@ -140,11 +123,7 @@ impl OperateDeployments for OperationsService {
 
 impl OperationsService {
     /// Checks a request. Returns `None` while the check runs.
-    async fn draft(
-        &self,
-        who: &Principal,
-        ask: DeployRequest,
-    ) -> Result<Option<(Arc<RulesInForce>, Replacement, DeploymentProposal)>, Refusal> {
+    async fn draft(&self, who: &Principal, ask: DeployRequest) -> Result<Option<CheckedDraft>, Refusal> {
         self.rights.check(who, ActionKind::Manage, WHAT)?;
         let state = self.load_deployment().await?;
         let rules = self.load_rules(&state).await?;
@@ -152,16 +131,58 @@ impl OperationsService {
         if !rules.may_deploy(&by.as_caller()) {
             return Err(Refusal::Forbidden(format!("the rules in force do not let `{}` deploy", who.0)));
         }
-        let is_undo = matches!(ask, DeployRequest::Undo { .. });
+        let (reason, is_undo) = (ask.reason().to_owned(), matches!(ask, DeployRequest::Undo { .. }));
         let Some(change) = self.find_replacement(&state, ask).await? else {
             return Err(Refusal::Malformed("`end` deploys no files: send it to /v1/integration".to_owned()));
         };
+        self.check_change(who, rules, change, (&reason, is_undo)).await
+    }
+
+    /// Checks files that `who` may deploy. Returns `None` while the check runs.
+    pub(super) async fn check_change(
+        &self,
+        who: &Principal,
+        rules: Arc<RulesInForce>,
+        change: Replacement,
+        (reason, is_undo): (&str, bool),
+    ) -> Result<Option<CheckedDraft>, Refusal> {
+        let by = Signatory::new(who, &rules, reason, self.clock.now());
         let Some((facts, findings)) = self.poll_check(&rules, &change).await.transpose()? else {
             return Ok(None);
         };
         let (hash, instead_of) = (change.hash.clone(), change.former_hash.clone());
         let facts = DeploymentFacts { is_undo, ..facts };
         Ok(Some((rules, change, DeploymentProposal { hash, instead_of, by, facts, findings })))
+    }
+
+    /// Applies checked files, or lets them wait, as the policy says.
+    pub(super) async fn submit_draft(
+        &self,
+        who: &Principal,
+        draft: Option<CheckedDraft>,
+    ) -> Result<DeploymentReview, Refusal> {
+        let Some((rules, change, proposal)) = draft else {
+            return Ok(DeploymentReview::default());
+        };
+        let verdict = proposal.judge(&rules, self.clock.now());
+        if !verdict.refusals.is_empty() {
+            return Err(Refusal::Forbidden(format!(
+                "nothing was applied: {}",
+                verdict.refusals.join(". Also, ")
+            )));
+        }
+        if verdict.is_clear() {
+            let state = self.load_deployed(DeploymentKind::of(&change.hash)).await?;
+            self.record_deployment(&state, (&who.0, &proposal.by.act.reason, None), Some(change)).await?;
+            self.settle_reviews().await;
+            return Ok(self.hide_effects(proposal.describe(DeploymentStatus::Deployed, verdict)));
+        }
+        if !verdict.needs.is_empty() {
+            proposal.by.check_listed()?;
+        }
+        let id = self.store_review(who, (&change, &proposal), &verdict).await?;
+        self.release(&id, &rules).await?;
+        Ok(self.show_review(who, &self.load_review(&id).await?, &rules))
     }
 
     /// Stores a deployment that must wait. If the same person's same files wait already, only their findings are renewed.
@@ -252,7 +273,7 @@ impl OperationsService {
             None => act.reason.clone(),
             Some(names) => format!("{} (approved by {names})", act.reason),
         };
-        let state = self.load_deployment().await?;
+        let state = self.load_deployed(DeploymentKind::of(&review.proposal.hash)).await?;
         self.record_deployment(&state, (&act.by, &reason, approved_by), Some(to_replacement(&review)))
             .await?;
         self.send_review_event(id, "deployed", Vec::new()).await?;
@@ -277,11 +298,12 @@ impl OperationsService {
         if review.state.ending.is_some() {
             return Ok(review);
         }
-        let in_force = self.load_deployment().await?;
+        let kind = DeploymentKind::of(&review.proposal.hash);
+        let in_force = self.load_deployed(kind).await?;
         let event = match text(&in_force, "hash") {
             Some(hash) if hash == review.proposal.hash => "deployed",
             Some(hash) if hash != review.proposal.instead_of => "outdated",
-            None if self.config_hash != review.proposal.instead_of => {
+            None if kind == DeploymentKind::Files && self.config_hash != review.proposal.instead_of => {
                 let why = "this node runs other files than the one that took the deployment; ask that one";
                 return Err(Refusal::Conflict(why.to_owned()));
             }
@@ -359,8 +381,12 @@ fn to_replacement(review: &StoredReview) -> Replacement {
 }
 
 fn compare_files(change: &Replacement) -> Result<Vec<ChangedFile>, Refusal> {
-    let old = package::unpack(&change.former_files).map_err(Refusal::Broken)?;
-    let new = package::unpack(&change.files).map_err(Refusal::Broken)?;
+    let unpack = |packed| {
+        package::unpack(packed)
+            .map(|files| edits::apply(&files, &edits::read(&files)))
+            .map_err(Refusal::Broken)
+    };
+    let (old, new) = (unpack(&change.former_files)?, unpack(&change.files)?);
     let compare = |name: &str| {
         let [before, after] = [&old, &new].map(|files| files.get(name).map_or("", String::as_str));
         ChangedFile { name: name.to_owned(), diff: compare_texts(before, after) }

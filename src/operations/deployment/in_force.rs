@@ -7,10 +7,11 @@ use std::time::Duration;
 use syncline_actors::entity::State;
 use syncline_actors::process::Catalog;
 use syncline_actors::rights::{ActionKind, ActionRequest, Caller, Rights};
-use syncline_api::{KnownFault, Principal, Refusal};
+use syncline_actors::time::Timestamp;
+use syncline_api::{ConsoleEdit, KnownFault, Principal, Refusal};
 use syncline_base::config::Role;
 use syncline_connector::protocol::ProtocolList;
-use syncline_integration::{self as integration, Files, Integration, package};
+use syncline_integration::{self as integration, Files, Integration, edits, package};
 use syncline_tasks::deployment::{DeploymentFollower, may_have_policy, read_notes};
 use syncline_tasks::upkeep;
 
@@ -49,6 +50,10 @@ impl RulesInForce {
 #[derive(Debug)]
 pub struct DeploymentContext {
     own: Arc<RulesInForce>,
+    /// The edits from the console that the node runs.
+    pub edits: Arc<[ConsoleEdit]>,
+    /// The edit that was asked for last, and when that was first done.
+    asked: parking_lot::Mutex<Option<(ConsoleEdit, Timestamp)>>,
     pub(super) environment: Option<String>,
     pub(super) checks: CheckQueue,
     /// The descriptions of the node's own integration.
@@ -64,12 +69,21 @@ impl DeploymentContext {
         let (checks, is_overriding) = Default::default();
         Arc::new(Self {
             own: Arc::new(RulesInForce::of(own)),
+            edits: own.edits.as_slice().into(),
+            asked: parking_lot::Mutex::default(),
             environment: own.environment.clone(),
             contracts: ContractCache::new(own),
             checks,
             is_overriding,
             faults: OnceLock::new(),
         })
+    }
+
+    /// Returns the time of an edit, which stays the same while the same one is asked for.
+    pub(super) fn stamp_edit(&self, edit: &ConsoleEdit, now: Timestamp) -> Timestamp {
+        let mut asked = self.asked.lock();
+        asked.take_if(|(last, _)| last != edit);
+        asked.get_or_insert_with(|| (edit.clone(), now)).1
     }
 
     /// Returns true if the node's files have a policy, or those that it ignores.
@@ -82,12 +96,16 @@ impl DeploymentContext {
 pub(super) struct PackageReader {
     protocols: ProtocolList,
     environment: Option<String>,
+    /// Those that the node runs, for files that bring no others.
+    edits: Arc<[ConsoleEdit]>,
 }
 
 impl PackageReader {
     /// Returns the integration and its number of warnings, or its mistakes.
     fn read(&self, files: &Files) -> Result<(Integration, usize), String> {
-        let read = integration::read_in(files, "", self.protocols, self.environment.as_deref());
+        let brought = files.contains_key(edits::EDITS).then(|| edits::read(files));
+        let edited = edits::apply(files, brought.as_deref().unwrap_or(&self.edits));
+        let read = integration::read_in(&edited, "", self.protocols, self.environment.as_deref());
         let integration = read.integration.ok_or_else(|| read.problems.render(&read.texts))?;
         integration.check_environment()?;
         Ok((integration, read.problems.len()))
@@ -107,7 +125,11 @@ impl PackageReader {
 
 impl OperationsService {
     pub(super) fn to_reader(&self) -> PackageReader {
-        PackageReader { protocols: self.protocols, environment: self.deployments.environment.clone() }
+        PackageReader {
+            protocols: self.protocols,
+            environment: self.deployments.environment.clone(),
+            edits: self.deployments.edits.clone(),
+        }
     }
 
     /// Returns the rules in force, given the state of `deployment/integration`. Without a policy in the store, the node's own count.
@@ -119,7 +141,10 @@ impl OperationsService {
             if !may_have_policy(&files) || files == *own.files {
                 return Ok(own);
             }
-            Ok(Arc::new(RulesInForce::of(&reader.read_in_force(&files)?)))
+            Ok(Arc::new(RulesInForce {
+                files: Arc::new(files.clone()),
+                ..RulesInForce::of(&reader.read_in_force(&files)?)
+            }))
         })
         .await
     }

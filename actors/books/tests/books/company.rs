@@ -145,6 +145,7 @@ impl Company {
         let (rules, problems) = parse_rules(self.rules);
         assert!(problems.is_empty(), "{problems:?}");
         TieOutPlan {
+            skus: std::collections::BTreeMap::new(),
             region: None,
             company: String::new(),
             zone: jiff::tz::TimeZone::get("Europe/Berlin").expect("a zone"),

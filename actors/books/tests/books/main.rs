@@ -7,3 +7,4 @@ mod histories;
 mod planner;
 mod rules;
 mod summaries;
+mod transfers;

@@ -1,20 +1,15 @@
 # Rules that sources, processes, connectors and hooks share.
 
 functions:
-  # Words that may be numbers of invoices: INV70065, INV-0042, INV/2026/00001, and bare numbers after a word such as "invoice".
+  # Words that may be numbers of invoices: INV70065, INV-0042, INV/2026/00001, and bare numbers after a word such as "invoice". No date is one.
   find_invoice_numbers:
     takes: {text: text}
     returns: [text]
-    let:
-      prefixed: >-
-        regex.extractAll(text.upper(), '\\b[A-Z]{1,8}[-/]?[0-9]+(?:[-/][0-9]+)*\\b')
-      listed: >-
-        regex.extractAll(text.upper(),
-        '\\b(?:INVOICES?|INV|RECHNUNG(?:EN)?|RE|RG|FACTURES?|FACTUUR|FACTURAS?)[ .:#]+(?:N[OR][ .:]*)?((?:[0-9]+(?:[-/][0-9]+)*(?:[ ,;+&#]|AND|UND)*)+)')
-    is: "distinct(prefixed + regex.extractAll(listed.join(' '), '[0-9]+(?:[-/][0-9]+)*'))"
+    is: read_remittance(text).named
     examples:
       - {text: "inv-0042 and INV/2026/00001", is: [INV-0042, INV/2026/00001]}
       - {text: "Rechnung Nr. 17 und 18", is: ["17", "18"]}
+      - {text: "Rechnung 15.12.2026 Nr. 1042", is: ["1042"]}
       - {text: "Rent for 2027", is: []}
 
   unit_price:
@@ -120,8 +115,8 @@ functions:
     returns: [text]
     let:
       listed: >-
-        regex.extractAll(text.upper(),
-        '(?:\\b(?:ORDERS?|BESTELLUNG(?:EN)?|BESTELL|AUFTRAG|COMMANDES?|BESTELLING|PEDIDO|ORDINE)[ .:#-]*(?:(?:N[OR]|NUMBER|NUMMER)\\b[ .:#]*)?|#)((?:[A-Z0-9-]+ ?(?:[,;+&]|AND|UND)[ #]*)*[A-Z0-9-]+)')
+        regex.extractAll(read_remittance(text).plain,
+        '(?:\\b(?:ORDERS?|BESTELLUNG(?:EN)?|BESTELL|BEST|AUFTRAGS?|COMMANDES?|CDE|BESTELLING|PEDIDO|ORDINE)[ .:#-]*(?:(?:NUMBER|NUMMER|N[OR]?)\\b[ .:#°]*)?|#)((?:[A-Z0-9-]+ ?(?:[,;+&]|AND|UND)[ #]*)*[A-Z0-9-]+)')
       words: "regex.extractAll(text.trim().contains(' ') ? listed.join(' ') : text.upper(), '[A-Z0-9][A-Z0-9-]*')"
     is: "distinct(words.filter(one, one.matches('[0-9]') || size(one) >= 12))"
     examples:
@@ -129,6 +124,7 @@ functions:
       - {text: "Orders #1001 and #1002 of 3 May", is: ["1001", "1002"]}
       - {text: xscyhjrcnqjc2w3a, is: [XSCYHJRCNQJC2W3A]}
       - {text: Standing order for 2027, is: []}
+      - {text: "Bestellung 12.12.2026, Bestellnummer 77", is: ["77"]}
 
   # How much of each of a shop's `lines` the first `count` shipments have.
   count_shipped:

@@ -20,6 +20,7 @@ types:
 
   line:
     sku?: text                 # absent for shipping, fees, tips and other lines without a product
+    shop_sku?: text            # the shop's own, if tables/skus.csv has replaced it
     description: text
     shipping?: bool
     stocked?: bool             # the shop keeps stock of it, so without a SKU a person books that
@@ -147,3 +148,6 @@ types:
 
   # What decides the tax of a sale, besides its rate. `country` is empty if the order has no address.
   tax_place: {country: text, tax_id?: text}
+
+  # The row that a table lacks: the cells of its `key`, and the `choices` for one further `column`.
+  row_offer: {title: text, table: text, key: map, column: text, choices: [{value: text, label: text}]}

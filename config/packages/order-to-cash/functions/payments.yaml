@@ -21,34 +21,40 @@ functions:
       - {found: [{open: 44 EUR}, {open: 58 EUR}], amount: 58 EUR, is: [{open: 58 EUR}]}
       - {found: [{open: 0 EUR}, {open: 58 EUR}], amount: 50 EUR, is: [{open: 58 EUR}]}
 
-  # The words that tell a name from others, as a bank writes them too.
-  name_words:
-    takes: {name: text}
-    returns: [text]
-    is: >-
-      regex.extractAll(name.lower().replace('ä', 'ae').replace('ö', 'oe').replace('ü', 'ue').replace('ß', 'ss'), '[a-z0-9]{3,}')
-      .filter(word, !(word in ['gmbh', 'ltd', 'inc', 'llc', 'limited', 'and', 'und', 'the']))
-    examples:
-      - {name: Müller und Söhne GmbH, is: [mueller, soehne]}
-
-  is_other_name:
-    takes: {payer: [text], name: text}
-    returns: bool
+  # Which of these invoices a transfer pays. An ERP outside the region has no names. `match_transfer` is in actors/books/remittance.rs.
+  match_invoices:
+    takes: {payment: payment_progress, invoices: [invoice_match]}
+    returns: {paid: [invoice_match], doubted: [invoice_match], suggested: [invoice_match]}
     let:
-      customer: "name_words(name)"
-    is: "size(payer) > 0 && size(customer) > 0 && !customer.exists(word, word in payer)"
+      others: "invoices.filter(one, !('invoice/' + to_key(one.number) in default(payment.passed, [])))"
+      offered: >-
+        others.map(one, default(one.customer, '').startsWith('withheld ') ? merge(one, {'customer': ''})
+        : merge(one, {'taught': key_customer(one) in default(payment.taught, [])}))
+      transfer: {text: payment.text, payer: name_payer(payment.payer), amount: payment.rest, numbers: payment.invoices, trusted?: payment.trusted}
+      by_id: "index_by(others, 'id')"
+      matched: "match_transfer(transfer, offered).transformMap(name, list, list.map(one, by_id[one.id][0]))"
+    is: {paid: matched.paid, doubted: matched.doubted, suggested: matched.suggested}
 
-  # The invoices that a transfer may name by mistake: neither their amounts nor their customers' names fit it.
-  doubtful_invoices:
+  name_payer:
+    takes: {payer: text}
+    returns: text
+    is: "payer == 'unknown' ? '' : payer"
+
+  key_customer:
+    takes: {invoice: invoice_match}
+    returns: text
+    is: "has(invoice.customer) ? sha256(invoice.customer).substring(0, 16) : ''"
+
+  describe_doubt:
+    takes: {invoices: [invoice_match]}
+    returns: text
+    is: "'it names ' + invoices.map(one, one.number + ' of ' + one.customer + ' with ' + one.open + ' open').join(' and ') + ', but comes from another payer'"
+
+  # The numbers for which the ERP is asked first. Those of a person, a payer's advice or an order need no guessing.
+  list_asked_numbers:
     takes: {payment: payment_progress}
-    returns: [invoice_match]
-    let:
-      fits: "payment.channel != 'transfer' || sum(payment.found.map(one, one.open.amount)) == payment.rest.amount"
-      payer: "fits ? [] : name_words(payment.payer)"
-    is: "fits ? [] : payment.found.filter(one, one.open != payment.rest && is_other_name(payer, default(one.customer, '')))"
-    examples:
-      - payment: {channel: transfer, payer: ACME, rest: 5 EUR, found: [{customer: Acme Ltd, open: 7 EUR}, {customer: Globex, open: 9 EUR}]}
-        is: [{customer: Globex, open: 9 EUR}]
+    returns: [text]
+    is: "payment.invoices + (default(payment.guesses, false) ? read_remittance(payment.text).others.filter(one, !(one in payment.invoices)) : [])"
 
   all_but_first:
     takes: {items: list}
@@ -172,6 +178,8 @@ functions:
     let:
       causes:
         - ["trouble.startsWith('it names no invoice')", "'Payment without a known reference'"]
+        - ["trouble.endsWith(' from another payer')", "'Payment by another payer'"]
+        - ["trouble.startsWith('the bank marks') || trouble.startsWith('its type ')", "'Receipt that may be no payment'"]
         - ["trouble.contains(' had only ')", "'Overpayment'"]
         - ["trouble.endsWith(' is paid')", "'Payment for a settled invoice'"]
         - ["trouble.contains(' is in ')", "'Payment in another currency'"]

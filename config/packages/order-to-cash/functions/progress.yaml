@@ -161,7 +161,7 @@ functions:
     takes: {order: order_progress}
     returns: bool
     is: >-
-      order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && is_on_credit(order) && !default(order.report.shipped, false)
+      order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && is_on_credit(order) && order.sale.total > 0 && !default(order.report.shipped, false)
       && default(order.granted, '') != release_digest(order.sale) && !is_released(order)
 
   is_on_credit:
@@ -216,10 +216,11 @@ functions:
     let:
       invoiced: "sum(list_postings(order.books, 'invoice').map(one, one.amount.amount))"
       rest: "has_left(order, true) && order.invoice != null ? 0 : order.sale.total.amount - invoiced"
+      is_own: "compare_names(name_payer(payer), order.sale.customer.name) == 'same'"
+      may_pay: "payer == 'unknown' || !default(order.report.collect, true)"
     is: >-
-      rest > 0 && amount.currency == order.sale.total.currency && !is_called_off(order) && (amount.amount in [order.sale.total.amount, rest]
-      && !list_postings(order.books, 'invoice').exists(one, one.amount == amount)
-      || amount.amount > invoiced && name_words(payer).exists(word, word in name_words(order.sale.customer.name)))
+      rest > 0 && amount.currency == order.sale.total.currency && !is_called_off(order) && (is_own && amount.amount > invoiced
+      || may_pay && amount.amount in [order.sale.total.amount, rest] && !list_postings(order.books, 'invoice').exists(one, one.amount == amount))
 
   with_status:
     takes: {order: order_progress, sender?: text, status: text}

@@ -21,6 +21,8 @@ fields:
   order: text                  # the entity that has issued it; null if somebody has in the ERP
   told: text                   # the status that the order knows
   issued_on: date
+  lines: [posted_line]         # as its order has issued it
+  lines_credited: map          # by their places: the quantities that people have credited here
   email: text
   collect: bool                # the customer is asked to pay it
   remind: bool                 # false if somebody else collects it
@@ -70,7 +72,7 @@ messages:
     is: event
     starts: true
     data: {id: text, date?: date, email?: text, collect: bool, remind?: bool, class?: text, mandate?: text, tax_document?: text, earlier?: [booked_payment],
-           paid?: booked_payment, read?: {erp: invoice, at: text}}
+           paid?: booked_payment, read?: {erp: invoice, at: text}, lines?: [posted_line]}
     out_of_turn: hold
   invoice.changed: {is: event, starts: true, data: {id: text, paid?: bool}}
   invoice.pay: {is: event, starts: true, data: {id: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
@@ -81,7 +83,7 @@ messages:
     data: credit_request
     out_of_turn: hold
   # Without an amount, all that is left. What was paid for it is paid back.
-  invoice.credit: {is: command, data: {amount?: number, reason?: text}}
+  invoice.credit: {is: command, data: {amount?: number, reason?: text, line?: text, quantity?: number}}      # `line` counts from 1
   invoice.dispute: {is: command, data: {reason: text}}        # the customer objects, and is not reminded
   invoice.debit_failed: {is: event, data: {why: text}, out_of_turn: hold}
   invoice.write_off: {is: command, data: {reason: text}}      # all that is open
@@ -111,6 +113,7 @@ page:
     (invoice.open < open_by_us(invoice) ? (open_by_us(invoice) - invoice.open) + ' was settled directly in the ERP. ' : '')
     + (invoice.status == 'open' ? describe_open(invoice.erp, date(now, company_zone())) : '')
   details:
+    Lines: "invoice.lines.map(line, describe_posted(line, invoice.open.currency))"
     Billing email: invoice.email
     Tax included: invoice.erp.tax
     Link for paying: invoice.link.url
@@ -148,7 +151,19 @@ actions:
     confirm:
       books: [write_credit, pay_back, book_refund]
       amount: money(data.amount, invoice.open.currency)
-      text: "describe_credit(system, amount, invoice)"
+      text: >-
+        describe_credit(system, amount, invoice) + (size(distinct(invoice.erp.parts.map(part, default(part.tax_rate, 0)))) < 2 ? ''
+        : ' Its tax is split over the rates of the invoice. For certain goods, use Credit a line.')
+  Credit a line:
+    when: "invoice_rests(entity.status) && invoice.back == 0 && creditable(invoice.erp, invoice.credited) > 0 && size(list_creditable_lines(invoice)) > 0"
+    command: invoice.credit
+    ask: {line: {label: Line, choices: list_creditable_lines(invoice)}, quantity: Quantity, reason: Reason}
+    confirm:
+      books: [write_credit, pay_back, book_refund]
+      amount: "credit_line(invoice, data.line, data.quantity).amount"
+      text: >-
+        describe_credit(system, amount, invoice) + ' It has ' + credit_line(invoice, data.line, data.quantity).parts[0].tax
+        + ' of tax. The stock does not change.'
   Write off:
     when: "invoice_rests(entity.status) && invoice.back == 0 && invoice.open > 0"
     command: invoice.write_off
@@ -699,7 +714,7 @@ anywhere:
   invoice.issued:
     - {when: "invoice_rests(entity.status) && default(invoice.id, data.id) != data.id", to: other_invoice}
     - when: "invoice_rests(entity.status)"
-      set: {id: data.id, order: message.sender, issued_on?: data.date, email?: data.email, collect: data.collect, remind?: data.remind,
+      set: {id: data.id, order: message.sender, issued_on?: data.date, lines?: data.lines, email?: data.email, collect: data.collect, remind?: data.remind,
             class?: data.class, mandate: "data.collect && has_role('payments.collect') ? or_null(default(data.mandate, null)) : null",
             tax_document?: data.tax_document, payments: "default(data.earlier, []) + (has(data.paid) ? [data.paid] : []) + invoice.payments",
             offered_by: "(has(data.paid) ? [data.paid.payment] : []) + invoice.offered_by", told: "has(data.paid) ? 'paid' : invoice.told",
@@ -734,12 +749,13 @@ anywhere:
       to: reading
   # An amount that cannot be meant is refused, not adjusted: it may be a slip of the decimal point.
   invoice.credit:
-    when: >-
-      invoice_rests(entity.status) && invoice.back == 0 && cel.bind(left, creditable(invoice.erp, invoice.credited).amount,
-      default(data.amount, left) > 0 && default(data.amount, left) <= left)
+    when: "invoice_rests(entity.status) && invoice.back == 0 && can_credit(invoice, data)"
     set:
+      lines_credited?: "has(data.line) ? merge(default(invoice.lines_credited, {}), {data.line: default(invoice.lines_credited[data.line], 0) + data.quantity}) : null"
       wanted:
-        amount: "money(default(data.amount, creditable(invoice.erp, invoice.credited)), invoice.open.currency)"
+        amount: "has(data.line) ? credit_line(invoice, data.line, data.quantity).amount : money(default(data.amount, creditable(invoice.erp, invoice.credited)), invoice.open.currency)"
+        parts?: "has(data.line) ? credit_line(invoice, data.line, data.quantity).parts : null"
+        goods?: "has(data.line) ? credit_line(invoice, data.line, data.quantity).goods : null"
         date: "date(now, company_zone())"
         reason: "default(data.reason, 'Credit note')"
         refunded: false

@@ -497,15 +497,15 @@ cases:
           Nothing is paid back, and the shop or CRM is not told: cancel it there too.
         then: {state: asking, calls: [pass_credit]}
 
-  - name: a transfer that names an order gets its invoice, if the amount or the payer fits
+  - name: a transfer that names an order gets its invoice, unless it is of another payer
     key: shop-1
     steps:
       - when: order.reported
       - run: true
-      - {when: order.claim, from: payment/L1, data: {amount: 900 EUR, payer: Grace, date: "2025-11-25"}, then: {verdict: ignored}}
+      - {when: order.claim, from: payment/L1, data: {amount: 952 EUR, payer: Grace, date: "2025-11-25"}, then: {verdict: ignored}}
       - when: order.claim
         from: payment/L2
-        data: {amount: 952 EUR, payer: Grace, date: "2025-11-25"}
+        data: {amount: 952 EUR, payer: ADA, date: "2025-11-25"}
         then: {calls: {issue_invoice: {date: "2025-11-25"}}}
       - {run: true, then: {calls: {open_invoice: {data: {collect: false}}, answer_claims: {to: payment/L2, data: {numbers: [INV/9]}}}}}
 

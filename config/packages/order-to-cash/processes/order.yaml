@@ -227,7 +227,8 @@ effects:
   tell_shop:
     when: "order.step == 'tell_shop'"
     call: {connector: "shop_of(entity.key)", operation: "'report_shipments'"}
-    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: list_told_shipments(order), complete: order.shipped}
+    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, shipments: "with_shop_skus(list_told_shipments(order), order.sale)",
+           complete: order.shipped}
   tell_status:
     when: "tells_status(entity.key, order)"
     send: {to: {process: deal, key: entity.key}, event: deal.changed}
@@ -317,6 +318,7 @@ effects:
       read: >-
         order.step in ['invoice', 'own_payment'] && order.plan.next == 'invoice' && !has(order.plan.topic) && steps.issue_invoice.open == steps.issue_invoice.total
         ? {'erp': merge(steps.issue_invoice, order.paying == null ? {'hint': null} : {'hint': null, 'open': order.paying.amount * 0}), 'at': now} : null
+      lines?: item.lines
       class: dunning_class(order.sale)
       mandate: mandate(order.sale)
       earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
@@ -341,7 +343,7 @@ effects:
   answer_claims:
     send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}
     each: order.answered
-    with: {numbers: "list_postings(order.books, 'invoice').map(one, one.number)"}
+    with: {numbers: "list_postings(order.books, 'invoice').map(one, one.number)", is_collected: "!default(order.report.collect, true)"}
     failure: exception
   pass_credit:
     send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.credit_due}
@@ -375,7 +377,7 @@ states:
         to: editing
 
   editing:
-    set: {sale: order.report.order, digest: goods_digest(order.sale), edition: find_edition(order.sale), checked: false,
+    set: {sale: "with_erp_skus(order.report, order.books).order", digest: goods_digest(order.sale), edition: find_edition(order.sale), checked: false,
           number: order.sale.number, customer: order.sale.customer.name, total: order.sale.total,
           customer_id: "order.invoice == null ? null : order.customer_id"}
     always:
@@ -383,7 +385,7 @@ states:
 
   planning:
     set:
-      report: "erp_ships() ? with_deliveries(order) : order.report"
+      report: "erp_ships() ? with_deliveries(merge(order, {'report': with_erp_skus(order.report, order.books)})) : with_erp_skus(order.report, order.books)"
       called_off: is_called_off(order)
       cancelled_on: "order.called_off ? cancelling_day(order, date(now, company_zone())) : null"
       shipped: "order.shipped || has_left(order, has_role('warehouse'))"
@@ -484,7 +486,7 @@ states:
         - when: "order.step in ['sales_order', 'invoice'] && awaits_items(entity.key, order, error.detail, now)"
           set: {step: "'items'", items_since: "default(order.items_since, now)"}
           to: waiting
-        - {when: "!(order.step in ['identify', 'credit_check', 'payment', 'void_tax', 'stop_shipment'])", set: {trouble: error.detail}, to: refused}
+        - {when: "!(order.step in ['identify', 'credit_check', 'payment', 'void_tax', 'stop_shipment'])", set: {trouble: "with_missing_sku(error.detail, order.sale)"}, to: refused}
       # After a restore, a refusal counts as dead, since the call may have been made before.
       "*.dead": {when: is_about_stock(order.step), set: {trouble: error.detail}, to: refused}
 
@@ -534,7 +536,7 @@ states:
   # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
   refused:
     hold:
-      cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: )*(tables/.*)').join('')), describe_step(order.step))"
+      cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: |.*, and )*(tables/.*)').join('')), describe_step(order.step))"
       reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + default(order.trouble, 'see its history')"
       owner_by: "is_about_stock(order.step) || order.step in ['read_deliveries', 'tell_shop'] ? 'logistics' : 'order-management'"
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}

@@ -21,7 +21,7 @@ cases:
   - name: a transfer is offered to its invoice once, also if its statement is imported twice
     key: L1
     steps:
-      - {when: payment.received, then: {calls: {find_invoices: {numbers: [INV1]}}}}
+      - {when: payment.received, then: {calls: {find_invoices: {numbers: [INV1, "1", INV-1, INV/1]}}}}
       - {when: payment.received, then: {calls: []}}
       - {run: true, then: {state: applied, calls: {offer: {to: invoice/INV1, data: {id: "1", reference: L1-1, channel: transfer, amount: 119 EUR}}}}}
       - {when: payment.received, then: {state: applied, calls: []}}
@@ -40,7 +40,7 @@ cases:
   - name: invoices are paid in the order in which they are named, and the rest may stay on the account
     key: L1
     steps:
-      - {when: payment.received, data: {amount: 300 EUR, invoices: [inv2, INV1]}}
+      - {when: payment.received, data: {amount: 300 EUR, text: inv2 INV1, invoices: [inv2, INV1]}}
       - when: find_invoices.ok
         result: {invoices: [{id: 1, number: INV1, open: 119 EUR}, {id: 2, number: INV2, open: 100.10 EUR}]}
         then: {calls: {offer: {to: invoice/INV2, data: {amount: 300 EUR}}}}
@@ -53,7 +53,7 @@ cases:
   - name: an equal amount is only a suggestion, and a person names the invoice
     roles: {receivables.suggest_invoices: true}
     steps:
-      - {when: payment.received, data: {invoices: []}, then: {calls: {suggest_invoices: {amount: 119 EUR}}}}
+      - {when: payment.received, data: {text: Thanks, invoices: []}, then: {calls: {suggest_invoices: {amount: 119 EUR}}}}
       - when: suggest_invoices.ok
         result: {invoices: [{id: 1, number: INV1, customer: Ada Ltd, open: 119 EUR}]}
         then: {calls: [], exceptions: [{summary: It may be for INV1 (Ada Ltd)}]}
@@ -62,14 +62,43 @@ cases:
       - {decide: Apply it, set: {named: " INV1, "}, then: {calls: {find_invoices: {numbers: [INV1]}}}}
       - {run: true, then: {state: applied}}
 
-  - name: an invoice whose customer and amount both differ is paid only when a person says so
+  - name: an equal amount does not overrule another payer, and a person's decision teaches the payer's account
     steps:
-      - {when: payment.received, data: {payer: Berg GmbH, amount: 35.31 EUR}}
-      - when: find_invoices.ok
-        result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 30.66 EUR}]}
-        then: {calls: [], exceptions: [{summary: "INV1 of Müller GmbH with 30.66 EUR open, but neither name nor amount fits"}]}
+      - {when: payment.received, data: {payer: Berg GmbH, payer_key: k1}}
+      - {when: find_invoices.ok, result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 119 EUR}]}, then: {calls: {recall: {to: payer/k1}}}}
+      - when: recall.ok
+        result: {verdict: ignored}
+        then: {calls: [], exceptions: [{summary: "INV1 of Müller GmbH with 119.00 EUR open, but comes from another payer"}]}
       - decide: Apply it
-      - {when: find_invoices.ok, result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 30.66 EUR}]}, then: {calls: [offer]}}
+      - {when: find_invoices.ok, result: {invoices: [{id: 1, number: INV1, customer: Müller GmbH, open: 119 EUR}]}, then: {calls: {offer: {to: invoice/INV1}, teach: {to: payer/k1, data: {customer: "a71002a2627289b5"}}}}}
+      - when: invoice.taken
+      - {run: true, then: {state: applied}}
+      - {when: payment.unapply, data: {invoice: all}}
+      - {when: invoice.released, data: {amount: 119 EUR, why: ""}, then: {calls: {forget: {to: payer/k1}}, exceptions: [{summary: it was unapplied}]}}
+
+  - name: a payer who was taught pays the only invoice of that amount without naming it
+    roles: {receivables.suggest_invoices: true}
+    steps:
+      - {when: payment.received, data: {payer: Berg GmbH, payer_key: k1, text: Thanks, invoices: []}}
+      - {when: payer.known, from: payer/k1, data: {customers: ["a71002a2627289b5"]}}
+      - when: suggest_invoices.ok
+        result: {invoices: [{id: 2, number: INV2, customer: Berg GmbH, open: 119 EUR}, {id: 1, number: INV1, customer: Müller GmbH, open: 119 EUR}]}
+        then: {calls: {offer: {to: invoice/INV1}}}
+
+  - name: a number in another spelling is found by its last digits
+    roles: {receivables.suggest_invoices: true}
+    steps:
+      - {when: payment.received, data: {text: Rechnung 2026 5 vom 12.11.2026, amount: 50 EUR, invoices: ["2026", "5"]}}
+      - {when: find_invoices.ok, result: {invoices: []}, then: {calls: {suggest_invoices: {endings: ["026", "005"]}}}}
+      - when: suggest_invoices.ok
+        result: {invoices: [{id: 1, number: INV/2025/00005, customer: Ada, open: 50 EUR}, {id: 2, number: INV/2026/00005, customer: Ada, open: 50 EUR}]}
+        then: {calls: {offer: {to: invoice/INV-2026-00005}}}
+
+  - name: a receipt that the bank marks as something else pays nothing until a person says so
+    steps:
+      - {when: payment.received, data: {doubt: the bank marks it as no payment of a customer (NINT)}, then: {calls: [], exceptions: [{summary: (NINT)}]}}
+      - decide: Apply it
+      - {run: true, then: {state: applied}}
 
   - name: a part of an invoice is paid by its customer, however the bank spells the name
     steps:
@@ -218,7 +247,7 @@ cases:
   - name: a person divides a payment among invoices, and gets back what the ERP has reversed
     key: L1
     steps:
-      - {when: payment.received, data: {invoices: []}}
+      - {when: payment.received, data: {text: Thanks, invoices: []}}
       - {when: payment.apply, data: {shares: [{number: INV1, amount: 119.01}]}, then: {verdict: rejected}}
       - decide: Apply to invoices
         data: {shares: [{number: INV1, amount: 70}, {number: INV/2, amount: 40}]}

@@ -1,5 +1,5 @@
 # Money that has come in: by transfer, through the payment provider, or in the shop. It is offered to the invoices that it names, or else to
-# those of the orders that it names, and each books its share. What fits no invoice waits for a person, and so does money that goes back
+# those of the orders that it names, or to those that a second look finds, and each books its share. What fits no invoice waits for a person, and so does money that goes back
 # without a credit note.
 
 process: payment
@@ -39,7 +39,14 @@ fields:
   suggestions: [invoice_match]
   suggested: {type: [text], search: true}        # their numbers, so that each one's page shows this payment
   named: text                  # by a person
-  checked: bool                # a person has said which invoices it is for
+  checked: bool                # a person has decided about it, so that it pays nothing by itself
+  guesses: bool                # its text is searched for numbers in any spelling
+  trusted: bool                # any payer may pay the invoices that it names
+  payer_key: text              # of the record that knows whose invoices this payer pays
+  taught: [text]               # those customers
+  doubted: [invoice_match]     # the invoices that it names, and that are another customer's
+  passed: [text]               # those that were offered it, and so are not matched again
+  taken_back: text             # the payment that it takes back
   payouts: [text]              # those of the provider that this line of the statement may be
   shop_payouts: [text]         # and those of a shop
   fees: money                  # of the payout that a person has said it is
@@ -64,12 +71,12 @@ messages:
   payment.received:
     is: event
     starts: true
-    data: {channel: text, payer: text, text: text, date: date, amount: money, invoices: [text], payout?: bool, found?: [invoice_match],
-           shares?: [payment_share], account?: text, provider?: text, booked_in?: text}      # the invoice or order that has it already
+    data: received_payment
     out_of_turn: hold
   invoice.taken: {is: event, data: {amount?: money, customer_id?: text, why: text}, out_of_turn: hold}
   invoice.released: {is: event, data: {amount: money, why: text}, out_of_turn: hold}
-  order.invoiced: {is: event, data: {numbers: [text]}, out_of_turn: hold}
+  order.invoiced: {is: event, data: {numbers: [text], is_collected?: bool}, out_of_turn: hold}      # by the shop or a carrier
+  payer.known: {is: event, data: {customers: [text]}, out_of_turn: ignore}
   payment.book_payout: {is: command, data: {provider?: text, fees: number}}
   payment.apply: {is: command, data: {shares: [payment_share]}}
   payment.unapply: {is: command, data: {invoice: text, reason?: text}}      # the key of an invoice, or `all`
@@ -89,7 +96,7 @@ head:
 page:
   party: payment.payer
   total: payment.amount
-  related: payment.asked
+  related: "payment.asked + (has(payment.taken_back) ? ['payment/' + payment.taken_back] : [])"
   summary: describe_payment_wait(entity.status)
   details:
     Came by: payment.channel
@@ -142,8 +149,17 @@ actions:
   Reopen: {when: "payment.by_hand > 0", command: payment.reopen, ask: reason}
 
 effects:
-  find_invoices: {call: receivables.find_invoices, with: {numbers: payment.invoices}, failure: exception}
-  suggest_invoices: {call: receivables.suggest_invoices, with: {amount: payment.loose}}
+  find_invoices: {call: receivables.find_invoices, with: {numbers: list_asked_numbers(payment)}, failure: exception}
+  suggest_invoices:
+    call: receivables.suggest_invoices
+    with: {amount: payment.loose, endings: "payment.channel == 'transfer' ? read_remittance(payment.text).endings : []"}
+  recall: {send: {to: {process: payer, key: payment.payer_key}, command: payer.recall}}
+  teach:
+    when: "payment.checked && has(payment.payer_key) && has(payment.found[0].customer)"
+    send: {to: {process: payer, key: payment.payer_key}, event: payer.taught}
+    with: {customer: "key_customer(payment.found[0])"}
+    failure: exception
+  forget: {when: has(payment.payer_key), send: {to: {process: payer, key: payment.payer_key}, command: payer.forget}, failure: exception}
   offer:
     send: {to: {process: invoice, key: "to_key(payment.found[0].number)"}, event: invoice.pay}
     with:
@@ -185,7 +201,7 @@ effects:
   find_payouts: {call: payments.find_payouts, with: {amount: payment.amount, date: payment.date}, failure: exception}
   claim:
     send: {to: {process: order, key: "payment.orders[0]"}, command: order.claim}
-    with: {amount: payment.loose, payer: payment.payer, date: payment.date}
+    with: {amount: payment.loose, payer: "payment.checked ? 'unknown' : payment.payer", date: payment.date}      # a person may allow any payer
   tell_payout:
     when: "size(payment.payouts) > 0"
     send: {to: {process: payout, key: "payment.payouts[0]"}, command: payout.received}
@@ -208,7 +224,11 @@ states:
           channel: data.channel
           account?: data.account
           provider?: data.provider
-          orders: "data.channel == 'transfer' && !has(data.shares) ? list_order_keys(data.text) : []"
+          guesses: "data.channel == 'transfer' && !has(data.shares) && !has(data.doubt)"
+          trusted: false
+          payer_key?: data.payer_key
+          taken_back?: data.returns
+          orders: "payment.guesses ? list_order_keys(data.text) : []"
           shares: "default(data.shares, [])"
           stated?: data.shares
           invoices: "has(payment.stated) ? payment.shares.map(one, one.number) : data.invoices"
@@ -232,8 +252,8 @@ states:
           dispute: null
           customer_id: null
           named: "''"
-          checked: false
-          trouble: "default(data.payout, false) ? 'it fits no payout of the provider' : 'it names no invoice of the ERP'"
+          checked: has(data.doubt)
+          trouble: "default(data.doubt, default(data.payout, false) ? 'it fits no payout of the provider' : 'it names no invoice of the ERP')"
           payouts: "default(data.payout, false) ? [] : null"
         to: received
 
@@ -242,30 +262,27 @@ states:
       - {when: "payment.amount < 0", to: withdrawn}
       - {when: "has_role('payments.find_payouts') && payment.payouts != null", set: {shop_payouts: "list_payout_keys(payment.amount, payment.date)"}, to: finding_payout}
       - {when: "payment.payouts != null", set: {shop_payouts: "list_payout_keys(payment.amount, payment.date)"}, to: matching_payout}
-      - {when: "size(payment.found) == 0 && size(payment.invoices) > 0", to: finding}
+      - {when: "payment.checked && !default(payment.trusted, false)", to: deciding}
+      - {when: "size(payment.found) == 0 && size(list_asked_numbers(payment)) > 0", to: finding}
       - to: deciding
 
+  # A digit may be mistyped, and a booking on another customer's invoice is hard to undo.
   finding:
     call: [find_invoices]
     on:
       find_invoices.ok:
         set:
           found: "default(payment.by_orders, false) ? by_amount(result.invoices, payment.loose) : as_named(result.invoices, payment.invoices)"
-          by_orders: false
-          shares: "size(payment.shares) > 0 || payment.channel != 'transfer' ? payment.shares : share_discount(payment.found, payment.rest)"
           trouble: "size(default(payment.stated, [])) == 0 ? payment.trouble : why_left_over(payment.invoices, payment.found.map(one, one.number.upper()))"
-        to: checking
+          by_orders: false
+          doubted: "payment.channel == 'transfer' ? match_invoices(payment, payment.found).doubted : []"
+        to: matched
 
-  # A digit may be mistyped, and a booking on another customer's invoice is hard to undo.
-  checking:
+  matched:
+    set:
+      found: "payment.channel != 'transfer' ? payment.found : default(payment.guesses, false) ? match_invoices(payment, payment.found).paid : payment.found.filter(one, !(one in payment.doubted))"
+      shares: "size(payment.shares) > 0 || payment.channel != 'transfer' ? payment.shares : share_discount(payment.found, payment.rest)"
     always:
-      - when: "!payment.checked && size(doubtful_invoices(payment)) > 0"
-        set:
-          trouble: >-
-            'it names ' + doubtful_invoices(payment).map(one, one.number + ' of ' + one.customer + ' with ' + one.open + ' open').join(' and ')
-            + ', but neither name nor amount fits'
-          found: []
-        to: deciding
       - to: deciding
 
   # Money that goes back before it was booked needs no booking. It is still offered, because a shop reports both the payment and its refund.
@@ -281,11 +298,12 @@ states:
       - {when: "payment.dispute != null", to: contested}
       - {when: "payment.loose > 0 && size(default(payment.orders, [])) > 0", to: claiming}
       - when: "payment.loose > 0 && size(default(payment.of_orders, [])) > 0"
-        set: {invoices: payment.of_orders, of_orders: [], by_orders: true, checked: false}
+        set: {invoices: payment.of_orders, of_orders: [], by_orders: true, guesses: false}
         to: finding
       - {when: "payment.loose > 0 && !payment.waited", to: expecting}
+      - {when: "payment.loose > 0 && has(payment.payer_key) && !has(payment.taught)", to: recalling}
       - {when: "payment.loose > 0 && has_role('receivables.suggest_invoices')", to: suggesting}
-      - {when: "payment.loose > 0", to: unapplied}
+      - {when: "payment.loose > 0", set: {suggestions: "default(payment.doubted, [])"}, to: suggested}
       - {when: "payment.uncovered > 0", to: awaiting_credit}
       - {when: "payment.uncovered < 0 && size(payment.revoked) > 0", to: not_paid_back}
       - {when: "payment.uncovered < 0 && payment.by_provider", to: awaiting_refund}
@@ -293,7 +311,8 @@ states:
 
   # An offer without an answer waits: the invoice may have booked the money, so no other gets it.
   offering:
-    call: [offer]
+    set: {passed: "default(payment.passed, []) + ['invoice/' + to_key(payment.found[0].number)]"}
+    call: [offer, teach]
     waits_for: [invoice.taken]
     on:
       invoice.taken:
@@ -325,7 +344,9 @@ states:
   released:
     always:
       - {when: "payment.trouble != ''", to: not_released}
-      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], orders: [], trouble: "'it was unapplied'", customer_id: null}
+      - set: {releasing: "all_but_first(payment.releasing)", invoices: [], found: [], stated: [], orders: [], trouble: "'it was unapplied'", customer_id: null,
+              checked: true, doubted: [], passed: []}
+        call: [forget]
         to: deciding
 
   not_released:
@@ -347,7 +368,8 @@ states:
     on:
       claim.ok: [{when: "result.verdict == 'ignored'", set: {orders: all_but_first(payment.orders)}, to: deciding}, {}]
       claim.failed: {set: {orders: all_but_first(payment.orders)}, to: deciding}
-      order.invoiced: {set: {orders: all_but_first(payment.orders), of_orders: "default(payment.of_orders, []) + data.numbers"}, to: deciding}
+      order.invoiced: {set: {orders: all_but_first(payment.orders), of_orders: "default(payment.of_orders, []) + data.numbers",
+                             trusted: "default(payment.trusted, false) || default(data.is_collected, false)"}, to: deciding}
     after:
       1h: {set: {trouble: "'its order ' + payment.orders[0] + ' has no invoice yet'", orders: []}, to: deciding}
 
@@ -356,14 +378,34 @@ states:
     after:
       1h: {set: {waited: true}, to: deciding}
 
-  # Only a suggestion: an equal amount does not prove what a payment is for.
+  recalling:
+    call: [recall]
+    on:
+      recall.ok: [{when: "result.verdict == 'ignored'", set: {taught: []}, to: deciding}, {}]
+      recall.failed: {set: {taught: []}, to: deciding}
+      payer.known: {set: {taught: data.customers}, to: deciding}
+    after:
+      10m: {set: {taught: []}, to: deciding}
+
+  # The second look, at the open invoices with its amount or with the last digits of its numbers.
   suggesting:
-    set: {suggestions: []}
+    set: {suggestions: "default(payment.doubted, [])"}
     call: [suggest_invoices]
     on:
-      suggest_invoices.ok: {set: {suggestions: result.invoices, suggested: "result.invoices.map(one, one.number)"}, to: unapplied}
-      suggest_invoices.failed: {to: unapplied}
-      suggest_invoices.dead: {to: unapplied}
+      suggest_invoices.ok: {set: {suggestions: "payment.suggestions + result.invoices"}, to: suggested}
+      suggest_invoices.failed: {to: suggested}
+      suggest_invoices.dead: {to: suggested}
+
+  suggested:
+    set:
+      found: "payment.channel != 'transfer' || payment.checked || has(payment.stated) ? [] : match_invoices(payment, payment.suggestions).paid"
+      doubted: match_invoices(payment, payment.suggestions).doubted
+      suggestions: match_invoices(payment, payment.suggestions).suggested
+      suggested: "payment.suggestions.map(one, one.number)"
+    always:
+      - {when: "size(payment.found) > 0", set: {shares: "share_discount(payment.found, payment.rest)", suggested: []}, to: deciding}
+      - {when: "size(payment.doubted) > 0 && !payment.checked", set: {trouble: describe_doubt(payment.doubted)}, to: unapplied}
+      - to: unapplied
 
   unapplied:
     hold:
@@ -410,13 +452,17 @@ states:
             : payment.named.split(',').map(number, number.trim() != '', number.trim())
           trouble: "or_null(payment.named) == null ? payment.trouble : 'the ERP has no invoice ' + payment.named"
           payouts: "or_null(payment.named) == null ? payment.payouts : null"
+          guesses: "or_null(payment.named) == null && size(payment.shares) == 0 && payment.channel == 'transfer'"
           named: "''"
           checked: true
+          trusted: true
+          passed: []
           found: []
         to: received
       payment.apply:
         when: "shares_fit(data.shares, payment.loose)"
-        set: {shares: data.shares, stated: [], invoices: "data.shares.map(one, one.number)", trouble: "'it is left over'", payouts: null, checked: true}
+        set: {shares: data.shares, stated: [], invoices: "data.shares.map(one, one.number)", trouble: "'it is left over'", payouts: null,
+              checked: true, trusted: true, guesses: false, passed: []}
         to: finding
 
   leaving:
@@ -437,7 +483,7 @@ states:
     on:
       payment.reopen:
         when: "payment.by_hand > 0"
-        set: {rest: "payment.rest + payment.by_hand", by_hand: "payment.by_hand * 0", trouble: "'it was reopened'"}
+        set: {rest: "payment.rest + payment.by_hand", by_hand: "payment.by_hand * 0", trouble: "'it was reopened'", checked: true}
         to: deciding
     at: [{time: "now + end_after()", to: closed}]
 
@@ -498,7 +544,7 @@ states:
   withdrawn:
     hold:
       cause: "'Withdrawal not booked'"
-      reason: "-payment.amount + ' went back to ' + payment.payer + ': ' + payment.text"
+      reason: "-payment.amount + ' went back to ' + payment.payer + (has(payment.taken_back) ? ', as it seems of payment ' + payment.taken_back : '') + ': ' + payment.text"
       missing: "['the reversal of their payment in the ERP']"
       choices:
         It is booked by hand: {to: settled_by_hand, ask: reason}
@@ -559,7 +605,7 @@ anywhere:
       to: deciding
     - {when: "!is_other_payment(data, message.id, payment) && data.channel != 'shop'", set: {by_provider: "data.channel == 'provider'"}}
   order.invoiced:
-    - {when: "entity.status == 'unapplied'", set: {of_orders: data.numbers}, to: deciding}
+    - {when: "entity.status == 'unapplied'", set: {of_orders: data.numbers, trusted: "default(payment.trusted, false) || default(data.is_collected, false)"}, to: deciding}
     - {when: "payment_rests(entity.status)"}
   payment.refunded:
     - {when: "data.id in payment.revoked + payment.returns.map(one, one.id)"}

@@ -11,7 +11,7 @@
 
 role: receivables
 
-leaves: [reference, id, number, numbers, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
+leaves: [reference, id, number, numbers, endings, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
          provider, purpose, sku, liability, terms, url]
 
 operations:
@@ -53,10 +53,10 @@ operations:
     input: {numbers: [text]}
     returns: {invoices: [invoice_match]}
 
-  # Returns up to five invoices of which exactly this amount is open.
+  # Returns up to 200 open invoices: those of which exactly this amount is open and, if it can, those whose numbers end with one of `endings`.
   suggest_invoices:
     optional: true
-    input: {amount: money}
+    input: {amount: money, endings?: [text]}
     returns: {invoices: [invoice_match]}
 
   # Lists the invoices that were posted, paid, credited or cancelled since `cursor.since`. `cursor.after` is the `next` of the page before.

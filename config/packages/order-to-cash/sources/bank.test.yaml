@@ -35,27 +35,33 @@ cases:
       - {event: payment.received, to: payment/L-2, data: {amount: {amount: -20.00, currency: EUR}, invoices: [INV772]}}
       - {event: payment.received, to: payment/L-4, data: {amount: {amount: 30.00, currency: EUR}, invoices: []}}
 
-  - name: amounts, dates and ids that a spreadsheet has changed are refused with the cause
+  - name: only a row that is known to be booked pays, and one that cannot be read is refused with its cell
     file: statement.csv
     text: |
-      id;date;amount;currency
-      L-1;2026-12-23;1.250;EUR
-      L-2;2026-12-23;1,250;EUR
-      L-3;11/12/2026;20.00;EUR
-      L-4;46349;20.00;EUR
-      L-5;2026-02-30;20.00;EUR
-      2.02612E+15;2026-12-23;20.00;EUR
-      NOTPROVIDED;2026-12-23;20.00;EUR
-      ;2026-12-23;20.00;EUR
+      id;date;amount;currency;State
+      L-1;2026-12-23;20.00;EUR;COMPLETED
+      L-2;2026-12-23;21.00;EUR;REVERTED
+      L-3;2026-12-23;22.00;EUR;ON HOLD
+      L-4;2026-12-23;1.250;EUR;COMPLETED
+      2.02612E+15;2026-12-23;23.00;EUR;COMPLETED
     then:
-      - quarantined: no separator of thousands
-      - quarantined: no separator of thousands
-      - quarantined: the column `date`
-      - quarantined: the column `date`
-      - quarantined: the column `date`
+      - {event: payment.received, to: payment/L-1}
+      - quarantined: "`ON HOLD` in the column `State`"
+      - quarantined: "line 5: `1.250` in the column `amount`"
       - quarantined: a spreadsheet has rounded
-      - quarantined: the bank's own id
-      - quarantined: the bank's own id
+
+  - name: a debit that takes a payment back counts whatever its words, and a type that is no transfer pays nothing
+    file: umsatz.csv
+    text: |
+      Buchung;Valuta;Auftraggeber/Empfänger;Buchungstext;Verwendungszweck;Betrag;Währung
+      04.12.2026;04.12.2026;Acme GmbH;Lastschrift;Widerspruch;-119,00;EUR
+      03.12.2026;03.12.2026;Globex;Lastschrift;Miete;-119,00;EUR
+      02.12.2026;02.12.2026;Bank;Abschluss;INV2;5,00;EUR
+      01.12.2026;01.12.2026;Acme GmbH;Gutschrift;INV1;119,00;EUR
+    then:
+      - {event: payment.received, to: payment/f0e3cc6bc9c97ececdddcaf2, data: {payer: Acme GmbH, invoices: [INV1]}}
+      - {event: payment.received, to: payment/52a4c79907aafd4cdb2b490c, data: {payer: Bank, doubt: the bank marks it as no payment of a customer (Abschluss)}}
+      - {event: payment.received, to: payment/a6d8cff4b86b9e4e50e3d3ca, data: {payer: Acme GmbH, amount: {amount: -119.00, currency: EUR}}}
 
   - name: notations that have one meaning are read
     file: statement.csv
@@ -68,40 +74,3 @@ cases:
       - {event: payment.received, to: payment/471, data: {date: "2026-12-03", amount: {amount: 26.00, currency: EUR}}}
       - {event: payment.received, to: payment/L-2, data: {date: "2026-12-27", amount: {amount: 1250.50, currency: EUR}}}
       - {event: payment.received, to: payment/L-3, data: {amount: {amount: 1250.00, currency: EUR}}}
-
-  - name: a debit that a column marks is no payment, and a mark that is unknown or contradicts the amount is refused
-    file: statement.csv
-    text: |
-      id;date;amount;currency;text;soll/haben
-      L-1;23.12.2026;119,00;EUR;INV1;H
-      L-2;23.12.2026;20,00;EUR;Miete;S
-      L-3;23.12.2026;119,00;EUR;Rücklastschrift INV1;Soll
-      L-4;23.12.2026;5,00;EUR;INV2;X
-      L-5;23.12.2026;-5,00;EUR;INV2;H
-    then:
-      - {event: payment.received, to: payment/L-1, data: {amount: {amount: 119.00, currency: EUR}}}
-      - {event: payment.received, to: payment/L-3, data: {amount: {amount: -119.00, currency: EUR}}}
-      - {quarantined: "must say S, H"}
-      - {quarantined: "must say S, H"}
-
-  - name: a mark of debit or of a pending line is refused in any column, and so is a sign behind the amount or an id with decimals
-    file: statement.csv
-    text: |
-      id;date;amount;currency;Details
-      L-1;23.12.2026;250,00;EUR;Deposit
-      L-2;23.12.2026;250,00;EUR;S
-      L-3;23.12.2026;250,00;EUR;ATM Withdrawal
-      L-4;23.12.2026;250,00;EUR;Umsatz vorgemerkt
-      L-5;23.12.2026;250,00-;EUR;
-      L-6;23.12.2026;(250.00);EUR;
-      L-7;23.12.2026;250,00 S;EUR;
-      900.0;23.12.2026;250,00;EUR;
-    then:
-      - {event: payment.received, to: payment/L-1}
-      - {quarantined: "marks debits"}
-      - {quarantined: "marks debits"}
-      - {quarantined: "is pending"}
-      - {quarantined: "its sign in front"}
-      - {quarantined: "its sign in front"}
-      - {quarantined: "its sign in front"}
-      - {quarantined: "given decimals"}

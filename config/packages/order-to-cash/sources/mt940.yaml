@@ -2,8 +2,7 @@
 #
 #   SYNCLINE_MT940_SECRET   only for statements as MT940: `whsec_` and 32 random bytes in Base64
 #
-# Their lines mean the same as those of bank.yaml. A line counts once, however many files of camt and mt940 have it, and a missing
-# statement opens an exception (docs/statements.md). Do not import the same account through bank.yaml too, whose lines have other ids.
+# This source is for a program that sends them; people use bank.yaml. A line counts once, however many files and sources have it.
 
 source: mt940
 title: Bank statements (MT940)
@@ -20,15 +19,4 @@ identify: {each: "json:/statements/*/lines", id: "json:/id", type: "text:line"}
 messages:
   line:
     send:
-      - event: payment.received
-        to: {process: payment, key: body.id}
-        when: "body.amount > 0 || (body.amount < 0 && (body.reversal || reads_like_return(body.information)))"
-        map:
-          channel: "'transfer'"
-          payer: "default(or_null(body.name), 'unknown')"
-          text: body.information
-          date: body.date
-          amount: money(body.amount, body.currency)
-          invoices: "body.amount > 0 && body.reversal ? [] : line_invoices(body)"
-          shares?: line_shares(body)
-          payout: is_provider(body.name)
+      - {event: payment.received, to: {process: payment, key: body.id}, when: is_receipt_or_return(body), map: to_transfer(body)}

@@ -36,6 +36,8 @@ types:
     cancel_reason?: text
 
   invoice_progress:
+    lines?: [posted_line]
+    lines_credited?: map
     number: text
     customer?: text
     open: money
@@ -60,6 +62,12 @@ types:
     payer: text
     date: date
     channel: text
+    text: text
+    invoices: [text]
+    guesses?: bool
+    trusted?: bool
+    taught?: [text]
+    passed?: [text]
     found: [invoice_match]
     shares: [payment_share]
     applied: map
@@ -77,7 +85,10 @@ types:
      fact?: text, by_person?: bool, confirmed?: bool, purpose?: text}
 
   # An order of a customer with a credit limit. `status` is new, held or accepted, and `next` is its amount from the next reading on.
-  credit_claim: {order: text, amount: money, next: money, status: text}
+  credit_claim: {order: text, amount: money, next: money, status: text, was_accepted?: bool}
 
   sales_order_delivery: {id: text, shipments: [sent_shipment], skus: [text], complete: bool, returns?: [goods_return]}
   goods_return: {id: text, date: date, goods: [{sku: text, quantity: number}]}
+
+tables:
+  skus: {sku: code, erp_sku: code}

@@ -215,6 +215,12 @@ impl PostedDocuments {
         json!({"invoices": numbers.iter().filter_map(to_match).collect::<Vec<_>>()})
     }
 
+    pub(super) fn list_receivables(&self) -> Json {
+        let open =
+            self.by_number.iter().filter(|(number, one)| number.starts_with("INV") && !one.open.is_zero());
+        json!({"invoices": open.filter_map(|(number, _)| self.read_invoice(number).ok()).collect::<Vec<_>>()})
+    }
+
     /// Returns the invoices of a sale.
     pub(super) fn find(&self, sale: &str) -> Vec<Json> {
         let to_found = |(number, _): &(String, MoneyAmount)| {

@@ -33,7 +33,7 @@ functions:
     returns: text
     let:
       name: "name_clearing(table('tryton'), kind + '_account', kind == 'clearing' ? provider : null)"
-    is: "coalesce(lookup('tryton', name + '_' + currency, 'value'), lookup('tryton', name, 'value'), '(the row ' + name + ' of tables/tryton.csv)')"
+    is: "coalesce(lookup('tryton', name + '_' + currency, 'value'), lookup('tryton', name, 'value'), 'tables/tryton.csv has no ' + name)"
 
   # Searches. A draft that was cancelled counts as absent.
   tryton_is_live:

@@ -22,6 +22,7 @@ operations:
   find_documents: {method: POST, path: /v1/find_documents, body: input, idempotency: read, result: body.result}
   find_invoices: {method: POST, path: /v1/find_invoices, body: input, idempotency: read, result: body.result}
   list_changed_invoices: {method: POST, path: /v1/list_changed_invoices, body: input, idempotency: read, result: body.result}
+  list_receivables: {method: POST, path: /v1/list_receivables, body: input, idempotency: read, result: body.result}
   read_figures: {input: figures_request, returns: figures_page, method: POST, path: /v1/read_figures, body: input, idempotency: read, result: body.result}
   ensure_customer: {method: POST, path: /v1/ensure_customer, body: input, idempotency: natural, result: body.result}
   reduce_order: {method: POST, path: /v1/reduce_order, body: input, idempotency: natural, result: body.result}

@@ -162,7 +162,7 @@ operations:
       found:
         call: query_page
         with:
-          limit: "5"
+          limit: "200"
           sql: >-
             netsuite_invoice_query() + ' AND c.symbol = ' + netsuite_text(input.amount.currency)
             + ' AND t.foreignamountunpaid = ' + string(input.amount.amount) + ' ORDER BY t.id'

@@ -247,10 +247,11 @@ operations:
         with:
           model: "'account.move'"
           domain: >-
-            [['move_type', '=', 'out_invoice'], ['state', '=', 'posted'], ['currency_id.name', '=', input.amount.currency],
-             ['amount_residual', '>', input.amount.amount - 0.0001], ['amount_residual', '<', input.amount.amount + 0.0001]]
+            [['move_type', '=', 'out_invoice'], ['state', '=', 'posted'], ['currency_id.name', '=', input.amount.currency], ['amount_residual', '>', 0]]
+            + flatten(default(input.endings, []).map(end, ['|', ['name', '=like', '%' + end]]))
+            + ['&', ['amount_residual', '>', input.amount.amount - 0.0001], ['amount_residual', '<', input.amount.amount + 0.0001]]
           fields: "['name', 'invoice_partner_display_name', 'amount_residual', 'currency_id']"
-          limit: 5
+          limit: 200
     result: {invoices: "steps.found.rows.map(row, odoo_match(row))"}
 
   # Odoo stamps a change with the time at which its transaction began, and hides the fraction of the second. So pages go by id.

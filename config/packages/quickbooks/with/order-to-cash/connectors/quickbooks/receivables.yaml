@@ -154,7 +154,7 @@ operations:
         call: query
         with: {kind: "'Invoice'", where: "'Balance = ' + quickbooks_quote(string(input.amount.amount))"}
         result: "result.rows.map(row, row.CurrencyRef.value == input.amount.currency, quickbooks_match(row))"
-    result: {invoices: "steps.found.transformList(i, one, i < 5, one)"}
+    result: {invoices: "steps.found.transformList(i, one, i < 200, one)"}
 
   # Each page begins with the last second of the one before.
   list_changed_invoices:

@@ -20,6 +20,25 @@ operations:
       more: steps.page.orders.pageInfo.hasNextPage
       next: steps.page.orders.pageInfo.endCursor
 
+  # For a person: one order, or those that were placed in some days.
+  fetch_orders:
+    steps:
+      page:
+        call: query
+        with:
+          query: >-
+            'query($search: String!, $after: String) { shop { ianaTimezone }
+            orders(first: 5, query: $search, after: $after, sortKey: CREATED_AT) { nodes { id } pageInfo { hasNextPage endCursor } } }'
+          variables:
+            search: >-
+              has(input.number) ? 'name:' + regex.replace(input.number, '[^A-Za-z0-9_-]', '')
+              : "created_at:>='" + input.from + "' created_at:<'" + input.before + "'"
+            after: "default(input.after, null)"
+      orders: {each: steps.page.orders.nodes, call: read_order, with: {id: item.id, timezone: steps.page.shop.ianaTimezone}}
+    result:
+      items: "steps.orders.filter(one, one.order != null)"
+      next: "steps.page.orders.pageInfo.hasNextPage ? steps.page.orders.pageInfo.endCursor : null"
+
   read_order:
     steps:
       first:

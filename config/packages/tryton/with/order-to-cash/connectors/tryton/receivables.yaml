@@ -26,8 +26,13 @@ operations:
           context: {active_test: "false"}
           fields: >-
             'name code active replaced_by identifiers.type identifiers.code identifiers.code_compact identifiers.active '
-            + 'contact_mechanisms.value contact_mechanisms.active'
+            + 'contact_mechanisms.value contact_mechanisms.active addresses.postal_code'
       parties: {result: steps.found.rows}
+      # A customer of that name who was created for another account, and is in another place, is another firm.
+      namesakes:
+        result: >-
+          steps.parties.map(party, party.identifiers.exists(one, one.type == null && one.code.matches('^[0-9a-f]{16}$'))
+          && !default(party.addresses, []).exists(one, default(one.postal_code, '') == default(input.customer.address.postal_code, '')), party.id)
       by_rule:
         result:
           - "steps.parties.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])"
@@ -35,7 +40,7 @@ operations:
             steps.tax_id == null ? []
             : steps.parties.map(party, [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])
           - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])"
-          - "steps.parties.map(party, [party, [party].filter(one, default(one.name, '').lower() == steps.name)])"
+          - "steps.parties.map(party, [party, default(party.name, '').lower() == steps.name && !(party.id in steps.namesakes) ? [party] : []])"
     result:
       best: "(steps.by_rule.map(pairs, tryton_best(pairs)).filter(ids, size(ids) > 0) + [[]])[0]"
       rows: steps.parties
@@ -264,17 +269,17 @@ operations:
     steps:
       found:
         each: >-
-          [[['total_amount_cache', '=', tryton_decimal(input.amount.amount)]],
+          [['OR', ['total_amount_cache', '=', tryton_decimal(input.amount.amount)]] + default(input.endings, []).map(end, ['number', 'like', '%' + end]),
           [['total_amount_cache', '>', tryton_decimal(input.amount.amount)], ['payment_lines', '!=', null]]]
         call: find
         with:
           model: "'account.invoice'"
-          domain: "tryton_posted_domain() + [['state', '=', 'posted'], ['currency.code', '=', input.amount.currency]] + item"
+          domain: "tryton_posted_domain() + [['state', '=', 'posted'], ['currency.code', '=', input.amount.currency], item]"
           order: "[['id', 'DESC']]"
           limit: "200"
           fields: "'number party.name currency.code amount_to_pay'"
-        result: "result.rows.map(row, tryton_match(row)).filter(match, match.open == input.amount)"
-    result: {invoices: "flatten(steps.found).transformList(i, match, i < 5, match)"}
+        result: "result.rows.map(row, tryton_match(row)).filter(match, match.open == input.amount || default(input.endings, []).exists(end, match.number.endsWith(end)))"
+    result: {invoices: "distinct(flatten(steps.found)).transformList(i, match, i < 200, match)"}
 
   # A payment, also of a part, writes the invoice; a credit note stands for the invoices that it credits.
   list_changed_invoices:

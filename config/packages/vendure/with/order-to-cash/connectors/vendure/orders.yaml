@@ -40,6 +40,26 @@ operations:
         steps.sweeping ? {'sweep': steps.next_place, 'swept': steps.page.more ? input.cursor.swept : steps.began, 'turn': 'recent'}
         : {'recent': steps.next_place, 'since': steps.page.more ? input.cursor.since : steps.began, 'turn': 'sweep'}
 
+  # For a person: one order, or those that were placed in some days. The next page begins after the last order of this one.
+  fetch_orders:
+    steps:
+      place: {result: "default(input.after, {})"}
+      page:
+        call: list_order_times
+        with:
+          take: "100"
+          filter:
+            type: {notEq: "'Seller'"}
+            code?: "has(input.number) ? {'eq': input.number} : null"
+            orderPlacedAt: >-
+              {'between': {'start': has(steps.place.at) ? parse_time(steps.place.at, 'epoch_ms') : timestamp(default(input.from, 0)),
+              'end': timestamp(default(input.before, '2999-01-01T00:00:00Z')) - duration('1ms')}}
+            id: {notIn: "default(steps.place.seen, [])"}
+      found: {when: "size(steps.page.orders) > 0", call: read_orders, with: {ids: "steps.page.orders.map(order, order.id)"}}
+    result:
+      items: "default(steps.found.orders, [])"
+      next: "steps.page.more ? vendure_next_place(steps.place, steps.page.orders, null) : null"
+
   list_order_times:
     method: POST
     path: /admin-api

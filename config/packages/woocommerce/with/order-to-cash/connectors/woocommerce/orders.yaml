@@ -20,7 +20,11 @@ operations:
       modified_after?: input.since
       dates_are_gmt: "'true'"
       exclude?: input.exclude
-      orderby: "'modified'"
+      include?: input.id
+      after?: input.from
+      before?: input.before
+      page?: input.page
+      orderby: "has(input.page) ? 'id' : 'modified'"
       order: input.order
       per_page: "'20'"
       dp: "'6'"
@@ -30,7 +34,7 @@ operations:
         + 'date_created,date_created_gmt,date_modified_gmt,date_paid,date_paid_gmt,date_completed,date_completed_gmt,'
         + 'line_items,shipping_lines,fee_lines,tax_lines,refunds,customer_note'
     outcomes:
-      - {when: "status == 200 && type(body) == list", is: ok, result: {orders: body, more: "int(headers['x-wp-totalpages']) > 1"}}
+      - {when: "status == 200 && type(body) == list", is: ok, result: {orders: body, more: "int(headers['x-wp-totalpages']) > default(input.page, 1)"}}
       - {when: "status in [200, 400, 403, 404]", is: failed, detail: "default(body.message, 'the answer is no list of orders')"}
 
   list_refunds:
@@ -62,3 +66,23 @@ operations:
         !steps.page.more ? null : cel.bind(at, last(steps.page.orders).date_modified_gmt, {'at': at + 'Z',
           'seen': ((at + 'Z' == steps.place.at && steps.place.seen != '' ? [steps.place.seen] : [])
             + steps.page.orders.map(one, one.date_modified_gmt == at, string(one.id))).join(',')})
+
+  # For a person: one order by its id, which is its number unless a plugin gives others, or those that were placed in some days.
+  fetch_orders:
+    steps:
+      asked: {expect: [{that: "default(input.number, '1').matches('^[0-9]+$')", else: "'give the order by its id, which has only digits'"}]}
+      page:
+        call: find_orders
+        with:
+          id?: input.number
+          from?: "has(input.from) ? format_time(timestamp(input.from) - duration('1s'), '%Y-%m-%dT%H:%M:%S') : null"
+          before?: "has(input.before) ? format_time(timestamp(input.before), '%Y-%m-%dT%H:%M:%S') : null"
+          page: "default(input.after, 1)"
+          order: "'asc'"
+      decimals: {when: "size(steps.page.orders) > 0", call: get_setting, with: {name: "'woocommerce_price_num_decimals'"}, result: int(result.value)}
+      refunds: {each: steps.page.orders, when: "size(default(item.refunds, [])) > 0", call: list_refunds, with: {id: item.id}}
+    result:
+      items: >-
+        cel.bind(refunds, index_by(steps.refunds, 'id'), steps.page.orders.map(order,
+        {'order': order, 'refunds': default(refunds[string(order.id)][0].refunds, []), 'decimals': steps.decimals}))
+      next: "steps.page.more ? default(input.after, 1) + 1 : null"

@@ -179,7 +179,7 @@ operations:
           statuses: "'AUTHORISED'"
           page: 1
         result: "result.rows.map(row, row.CurrencyCode == input.amount.currency, xero_match(row))"
-    result: {invoices: "steps.found.transformList(i, one, i < 5, one)"}
+    result: {invoices: "steps.found.transformList(i, one, i < 200, one)"}
 
   # Pages are sorted by id, and an invoice never leaves those that changed since a time. So a change during a run can repeat a row, but hides
   # none.

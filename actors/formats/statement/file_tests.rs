@@ -1,0 +1,361 @@
+//! Tests of tables, OFX and BAI2, with rows of our own in each bank's layout.
+
+use syncline_model::document::{Item, Reader};
+
+use super::*;
+
+/// Each has a receipt of 1,250.50 by Müller GmbH for INV-7 on 2026-12-23, and a debit of 20.00 a day later.
+const SAMPLES: [(&str, &str); 9] = [
+    (
+        "revolut",
+        "Date started (UTC),Date completed (UTC),ID,Type,State,Description,Reference,Payer,Payment currency,Amount,Fee,Balance,Account\n\
+         2026-12-25,,c,TRANSFER,DECLINED,Payment from X,INV-8,,EUR,5.00,0.00,,Main\n\
+         2026-12-24,2026-12-24,b,CARD_PAYMENT,COMPLETED,Shop,,,EUR,-20.00,0.00,1230.50,Main\n\
+         2026-12-22,2026-12-23,a,TOPUP,COMPLETED,Payment from Müller GmbH,INV-7,,EUR,1250.50,0.00,1250.50,Main\n",
+    ),
+    (
+        "paypal",
+        "Date,Time,TimeZone,Name,Type,Status,Currency,Gross,Fee,Net,Transaction ID,Invoice Number,Balance,Balance Impact\n\
+         12/23/2026,09:00:00,PST,Müller GmbH,Website Payment,Completed,USD,\"1,250.50\",0.00,\"1,250.50\",A,INV-7,\"1,250.50\",Credit\n\
+         12/23/2026,09:00:00,PST,Müller GmbH,Shopping Cart Item,Completed,USD,9.00,0.00,9.00,A,INV-7,\"1,250.50\",Memo\n\
+         12/24/2026,09:00:00,PST,,General Withdrawal,Completed,USD,-20.00,0.00,-20.00,B,,\"1,230.50\",Debit\n",
+    ),
+    (
+        "paypal_de",
+        "Datum,Uhrzeit,Name,Typ,Status,Währung,Brutto,Gebühr,Netto,Transaktionscode,Betreff\n\
+         23.12.2026,09:00,Müller GmbH,Handyzahlung,Abgeschlossen,EUR,\"1.250,50\",\"0,00\",\"1.250,50\",A,INV-7\n\
+         23.12.2026,09:00,X,Handyzahlung,Storniert,EUR,\"7,00\",\"0,00\",\"7,00\",C,INV-8\n\
+         24.12.2026,09:00,,Allgemeine Abbuchung,Abgeschlossen,EUR,\"-20,00\",\"0,00\",\"-20,00\",B,\n",
+    ),
+    (
+        "wise",
+        "\"TransferWise ID\",Date,Amount,Currency,Description,\"Payment Reference\",\"Running Balance\",\"Payer Name\"\n\
+         CARD-2,24-12-2026,-20.00,EUR,Card,,1230.50,\nTRANSFER-1,23-12-2026,1250.50,EUR,Received,INV-7,1250.50,Müller GmbH\n",
+    ),
+    (
+        "sparkasse",
+        "Auftragskonto;Buchungstag;Valutadatum;Buchungstext;Verwendungszweck;Beguenstigter/Zahlungspflichtiger;Betrag;Waehrung;Info\n\
+         DE89370400440532013000;25.12.26;25.12.26;GUTSCHR. UEBERWEISUNG;INV-8;X;5,00;EUR;Umsatz vorgemerkt\n\
+         DE89370400440532013000;24.12.26;24.12.26;KARTENZAHLUNG;Karte;Shop;-20,00;EUR;Umsatz gebucht\n\
+         DE89370400440532013000;23.12.26;23.12.26;GUTSCHR. UEBERWEISUNG;INV-7;Müller GmbH;1250,50;EUR;Umsatz gebucht\n",
+    ),
+    (
+        "dkb",
+        "\"Girokonto\";\"DE89 3704 0044 0532 0130 00\"\n\"\"\n\"Kontostand vom 25.12.2026:\";\"1.230,50 €\"\n\"\"\n\
+         Buchungsdatum;Wertstellung;Status;Zahlungspflichtige*r;Zahlungsempfänger*in;Verwendungszweck;Umsatztyp;IBAN;Betrag (€)\n\
+         24.12.26;24.12.26;Gebucht;Wir;Shop;Karte;Ausgang;;-20\n23.12.26;23.12.26;Gebucht;Müller GmbH;Wir;INV-7;Eingang;DE02;1.250,5 €\n",
+    ),
+    (
+        "ing",
+        "Umsatzanzeige;Datei erstellt am: 25.12.2026 09:00\n\nIBAN;DE89 3704 0044 0532 0130 00\nSaldo;1.230,50;EUR\n\nEin Satz, mit Komma.\n\n\
+         Buchung;Valuta;Auftraggeber/Empfänger;Buchungstext;Verwendungszweck;Saldo;Währung;Betrag;Währung\n\
+         24.12.2026;24.12.2026;Shop;Lastschrift;Karte;1.230,50;EUR;-20,00;EUR\n23.12.2026;23.12.2026;Müller GmbH;Gutschrift;INV-7;1.250,50;EUR;1.250,50;EUR\n",
+    ),
+    (
+        "chase",
+        "Details,Posting Date,Description,Amount,Type,Balance,Check or Slip #\nDEBIT,12/24/2026,\"SHOP\",-20.00,DEBIT_CARD,1230.50,,\n\
+         CREDIT,12/23/2026,\"ORIG CO NAME:Müller GmbH     ORIG ID:1 IND NAME:INV-7\",1250.50,ACH_CREDIT,1250.50,,\n",
+    ),
+    (
+        "plain",
+        "id,date,amount,currency,name,text\nA,2026-12-23,1250.50,EUR,Müller GmbH,INV-7\nB,2026-12-24,-20.00,EUR,Shop,\n",
+    ),
+];
+
+const OFX: &str = "OFXHEADER:100\nDATA:OFXSGML\n\n<OFX><BANKMSGSRSV1><STMTTRNRS><STMTRS><CURDEF>USD\n<BANKACCTFROM><BANKID>1<ACCTID>22</BANKACCTFROM>\n\
+    <BANKTRANLIST>\n<STMTTRN><TRNTYPE>CREDIT<DTPOSTED>20261223120000[-5:EST]<TRNAMT>1250.5<FITID>A<NAME>M &amp; S<MEMO>INV-7</STMTTRN>\n\
+    <STMTTRN><TRNTYPE>INT</TRNTYPE><DTPOSTED>20261224</DTPOSTED><TRNAMT>1,250</TRNAMT><FITID>B</FITID></STMTTRN>\n\
+    </BANKTRANLIST></STMTRS></STMTTRNRS></BANKMSGSRSV1></OFX>";
+
+const BAI2: &str = "01,1,2,261224,0800,1,,,2/\n02,2,1,1,261223,,USD,2/\n03,22,,010,1000,,,015,124050,,/\n\
+    16,165,125050,S,125050,0,0,R1,,ACME, INC\n88,INV-7\n16,555,2000,V,261222,,R2,/\n49,252100,5/\n98,252100,1,7/\n99,252100,1,9/\n";
+
+fn read_with(banks: &[&str], bytes: &[u8], account: Option<&str>) -> Result<StatementFile, StatementError> {
+    let reader = Reader::default();
+    let read =
+        |text: &&str| BankLayout::read(&Item::root(&reader.read("bank", text).unwrap(), &reader)).unwrap();
+    let mut format = BodyFormat::of(FormatKind::Statement);
+    format.set_banks(banks.iter().map(read).collect());
+    assert!(reader.problems().is_empty(), "{}", reader.problems());
+    format.read_statement_file(bytes, None, account)
+}
+
+fn read(text: &str) -> StatementFile {
+    read_with(&[], text.as_bytes(), None).unwrap()
+}
+
+/// Returns these members of each line, with spaces between them.
+fn list(file: &StatementFile, members: &str) -> Vec<String> {
+    let all = to_value(&file.statements);
+    let lines = all
+        .get("statements")
+        .unwrap()
+        .as_list()
+        .unwrap()
+        .iter()
+        .flat_map(|one| one.get("lines").unwrap().as_list().unwrap());
+    lines
+        .map(|line| {
+            members
+                .split(' ')
+                .map(|name| line.get(name).unwrap().to_plain_text())
+                .collect::<Vec<_>>()
+                .join(" ")
+        })
+        .collect()
+}
+
+fn read_row(cells: &str) -> String {
+    let file = read(&format!("date;amount;currency\n{cells}\n"));
+    list(&file, "date amount").into_iter().chain(file.refused.into_iter().map(|(_, why)| why)).collect()
+}
+
+#[test]
+fn each_shipped_layout_is_read_however_it_is_saved() {
+    for (layout, text) in SAMPLES {
+        let (latin, ..) = encoding_rs::WINDOWS_1252.encode(text);
+        let wide: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let others = [
+            text.replace('\n', "\r\n"),
+            format!("\u{feff}{text}\n\n"),
+            format!("My export\n\n{}", text.trim_end()),
+        ];
+        let ids = list(&read(text), "id");
+        for bytes in [text.as_bytes(), &latin, &wide].into_iter().chain(others.iter().map(String::as_bytes)) {
+            let file = read_with(&[], bytes, None).unwrap();
+            assert_eq!(
+                (&*file.read_as, &file.refused, &file.notes),
+                (&*format!("the layout `{layout}`"), &vec![], &vec![])
+            );
+            assert_eq!(list(&file, "date amount"), ["2026-12-23 1250.50", "2026-12-24 -20.00"], "{layout}");
+            let first = &list(&file, "kind name text")[0];
+            assert!(
+                first.starts_with("transfer Müller GmbH ") && first.contains("INV-7"),
+                "{layout}: {first}"
+            );
+            assert_eq!(list(&file, "id"), ids, "{layout}");
+        }
+    }
+}
+
+#[test]
+fn a_notation_with_one_meaning_is_read_and_one_with_two_is_refused() {
+    for day in [
+        "23-12-2026",
+        "12/23/2026",
+        "23.12.26",
+        "2026-12-23 09:14:22",
+        "2026/12/23",
+        "20261223",
+        "23 Dec 2026",
+        "2026-12-23T09:14:22Z",
+    ] {
+        assert_eq!(read_row(&format!("{day};1;eur;")), "2026-12-23 1.00", "{day}");
+    }
+    for (cell, amount) in [
+        ("1.250,5", "1250.50"),
+        ("1,250.50", "1250.50"),
+        ("1 250,50 €", "1250.50"),
+        ("1'250.50", "1250.50"),
+        ("1.000.000", "1000000.00"),
+    ] {
+        assert_eq!(read_row(&format!("2026-12-23;{cell};EUR")), format!("2026-12-23 {amount}"), "{cell}");
+    }
+    for cell in ["250,00-", "(250.00)", "250,00 S", "−250", "-€250"] {
+        assert_eq!(read_row(&format!("2026-12-23;{cell};EUR")), "2026-12-23 -250.00", "{cell}");
+    }
+    for (cells, why) in [
+        ("11/12/2026;1;EUR", "may have the day or the month first"),
+        ("46349;1;EUR", "is no day"),
+        ("2026-02-30;1;EUR", "is no day"),
+        ("2026-12-23;1.250;EUR", "separator of thousands"),
+        ("2026-12-23;12,50.00;EUR", "is no amount"),
+        ("2026-12-23;$5;EUR", "is no amount"),
+        ("2026-12-23;0.5;JPY", "is no amount"),
+        ("2026-12-23;#REF!;EUR", "`#REF!` in the column `amount` is a spreadsheet's error"),
+        (";5;EUR", "the column `date` is empty"),
+        ("2026-12-23;5;EUR;x", "is a quote missing?"),
+    ] {
+        assert!(read_row(cells).contains(why), "{cells}: {}", read_row(cells));
+    }
+    assert_eq!(read_row("11/12/2026;1;EUR\n11/13/2026;2;EUR"), "2026-11-12 1.002026-11-13 2.00");
+}
+
+#[test]
+fn a_file_whose_days_contradict_its_layout_is_not_guessed() {
+    let file = read(&SAMPLES[7].1.replace("12/24/2026", "24/12/2026").replace("12/23/2026", "11/12/2026"));
+    assert_eq!((list(&file, "date"), file.refused.len()), (vec!["2026-12-24".to_owned()], 1));
+}
+
+#[test]
+fn overlapping_exports_without_ids_count_each_transfer_once() {
+    let rows = ["23.12.26;5;EUR;A", "23.12.26;5;EUR;B", "23.12.26;5;EUR;B"];
+    let (mut known, mut new) = (BookingDay::default(), Vec::new());
+    for export in [vec![rows[1]], vec![rows[0], rows[1]], vec![rows[2], rows[1], rows[0]], vec![rows[0]]] {
+        let file = read(&format!("date;amount;currency;text\n{}\n", export.join("\n")));
+        let parts = file.statements[0].split_days();
+        let outcome = known.recognize(&parts[0]);
+        new.push(outcome.list_new_ids().len());
+        known.add(&outcome.to_record().map(|record| record.entries).unwrap_or_default()).unwrap();
+        assert!(outcome.into_lines().all(|(_, doubt)| doubt.is_none()));
+    }
+    assert_eq!(new, [1, 1, 1, 0]);
+}
+
+#[test]
+fn a_missing_row_breaks_the_chain_and_a_sorted_file_does_not() {
+    let head = "TransferWise ID,Date,Amount,Currency,Running Balance\n";
+    let rows =
+        ["a,20-12-2026,10,EUR,10", "b,21-12-2026,5,EUR,15", "c,22-12-2026,7,EUR,22", "d,23-12-2026,1,EUR,23"];
+    let balances = |places: &[usize]| {
+        let file = read(
+            &(head.to_owned() + &places.iter().map(|place| rows[*place]).collect::<Vec<_>>().join("\n")),
+        );
+        let runs = file
+            .statements
+            .iter()
+            .map(|one| one.balances.map(|(from, to)| format!("{} to {}", from.amount, to.amount)).unwrap());
+        runs.chain(file.notes.clone()).collect::<Vec<_>>()
+    };
+    assert_eq!(balances(&[2, 0, 3, 1]), ["0.00 to 23.00"]);
+    let gap =
+        "the balance in line 3 does not follow from the row before it: rows are missing, or were changed";
+    assert_eq!(balances(&[3, 2, 0]), ["0.00 to 10.00", "15.00 to 23.00", gap]);
+}
+
+#[test]
+fn a_fee_is_a_line_of_its_own_and_an_unknown_word_pays_nothing() {
+    let text = SAMPLES[2]
+        .1
+        .replacen("\"0,00\",\"1.250,50\"", "\"-2,50\",\"1.248,00\"", 1)
+        .replace("Storniert", "Einbehalten");
+    let file = read(&text.replacen("Handyzahlung", "Spende", 1));
+    assert_eq!(list(&file, "amount kind")[..3], ["1250.50 unknown", "-2.50 fee", "7.00 transfer"]);
+    assert!(list(&file, "doubt")[2].starts_with("`Einbehalten` in the column `Status`"));
+}
+
+#[test]
+fn a_debit_that_shares_two_of_payer_amount_and_number_is_a_return() {
+    for (debit, kind) in [
+        ("-119;Acme;x", "return"),
+        ("-119;Visa;Back INV1", "return"),
+        ("-122;Acme;inv1", "return"),
+        ("-119;Other;INV2", "transfer"),
+        ("-50;Acme;Rent", "transfer"),
+    ] {
+        let file = read(&format!(
+            "date;currency;amount;name;text\n2026-10-01;EUR;119;Acme;INV1\n2026-12-01;EUR;{debit}\n"
+        ));
+        assert_eq!(list(&file, "kind"), ["transfer", kind], "{debit}");
+    }
+}
+
+#[test]
+fn a_row_that_fails_later_is_taken_back() {
+    let [booked, failed] = ["COMPLETED", "REVERTED"]
+        .map(|state| read(&format!("id,date,amount,currency,State\nT,2026-12-23,5,EUR,{state}\n")));
+    let (mut known, parts) = (BookingDay::default(), booked.statements[0].split_days());
+    let failed = &failed.failed[0].split_days()[0];
+    assert_eq!(failed.take_back("2026-12-23", &known), []);
+    let record = known.recognize(&parts[0]).to_record().unwrap();
+    known.add(&record.entries).unwrap();
+    let [line] = &failed.take_back("2026-12-23", &known)[..] else { panic!("one line") };
+    assert_eq!(
+        [line.get("amount"), line.get("kind")].map(|one| one.unwrap().to_plain_text()),
+        ["-5.00", "return"]
+    );
+}
+
+#[test]
+fn an_unknown_layout_is_refused_with_a_proposal_that_reads_it() {
+    let text = "Account,GB33BUKB20201555555555\n\nPosted,Counterparty,Details,Paid out (GBP),Paid in (GBP),Balance,Status\n\
+        23/12/2026,Acme,INV-7,,\"1,250.50\",\"1,250.50\",Posted\n24/12/2026,Shop,Card,20.00,,\"1,230.50\",Posted\nTotal,,,20.00,\"1,250.50\",,\n";
+    let Err(StatementError::UnknownLayout(proposal)) = read_with(&[], text.as_bytes(), None) else {
+        panic!("it is unknown")
+    };
+    let file = read_with(&[&proposal.to_yaml("house")], text.as_bytes(), None).unwrap();
+    assert_eq!(
+        list(&file, "account date amount currency name text"),
+        [
+            "GB33BUKB20201555555555 2026-12-23 1250.50 GBP Acme INV-7",
+            "GB33BUKB20201555555555 2026-12-24 -20.00 GBP Shop Card"
+        ]
+    );
+    assert_eq!(file.notes, ["line 6 is no transfer, and was left out"]);
+    assert!(read_with(&[], b"Dear customer,\nhello", None).unwrap_err().to_string().contains("OFX, BAI2"));
+}
+
+#[test]
+fn a_file_that_fits_two_accounts_needs_its_own_named() {
+    let banks = ["{bank: main, like: chase, account: 111}", "{bank: savings, like: chase, account: 222}"];
+    let read = |account| read_with(&banks, SAMPLES[7].1.as_bytes(), account);
+    assert_eq!(
+        read(None).unwrap_err(),
+        StatementError::WhichAccount(vec!["main".to_owned(), "savings".to_owned()])
+    );
+    let statement = &read(Some("savings")).unwrap().statements[0];
+    assert_eq!(
+        (statement.account_key(), statement.former_account_key()),
+        ("222-USD".to_owned(), Some("CHASE-USD".to_owned()))
+    );
+    assert!(read(Some("other")).is_err());
+}
+
+#[test]
+fn ofx_and_bai2_are_read_whole_or_not_at_all() {
+    let members = "account date amount kind text";
+    assert_eq!(
+        list(&read(OFX), members),
+        ["1/22 2026-12-23 1250.50 transfer M & S INV-7", "1/22 2026-12-24 1.25 other "]
+    );
+    assert_eq!(
+        list(&read(BAI2), members),
+        ["22 2026-12-23 1250.50 transfer ACME, INC,INV-7", "22 2026-12-23 -20.00 return "]
+    );
+    assert!(read(BAI2).statements[0].balances.is_some());
+    for text in [OFX, BAI2] {
+        for end in 4..text.rfind(['<', ',']).unwrap() - 12 {
+            assert!(read_with(&[], &text.as_bytes()[..end], None).is_err(), "{}", &text[..end]);
+        }
+    }
+    assert!(
+        read_with(&[], BAI2.replace("555,2000", "555,200").as_bytes(), None)
+            .unwrap_err()
+            .to_string()
+            .contains("do not add up")
+    );
+}
+
+#[test]
+fn the_banks_code_says_whether_a_credit_may_be_a_payment() {
+    for (code, text, kind) in [
+        ("NTRF", "166?20A", "transfer"),
+        ("NINT", "A", "other"),
+        ("NMSC", "814?20A", "other"),
+        ("NTRF", "159?20A", "return"),
+        ("NXYZ", "A", "unknown"),
+        ("N051", "A", "transfer"),
+    ] {
+        let file = read(&format!(
+            ":20:X\n:25:1/2\n:60F:C261222EUR0,\n:61:261223C5,{code}NONREF\n:86:{text}\n:62F:C261223EUR5,\n"
+        ));
+        assert_eq!(list(&file, "kind"), [kind], "{code} {text}");
+    }
+    for (code, kind) in [
+        ("PMNT/RCDT/ESCT", LineKind::Transfer),
+        ("ACMT/MCOP/INTR", LineKind::Other),
+        ("PMNT/ICDT/OTHR", LineKind::Other),
+        ("", LineKind::Transfer),
+    ] {
+        assert_eq!(codes::read_camt(code, true), kind, "{code}");
+    }
+}
+
+#[test]
+fn one_long_subfield_splits_no_other() {
+    let text = "166?20SVWZ+Zahlung fuer   INV2026?210004?22a subfield of thirty letters x";
+    let file = read(&format!(
+        ":20:X\n:25:1/2\n:60F:C261222EUR0,\n:61:261223C5,NTRFNONREF\n:86:{text}\n:62F:C261223EUR5,\n"
+    ));
+    assert!(list(&file, "text")[0].contains("INV20260004 a"));
+}

@@ -1,0 +1,303 @@
+//! The layout of a bank's CSV or workbook: which column has what, and what its words mean.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use syncline_model::document::{Fields, Item, Reader, suggest};
+use syncline_model::money::find_decimals;
+
+use super::LineKind;
+
+/// The layouts of the program. The first is our own.
+const SHIPPED: [&str; 10] = [
+    include_str!("layouts/plain.yaml"),
+    include_str!("layouts/chase.yaml"),
+    include_str!("layouts/dkb.yaml"),
+    include_str!("layouts/dkb_2022.yaml"),
+    include_str!("layouts/ing.yaml"),
+    include_str!("layouts/paypal.yaml"),
+    include_str!("layouts/paypal_de.yaml"),
+    include_str!("layouts/revolut.yaml"),
+    include_str!("layouts/sparkasse.yaml"),
+    include_str!("layouts/wise.yaml"),
+];
+
+/// The name of our own layout.
+pub(super) const PLAIN: &str = "plain";
+
+/// The meaning of a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ColumnRole {
+    Date,
+    ValueDate,
+    Amount,
+    Credit,
+    Debit,
+    Direction,
+    Net,
+    Fee,
+    Currency,
+    Balance,
+    Account,
+    Id,
+    Name,
+    Payee,
+    PartyAccount,
+    Text,
+    Reference,
+    Status,
+    Type,
+}
+
+/// The keys of `columns`.
+pub(super) const ROLES: [(&str, ColumnRole); 19] = [
+    ("date", ColumnRole::Date),
+    ("value_date", ColumnRole::ValueDate),
+    ("amount", ColumnRole::Amount),
+    ("credit", ColumnRole::Credit),
+    ("debit", ColumnRole::Debit),
+    ("direction", ColumnRole::Direction),
+    ("net", ColumnRole::Net),
+    ("fee", ColumnRole::Fee),
+    ("currency", ColumnRole::Currency),
+    ("balance", ColumnRole::Balance),
+    ("account", ColumnRole::Account),
+    ("id", ColumnRole::Id),
+    ("name", ColumnRole::Name),
+    ("payee", ColumnRole::Payee),
+    ("party_account", ColumnRole::PartyAccount),
+    ("text", ColumnRole::Text),
+    ("reference", ColumnRole::Reference),
+    ("status", ColumnRole::Status),
+    ("type", ColumnRole::Type),
+];
+
+/// The part of a date that comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum DateOrder {
+    Day,
+    Month,
+    Year,
+}
+
+pub(super) const DATE_ORDERS: [(&str, DateOrder); 3] =
+    [("day first", DateOrder::Day), ("month first", DateOrder::Month), ("year first", DateOrder::Year)];
+
+/// What the bank has done with a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum RowStatus {
+    Booked,
+    Pending,
+    Failed,
+}
+
+pub(super) const STATUSES: [(&str, RowStatus); 3] =
+    [("booked", RowStatus::Booked), ("pending", RowStatus::Pending), ("failed", RowStatus::Failed)];
+
+/// The way in which a row moves money.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum MoneyDirection {
+    Credit,
+    Debit,
+    Unmoved,
+}
+
+pub(super) const DIRECTIONS: [(&str, MoneyDirection); 3] =
+    [("credit", MoneyDirection::Credit), ("debit", MoneyDirection::Debit), ("none", MoneyDirection::Unmoved)];
+
+pub(super) const TYPES: [(&str, LineKind); 3] =
+    [("transfer", LineKind::Transfer), ("return", LineKind::Return), ("other", LineKind::Other)];
+
+/// The layout of one account's files, or of all files of a bank.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct BankLayout {
+    pub(super) name: String,
+    /// The account of files that do not name theirs.
+    pub(super) account: String,
+    /// The account under which such files were read before this layout was declared.
+    pub(super) former_account: Option<String>,
+    /// True for our own layout, and those that are like it.
+    pub(super) is_plain: bool,
+    pub(super) currency: Option<String>,
+    /// The columns that a file must have. If there are none, it must have one for each role.
+    known_by: Vec<String>,
+    /// The folded names of each role's columns.
+    pub(super) columns: BTreeMap<ColumnRole, Vec<String>>,
+    pub(super) dates: Option<DateOrder>,
+    pub(super) decimal_mark: Option<char>,
+    pub(super) name_in_text: Option<String>,
+    pub(super) directions: BTreeMap<String, MoneyDirection>,
+    pub(super) statuses: BTreeMap<String, RowStatus>,
+    pub(super) types: BTreeMap<String, LineKind>,
+}
+
+/// Returns a column's name or a cell's word without what differs between downloads: letter case, signs and the spelling of umlauts.
+pub(super) fn fold_word(text: &str) -> String {
+    let mut folded = String::with_capacity(text.len());
+    for letter in text.chars().flat_map(char::to_lowercase) {
+        match letter {
+            'ä' => folded.push_str("ae"),
+            'ö' => folded.push_str("oe"),
+            'ü' => folded.push_str("ue"),
+            'ß' => folded.push_str("ss"),
+            _ if letter.is_alphanumeric() => folded.push(letter),
+            _ => {}
+        }
+    }
+    folded
+}
+
+pub(super) fn list_shipped() -> &'static [BankLayout] {
+    static ALL: LazyLock<Vec<BankLayout>> = LazyLock::new(|| {
+        let read = |text: &&str| {
+            let reader = Reader::default();
+            let layout = BankLayout::read(&Item::root(&reader.read("layout", text)?, &reader));
+            layout.filter(|_| reader.problems().is_empty())
+        };
+        SHIPPED.iter().map(|text| read(text).expect("a shipped layout has no mistakes")).collect()
+    });
+    &ALL
+}
+
+/// Returns one text, or those of a list.
+fn read_texts(item: &Item<'_>) -> Vec<String> {
+    let items =
+        if item.node().as_list().is_some() { item.list().unwrap_or_default() } else { vec![item.clone()] };
+    items.iter().filter_map(|one| one.node().to_plain_text().or_else(|| Some(one.text()?.value))).collect()
+}
+
+/// Adds the words that `fields` lists for each of the `meanings`.
+fn add_words<T: Copy>(fields: Option<Fields<'_>>, meanings: &[(&str, T)], words: &mut BTreeMap<String, T>) {
+    let Some(mut fields) = fields else { return };
+    for (key, meaning) in meanings {
+        let listed = fields.optional(key).map(|item| read_texts(&item)).unwrap_or_default();
+        // `+` and `-` are words too.
+        words.extend(listed.iter().map(|word| (fold_cell(word), *meaning)));
+    }
+    fields.finish();
+}
+
+/// Like [`fold_word`], but a cell of signs alone stays as it is.
+pub(super) fn fold_cell(text: &str) -> String {
+    Some(fold_word(text)).filter(|folded| !folded.is_empty()).unwrap_or_else(|| text.trim().to_owned())
+}
+
+impl BankLayout {
+    /// Reads a file of `banks/`. Its mistakes go to the item's reader.
+    pub fn read(item: &Item<'_>) -> Option<Self> {
+        let mut top = item.fields()?;
+        let name = top.text("bank")?.value;
+        let mut layout = match top.optional_text("like") {
+            None => Self { account: name.clone(), is_plain: name == PLAIN, ..Self::default() },
+            Some(like) => {
+                let names = || list_shipped().iter().map(|one| &*one.name);
+                let Some(shipped) = list_shipped().iter().find(|one| one.name == like.value) else {
+                    let fix = suggest(&like.value, names()).map_or_else(
+                        || format!("use one of: {}", names().collect::<Vec<_>>().join(", ")),
+                        |near| format!("did you mean `{near}`?"),
+                    );
+                    like.refuse(item.reader(), format!("there is no layout `{}`", like.value), fix);
+                    return None;
+                };
+                Self { former_account: Some(shipped.account.clone()), ..shipped.clone() }
+            }
+        };
+        layout.name = name;
+        if let Some(account) = top.optional("account") {
+            layout.account = read_texts(&account).concat();
+        }
+        layout.former_account.take_if(|former| *former == layout.account);
+        layout.known_by.extend(top.texts("known_by").iter().map(|name| fold_word(&name.value)));
+        layout.read_notations(&mut top);
+        if let Some(mut columns) = top.optional_map("columns") {
+            for (key, role) in ROLES {
+                if let Some(names) = columns.optional(key) {
+                    layout
+                        .columns
+                        .insert(role, read_texts(&names).iter().map(|name| fold_word(name)).collect());
+                }
+            }
+            columns.finish();
+        }
+        add_words(top.optional_map("directions"), &DIRECTIONS, &mut layout.directions);
+        add_words(top.optional_map("statuses"), &STATUSES, &mut layout.statuses);
+        add_words(top.optional_map("types"), &TYPES, &mut layout.types);
+        top.finish();
+        if let Some((lack, fix)) = layout.find_lack() {
+            item.refuse(format!("the layout {lack}"), fix);
+        }
+        Some(layout)
+    }
+
+    fn read_notations(&mut self, top: &mut Fields<'_>) {
+        let reader = top.item().reader();
+        if let Some(currency) = top.optional_text("currency") {
+            if find_decimals(&currency.value).is_none() {
+                currency.refuse(reader, "this is no currency", "write its code, such as EUR");
+            }
+            self.currency = Some(currency.value);
+        }
+        if let Some(pattern) = top.optional_text("name_in_text") {
+            if !Regex::new(&pattern.value).is_ok_and(|regex| regex.captures_len() == 2) {
+                pattern.refuse(
+                    reader,
+                    "this is no regular expression with one group",
+                    "write e.g. 'from (.+)$'",
+                );
+            }
+            self.name_in_text = Some(pattern.value);
+        }
+        self.dates = top.optional_choice("dates", &DATE_ORDERS).map(|order| order.value).or(self.dates);
+        let mark = top.optional_choice("decimals", &[("point", '.'), ("comma", ',')]);
+        self.decimal_mark = mark.map(|mark| mark.value).or(self.decimal_mark);
+    }
+
+    fn find_lack(&self) -> Option<(&'static str, &'static str)> {
+        let has = |role| self.columns.contains_key(&role);
+        let lacks = [
+            (!has(ColumnRole::Date), "names no column for the day", "add `date` to `columns`"),
+            (
+                has(ColumnRole::Amount) == (has(ColumnRole::Credit) && has(ColumnRole::Debit)),
+                "must name the amount once",
+                "give `columns` either `amount`, or `credit` and `debit`",
+            ),
+            (
+                !has(ColumnRole::Currency) && self.currency.is_none(),
+                "has no currency",
+                "write `currency: EUR`, or name its column",
+            ),
+            (
+                has(ColumnRole::Status) && self.statuses.is_empty(),
+                "does not say which status is good",
+                "write `statuses: {booked: [WORD]}`",
+            ),
+            (
+                has(ColumnRole::Direction) && self.directions.is_empty(),
+                "does not say what marks a debit",
+                "write `directions: {credit: [C], debit: [D]}`",
+            ),
+            (
+                has(ColumnRole::Type) && self.types.is_empty(),
+                "does not say which types may pay",
+                "write `types: {transfer: [WORD]}`",
+            ),
+        ];
+        lacks.into_iter().find(|(is_lacking, ..)| *is_lacking).map(|(_, lack, fix)| (lack, fix))
+    }
+
+    /// Returns its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns true if it describes a file with these folded column names. Our own layout allows no others, since one may mark debits.
+    pub(super) fn fits(&self, names: &[String]) -> bool {
+        let is_read = |name: &String| name.is_empty() || self.columns.values().any(|own| own.contains(name));
+        if self.known_by.is_empty() {
+            return self.columns.values().all(|own| own.iter().any(|name| names.contains(name)));
+        }
+        self.known_by.iter().all(|name| names.contains(name))
+            && (self.name != PLAIN || names.iter().all(is_read))
+    }
+}

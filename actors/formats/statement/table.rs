@@ -1,0 +1,258 @@
+//! Reads a bank's CSV by its layout. A workbook is converted to CSV before.
+
+mod balances;
+pub(super) mod cells;
+pub(super) mod row;
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use syncline_model::document::rows::{Row, RowFormat, RowSplitter};
+
+use self::balances::{BalancedRun, put_oldest_first, split_runs};
+use self::row::{EntryReader, TableEntry, get_cell};
+use super::layout::{BankLayout, RowStatus, fold_word, list_shipped};
+use super::{
+    BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, normalize_account,
+    proposal,
+};
+use crate::FormatError;
+
+/// The rows and bytes within which the column names must be.
+const TITLE_ROWS_MAX: usize = 60;
+const TITLE_BYTES_MAX: usize = 64 << 10;
+
+/// Maximum number of places at which the balances of a file do not follow. One with more was filtered.
+const BREAKS_MAX: usize = 20;
+
+const DELIMITERS: [u8; 4] = *b";,\t|";
+
+/// The first rows of a file, as one delimiter divides them.
+pub(super) struct TableBeginning {
+    delimiter: u8,
+    pub(super) rows: Vec<Row>,
+}
+
+/// Returns the rows that have a cell, or the error of an open quote.
+pub(super) fn split_rows(text: &[u8], delimiter: u8) -> impl Iterator<Item = Result<Row, String>> + use<> {
+    let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
+    rows.push(text);
+    rows.end();
+    let rows = std::iter::from_fn(move || rows.next_row().map_err(|open| open.to_string()).transpose());
+    let has_cell =
+        |row: &Row| row.fault.is_some() || (0..row.cells.len()).any(|place| !get_cell(row, place).is_empty());
+    rows.filter(move |row| row.as_ref().map_or(true, has_cell))
+}
+
+fn fold_names(row: &Row) -> Vec<String> {
+    (0..row.cells.len()).map(|place| fold_word(get_cell(row, place))).collect()
+}
+
+/// Returns the first IBAN in the rows above the column names.
+pub(super) fn find_title_account(titles: &[Row]) -> Option<String> {
+    let cells = titles.iter().flat_map(|row| row.cells.iter().flatten());
+    let mut words = cells.flat_map(|cell| cell.split(['/', ':'])).map(|part| part.replace(' ', ""));
+    words.find(|word| {
+        let (letters, digits) = (|byte: &u8| byte.is_ascii_uppercase(), |byte: &u8| byte.is_ascii_digit());
+        let bytes = word.as_bytes();
+        (15..=34).contains(&bytes.len())
+            && bytes[..2].iter().all(letters)
+            && bytes[2..4].iter().all(digits)
+            && bytes.iter().all(|byte| letters(byte) || digits(byte))
+    })
+}
+
+fn refuse(why: String) -> StatementError {
+    FormatError::Unreadable(why).into()
+}
+
+/// Returns the beginning and the place of the first row that some of `layouts` fit, and those.
+fn find_header<'b, 'l>(
+    beginnings: &'b [TableBeginning],
+    layouts: &[&'l BankLayout],
+) -> Option<(&'b TableBeginning, usize, Vec<&'l BankLayout>)> {
+    let mut rows = beginnings
+        .iter()
+        .flat_map(|one| one.rows.iter().enumerate().map(move |(place, row)| (one, place, row)));
+    rows.find_map(|(beginning, place, row)| {
+        let names = fold_names(row);
+        let fitting: Vec<_> = layouts.iter().copied().filter(|layout| layout.fits(&names)).collect();
+        (!fitting.is_empty()).then_some((beginning, place, fitting))
+    })
+}
+
+/// Reads a table by the `declared` layout that fits it, or else by a shipped one. `chosen` is the name or the account of a declared one.
+pub(super) fn read(
+    text: &str,
+    declared: &[BankLayout],
+    chosen: Option<&str>,
+) -> Result<StatementFile, StatementError> {
+    let start = &text.as_bytes()[..text.floor_char_boundary(TITLE_BYTES_MAX)];
+    let beginnings = DELIMITERS.map(|delimiter| TableBeginning {
+        delimiter,
+        rows: split_rows(start, delimiter).map_while(Result::ok).take(TITLE_ROWS_MAX).collect(),
+    });
+    let is_same = |one: &str, other: &str| normalize_account(one, "") == normalize_account(other, "");
+    let own: Vec<_> = declared
+        .iter()
+        .filter(|one| chosen.is_none_or(|name| one.name == name || is_same(&one.account, name)))
+        .collect();
+    let mut found = find_header(&beginnings, &own);
+    if let (None, Some(name)) = (&found, chosen) {
+        let why = if own.is_empty() { "no file in banks/ declares" } else { "it lacks the columns of" };
+        return Err(refuse(format!("{why} the account `{}`", crate::shorten(name))));
+    }
+    found = found.or_else(|| find_header(&beginnings, &list_shipped().iter().collect::<Vec<_>>()));
+    let Some((beginning, place, fitting)) = found else { return Err(proposal::explain_unknown(&beginnings)) };
+    let (header, titled) = (&beginning.rows[place], find_title_account(&beginning.rows[..place]));
+    let names_account =
+        |one: &&&BankLayout| titled.as_ref().is_some_and(|account| is_same(&one.account, account));
+    let layout = fitting.iter().find(names_account).unwrap_or(&fitting[0]);
+    let (entries, mut file) = read_rows(text, (beginning.delimiter, header), layout)?;
+    let is_unnamed = titled.is_none() && entries.iter().any(|one| one.account.is_empty());
+    if is_unnamed && fitting.iter().any(|other| !is_same(&other.account, &layout.account)) {
+        return Err(StatementError::WhichAccount(fitting.iter().map(|one| one.name.clone()).collect()));
+    }
+    file.read_as = format!("the layout `{}`", layout.name);
+    let mut accounts: BTreeMap<(String, String), Vec<TableEntry>> = BTreeMap::new();
+    for one in entries {
+        let account = match &*one.account {
+            "" => titled.clone().unwrap_or_else(|| layout.account.clone()),
+            named if named.contains(|letter: char| letter.is_ascii_digit()) => named.to_owned(),
+            named => format!("{} {named}", layout.account),
+        };
+        accounts.entry((account, one.currency.clone())).or_default().push(one);
+    }
+    for ((account, currency), rows) in accounts {
+        let former = layout
+            .former_account
+            .as_ref()
+            .filter(|_| account.starts_with(&layout.account) && titled.is_none());
+        let empty = BankStatement {
+            former_account: former.map(|former| account.replacen(&layout.account, former, 1)),
+            has_own_ids: layout.is_plain,
+            ..BankStatement::new(StatementKind::Table, account, currency)
+        };
+        add_account(&mut file, &empty, rows)?;
+    }
+    Ok(file)
+}
+
+/// Returns the entries, and a file that has the counts of the other rows.
+fn read_rows(
+    text: &str,
+    (delimiter, header): (u8, &Row),
+    layout: &BankLayout,
+) -> Result<(Vec<TableEntry>, StatementFile), StatementError> {
+    // Files that were joined repeat the column names.
+    let is_data = |row: &Row| row.line > header.line && row.cells != header.cells;
+    let list = || split_rows(text.as_bytes(), delimiter).filter(|row| row.as_ref().map_or(true, is_data));
+    let (mut reader, mut last_dated) = (EntryReader::new(layout, header), 0);
+    for (count, row) in list().enumerate() {
+        let row = row.map_err(refuse)?;
+        if count == LINES_MAX {
+            return Err(refuse(format!("it has more than {LINES_MAX} rows: export shorter periods")));
+        }
+        reader.learn(&row);
+        last_dated = if reader.is_undated(&row) { last_dated } else { row.line };
+    }
+    let (mut entries, mut file) = (Vec::new(), StatementFile::default());
+    for row in list().flatten() {
+        let status = reader.read_status(&row);
+        file.has_unread_balances |=
+            status != Some(RowStatus::Booked) && status.is_some() && reader.has_balance(&row);
+        if status == Some(RowStatus::Pending) {
+            file.not_booked += 1;
+        } else if row.line > last_dated && row.fault.is_none() && is_footer(&row) {
+            file.notes.push(format!("line {} is no transfer, and was left out", row.line));
+        } else {
+            match reader.read(&row, status) {
+                Ok(entry) => entries.push(entry),
+                Err(why) => file.refused.push((row.line, why)),
+            }
+        }
+    }
+    if layout.is_plain {
+        drop_repeated_ids(&mut entries, &mut file);
+    }
+    Ok((entries, file))
+}
+
+/// Returns true if a row without a day has a word for a sum or a balance, or nothing that could be an amount.
+fn is_footer(row: &Row) -> bool {
+    let names = fold_names(row);
+    let is_label = |name: &String| {
+        ["total", "sum", "saldo", "solde", "balance", "kontostand"].iter().any(|word| name.contains(word))
+    };
+    names.iter().any(is_label)
+        || !names.iter().any(|name| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// In our own layout, an id is that of one transfer.
+fn drop_repeated_ids(entries: &mut Vec<TableEntry>, file: &mut StatementFile) {
+    let mut first = HashMap::new();
+    entries.retain(|one| {
+        let Some(id) = one.entry.former_ids.first().filter(|_| !one.is_failed) else { return true };
+        let facts = (one.entry.date, one.entry.amount, one.currency.clone(), one.entry.lines[0].text.clone());
+        let (line, known) = first.entry(id.clone()).or_insert_with(|| (one.line, facts.clone()));
+        if *known != facts {
+            file.refused
+                .push((one.line, format!("it has the id of line {line}, and another day, amount or text")));
+        } else if *line != one.line {
+            file.notes.push(format!("line {} repeats line {line}, and was left out", one.line));
+        }
+        *line == one.line
+    });
+}
+
+/// Adds the statements of one account: one for each run of balances, one for rows without a balance, and one of the failed rows.
+fn add_account(
+    file: &mut StatementFile,
+    empty: &BankStatement,
+    mut rows: Vec<TableEntry>,
+) -> Result<(), StatementError> {
+    let fill = |rows: Vec<TableEntry>| BankStatement {
+        entries: rows.into_iter().map(|row| row.entry).collect(),
+        ..empty.clone()
+    };
+    let mut failed: Vec<_> = rows.extract_if(.., |row| row.is_failed).collect();
+    file.not_booked += failed.len() as u64;
+    // A transfer that failed and was made again has not been taken back.
+    let mark = |row: &TableEntry| {
+        (row.entry.amount, row.entry.bank_reference.clone(), row.entry.lines[0].text.clone())
+    };
+    let booked: HashSet<_> = if failed.is_empty() { HashSet::new() } else { rows.iter().map(mark).collect() };
+    failed.retain(|row| !booked.contains(&mark(row)));
+    file.failed.extend((!failed.is_empty()).then(|| fill(failed)));
+
+    put_oldest_first(&mut rows);
+    let (placed, mut unplaced): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| row.balance.is_some());
+    let mut runs = split_runs(placed);
+    if runs.len() > 1 && (file.has_unread_balances || !file.refused.is_empty()) {
+        file.notes.push(
+            "the balances were not checked, since rows that are not read have a part in them".to_owned(),
+        );
+        unplaced.extend(runs.drain(..).flat_map(|run| run.rows));
+    }
+    if let Some(second) = runs.get(1) {
+        let why =
+            format!("the balance in line {} does not follow from the row before it", second.rows[0].line);
+        if runs.len() > BREAKS_MAX {
+            return Err(refuse(format!(
+                "{why}, nor do {} others: export all rows of the period",
+                runs.len() - 2
+            )));
+        }
+        file.notes.push(format!("{why}: rows are missing, or were changed"));
+    }
+    for BalancedRun { opening, rows } in runs {
+        let days = || rows.iter().map(|row| row.entry.date);
+        let closing = rows.iter().fold(opening, |sum, row| sum + row.entry.amount);
+        let balances = (
+            BankBalance { date: days().min(), amount: opening },
+            BankBalance { date: days().max(), amount: closing },
+        );
+        file.statements.push(BankStatement { balances: Some(balances), ..fill(rows) });
+    }
+    file.statements.extend((!unplaced.is_empty()).then(|| fill(unplaced)));
+    Ok(())
+}

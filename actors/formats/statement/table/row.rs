@@ -1,0 +1,261 @@
+//! Turns one row of a bank's table into an entry.
+
+use std::collections::BTreeMap;
+
+use regex::Regex;
+use rust_decimal::Decimal;
+use syncline_model::document::rows::{Row, describe_spoiled};
+use syncline_model::money::find_decimals;
+
+use super::cells::{DayReader, read_amount};
+use crate::shorten;
+use crate::statement::layout::{BankLayout, ColumnRole, MoneyDirection, RowStatus, fold_cell, fold_word};
+use crate::statement::{BankEntry, BankLine, LineKind, is_reference, join_texts};
+
+/// A row that the bank has booked, may have booked, or has taken back.
+pub(super) struct TableEntry {
+    pub(super) line: u64,
+    /// Empty if the row does not name it.
+    pub(super) account: String,
+    pub(super) currency: String,
+    /// The balance after it.
+    pub(super) balance: Option<Decimal>,
+    pub(super) is_failed: bool,
+    pub(super) entry: BankEntry,
+}
+
+/// Reads the rows below one row of column names.
+pub(super) struct EntryReader<'r> {
+    layout: &'r BankLayout,
+    names: Vec<&'r str>,
+    places: BTreeMap<ColumnRole, Vec<usize>>,
+    name_in_text: Option<Regex>,
+    days: DayReader,
+}
+
+pub(in crate::statement) fn get_cell(row: &Row, place: usize) -> &str {
+    row.cells.get(place).and_then(Option::as_deref).unwrap_or_default().trim()
+}
+
+/// Returns the bank's id of a row. A spreadsheet saves 000471 as 471, and may add `.0`.
+fn clean_id(cell: &str) -> &str {
+    let number = cell.strip_suffix(".0").unwrap_or(cell);
+    let id =
+        if number.bytes().all(|byte| byte.is_ascii_digit()) { number.trim_start_matches('0') } else { cell };
+    let upper = id.to_uppercase();
+    if is_reference(&upper) && !matches!(&*upper, "N/A" | "NULL" | "-") { id } else { "" }
+}
+
+/// Returns an id as the key of an entity, with one `-` for each run of other signs.
+fn to_key(id: &str) -> String {
+    let letters: Vec<char> = id.chars().filter(|letter| *letter != '#').collect();
+    let is_kept = |letter: &char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_' | '.');
+    let runs = letters.chunk_by(|one, next| !is_kept(one) && !is_kept(next));
+    runs.map(|run| if is_kept(&run[0]) { run[0] } else { '-' }).collect()
+}
+
+impl<'r> EntryReader<'r> {
+    pub(super) fn new(layout: &'r BankLayout, header: &'r Row) -> Self {
+        let names: Vec<&str> = (0..header.cells.len()).map(|place| get_cell(header, place)).collect();
+        let folded: Vec<String> = names.iter().map(|name| fold_word(name)).collect();
+        let locate = |own: &Vec<String>| -> Vec<usize> {
+            own.iter().filter_map(|name| folded.iter().position(|other| other == name)).collect()
+        };
+        let places = layout.columns.iter().map(|(role, own)| (*role, locate(own)));
+        Self {
+            layout,
+            names,
+            places: places.filter(|(_, places)| !places.is_empty()).collect(),
+            name_in_text: layout.name_in_text.as_deref().and_then(|pattern| Regex::new(pattern).ok()),
+            days: DayReader::new(layout.dates),
+        }
+    }
+
+    /// Takes note of the notation of a row's days.
+    pub(super) fn learn(&mut self, row: &Row) {
+        for role in [ColumnRole::Date, ColumnRole::ValueDate] {
+            self.days.learn(self.get(row, role));
+        }
+    }
+
+    /// Returns the name and the content of the role's cells that are not empty.
+    fn list<'c>(&self, row: &'c Row, role: ColumnRole) -> impl Iterator<Item = (&str, &'c str)> {
+        let cells = self
+            .places
+            .get(&role)
+            .into_iter()
+            .flatten()
+            .map(|place| (self.names[*place], get_cell(row, *place)));
+        cells.filter(|(_, cell)| !cell.is_empty())
+    }
+
+    fn get<'c>(&self, row: &'c Row, role: ColumnRole) -> &'c str {
+        self.list(row, role).next().map_or("", |(_, cell)| cell)
+    }
+
+    fn refuse(&self, row: &Row, role: ColumnRole, why: &str) -> String {
+        let first = self.places.get(&role).map_or("", |places| self.names[places[0]]);
+        match self.list(row, role).next() {
+            Some((name, cell)) => format!("`{}` in the column `{}` {why}", shorten(cell), shorten(name)),
+            None => format!("the column `{}` is empty", shorten(first)),
+        }
+    }
+
+    /// Returns true if a row has no digit where its day belongs, as a closing balance or a total.
+    pub(super) fn is_undated(&self, row: &Row) -> bool {
+        !self.get(row, ColumnRole::Date).contains(|letter: char| letter.is_ascii_digit() || letter == '#')
+    }
+
+    /// Returns the status of a row; `None` if its word is not known.
+    pub(super) fn read_status(&self, row: &Row) -> Option<RowStatus> {
+        let direction = self.layout.directions.get(&fold_cell(self.get(row, ColumnRole::Direction)));
+        if direction == Some(&MoneyDirection::Unmoved) {
+            return Some(RowStatus::Pending);
+        }
+        if !self.places.contains_key(&ColumnRole::Status) {
+            return Some(RowStatus::Booked);
+        }
+        self.layout.statuses.get(&fold_cell(self.get(row, ColumnRole::Status))).copied()
+    }
+
+    pub(super) fn has_balance(&self, row: &Row) -> bool {
+        !self.get(row, ColumnRole::Balance).is_empty()
+    }
+
+    fn check_cells(&self, row: &Row) -> Result<(), String> {
+        if let Some(fault) = &row.fault {
+            return Err(fault.clone());
+        }
+        let width = self.names.iter().rposition(|name| !name.is_empty()).map_or(0, |last| last + 1);
+        let needed = self.places.values().flatten().max().map_or(0, |last| last + 1);
+        if row.cells.len() < needed || (width..row.cells.len()).any(|place| !get_cell(row, place).is_empty())
+        {
+            return Err(format!(
+                "it has {} cells, but there are {width} columns: is a quote missing?",
+                row.cells.len()
+            ));
+        }
+        for role in self.places.keys() {
+            if let Some(why) = self.list(row, *role).find_map(|(name, cell)| describe_spoiled(name, cell)) {
+                return Err(why);
+            }
+        }
+        Ok(())
+    }
+
+    fn read_number(&self, row: &Row, role: ColumnRole, currency: &str) -> Result<Option<Decimal>, String> {
+        let Some((_, cell)) = self.list(row, role).next() else { return Ok(None) };
+        read_amount(cell, currency, self.layout.decimal_mark)
+            .map(Some)
+            .map_err(|why| self.refuse(row, role, why))
+    }
+
+    /// Returns the amount before fees, negative if it leaves the account.
+    fn read_gross(&self, row: &Row, currency: &str) -> Result<Decimal, String> {
+        let read = |role| self.read_number(row, role, currency);
+        if !self.places.contains_key(&ColumnRole::Amount) {
+            return match (read(ColumnRole::Credit)?, read(ColumnRole::Debit)?) {
+                (None, None) => Err("it has no amount".to_owned()),
+                (Some(credit), Some(debit)) if !credit.is_zero() && !debit.is_zero() => {
+                    Err("it has both a credit and a debit".to_owned())
+                }
+                (credit, debit) => Ok(credit.unwrap_or_default() - debit.unwrap_or_default().abs()),
+            };
+        }
+        let amount = read(ColumnRole::Amount)?.ok_or_else(|| self.refuse(row, ColumnRole::Amount, ""))?;
+        let mark = self.get(row, ColumnRole::Direction);
+        match self.layout.directions.get(&fold_cell(mark)) {
+            _ if !self.places.contains_key(&ColumnRole::Direction) || amount.is_zero() => Ok(amount),
+            Some(MoneyDirection::Debit) => Ok(-amount.abs()),
+            Some(_) if amount > Decimal::ZERO => Ok(amount),
+            Some(_) => {
+                Err(self.refuse(row, ColumnRole::Direction, "marks a credit, but the amount has a minus"))
+            }
+            None if amount < Decimal::ZERO && mark.is_empty() => Ok(amount),
+            None => Err(self.refuse(row, ColumnRole::Direction, "is not known to mark a credit or a debit")),
+        }
+    }
+
+    fn read_line(&self, row: &Row, amount: Decimal, status: Option<RowStatus>) -> BankLine {
+        let get = |role| self.get(row, role);
+        let text = join_texts(self.list(row, ColumnRole::Text).map(|(_, cell)| cell));
+        let has_payee = amount < Decimal::ZERO && self.layout.columns.contains_key(&ColumnRole::Payee);
+        let mut name = get(if has_payee { ColumnRole::Payee } else { ColumnRole::Name });
+        if name.is_empty() {
+            let found = self.name_in_text.as_ref().and_then(|pattern| pattern.captures(&text)?.get(1));
+            name = found.map_or("", |found| found.as_str());
+        }
+        let code = get(ColumnRole::Type);
+        let kind = self.layout.types.get(&fold_cell(code)).copied();
+        let kind = kind.unwrap_or(if code.is_empty() { LineKind::Transfer } else { LineKind::Unknown });
+        let reference =
+            Some(get(ColumnRole::Reference)).filter(|text| is_reference(text)).unwrap_or_default();
+        BankLine {
+            amount,
+            kind,
+            is_reversal: kind == LineKind::Return,
+            code: if self.layout.is_plain { String::new() } else { code.to_owned() },
+            reference: reference.to_owned(),
+            name: name.to_owned(),
+            party_account: get(ColumnRole::PartyAccount).to_owned(),
+            information: join_texts([&*text, reference]),
+            doubt: status
+                .is_none()
+                .then(|| self.refuse(row, ColumnRole::Status, "is not known to mean that it is booked")),
+            text,
+            ..BankLine::default()
+        }
+    }
+
+    /// Reads a row that is not pending.
+    pub(super) fn read(&self, row: &Row, status: Option<RowStatus>) -> Result<TableEntry, String> {
+        self.check_cells(row)?;
+        let read_day = |role| self.days.read(self.get(row, role)).map_err(|why| self.refuse(row, role, why));
+        let date = read_day(ColumnRole::Date)?;
+        let currency = match self.get(row, ColumnRole::Currency) {
+            "" => self.layout.currency.clone().unwrap_or_default(),
+            "€" => "EUR".to_owned(),
+            code => code.to_uppercase(),
+        };
+        if find_decimals(&currency).is_none() {
+            return Err(self.refuse(row, ColumnRole::Currency, "is no currency, such as EUR"));
+        }
+        let (gross, read) = (self.read_gross(row, &currency)?, |role| self.read_number(row, role, &currency));
+        let fee = match read(ColumnRole::Net)? {
+            Some(net) => net - gross,
+            None => -read(ColumnRole::Fee)?.unwrap_or_default().abs(),
+        };
+        let mut lines = vec![self.read_line(row, gross, status)];
+        if !fee.is_zero() {
+            let text = "Fee".to_owned();
+            lines.push(BankLine {
+                amount: fee,
+                kind: LineKind::Fee,
+                information: text.clone(),
+                text,
+                ..BankLine::default()
+            });
+        }
+        let id = clean_id(self.get(row, ColumnRole::Id)).to_owned();
+        let entry = BankEntry {
+            date,
+            value_date: read_day(ColumnRole::ValueDate).unwrap_or(date),
+            amount: gross + fee,
+            former_ids: if self.layout.is_plain && !id.is_empty() && fee.is_zero() {
+                vec![to_key(&id)]
+            } else {
+                Vec::new()
+            },
+            bank_reference: id,
+            lines,
+        };
+        Ok(TableEntry {
+            line: row.line,
+            account: self.get(row, ColumnRole::Account).to_owned(),
+            balance: read(ColumnRole::Balance)?,
+            is_failed: status == Some(RowStatus::Failed),
+            currency,
+            entry,
+        })
+    }
+}

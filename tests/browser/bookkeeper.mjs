@@ -1,0 +1,130 @@
+// A bookkeeper's month on the package for order to cash, with a real Vendure and a real Tryton. No step needs a terminal.
+// tests/systems/real/bookkeeper_test.py starts the systems, names the step, and then reads Tryton's books. With PICTURES, each page is saved there.
+import assert from 'node:assert/strict';
+import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
+
+const [step, given] = [process.argv[2], JSON.parse(process.argv[3])];
+const browser = await openBrowser();
+const page = await (await browser.newContext({ locale: 'en-GB' })).newPage();
+page.setDefaultTimeout(90_000);
+const button = (name) => page.getByRole('button', { name, exact: true });
+const menu = page.getByRole('navigation', { name: 'Pages' });
+const open = (name) => menu.getByRole('link', { name }).click();
+const see = (text) => page.getByText(text).first().waitFor();
+
+// Each page must fit a phone, and axe must find nothing.
+async function inspect(name) {
+  const axe = await prepareAxe(page);
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 900 });
+    assert.deepEqual([await measureOverflow(page), await axe.findAll()], [0, []], `${name} at ${width} px`);
+    if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/${name}-${width}.png`, fullPage: true });
+  }
+}
+
+async function reloadUntil(locator) {
+  for (let turn = 0; turn < 240 && !(await locator.first().isVisible()); turn += 1) {
+    await page.waitForTimeout(500);
+    await page.goto(page.url());
+  }
+  assert.ok(await locator.first().isVisible(), await page.getByRole('main').innerText());
+}
+
+async function upload(file) {
+  await open('Bank');
+  await page.getByLabel('File', { exact: true }).setInputFiles(file);
+  await button('Preview').click();
+}
+
+async function act(invoice, action, fill) {
+  await page.goto(`${given.home}/entities/invoice/${invoice}`);
+  await page.getByRole('link', { name: `${action}…` }).click();
+  await fill();
+  await page.getByLabel('Reason').fill('Agreed on the phone');
+  await button(`${action}…`).click();
+}
+
+const steps = {
+  async fetch() {
+    assert.equal(await menu.getByRole('link').filter({ visible: true }).count(), 7 + 1, 'and the account');
+    await open('Set-up');
+    await button('Check Tryton').click();
+    await see('It has all that Syncline checks for');
+    await page.getByLabel('Order number').fill(given.number);
+    await button('Fetch').click();
+    await see('Orders: 1 new or changed');
+    await page.getByLabel('Order number').fill('');
+    await page.getByLabel('first day').fill(given.today);
+    await button('Fetch').click();
+    await see(`Orders: ${given.orders - 1} new or changed, 1 known`);
+    await inspect('setup');
+  },
+
+  async map() {
+    await page.goto(`${given.home}/exceptions/${given.exception.replace('#', '/')}`);
+    await page.getByLabel(given.question).selectOption(given.answer);
+    await inspect('mapping');
+    await button('Save and go on').click();
+    await see('All records that wait for this go on');
+  },
+
+  async upload() {
+    await upload(given.file);
+    await see('does not know the columns');
+    await inspect('layout');
+    await page.getByLabel('Name of the account').fill('House bank');
+    await button('Confirm the layout').click();
+    await see('The layout is saved');
+    await page.waitForTimeout(given.restart_ms);
+    await button('Preview the file').click();
+    await see('read as the layout house_bank');
+    await inspect('preview');
+    await button('Import').click();
+    await page.getByRole('heading', { name: 'Result' }).waitFor();
+    assert.match(await page.locator('dl').innerText(), /^Booked\s+2\s+Held\s+1\s+No receipt\s+1\s+Not booked by the bank\s+1$/);
+    await inspect('import');
+  },
+
+  async settle() {
+    await open('Receivables');
+    assert.match(await page.getByRole('row').filter({ hasText: given.unpaid }).innerText(), new RegExp(given.open));
+    await inspect('receivables');
+    await act(given.paid, 'Credit a line', async () => {
+      await page.getByLabel('Line').selectOption({ label: await page.getByRole('option', { name: /BOOK/ }).innerText() });
+      await page.getByLabel('Quantity').fill('1');
+    });
+    await see(/It has €1\.18 of tax/);
+    await button('Credit a line').click();
+    await see(/4 × BOOK/);
+    await inspect('invoice');
+    await act(given.unpaid, 'Write off', async () => {});
+    await button('Write off').click();
+  },
+
+  async sign() {
+    await open('Month close');
+    await page.goto(`${given.home}/close?month=${given.today.slice(0, 7)}`);
+    await button('Read the systems').click();
+    await reloadUntil(page.getByText(/^Explain/));
+    await inspect('differences');
+    while (await page.getByText(/^Explain/).count()) {
+      await page.getByText(/^Explain/).first().click();
+      await page.getByLabel('Why may it stay?').first().fill('Decided in the console');
+      await page.getByRole('button', { name: /^Accept/ }).first().click();
+    }
+    await page.getByLabel('Note').fill('One receipt is still being clarified');
+    await page.getByRole('checkbox', { name: /^Carry/ }).check();
+    await page.getByRole('button', { name: /^Sign off/ }).click();
+    await see('No figure or record has changed since');
+  },
+};
+
+try {
+  await signIn(page, given.home, given.token);
+  await steps[step]();
+} catch (error) {
+  console.error(await page.locator('body').innerText());
+  throw error;
+} finally {
+  await browser.close();
+}
