@@ -60,7 +60,10 @@ pub use history::{DocumentCall, HistorySentence, ToldHistory, tell_history};
 pub use page::{build_action_command, list_actions, list_head};
 use scope::Payload;
 pub use substance::{ActionSubstance, SecondPersonRequest, ValueChange, find_request};
-pub use sync::{ReplacedValue, UndoSearch, is_echo_of, is_respelt, is_sync_memory};
+pub use sync::{
+    RememberedCopy, ReplacedValue, UndoSearch, is_cut_echo_of, is_echo_of, is_respelt, is_sync_memory,
+    recall_copy,
+};
 pub use waiting::{RecoveryOptions, build_stranded_check, is_stranded, is_unclaimed, list_recovery_options};
 
 /// Maximum number of states that an instance may enter in one decision. Stops definitions that loop.

@@ -182,6 +182,8 @@ pub struct Field {
     pub by_hand: Option<bool>,
     /// True if people find the entity by its value.
     pub search: bool,
+    /// For a map, how two systems' edits of its members are merged.
+    pub members: record::MemberRule,
     /// True for a list whose changes are recorded as differences.
     pub is_large: bool,
     /// The position of the declaration.

@@ -2,7 +2,7 @@
 //!
 //! The sentences are computed when the history is read. So they cost a message nothing, need no storage, and respect masks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use syncline_model::budget::Budget;
@@ -17,6 +17,8 @@ use syncline_model::value::Value;
 
 use super::{Draft, Payload};
 use crate::process::form::{ChoiceAction, REASON};
+use crate::process::matching::list_ids;
+use crate::process::matching::plan::flatten;
 use crate::process::{Process, Trigger};
 
 /// The history of an entity, oldest first.
@@ -72,8 +74,10 @@ pub fn tell_history(
         history: ToldHistory::default(),
     };
     for record in records {
+        let before = if process.is_master_data { narrator.state.fields.clone() } else { Value::Null };
         narrator.remember(record);
         narrator.tell_record(record);
+        narrator.tell_edits(record, &before);
     }
     narrator.history
 }
@@ -130,6 +134,48 @@ impl<'n> Narrator<'n> {
             _ => {}
         }
         record.changes.iter().for_each(|change| self.tell_change(record, change));
+    }
+
+    /// Tells the values of master data that an entry has changed, and the systems that it has linked.
+    fn tell_edits(&mut self, record: &Record, before: &Value) {
+        if !self.process.is_master_data {
+            return;
+        }
+        let (old, new) = (flatten(self.process, before), flatten(self.process, &self.state.fields));
+        let find = |all: &[(String, Value)], path: &str| {
+            all.iter()
+                .find(|(own, value)| own == path && !value.is_null())
+                .map(|(_, value)| value.to_plain_text())
+        };
+        let mut texts = Vec::new();
+        let is_sent = |path: &&String| self.process.subscribers.iter().any(|known| known.is_sent(path));
+        for path in old.iter().chain(&new).map(|(path, _)| path).filter(is_sent).collect::<BTreeSet<_>>() {
+            let name = path.replace(['.', '_'], " ");
+            match (find(&old, path), find(&new, path)) {
+                (Some(old), Some(new)) if old != new => texts.push(format!("{name} from “{old}” to “{new}”")),
+                (Some(old), None) => texts.push(format!("{name} from “{old}” to nothing")),
+                (None, Some(new)) if !before.is_null() => texts.push(format!("{name} to “{new}”")),
+                _ => {}
+            }
+        }
+        if !texts.is_empty() {
+            let written = record.changes.iter().find_map(|change| match change {
+                Change::Written { by, .. } => Some(by),
+                _ => None,
+            });
+            let writer = written.unwrap_or(&record.envelope.source);
+            let system =
+                self.process.find_subscriber_of(writer).map(|known| (self.name_system)(&known.system));
+            let by =
+                system.unwrap_or_else(|| sender::token(&record.envelope.source).unwrap_or(writer).to_owned());
+            self.add(record, format!("{by} changed {}.", texts.join(", ")), "", None);
+        }
+        let known: Vec<_> = list_ids(before).collect();
+        let linked = list_ids(&self.state.fields).filter(|link| !known.contains(link));
+        let linked = linked.map(|(system, id)| format!("Linked to {id} in {}.", (self.name_system)(system)));
+        for text in linked.collect::<Vec<_>>() {
+            self.add(record, text, "", None);
+        }
     }
 
     fn tell_change(&mut self, record: &Record, change: &Change) {

@@ -34,10 +34,11 @@ mod paths;
 mod replica;
 mod twins;
 mod undo;
+mod whole;
 
 pub(super) use brake::is_braked;
 pub(super) use life::find_question;
-pub use likeness::is_echo_of;
+pub use likeness::{is_cut_echo_of, is_echo_of};
 pub use undo::{ReplacedValue, UndoSearch};
 
 /// The end of the names under which the memory is stored.
@@ -56,6 +57,22 @@ pub fn is_respelt(process: &Process, state: &State, system: &str, record: &Value
         let held = replica.find_held(path);
         !likeness::is_blank(&held) && !likeness::is_same(&held, seen) && is_echo_of(&held, seen)
     })
+}
+
+/// What a record remembers of its copy in one system.
+#[derive(Debug, Clone, PartialEq)]
+pub struct RememberedCopy {
+    /// Its fields, in the system's own spelling.
+    pub fields: Value,
+    /// True if the system no longer has it.
+    pub is_gone: bool,
+}
+
+/// Returns what `system` had when it was last read or written; `None` if that is not remembered.
+pub fn recall_copy(state: &State, system: &str) -> Option<RememberedCopy> {
+    let replica = replica::Replica::from_value(recall(state, system)?);
+    let held = replica.agreed.keys().map(|path| (path.clone(), replica.find_held(path)));
+    Some(RememberedCopy { fields: paths::join(&held.collect()), is_gone: replica.is_gone })
 }
 
 fn recall<'s>(state: &'s State, name: &str) -> Option<&'s Value> {

@@ -42,6 +42,7 @@ pub static SUBSCRIPTION: KeyTable = KeyTable {
         Key::optional("list", "the operation that lists all records"),
         Key::optional("delete", "the operation for a record that was deleted elsewhere"),
         Key::optional("merge", "the operation that merges two records"),
+        Key::optional("cuts", "by field: the characters to which the system [cuts](records.md#merging) a longer text"),
         Key::optional("deleted", "if this system deletes a record: `ask` (default), `follow`, `recreate`, `unlink`"),
     ],
 };

@@ -3,7 +3,7 @@
 //! A subscription is declared in the file of its connector, so that a new system needs only a new file. The record is the canonical form;
 //! each system has one mapping from it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use syncline_model::builtin::letter::{ENTITY, LINKED, XREF};
@@ -56,6 +56,8 @@ pub struct Subscription {
     pub merge: Option<Arc<str>>,
     /// The response to a record that this system has deleted.
     pub deleted: DeletionPolicy,
+    /// By dotted path, the number of characters to which the system cuts a text.
+    pub cuts: BTreeMap<String, usize>,
     /// True if `operation` writes only the members that [`CHANGED`] names.
     pub takes_changed: bool,
     /// True if `operation` writes only if the record still has [`REVISION`].
@@ -164,6 +166,7 @@ pub fn parse(kind: &str, system: &str, owner: &str, item: &Item<'_>) -> Option<S
         ("unlink", DeletionPolicy::Unlink),
     ];
     let deleted = fields.optional_choice("deleted", &policies);
+    let cuts = fields.optional("cuts").map(|item| parse_cuts(&item)).unwrap_or_default();
     fields.finish();
     if id.is_none() && [&read, &list, &delete, &merge].into_iter().any(Option::is_some) {
         item.refuse("`read`, `list`, `delete` and `merge` need the record's id", "add `id: result.id`");
@@ -198,11 +201,19 @@ pub fn parse(kind: &str, system: &str, owner: &str, item: &Item<'_>) -> Option<S
         list,
         delete,
         merge,
+        cuts,
         deleted: deleted.map_or(DeletionPolicy::Ask, |policy| policy.value),
         sources: BTreeSet::from([system.into()]),
         polls: Vec::new(),
         place: item.place().clone(),
     })
+}
+
+fn parse_cuts(item: &Item<'_>) -> BTreeMap<String, usize> {
+    let entries = item.entries().unwrap_or_default().into_iter();
+    entries
+        .filter_map(|(path, length)| Some((path.value, length.number_within(1_usize..=1_000_000)?.value)))
+        .collect()
 }
 
 /// Returns the subscription of the cross-reference: it learns the id that `system` uses for each record of `kind`, so that messages

@@ -15,7 +15,7 @@ use syncline_model::value::Value;
 
 use super::FormatError;
 use super::statement::{
-    BankBalance, BankEntry, BankLine, BankStatement, LineKind, StatementKind, codes, is_reference,
+    BankBalance, BankEntry, BankLine, BankStatement, StatementKind, TransactionKind, codes, is_reference,
     join_texts, to_id,
 };
 
@@ -62,7 +62,7 @@ pub(super) fn read_statements(file: &str) -> Result<Vec<BankStatement>, FormatEr
         line.details = join_texts([&*line.details, notes]);
         let reference = Some(&*line.reference).filter(|reference| !whole.contains(reference));
         line.information = join_texts([&*whole, &line.details, reference.unwrap_or_default()]);
-        line.is_reversal |= line.kind == LineKind::Return;
+        line.is_reversal |= line.kind == TransactionKind::Return;
     })
 }
 

@@ -22,6 +22,7 @@ use rust_decimal::Decimal;
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;
 
+pub(crate) use codes::TransactionKind;
 pub use day::{BookingDay, DayOutcome, DayPart, DayRecord, ReturnFinder};
 pub use layout::BankLayout;
 pub use proposal::LayoutProposal;
@@ -48,22 +49,6 @@ pub(crate) enum StatementKind {
     Ofx,
     Bai2,
     Table,
-}
-
-/// What the bank's code or type says of a line.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum LineKind {
-    /// It may be a customer's payment; also if there is no code.
-    #[default]
-    Transfer,
-    /// It takes an earlier line back.
-    Return,
-    /// The bank has kept it of the line before.
-    Fee,
-    /// It is something else, such as interest or an exchange.
-    Other,
-    /// Its code is not known.
-    Unknown,
 }
 
 /// All that a file has.
@@ -145,7 +130,7 @@ pub(crate) struct BankEntry {
 pub(crate) struct BankLine {
     pub(crate) amount: Decimal,
     pub(crate) is_reversal: bool,
-    pub(crate) kind: LineKind,
+    pub(crate) kind: TransactionKind,
     /// The reason why a person must say whether it counts.
     pub(crate) doubt: Option<String>,
     /// The other party's account.
@@ -394,11 +379,11 @@ impl BankStatement {
     ) -> Value {
         let kind = match line.kind {
             _ if line.is_reversal || returns.is_some() => "return",
-            LineKind::Transfer => "transfer",
-            LineKind::Return => "return",
-            LineKind::Fee => "fee",
-            LineKind::Other => "other",
-            LineKind::Unknown => "unknown",
+            TransactionKind::Transfer => "transfer",
+            TransactionKind::Return => "return",
+            TransactionKind::Fee => "fee",
+            TransactionKind::Other => "other",
+            TransactionKind::Unknown => "unknown",
         };
         let documents = line.documents.iter().map(|(number, amount)| {
             Value::map([("number", Value::from(&**number)), ("amount", Value::Decimal(*amount))])

@@ -80,6 +80,7 @@ pub static FIELD: KeyTable = KeyTable {
         Key::optional("owner", "its [system of record](processes.md#field-ownership)"),
         Key::optional("conflict", "if another system writes it: `hold` (default), `reject`, `accept`. Without an owner: `latest` of [two edits](records.md#two-edits-of-one-field) wins"),
         Key::optional("prefer", "without an owner: a list of systems; of two edits, that of the earlier one wins"),
+        Key::optional("members", "how a map is [merged](records.md#maps): `separate` (default), `whole`, `entries`"),
         Key::optional("mask", "whether only its [last four characters](processes.md#masking) are shown"),
         Key::optional("search", "`true` if people [find the entity](processes.md#search) by its value"),
         Key::optional("large", "`true` for a [long list](processes.md#long-lists)"),

@@ -69,9 +69,15 @@ impl MatchMember {
         }
     }
 
-    /// Returns true if it is archived or deleted.
+    /// Returns true if it is archived, deleted or left out. It may then be linked, but is not created elsewhere.
     pub fn is_archived(&self) -> bool {
         ["archived", "deleted"].iter().any(|field| self.record.get(field) == Some(&Value::Bool(true)))
+            || self.find_exclusion().is_some()
+    }
+
+    /// Returns the reason for which its connector leaves it out.
+    pub fn find_exclusion(&self) -> Option<&str> {
+        self.system.as_ref().and(self.record.get("left_out")?.as_text())
     }
 
     /// Returns true if another record has replaced it.

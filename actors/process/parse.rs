@@ -23,7 +23,7 @@ use super::{
 use crate::process::close::CloseRules;
 use crate::process::dependency::{Dependency, SECTIONS};
 use crate::process::personal::PersonalRules;
-use crate::process::record::{BrakeRule, EditPolicy};
+use crate::process::record::{BrakeRule, EditPolicy, MemberRule};
 use crate::process::{matching, version};
 
 mod form;
@@ -507,6 +507,7 @@ fn parse_field(item: &Item<'_>) -> Field {
         mask: None,
         by_hand: None,
         search: false,
+        members: MemberRule::Separate,
         is_large: false,
         place: place.clone(),
     };
@@ -524,8 +525,9 @@ fn parse_field(item: &Item<'_>) -> Field {
     let (mask, by_hand) = (choice("mask"), choice("by_hand"));
     let search = fields.boolean("search", false);
     let is_large = fields.boolean("large", false);
+    let members = MemberRule::parse(&mut fields, kind);
     fields.finish();
-    Field { ownership, merge, mask, by_hand, search, is_large, ..plain(kind) }
+    Field { members, ownership, merge, mask, by_hand, search, is_large, ..plain(kind) }
 }
 
 fn parse_ownership(owner: &str, fields: &mut Fields<'_>) -> Ownership {

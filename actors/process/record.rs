@@ -80,6 +80,28 @@ impl EditPolicy {
     }
 }
 
+/// The way in which the members of a map are merged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MemberRule {
+    /// Each is a value of its own.
+    Separate,
+    /// They make sense only together, as in an address.
+    Whole,
+    /// Each is a value of its own, and one that a system's record lacks was removed.
+    Entries,
+}
+
+impl MemberRule {
+    pub(super) fn parse(fields: &mut Fields<'_>, kind: &DataType) -> Self {
+        let rules = [("separate", Self::Separate), ("whole", Self::Whole), ("entries", Self::Entries)];
+        let Some(rule) = fields.optional_choice("members", &rules) else { return Self::Separate };
+        if !matches!(kind, DataType::Map | DataType::Shape(_)) {
+            rule.refuse(fields.item().reader(), "only a map has members", "delete `members`");
+        }
+        rule.value
+    }
+}
+
 /// The number of records that one system may change in an hour before further changes wait for a person.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BrakeRule {
@@ -147,6 +169,11 @@ impl Process {
     /// Returns the messages that the process's file declares.
     pub fn list_declared_messages(&self) -> impl Iterator<Item = (&Arc<str>, &MessageDef)> {
         self.messages.iter().filter(|(name, _)| !self.is_record_message(name))
+    }
+
+    /// Returns the rule for the members of a field.
+    pub fn find_member_rule(&self, field: &str) -> MemberRule {
+        self.fields.get(field).map_or(MemberRule::Separate, |def| def.members)
     }
 
     /// Returns the subscription of a system.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 pub use syncline_formats::statement::{
     LayoutProposal, LineFate, ReportedLine, STATEMENT_BYTES_MAX, StatementReport,
 };
+use syncline_model::id::EntityId;
 
 use crate::{DeploymentReview, Principal, Refusal};
 
@@ -197,6 +198,8 @@ pub trait OperateFinance: Send + Sync {
     fn list_fetchable_sources(&self) -> Vec<(String, String)>;
     /// Reads orders from a shop, and passes them on as its poll does.
     async fn fetch_orders(&self, who: &Principal, ask: FetchRequest) -> Result<FetchReport, Refusal>;
+    /// Returns what a customer owes in each ERP that has them; at most a minute old.
+    async fn read_balance(&self, customer: &EntityId) -> Result<Vec<AgeingTable>, Refusal>;
     /// Returns the name and the title of each connector that has checks.
     fn list_checked_systems(&self) -> Vec<(String, String)>;
     /// Runs a connector's checks, which only read.

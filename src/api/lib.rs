@@ -114,7 +114,7 @@ pub use linked::{LinkedException, OperateLinks};
 pub use list::{ColumnValue, RecordColumns, RecordList, RecordQuery};
 pub use migration::MigrationRequest;
 pub use operate::{Backup, Operate};
-pub use overview::{HeadInfo, RecordOverview, RouteStepInfo, SystemRecord};
+pub use overview::{HeadInfo, RecordCopy, RecordOverview, RouteStepInfo, SystemRecord};
 pub use privacy::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, OperatePrivacy, PersonItem, PersonItemFate,
     PersonSelection,

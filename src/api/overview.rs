@@ -1,5 +1,7 @@
 //! API types for the overview of a record: its progress and its counterparts in other systems.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -18,8 +20,24 @@ pub struct RecordOverview {
     pub head: Vec<HeadInfo>,
     /// Its records in other systems.
     pub records: Vec<SystemRecord>,
+    /// For master data, its own values and then what each system has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub copies: Vec<RecordCopy>,
     /// The record.
     pub entity: EntityInfo,
+}
+
+/// A record of master data, as one system had it when it was last read or written.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub struct RecordCopy {
+    /// The system's title.
+    pub system: String,
+    /// Its id there.
+    pub id: String,
+    /// `in_sync`, `pending`, `failed`, `stale`, `conflict` or `deleted`; empty for Syncline's own.
+    pub status: String,
+    /// The values of the fields that the system has, masked, by dotted path.
+    pub values: BTreeMap<String, String>,
 }
 
 /// A labelled value at the top of a record's page.

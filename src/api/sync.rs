@@ -56,6 +56,9 @@ pub struct SyncPlan {
     pub review: u64,
     /// Archived or merged records without a counterpart; they are not synced.
     pub skip: u64,
+    /// The records that connectors leave out, by system and reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub left_out: BTreeMap<String, u64>,
     /// The systems.
     pub systems: Vec<PlannedSystem>,
     /// The fields in which linked records have different values.
@@ -137,6 +140,9 @@ pub struct SyncRow {
     pub can_link: bool,
     /// The records.
     pub records: Vec<SyncRowRecord>,
+    /// The fields in which a link would overwrite a value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differing: Vec<String>,
 }
 
 /// A record of a row.

@@ -19,6 +19,9 @@ pub struct UndoRequest {
     #[serde(default)]
     #[schemars(pattern(crate::patterns::NOT_BLANK))]
     pub reason: Option<String>,
+    /// Only the record with this key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
     /// The `next` of the previous answer.
     #[serde(default)]
     pub after: Option<String>,

@@ -8,9 +8,11 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use syncline_actors::format::{Dialect, FormatKind};
 use syncline_api::{
     FirstSync, Page, SYNC_COUNT_MAX, SyncDecisions, SyncPlan, SyncRow, SyncStep, render_sync_csv,
 };
+use syncline_ingress::unpack::{NamedFile, UNPACKED_MAX, Unpacker, WantedData, must_open};
 
 use super::CliError;
 use super::client::{Client, NodeOptions};
@@ -181,6 +183,7 @@ async fn decide(
     let name = file.display();
     let bytes =
         std::fs::read(file).map_err(|error| CliError::input(format!("{name} cannot be read: {error}")))?;
+    let bytes = open_workbook(bytes).map_err(|why| CliError::input(format!("{name}: {why}")))?;
     let review: Page<SyncRow> = client.get(&["v1", "sync", process, "review"], &[]).await?;
     let rows = decisions::read_decisions(&bytes, &review.items).map_err(|why| {
         CliError::input(format!("{name}: {why}"))
@@ -272,6 +275,10 @@ fn render_plan(plan: &SyncPlan, out: Printer) -> String {
             plan.fields.iter().map(|field| [field.field.clone(), field.rows.to_string(), kept(&field.owner)]);
         parts.push(out.render_table(&["differing field", "records", "value kept"], fields));
     }
+    if !plan.left_out.is_empty() {
+        let counts = plan.left_out.iter().map(|(why, count)| [why.clone(), count.to_string()]);
+        parts.push(out.render_table(&["left out", "records"], counts));
+    }
     if plan.review > 0 {
         parts.push(format!(
             "note: these figures leave out the {} rows to review, decided or not",
@@ -310,4 +317,15 @@ fn render_rows(rows: &[SyncRow], out: Printer) -> String {
         })
     });
     out.render_table(&["reason", "system", "id", "values", "decision"], lines)
+}
+
+/// Returns the rows of a workbook as CSV, and any other file as it is.
+fn open_workbook(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
+    if !must_open(FormatKind::Csv, &bytes) {
+        return Ok(bytes);
+    }
+    let wanted = WantedData { kind: FormatKind::Csv, dialect: Dialect::default() };
+    let opened = Unpacker::new(UNPACKED_MAX)
+        .open(NamedFile { name: String::new(), content: bytes.into() }, &wanted)?;
+    opened.files.first().map(|file| file.content.to_vec()).ok_or_else(|| "it has no rows".to_owned())
 }

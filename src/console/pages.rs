@@ -11,6 +11,7 @@ mod changes;
 pub(crate) mod close;
 mod columns;
 mod contracts;
+mod copies;
 mod decide;
 mod deployments;
 mod document;
@@ -92,6 +93,7 @@ pub(super) fn routes(state: &ConsoleState) -> Router<ConsoleState> {
         .merge(linked::routes())
         .merge(reconciliations::routes())
         .merge(sync::routes())
+        .merge(copies::routes())
         .merge(mappings::routes())
         .merge(receivables::routes())
         .merge(setup::routes())

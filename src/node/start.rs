@@ -420,6 +420,7 @@ impl Startup<'_> {
             views: Arc::new(edges.views),
             exceptions: entities.hints.exceptions.clone(),
             close_cache: Arc::default(),
+            balances: Arc::default(),
             readers: Arc::new(Semaphore::new(syncline_operations::READERS)),
             leaving: Arc::new(AtomicBool::new(false)),
             viewer: None,

@@ -1,8 +1,10 @@
 //! What finance does without an engineer: imports statements, fetches orders, and reads receivables and the set-up from the systems.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use syncline_actors::id::EntityId;
+use syncline_actors::matching::list_ids;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
@@ -25,6 +27,16 @@ const FETCH_ORDERS: &str = "fetch_orders";
 
 /// The operation by which an ERP's connector lists the open invoices.
 const LIST_RECEIVABLES: &str = "list_receivables";
+
+/// The process whose `ids` are those of customers in an ERP.
+const CUSTOMER: &str = "customer";
+
+/// An open page asks for a balance every few seconds, which the ERP's quota would not bear.
+const BALANCE_KEPT: Duration = Duration::from_mins(1);
+const BALANCE_WAIT: Duration = Duration::from_secs(3);
+
+/// The balances that were read lately, each with its time.
+pub type BalanceCache = parking_lot::Mutex<BTreeMap<EntityId, (Timestamp, Result<Vec<AgeingTable>, String>)>>;
 
 /// Maximum number of pages that are read for a person who waits.
 const PAGES_MAX: usize = 100;
@@ -83,6 +95,30 @@ impl OperationsService {
             }
         }
         Err(Refusal::Conflict(format!("{title} has more than {PAGES_MAX} pages of these; nothing was done")))
+    }
+
+    /// Ages the open invoices of one ERP, or of one customer in it.
+    async fn age_invoices(
+        &self,
+        (connector, title): (&str, &str),
+        customer: Option<&str>,
+    ) -> Result<Vec<AgeingTable>, Refusal> {
+        let input = Vec::from_iter(customer.map(|id| ("customer_id", Value::from(id))));
+        let pages = self.read_pages((connector, LIST_RECEIVABLES), &input).await?;
+        let invoices =
+            pages.iter().flat_map(|page| page.get("invoices").and_then(Value::as_list).unwrap_or_default());
+        let invoices = invoices
+            .filter(|one| customer.is_none() || one.get("customer_id").and_then(Value::as_text) == customer);
+        let aged = age_receivables(invoices, &self.clock.now().to_string()[..10]);
+        let aged = aged.map_err(|why| Refusal::Broken(format!("{title}: {why}")))?.into_iter();
+        let to_table =
+            |(currency, (total, customers)): (String, (CustomerDebt, Vec<CustomerDebt>))| AgeingTable {
+                system: title.to_owned(),
+                currency,
+                total: to_row(total),
+                customers: customers.into_iter().map(to_row).collect(),
+            };
+        Ok(aged.map(to_table).collect())
     }
 
     fn find_fetching<'s>(&self, source: &'s SourceDef) -> Option<&'s str> {
@@ -248,21 +284,44 @@ impl OperateFinance for OperationsService {
                 "the receivables are those of all customers, and your rights hide some records".to_owned(),
             ));
         }
-        let (mut tables, today) = (Vec::new(), self.clock.now().to_string());
+        let mut tables = Vec::new();
         for connector in self.dispatcher.list_offering(LIST_RECEIVABLES) {
-            let pages = self.read_pages((&connector.name, LIST_RECEIVABLES), &[]).await?;
-            let invoices = pages
-                .iter()
-                .flat_map(|page| page.get("invoices").and_then(Value::as_list).unwrap_or_default());
-            let aged = age_receivables(invoices, &today[..10])
-                .map_err(|why| Refusal::Broken(format!("{}: {why}", connector.title)))?;
-            tables.extend(aged.into_iter().map(|(currency, (total, customers))| AgeingTable {
-                system: connector.title.to_string(),
-                currency,
-                total: to_row(total),
-                customers: customers.into_iter().map(to_row).collect(),
-            }));
+            tables.extend(self.age_invoices((&connector.name, &connector.title), None).await?);
         }
         Ok(tables)
+    }
+
+    async fn read_balance(&self, customer: &EntityId) -> Result<Vec<AgeingTable>, Refusal> {
+        let (state, now) = (self.load_state(customer).await?, self.clock.now());
+        if self.viewer.is_some() || customer.kind() != CUSTOMER {
+            return Ok(Vec::new());
+        }
+        {
+            let mut known = self.balances.lock();
+            known.retain(|_, (at, _)| now.since(*at) < BALANCE_KEPT);
+            if let Some((_, balance)) = known.get(customer) {
+                return balance.clone().map_err(Refusal::Conflict);
+            }
+        }
+        let read = async {
+            let mut tables = Vec::new();
+            for connector in self.dispatcher.list_offering(LIST_RECEIVABLES) {
+                if let Some((_, id)) = list_ids(&state.fields).find(|(system, _)| **system == *connector.name)
+                {
+                    let aged = self.age_invoices((&connector.name, &connector.title), Some(&id)).await?;
+                    let nothing =
+                        AgeingTable { system: connector.title.to_string(), ..AgeingTable::default() };
+                    tables.extend(if aged.is_empty() { vec![nothing] } else { aged });
+                }
+            }
+            Ok(tables)
+        };
+        let balance = tokio::time::timeout(BALANCE_WAIT, read).await;
+        let balance = balance.map_or_else(
+            |_late| Err("the ERP does not answer".to_owned()),
+            |read| read.map_err(|why: Refusal| why.to_string()),
+        );
+        self.balances.lock().insert(customer.clone(), (now, balance.clone()));
+        balance.map_err(Refusal::Conflict)
     }
 }

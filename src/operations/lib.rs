@@ -69,6 +69,7 @@ mod close;
 mod columns;
 mod confirmation;
 mod contracts;
+mod copies;
 mod counterparts;
 mod deployment;
 mod differences;
@@ -107,6 +108,7 @@ mod watch;
 
 pub use deployment::DeploymentContext;
 pub use evidence::Notary;
+pub use finance::BalanceCache;
 pub use linked::ChatClickHandler;
 use pause::PauseChange;
 pub use privacy::PrivacyContext;
@@ -164,6 +166,7 @@ pub struct OperationsService {
     pub views: Arc<syncline_actors::view::Views>,
     pub exceptions: Arc<ExceptionCache>,
     pub close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
+    pub balances: Arc<BalanceCache>,
     /// Limits concurrent list requests.
     pub readers: Arc<Semaphore>,
     /// True while the node is stopping.

@@ -30,6 +30,7 @@ impl OperationsService {
                 route: Vec::new(),
                 head: Vec::new(),
                 records: Vec::new(),
+                copies: Vec::new(),
                 entity,
             });
         };
@@ -43,11 +44,19 @@ impl OperationsService {
         let mask = self.mask();
         let hide = Redactor::new(&mask, &self.find_masked(&mask, id, &state).await);
         let state = masking::mask_state(&hide, state);
+        let copies = self.list_copies(process, &state, &|value| hide.redact_value(&mask.redact(value)));
         let head = list_head(process, id, &state, self.clock.now()).into_iter().map(|(label, value)| {
             HeadInfo { label, links: self.list_links(&value), value: to_raw_json(&value) }
         });
         let records = self.systems.list_records(process, &state);
-        Ok(RecordOverview { title: process.title.clone(), route, head: head.collect(), records, entity })
+        Ok(RecordOverview {
+            title: process.title.clone(),
+            route,
+            head: head.collect(),
+            records,
+            copies,
+            entity,
+        })
     }
 
     /// Returns the ids in a value that is the id of an entity or a list of such ids; else none.

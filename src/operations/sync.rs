@@ -1,6 +1,6 @@
 //! Shows the first sync of master data, and passes people's steps and decisions to it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use syncline_actors::decision::Verdict;
@@ -8,7 +8,9 @@ use syncline_actors::entity::State;
 use syncline_actors::mask::Mask;
 use syncline_actors::matching::MatchMember;
 use syncline_actors::matching::index::{build_creating_text, build_doubtful_text, build_waiting_text};
-use syncline_actors::matching::plan::{MemberChoice, OWN, PlanRow, find_double, flatten};
+use syncline_actors::matching::plan::{
+    MemberChoice, OWN, PlanRow, find_double, flatten, list_conflicts, list_unequal, name_conflict,
+};
 use syncline_actors::ownership::root;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
@@ -342,7 +344,12 @@ fn to_row(
         }
     };
     let records = row.members.iter().enumerate().map(to_record).collect();
+    let unequal = list_unequal(&synced.process, &row.members);
+    let conflicts = list_conflicts(&synced.process, &unequal).into_iter();
+    let differing: BTreeSet<_> =
+        conflicts.map(|field| name_conflict(&synced.process, &field.path).to_owned()).collect();
     SyncRow {
+        differing: differing.into_iter().collect(),
         id,
         action: row.action.word().to_owned(),
         reason: row.reason.clone(),

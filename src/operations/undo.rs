@@ -34,14 +34,15 @@ impl OperationsService {
         ask: &UndoRequest,
     ) -> Result<Page<UndoneValue>, Refusal> {
         let period = self.check_undo(kind, ask)?;
-        let heads = self
-            .journal
-            .heads(kind, ask.after.as_deref(), PAGE)
-            .await
-            .map_err(|error| store_refusal(&error))?;
+        let entities = if let Some(key) = &ask.key {
+            vec![EntityId::new(kind, key).map_err(|error| Refusal::Malformed(error.to_string()))?]
+        } else {
+            let heads = self.journal.heads(kind, ask.after.as_deref(), PAGE).await;
+            heads.map_err(|error| store_refusal(&error))?.into_iter().map(|head| head.entity).collect()
+        };
         let (mut items, mask) = (Vec::new(), self.mask());
-        for head in &heads {
-            let (entity, state) = (&head.entity, self.load_state(&head.entity).await?);
+        for entity in &entities {
+            let state = self.load_state(entity).await?;
             if !state.has_begun() || state.ending.is_some() {
                 continue;
             }
@@ -79,7 +80,7 @@ impl OperationsService {
                 });
             }
         }
-        let next = heads.last().filter(|_| heads.len() == PAGE).map(|last| last.entity.key().to_owned());
+        let next = entities.last().filter(|_| entities.len() == PAGE).map(|last| last.key().to_owned());
         Ok(Page { items, next })
     }
 

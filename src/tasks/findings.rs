@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use syncline_actors::decide::is_echo_of;
+use syncline_actors::decide::is_cut_echo_of;
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::expr::{Expr, Scope};
@@ -128,7 +128,9 @@ impl WatchSink for FindingRecorder {
         // The present integration may have skipped this state and written a newer one.
         let differs = |name: &str| {
             let read = |input: &Value| input.get(name).cloned().unwrap_or_default();
-            [sent, &newest].into_iter().all(|ours| !is_echo_of(&read(ours), &read(&theirs)))
+            [sent, &newest].into_iter().all(|ours| {
+                !is_cut_echo_of(&read(ours), &read(&theirs), subscription.cuts.get(name).copied())
+            })
         };
         let names = subscription.input.keys().unwrap_or_default().into_keys();
         Ok(names.filter(|name| is_sent(name) && differs(name)).map(str::to_owned).collect())

@@ -1,7 +1,7 @@
 // A bookkeeper's month on the package for order to cash, with a real Vendure and a real Tryton. No step needs a terminal.
 // tests/systems/real/bookkeeper_test.py starts the systems, names the step, and then reads Tryton's books. With PICTURES, each page is saved there.
 import assert from 'node:assert/strict';
-import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
+import { inspectPage, openBrowser, signIn } from './driver.mjs';
 
 const [step, given] = [process.argv[2], JSON.parse(process.argv[3])];
 const browser = await openBrowser();
@@ -12,15 +12,7 @@ const menu = page.getByRole('navigation', { name: 'Pages' });
 const open = (name) => menu.getByRole('link', { name }).click();
 const see = (text) => page.getByText(text).first().waitFor();
 
-// Each page must fit a phone, and axe must find nothing.
-async function inspect(name) {
-  const axe = await prepareAxe(page);
-  for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 900 });
-    assert.deepEqual([await measureOverflow(page), await axe.findAll()], [0, []], `${name} at ${width} px`);
-    if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/${name}-${width}.png`, fullPage: true });
-  }
-}
+const inspect = (name) => inspectPage(page, name);
 
 async function reloadUntil(locator) {
   for (let turn = 0; turn < 240 && !(await locator.first().isVisible()); turn += 1) {

@@ -1,4 +1,5 @@
 // A browser for the scripts beside this one: signing in, the API, and a look at a page.
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { readFileSync } from 'node:fs';
 import { chromium } from 'playwright-core';
@@ -46,3 +47,13 @@ export async function prepareAxe(page) {
 // How many pixels the page is wider than its window.
 export const measureOverflow = (page) =>
   page.evaluate(() => document.scrollingElement.scrollWidth - document.documentElement.clientWidth);
+
+// The page must fit a phone, and axe must find nothing. With PICTURES, it is saved in that folder.
+export async function inspectPage(page, name) {
+  const axe = await prepareAxe(page);
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 900 });
+    if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/${name}-${width}.png`, fullPage: true });
+    assert.deepEqual([await measureOverflow(page), await axe.findAll()], [0, []], `${name} at ${width} px`);
+  }
+}

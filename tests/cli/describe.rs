@@ -67,6 +67,7 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
         json!([
             "odoo",
             "process credit",
+            "process deal",
             "process debtor",
             "process invoice",
             "process payment",

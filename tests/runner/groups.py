@@ -136,7 +136,7 @@ GROUPS = {
     "real-master-data": Group(
         "customers and items between Odoo and Tryton",
         5,
-        ("python", "postgres"),
+        ("python", "postgres", "browser"),
         {"real master data": "scripts/systems tests/systems/real/master_data_test.py"},
     ),
     "real-regions": Group(

@@ -11,7 +11,7 @@ use super::super::Draft;
 use super::likeness::{is_blank, is_same};
 use super::merge::{SystemReport, read_time};
 use super::paths::{is_within, look_up};
-use crate::process::record::EditPolicy;
+use crate::process::record::{EditPolicy, MemberRule};
 
 /// Maximum number of characters of a value in an exception's sentence.
 const SHOWN_MAX: usize = 60;
@@ -114,6 +114,14 @@ impl<'a> Draft<'a> {
     pub(super) fn show_value(&self, path: &str, value: &Value) -> String {
         if is_blank(value) {
             "empty".to_owned()
+        } else if let Some(members) =
+            value.as_map().filter(|_| self.process.find_member_rule(path) == MemberRule::Whole)
+        {
+            let filled = members.iter().filter(|(_, member)| !is_blank(member));
+            filled
+                .map(|(name, member)| self.show_value(&format!("{path}.{name}"), member))
+                .collect::<Vec<_>>()
+                .join(", ")
         } else {
             self.process.mask.redact_at(path, value).preview(SHOWN_MAX)
         }

@@ -192,11 +192,11 @@ impl Draft<'_> {
             self.take_gone(subscription);
             return Ok(());
         }
-        if let Some(survivor) = record
+        if record
             .get("merged_into")
-            .filter(|id| read_id(Some(id)) != read_id(self.find_id(system)) && !is_blank(id))
+            .is_some_and(|id| read_id(Some(id)) != read_id(self.find_id(system)) && !is_blank(id))
         {
-            return self.follow_merge(system, survivor);
+            return self.follow_merge(system, record);
         }
         let mut report = self.begin_reading(system);
         report.replica.is_gone = false;

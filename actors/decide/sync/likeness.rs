@@ -2,10 +2,7 @@
 
 use std::cmp::Ordering;
 
-use syncline_model::value::Value;
-
-/// Minimum number of characters to which a system is believed to cut a text.
-const CUT_MIN: usize = 10;
+use syncline_model::value::{SmolStr, Value};
 
 /// Minimum number of digits of a telephone number.
 const DIGITS_MIN: usize = 6;
@@ -25,7 +22,14 @@ pub(super) fn is_blank(value: &Value) -> bool {
 }
 
 pub(super) fn is_same(one: &Value, other: &Value) -> bool {
-    one == other || (is_blank(one) && is_blank(other)) || one.compare_numbers(other) == Some(Ordering::Equal)
+    let covers = |one: &Value, other: &Value| {
+        let has = |(name, value): (&SmolStr, &Value)| is_same(value, other.get(name).unwrap_or(&Value::Null));
+        one.as_map().is_some_and(|members| members.iter().all(has))
+    };
+    one == other
+        || (is_blank(one) && is_blank(other))
+        || one.compare_numbers(other) == Some(Ordering::Equal)
+        || (covers(one, other) && covers(other, one))
 }
 
 /// Returns true if two values differ at most in letter case, spaces, punctuation, the way a telephone number is written, or the order of a list.
@@ -45,16 +49,17 @@ pub(super) fn is_alike(one: &Value, other: &Value) -> bool {
     }
 }
 
-/// Returns true if `seen` may be what a system has made of `sent`: alike, cut off, or its own word for nothing.
+/// Returns true if `seen` may be what a system has made of `sent`: alike, or its own word for nothing.
 pub fn is_echo_of(sent: &Value, seen: &Value) -> bool {
-    match (sent, seen) {
-        _ if is_alike(sent, seen) => true,
-        (Value::Text(sent), Value::Text(seen)) => {
-            let letters = fold(seen);
-            seen.chars().count() >= CUT_MIN && !letters.is_empty() && fold(sent).starts_with(&letters)
-        }
-        _ => is_blank(sent) && (is_same(seen, &Value::Bool(false)) || is_same(seen, &Value::Int(0))),
-    }
+    is_alike(sent, seen)
+        || (is_blank(sent) && (is_same(seen, &Value::Bool(false)) || is_same(seen, &Value::Int(0))))
+}
+
+/// Like [`is_echo_of`], for a system that may keep only `length` characters.
+pub fn is_cut_echo_of(sent: &Value, seen: &Value, length: Option<usize>) -> bool {
+    let is_cut =
+        |(text, length): (&str, usize)| is_alike(&text.chars().take(length).collect::<String>().into(), seen);
+    is_echo_of(sent, seen) || sent.as_text().zip(length).is_some_and(is_cut)
 }
 
 fn fold(text: &str) -> String {
@@ -92,7 +97,7 @@ mod tests {
             ("040 123456", "+49 40 123456", true),
             ("+49 (0)40 123-456", "004940123456", true),
             ("(415) 555-0100", "+14155550100", true),
-            ("Acme Industrial Holding GmbH", "Acme Industrial Hold", true),
+            ("Lindenstrasse 123", "Lindenstrasse 12", false),
             ("Acme GmbH", "Acme", false),
             ("Acme Industrial", "Acme Industrial GmbH", false),
             ("+49 40 123456", "+49 40 123457", false),
@@ -103,6 +108,9 @@ mod tests {
         ] {
             assert_eq!(is_echo_of(&sent.into(), &seen.into()), is_echo, "{sent} and {seen}");
         }
+        let is_cut =
+            |length| is_cut_echo_of(&"Lindenstrasse 123".into(), &"LINDENSTRASSE 12".into(), Some(length));
+        assert_eq!([15, 16, 40].map(is_cut), [false, true, false]);
         assert!(is_echo_of(&Value::Null, &Value::Bool(false)) && !is_echo_of(&Value::Null, &Value::Int(1)));
         assert!(!is_echo_of(&Value::parse_number("0.1648").unwrap(), &Value::parse_number("0.16").unwrap()));
     }

@@ -15,9 +15,10 @@ use syncline_model::value::Value;
 
 use super::super::{Draft, Payload};
 use super::conflict::ConflictKind;
-use super::likeness::{is_alike, is_blank, is_echo_of, is_same};
+use super::likeness::{is_alike, is_blank, is_cut_echo_of, is_same};
 use super::paths::{Paths, is_within, look_up, split, split_all};
 use super::replica::{Replica, ReportOrigin, ValueMeaning};
+use crate::process::record::MemberRule;
 
 /// The difference between a system's clock and ours that is allowed for.
 const CLOCK_SKEW: Duration = Duration::from_mins(1);
@@ -29,17 +30,24 @@ const NOT_FIELDS: [&str; 7] = ["id", "revision", "key", "changed_at", "merged_in
 pub(in crate::decide) struct SystemReport<'a> {
     pub(super) system: Arc<str>,
     /// `None` for a source that gets no updates.
-    subscription: Option<&'a Subscription>,
+    pub(super) subscription: Option<&'a Subscription>,
     pub(super) replica: Replica,
-    origin: ReportOrigin,
+    pub(super) origin: ReportOrigin,
     /// The time of the edits, as far as it is known.
     pub(super) time: Timestamp,
     /// The values that a person has chosen already.
     pub(super) settled: Paths,
     /// The edits that were found, each with the value that was agreed before.
-    edits: Paths,
+    pub(super) edits: Paths,
     /// True if it is from before our last write.
     is_late: bool,
+}
+
+impl SystemReport<'_> {
+    /// Returns the number of characters that the system keeps of a value.
+    pub(super) fn find_cut(&self, path: &str) -> Option<usize> {
+        self.subscription?.cuts.get(path).copied()
+    }
 }
 
 impl<'a> Draft<'a> {
@@ -195,7 +203,8 @@ impl<'a> Draft<'a> {
                 continue;
             }
             let value = if value.as_text() == Some("") { &Value::Null } else { value };
-            let mut parts = self.complete_parts(replica, name, value, false);
+            let lists_all = self.process.find_member_rule(name) == MemberRule::Entries;
+            let mut parts = self.complete_parts(replica, name, value, lists_all);
             for (path, part) in &mut parts {
                 *part = if is_blank(part) { Value::Null } else { self.fit(path, std::mem::take(part))? };
             }
@@ -206,7 +215,7 @@ impl<'a> Draft<'a> {
 
     /// Takes a message of a system that can be read as a hint: asks for a reading unless the message shows nothing new.
     pub(super) fn take_hint(&self, report: &mut SystemReport<'a>, seen: &Paths, revision: &Value) {
-        let replica = &mut report.replica;
+        let (replica, subscription) = (&mut report.replica, report.subscription);
         if compare_revisions(revision, &replica.revision) == Some(Ordering::Less) {
             // A revision that is neither number nor time, such as an ETag, may be newer although it sorts lower.
             let is_opaque = read_time(revision).is_none()
@@ -225,8 +234,10 @@ impl<'a> Draft<'a> {
             let written = replica.replaced.get(path).map(|before| (replica.find_held(path), before.clone()));
             let written =
                 written.or_else(|| Some((replica.sending.get(path)?.clone(), replica.find_held(path))));
-            if written.is_some_and(|(sent, before)| !is_echo_of(&sent, value) && !is_same(&before, value))
-                && report.subscription.is_some_and(|known| !known.takes_revision)
+            let cut = subscription.and_then(|known| known.cuts.get(path.as_str()).copied());
+            if written
+                .is_some_and(|(sent, before)| !is_cut_echo_of(&sent, value, cut) && !is_same(&before, value))
+                && subscription.is_some_and(|known| !known.takes_revision)
             {
                 replica.noticed.insert(path.clone(), value.clone());
             }
@@ -284,6 +295,12 @@ impl<'a> Draft<'a> {
         seen: &Paths,
     ) -> Result<bool, Rejection> {
         let is_owned = self.process.ownership(field).is_some();
+        if !is_owned
+            && self.process.find_member_rule(field) == MemberRule::Whole
+            && self.is_torn(report, seen)
+        {
+            return self.merge_whole(report, field, seen);
+        }
         let proposed = self.find_proposed(field).filter(|_| is_owned);
         let mut merged = proposed.unwrap_or_else(|| look_up(&self.state.fields, field));
         let mut is_edited = false;
@@ -310,7 +327,7 @@ impl<'a> Draft<'a> {
         seen: &Value,
         is_owned: bool,
     ) -> bool {
-        let meaning = report.replica.judge(path, seen, report.origin);
+        let meaning = report.replica.judge(path, seen, report.origin, report.find_cut(path));
         report.is_late |= meaning == ValueMeaning::Late;
         let is_polled =
             report.subscription.is_some_and(|known| known.read.is_none() && !known.polls.is_empty());

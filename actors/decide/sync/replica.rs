@@ -6,7 +6,7 @@ use std::time::Duration;
 use syncline_model::time::Timestamp;
 use syncline_model::value::{SmolStr, Value};
 
-use super::likeness::{is_blank, is_echo_of, is_same};
+use super::likeness::{is_blank, is_cut_echo_of, is_same};
 use super::paths::Paths;
 
 /// Maximum number of earlier values of one field that are recognised.
@@ -51,6 +51,8 @@ pub(super) struct Replica {
     pub(super) entity: Paths,
     /// A record that was reported while ours was being created, and may be that one.
     pub(super) stranger: Value,
+    /// The values that it shares with a survivor that has a new id, while another record may claim that one.
+    pub(super) likeness: Option<i64>,
     pub(super) written_at: Option<Timestamp>,
     /// The latest time that a message of the system has named.
     pub(super) reported_at: Option<Timestamp>,
@@ -160,8 +162,15 @@ impl Replica {
         }
     }
 
-    /// Judges a reported value. Takes note of an echo; anything else is left to the caller.
-    pub(super) fn judge(&mut self, path: &str, seen: &Value, origin: ReportOrigin) -> ValueMeaning {
+    /// Judges a reported value. Takes note of an echo; anything else is left to the caller. `cut` is the length that the system keeps.
+    pub(super) fn judge(
+        &mut self,
+        path: &str,
+        seen: &Value,
+        origin: ReportOrigin,
+        cut: Option<usize>,
+    ) -> ValueMeaning {
+        let is_echo_of = |sent: &Value, seen: &Value| is_cut_echo_of(sent, seen, cut);
         if !is_same(seen, &self.find_held(path))
             && let Some(sent) = self.sending.get(path).filter(|sent| is_echo_of(sent, seen)).cloned()
             && !is_same(&sent, &self.find_agreed(path))
@@ -257,6 +266,7 @@ impl Replica {
             ("revision", self.revision.clone()),
             ("entity", map(&self.entity)),
             ("stranger", self.stranger.clone()),
+            ("likeness", self.likeness.map_or(Value::Null, Value::Int)),
             ("written_at", time(self.written_at)),
             ("reported_at", time(self.reported_at)),
             ("refusals", if self.refusals == 0 { Value::Null } else { Value::Int(self.refusals) }),
@@ -300,6 +310,7 @@ impl Replica {
             revision: value("revision"),
             entity: map("entity"),
             stranger: value("stranger"),
+            likeness: number("likeness"),
             written_at: number("written_at").map(Timestamp),
             reported_at: number("reported_at").map(Timestamp),
             refusals: number("refusals").unwrap_or_default(),

@@ -12,16 +12,16 @@ use syncline_model::value::Value;
 use super::super::by_hand::reject;
 use super::super::{Draft, Payload};
 use super::life::RecordLife;
-use super::likeness::is_blank;
+use super::likeness::{is_alike, is_blank};
 use super::paths::{look_up, split_all};
 use super::replica::Replica;
 use super::{build_letter, read_id};
 use crate::process::Trigger;
-use crate::process::record::{FORWARD, MERGE, MERGED, TO_SURVIVOR, TO_TWIN};
+use crate::process::record::{FORWARD, MERGE, MERGED, MemberRule, TO_SURVIVOR, TO_TWIN};
 
 /// The letter that hands a record over to the survivor: `{from, fields, systems}`.
 pub(super) const HANDED_OVER: &str = "record.handed_over";
-/// The letter that tells the holder of an id that a system has merged another record into it: `{key, system, id}`.
+/// The letter that tells the holder of an id that a system has merged another record into it: `{key, system, id, likeness}`.
 pub(super) const SURVIVED: &str = "record.survived";
 /// The letter with a message for a merged record: `{id, message}`.
 pub(super) const FORWARDED: &str = "record.forwarded";
@@ -97,7 +97,9 @@ impl Draft<'_> {
             (TO_SURVIVOR, _) if outcome.class == OutcomeClass::Failed => self.undo_merge(&outcome.detail),
             // No entity has the survivor's id: it is new, or was not synced.
             (TO_TWIN, Some(survivor)) if is_unlinked && self.load_life().merged_into.is_none() => {
-                self.take_named_survivor(survivor);
+                if survivor.get("likeness") != Some(&Value::Int(0)) {
+                    self.take_named_survivor(survivor);
+                }
             }
             _ => return false,
         }
@@ -132,8 +134,11 @@ impl Draft<'_> {
             return Err(reject("that one is deleted".to_owned()));
         }
         let fields = look_up(data, "fields");
+        let before = self.state.fields.clone();
         for (path, value) in split_all(self.process, &fields) {
+            let is_whole = self.process.find_member_rule(root(&path)) == MemberRule::Whole;
             if is_blank(&value)
+                || (is_whole && !is_blank(&look_up(&before, root(&path))))
                 || [IDS, "merged_into", "deleted", super::life::ARCHIVED].contains(&root(&path))
             {
                 continue;
@@ -163,6 +168,7 @@ impl Draft<'_> {
     /// Takes the merged record's copy in one system: as its own if it has none, or else as a twin.
     fn absorb_id(&mut self, system: &str, id: &Value, mut theirs: Replica) {
         let mut own = self.load_replica(system);
+        (own.likeness, theirs.likeness) = (None, None);
         own.former.append(&mut theirs.former);
         own.twins.append(&mut theirs.twins);
         own.absorbed.append(&mut theirs.absorbed);
@@ -190,9 +196,25 @@ impl Draft<'_> {
         self.store_replica(system, &own);
     }
 
-    /// Follows a system that has merged its copy into the record with the id `survivor`.
-    pub(super) fn follow_merge(&mut self, system: &Arc<str>, survivor: &Value) -> Result<(), Rejection> {
-        let mut replica = self.load_replica(system);
+    /// Counts the values that a system's copy shares with its survivor. It is 0 if their names differ: the survivor is then another record,
+    /// or is matched like any new one. `None` if the system does not say, or nothing would match it.
+    fn count_likeness(&self, system: &str, replica: &Replica, survivor: &Value) -> Option<i64> {
+        self.process.find_subscription(system)?.list.as_ref()?;
+        let name = *self.process.matching.as_ref()?.list_compared().first()?;
+        let values = split_all(self.process, survivor);
+        if !is_alike(values.get(name)?, &replica.find_held(name)) {
+            return Some(0);
+        }
+        let shared = values
+            .iter()
+            .filter(|(path, value)| !is_blank(value) && is_alike(value, &replica.find_held(path)));
+        shared.count().try_into().ok()
+    }
+
+    /// Follows a system that has merged its copy into another. `record` has that one's id, and may have its values.
+    pub(super) fn follow_merge(&mut self, system: &Arc<str>, record: &Value) -> Result<(), Rejection> {
+        let (mut replica, survivor) = (self.load_replica(system), &look_up(record, "merged_into"));
+        let likeness = self.count_likeness(system, &replica, &look_up(record, "survivor"));
         let id = survivor.to_plain_text();
         if replica.absorbed.contains(survivor) {
             // The merges form a circle, or one that was done with is back.
@@ -211,6 +233,7 @@ impl Draft<'_> {
                 ("key", Value::from(self.envelope.subject.key())),
                 ("system", Value::from(&**system)),
                 ("id", survivor.clone()),
+                ("likeness", likeness.map_or(Value::Null, Value::Int)),
             ];
             let body = build_letter(alias.clone(), SURVIVED, Value::map(data)).body;
             let body = Letter::wrap_for_forwarding(
@@ -231,6 +254,12 @@ impl Draft<'_> {
             self.take_named_survivor(data);
             return Ok(());
         }
+        // Of two records that were merged into a new id, the more alike stays, whichever was read first.
+        let own = self.load_replica(&look_up(data, "system").to_plain_text()).likeness;
+        let both = own.zip(data.get("likeness").and_then(Value::as_int));
+        if both.is_some_and(|(own, theirs)| (theirs, self.envelope.subject.key()) > (own, twin.key())) {
+            return self.merge_into(twin.key());
+        }
         let into = Value::map([("into", Value::from(self.envelope.subject.key()))]);
         let body = Body::Command(Command { name: MERGE.into(), data: into });
         self.send_letter(TO_TWIN, &Letter { to: twin, body, source: None, correlation_id: None });
@@ -242,6 +271,8 @@ impl Draft<'_> {
         let system = look_up(named, "system").to_plain_text();
         if self.load_replica(&system).is_gone {
             self.take_survivor(&system, &look_up(named, "id"));
+            let likeness = named.get("likeness").and_then(Value::as_int);
+            self.store_replica(&system, &Replica { likeness, ..self.load_replica(&system) });
         }
     }
 

@@ -8,7 +8,7 @@ use rust_decimal::Decimal;
 use syncline_model::money::find_decimals;
 
 use super::{
-    BankBalance, BankEntry, BankLine, BankStatement, LineKind, StatementKind, codes, join_texts, to_id,
+    BankBalance, BankEntry, BankLine, BankStatement, StatementKind, TransactionKind, codes, join_texts, to_id,
 };
 use crate::FormatError;
 
@@ -165,7 +165,7 @@ impl Bai2Reader {
         let line = BankLine {
             amount,
             kind,
-            is_reversal: kind == LineKind::Return,
+            is_reversal: kind == TransactionKind::Return,
             code: code.to_string(),
             information: join_texts([&text, &reference]),
             reference,

@@ -16,7 +16,9 @@ use syncline_model::value::Value;
 
 pub use self::returns::ReturnFinder;
 use super::matching::{self, Recognition};
-use super::{BankEntry, BankLine, BankStatement, IdSequence, LineKind, StatementKind, is_reference, to_id};
+use super::{
+    BankEntry, BankLine, BankStatement, IdSequence, StatementKind, TransactionKind, is_reference, to_id,
+};
 
 /// The letters of a name that are compared. Each format cuts names at another length.
 const PARTY_LETTERS: usize = 12;
@@ -131,7 +133,7 @@ impl EntryFacts {
         let mut lines: Vec<(Decimal, String)> =
             entry.lines.iter().map(|line| (line.amount.normalize(), fold_line(line))).collect();
         lines.sort_unstable();
-        let is_single = entry.lines[1..].iter().all(|line| line.kind == LineKind::Fee);
+        let is_single = entry.lines[1..].iter().all(|line| line.kind == TransactionKind::Fee);
         let name = if is_single { &entry.lines[0].name } else { "" };
         Self {
             id,
@@ -488,7 +490,8 @@ impl<'p> DayOutcome<'p> {
                 let (ids, is_debit) = (known.facts.list_line_ids(entry), known.facts.is_debit());
                 let doubt = Some(known.facts.doubt).filter(|doubt| !doubt.is_empty());
                 entry.lines.iter().zip(ids).map(move |(line, id)| {
-                    let counterpart = known.counterpart.as_ref().filter(|_| line.kind != LineKind::Fee);
+                    let counterpart =
+                        known.counterpart.as_ref().filter(|_| line.kind != TransactionKind::Fee);
                     let line = match counterpart {
                         Some((_, credit)) if is_debit => statement.write_line(entry, line, &id, Some(credit)),
                         Some((day, _)) => {

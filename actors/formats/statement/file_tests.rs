@@ -342,10 +342,10 @@ fn the_banks_code_says_whether_a_credit_may_be_a_payment() {
         assert_eq!(list(&file, "kind"), [kind], "{code} {text}");
     }
     for (code, kind) in [
-        ("PMNT/RCDT/ESCT", LineKind::Transfer),
-        ("ACMT/MCOP/INTR", LineKind::Other),
-        ("PMNT/ICDT/OTHR", LineKind::Other),
-        ("", LineKind::Transfer),
+        ("PMNT/RCDT/ESCT", TransactionKind::Transfer),
+        ("ACMT/MCOP/INTR", TransactionKind::Other),
+        ("PMNT/ICDT/OTHR", TransactionKind::Other),
+        ("", TransactionKind::Transfer),
     ] {
         assert_eq!(codes::read_camt(code, true), kind, "{code}");
     }

@@ -7,7 +7,7 @@ use regex::Regex;
 use syncline_model::document::{Fields, Item, Reader, suggest};
 use syncline_model::money::find_decimals;
 
-use super::LineKind;
+use super::codes::TransactionKind;
 
 /// The layouts of the program. The first is our own.
 const SHIPPED: [&str; 10] = [
@@ -86,14 +86,17 @@ pub(super) const DATE_ORDERS: [(&str, DateOrder); 3] =
 
 /// What the bank has done with a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum RowStatus {
+pub(super) enum BookingStatus {
     Booked,
     Pending,
     Failed,
 }
 
-pub(super) const STATUSES: [(&str, RowStatus); 3] =
-    [("booked", RowStatus::Booked), ("pending", RowStatus::Pending), ("failed", RowStatus::Failed)];
+pub(super) const STATUSES: [(&str, BookingStatus); 3] = [
+    ("booked", BookingStatus::Booked),
+    ("pending", BookingStatus::Pending),
+    ("failed", BookingStatus::Failed),
+];
 
 /// The way in which a row moves money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -106,8 +109,11 @@ pub(super) enum MoneyDirection {
 pub(super) const DIRECTIONS: [(&str, MoneyDirection); 3] =
     [("credit", MoneyDirection::Credit), ("debit", MoneyDirection::Debit), ("none", MoneyDirection::Unmoved)];
 
-pub(super) const TYPES: [(&str, LineKind); 3] =
-    [("transfer", LineKind::Transfer), ("return", LineKind::Return), ("other", LineKind::Other)];
+pub(super) const TYPES: [(&str, TransactionKind); 3] = [
+    ("transfer", TransactionKind::Transfer),
+    ("return", TransactionKind::Return),
+    ("other", TransactionKind::Other),
+];
 
 /// The layout of one account's files, or of all files of a bank.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -128,8 +134,8 @@ pub struct BankLayout {
     pub(super) decimal_mark: Option<char>,
     pub(super) name_in_text: Option<String>,
     pub(super) directions: BTreeMap<String, MoneyDirection>,
-    pub(super) statuses: BTreeMap<String, RowStatus>,
-    pub(super) types: BTreeMap<String, LineKind>,
+    pub(super) statuses: BTreeMap<String, BookingStatus>,
+    pub(super) types: BTreeMap<String, TransactionKind>,
 }
 
 /// Returns a column's name or a cell's word without what differs between downloads: letter case, signs and the spelling of umlauts.

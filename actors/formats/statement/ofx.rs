@@ -12,7 +12,7 @@ use super::{BankEntry, BankLine, BankStatement, StatementKind, codes, join_texts
 use crate::FormatError;
 
 /// The texts of an aggregate and of those within it, by their tags.
-type Elements = BTreeMap<String, String>;
+type OfxElements = BTreeMap<String, String>;
 
 fn unescape(text: &str) -> String {
     let text = text.trim();
@@ -20,22 +20,22 @@ fn unescape(text: &str) -> String {
     quick_xml::escape::unescape(text).map_or_else(|_bare| text.to_owned(), Into::into)
 }
 
-fn get<'e>(elements: &'e Elements, tag: &str) -> &'e str {
+fn get<'e>(elements: &'e OfxElements, tag: &str) -> &'e str {
     elements.get(tag).map_or("", String::as_str)
 }
 
 /// Reads all statements of a file. O(bytes).
 pub(super) fn read(file: &str) -> Result<Vec<BankStatement>, FormatError> {
     let file = &*file.replace("<![CDATA[", "").replace("]]>", "");
-    let (mut statements, mut head, mut entries) = (Vec::new(), Elements::new(), Vec::new());
-    let (mut open, mut is_whole, mut at): (Option<Elements>, _, _) = (None, false, 0);
+    let (mut statements, mut head, mut entries) = (Vec::new(), OfxElements::new(), Vec::new());
+    let (mut open, mut is_whole, mut at): (Option<OfxElements>, _, _) = (None, false, 0);
     for part in file.split('<') {
         let refuse = |why: String| FormatError::at(file, at, why);
         if let Some((tag, text)) = part.split_once('>') {
             match &*tag.trim().to_ascii_uppercase() {
                 "STMTRS" | "CCSTMTRS" => head.clear(),
                 "STMTTRN" if open.is_some() => return Err(refuse("a `STMTTRN` is not closed".to_owned())),
-                "STMTTRN" => open = Some(Elements::new()),
+                "STMTTRN" => open = Some(OfxElements::new()),
                 "/STMTTRN" => entries.extend(
                     open.take()
                         .map(|one| read_entry(&one, get(&head, "CURDEF")))
@@ -70,7 +70,7 @@ pub(super) fn read(file: &str) -> Result<Vec<BankStatement>, FormatError> {
     Ok(statements)
 }
 
-fn read_entry(elements: &Elements, currency: &str) -> Result<BankEntry, String> {
+fn read_entry(elements: &OfxElements, currency: &str) -> Result<BankEntry, String> {
     let (get, currency) = (|tag| get(elements, tag), currency.to_uppercase());
     if find_decimals(&currency).is_none() {
         return Err("`CURDEF` must be a currency, such as USD".to_owned());

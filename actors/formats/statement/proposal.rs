@@ -12,9 +12,9 @@ use super::StatementError;
 use super::layout::{
     BankLayout, DATE_ORDERS, DIRECTIONS, ROLES, STATUSES, TYPES, fold_cell, fold_word, list_shipped,
 };
+use super::table::beginning::{TableBeginning, find_title_account};
 use super::table::cells::{DayReader, is_day, read_amount};
 use super::table::row::get_cell;
-use super::table::{TableBeginning, find_title_account};
 use crate::{FormatError, shorten};
 
 /// The rows that a proposal shows.
@@ -200,8 +200,14 @@ impl LayoutProposal {
             proposal.assign("currency", &left.remove(at));
         }
         for role in ["direction", "status", "type"] {
-            let is_known =
-                |one: &SampledColumn<'_>| one.list_words(role).values().any(|meaning| !meaning.is_empty());
+            // A free text may happen to be such a word.
+            let is_known = |one: &SampledColumn<'_>| {
+                let (words, name) = (one.list_words(role), fold_word(one.name));
+                let known = words.values().filter(|meaning| !meaning.is_empty()).count();
+                let is_named =
+                    ["typ", "art", "buchungstext", "code", "stat"].iter().any(|part| name.contains(part));
+                known * 2 > words.len() || (known > 0 && is_named)
+            };
             if let Some(at) = left.iter().position(|one| {
                 is_known(one) && (role != "direction" || !one.list_words(role).values().any(String::is_empty))
             }) {

@@ -1,6 +1,7 @@
 //! Reads a bank's CSV by its layout. A workbook is converted to CSV before.
 
 mod balances;
+pub(super) mod beginning;
 pub(super) mod cells;
 pub(super) mod row;
 
@@ -9,8 +10,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use syncline_model::document::rows::{Row, RowFormat, RowSplitter};
 
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
+use self::beginning::{TableBeginning, find_title_account};
 use self::row::{EntryReader, TableEntry, get_cell};
-use super::layout::{BankLayout, RowStatus, fold_word, list_shipped};
+use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
 use super::{
     BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, normalize_account,
     proposal,
@@ -26,12 +28,6 @@ const BREAKS_MAX: usize = 20;
 
 const DELIMITERS: [u8; 4] = *b";,\t|";
 
-/// The first rows of a file, as one delimiter divides them.
-pub(super) struct TableBeginning {
-    delimiter: u8,
-    pub(super) rows: Vec<Row>,
-}
-
 /// Returns the rows that have a cell, or the error of an open quote.
 pub(super) fn split_rows(text: &[u8], delimiter: u8) -> impl Iterator<Item = Result<Row, String>> + use<> {
     let mut rows = RowSplitter::new(RowFormat::Csv { delimiter }, 1);
@@ -45,20 +41,6 @@ pub(super) fn split_rows(text: &[u8], delimiter: u8) -> impl Iterator<Item = Res
 
 fn fold_names(row: &Row) -> Vec<String> {
     (0..row.cells.len()).map(|place| fold_word(get_cell(row, place))).collect()
-}
-
-/// Returns the first IBAN in the rows above the column names.
-pub(super) fn find_title_account(titles: &[Row]) -> Option<String> {
-    let cells = titles.iter().flat_map(|row| row.cells.iter().flatten());
-    let mut words = cells.flat_map(|cell| cell.split(['/', ':'])).map(|part| part.replace(' ', ""));
-    words.find(|word| {
-        let (letters, digits) = (|byte: &u8| byte.is_ascii_uppercase(), |byte: &u8| byte.is_ascii_digit());
-        let bytes = word.as_bytes();
-        (15..=34).contains(&bytes.len())
-            && bytes[..2].iter().all(letters)
-            && bytes[2..4].iter().all(digits)
-            && bytes.iter().all(|byte| letters(byte) || digits(byte))
-    })
 }
 
 fn refuse(why: String) -> StatementError {
@@ -159,8 +141,8 @@ fn read_rows(
     for row in list().flatten() {
         let status = reader.read_status(&row);
         file.has_unread_balances |=
-            status != Some(RowStatus::Booked) && status.is_some() && reader.has_balance(&row);
-        if status == Some(RowStatus::Pending) {
+            status != Some(BookingStatus::Booked) && status.is_some() && reader.has_balance(&row);
+        if status == Some(BookingStatus::Pending) {
             file.not_booked += 1;
         } else if row.line > last_dated && row.fault.is_none() && is_footer(&row) {
             file.notes.push(format!("line {} is no transfer, and was left out", row.line));

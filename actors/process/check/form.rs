@@ -235,6 +235,7 @@ impl ProcessChecker<'_> {
     /// Checks that what a choice asks for is used.
     fn check_asks(&mut self, choice: &HoldChoice, path: &str) {
         let read = match &choice.act {
+            ChoiceAction::Command { name, .. } if self.process.is_record_message(name) => None,
             ChoiceAction::Command { name, .. } => list_data_reads(self.process, name),
             _ => Some([(REASON.to_owned(), false)].into()),
         };

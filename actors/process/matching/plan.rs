@@ -12,6 +12,7 @@ use syncline_model::value::Value;
 use super::group::group;
 use super::{MatchMember, MatchRules};
 use crate::process::Process;
+use crate::process::record::MemberRule;
 
 /// The name of an entity's own values, where systems are named.
 pub const OWN: &str = "syncline";
@@ -25,7 +26,7 @@ pub enum PlanAction {
     Create,
     /// Nothing, until a person decides.
     Review,
-    /// Nothing: its one record is archived or merged.
+    /// Nothing: its one record is archived, merged or left out.
     Skip,
 }
 
@@ -276,14 +277,43 @@ pub fn list_unequal<'m>(process: &Process, members: &'m [MatchMember]) -> Vec<Fi
     unequal.map(|(path, sides)| FieldSides { path, sides }).collect()
 }
 
+/// Returns those of the `unequal` fields that need a choice. In a map that changes as a whole, these are all members, unless one side
+/// has all that the others have.
+pub fn list_conflicts<'u, 'm>(process: &Process, unequal: &'u [FieldSides<'m>]) -> Vec<&'u FieldSides<'m>> {
+    let is_torn = |name: &str| {
+        let members = || unequal.iter().filter(move |field| root(&field.path) == name);
+        let has_all = |system: &str| members().all(|field| !field.sides.contains(&(system, Value::Null)));
+        let mut filled = members().flat_map(|field| &field.sides).filter(|(_, value)| !value.is_null());
+        members().any(FieldSides::is_conflict) || !filled.any(|(system, _)| has_all(system))
+    };
+    let is_whole = |path: &str| process.find_member_rule(root(path)) == MemberRule::Whole;
+    unequal
+        .iter()
+        .filter(|field| field.is_conflict() || (is_whole(&field.path) && is_torn(root(&field.path))))
+        .collect()
+}
+
+/// Returns the path under which a person chooses about a value: its field, if that is a map with a rule of its own.
+pub fn name_conflict<'p>(process: &Process, path: &'p str) -> &'p str {
+    if process.find_member_rule(root(path)) == MemberRule::Separate { path } else { root(path) }
+}
+
 /// Returns the values that win where records differ, by path. `keep` names a system for a path, for a field, or as `*` for all fields
 /// without an owner but `archived`: trusting a system's spelling must not archive a customer who is active elsewhere.
 pub fn choose_values(process: &Process, members: &[MatchMember], keep: &Value) -> Value {
-    let choose = |field: FieldSides<'_>| {
+    let choose = |field: &FieldSides<'_>| {
         let for_all =
             || keep.get("*").filter(|_| field.path != "archived" && process.ownership(&field.path).is_none());
-        let system =
-            keep.get(&field.path).or_else(|| keep.get(root(&field.path))).or_else(for_all)?.as_text()?;
+        let name = root(&field.path);
+        if process.find_member_rule(name) == MemberRule::Whole {
+            let named = keep.as_map()?.iter().find(|(path, _)| root(path) == name).map(|(_, system)| system);
+            let system = named.or_else(for_all)?.as_text()?;
+            let kept = members.iter().find(|member| member.system.as_deref().unwrap_or(OWN) == system)?;
+            let has_any = kept.record.get(name)?.as_map()?.values().any(|value| !value.is_null());
+            let value = field.sides.iter().find(|(side, _)| *side == system).filter(|_| has_any)?;
+            return Some((field.path.clone(), value.1.clone()));
+        }
+        let system = keep.get(&field.path).or_else(|| keep.get(name)).or_else(for_all)?.as_text()?;
         let is_filler = |value: &Value| {
             process.matching.as_ref().is_some_and(|rules| rules.is_placeholder(&field.path, value))
         };
@@ -295,7 +325,7 @@ pub fn choose_values(process: &Process, members: &[MatchMember], keep: &Value) -
             Some(first) if is_filler(kept) => real.all(|value| value == first).then(|| first.clone())?,
             _ => kept.clone(),
         };
-        Some((field.path, value))
+        Some((field.path.clone(), value))
     };
-    Value::map(list_unequal(process, members).into_iter().filter(FieldSides::is_conflict).filter_map(choose))
+    Value::map(list_conflicts(process, &list_unequal(process, members)).into_iter().filter_map(choose))
 }

@@ -259,3 +259,21 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn an_address_is_kept_as_a_whole() {
+    let process = process(&CUSTOMER.replace("billing: map", "billing: {type: map, members: whole}"));
+    let choose = |ours: &str, theirs: &str| {
+        let member = |system: &str, billing: &str| MatchMember {
+            system: Some(system.into()),
+            id: "1".to_owned(),
+            record: json(&format!(r#"{{"billing": {billing}}}"#)),
+        };
+        choose_values(&process, &[member("erp", ours), member("crm", theirs)], &json(r#"{"*": "erp"}"#))
+    };
+    let (bare, full) =
+        (r#"{"street": null, "city": "Rostock"}"#, r#"{"street": "Altweg 1", "city": "Dresden"}"#);
+    assert_eq!(choose(bare, full), json(r#"{"billing.street": null, "billing.city": "Rostock"}"#));
+    assert_eq!(choose(bare, r#"{"street": "Altweg 1", "city": null}"#), choose(bare, full));
+    assert_eq!(choose(&bare.replace("Rostock", "Dresden"), full), json("{}"), "it is only completed");
+}

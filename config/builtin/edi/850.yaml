@@ -85,7 +85,8 @@ segments:
           {1: number, 2: quantity number required, 3: unit, 4: price number, 5: price_code, 6: product_kind, 7: product, 8: product_kind_2,
            9: product_2, 10: product_kind_3, 11: product_3}
       - {segment: CUR, elements: {1: currency_of, 2: currency}}
-      - {segment: CTP, as: prices, max: 25, elements: {1: trade, 2: kind, 3: price number, 4: quantity number, 5.1: unit, 11: per number}}   # e.g. for retail
+      - {segment: CTP, as: prices, max: 25, elements: {1: trade, 2: kind, 3: price number, 4: quantity number, 5.1: unit, 6: factor_kind, 7: factor number,
+          11: per number}}           # e.g. for retail
       - {segment: PID, as: descriptions, max: 1000, elements: {4: code, 5: text}}
       - {segment: PO4, as: packs, max: 100, elements: {1: units number, 14: inner_units number}}
       - {segment: REF, as: references, max: 1000, elements: {1: kind required, 2: value, 3: description}}
@@ -164,10 +165,16 @@ segments:
           a component may not add to the price of its line: "default(item.price, 0) == 0 || coalesce(item.price_relation, item.relation, 'I') != 'A'"
       - {segment: AMT, elements: {1: "=1", 2: stated_amount number}}
     compute:
+      # A trade discount: the price of the line is a list price, of which this share is paid (element 648, DIS).
+      _factors: "item.prices.filter(one, has(one.factor) || has(one.factor_kind))"
+      _discounted: >-
+        size(item._factors) == 1 && default(item._factors[0].factor_kind, '') == 'DIS' && !has(item._factors[0].price) && has(item.price)
+        && default(item._factors[0].factor, 0) > 0 && item._factors[0].factor <= 1 && !(default(item.price_code, '') in ['NT', 'NE'])
+      _price: "item._discounted ? item.price * item._factors[0].factor : default(item.price, null)"
       # The number of pieces that the price is for, by the codes of element 639; 0 if it is for a unit of the quantity, whatever that is.
       _pieces: >-
         cel.bind(code, default(item.price_code, 'UM'), cel.bind(unit, default(item.unit, ''),
-        default(item.price, 0) == 0 || code in ['UM', 'AP', 'AW', 'BD', 'CA', 'CP', 'CT', 'DI', 'DR', 'DS', 'ES', 'FX', 'NE', 'NT', 'PR', 'PV', 'QT',
+        default(item.price, 0) == 0 || item._discounted && code in ['SR', 'RE'] || code in ['UM', 'AP', 'AW', 'BD', 'CA', 'CP', 'CT', 'DI', 'DR', 'DS', 'ES', 'FX', 'NE', 'NT', 'PR', 'PV', 'QT',
           'ST', 'WH'] || code + unit in ['PPLB', 'PKKG', 'PGGR', 'POOZ', 'PFFT', 'PYYD', 'PLLT', 'MLML'] ? 0
         : code in ['PE', 'LE', 'QE', 'TE', 'WE'] ? 1 : code == 'PN' ? 10 : code in ['PD', 'LD', 'TD', 'WD'] ? 12
         : code in ['HP', 'LC', 'QH', 'TC', 'WC'] || code + unit == 'HFFT' ? 100
@@ -178,7 +185,7 @@ segments:
         size(sizes) == 1 && sizes[0] > 0 ? sizes[0] : null)
       _unit: "default(item._pieces, 0) == 0 ? 1 : default({'DZ': 12, 'GS': 144, 'HU': 100, 'TH': 1000}[default(item.unit, '')], 1)"
       _decimals: "decimals(default(document.currency, 'USD'))"
-      _goods: "has(item.price) ? item.quantity * item.price * item._unit / item._per : null"
+      _goods: "has(item.price) ? item.quantity * item._price * item._unit / item._per : null"
       # How many of each unit the line has, for an allowance or charge with a rate. A rate without a unit is unclear beside a price per hundred.
       _counts: >-
         size(item.charges) == 0 ? null : cel.bind(unit, default(item.unit, 'EA') == 'PC' ? 'EA' : default(item.unit, 'EA'), cel.bind(pieces,
@@ -197,13 +204,14 @@ segments:
       _charges: "size(item.charges.filter(one, one._sign != 0))"
       _value: "has(item._goods) ? round(item._goods, item._decimals) : null"
       _tax: "sum(item.taxes.map(one, one._added))"
-      quoted: "has(item.price) && has(item.price_code) ? {'price': item.price, 'code': item.price_code} : null"
+      quoted: "has(item.price) && (has(item.price_code) || item._discounted) ? {'price': item.price, 'code': default(item.price_code, '')} : null"
       price: >-
-        !has(item.price) ? null : item._unit == item._per ? item.price
-        : cel.bind(each, item.price * item._unit / item._per, each == round(each, 9) ? each : round(each, 9))
+        !has(item.price) ? null : item._unit == item._per ? item._price
+        : cel.bind(each, item._price * item._unit / item._per, each == round(each, 9) ? each : round(each, 9))
       price_code: "null"
     must:
       the basis of the price (PO1, element 5) must be a known one that fits the unit of the quantity, and no retail price: has(item._pieces)
+      a multiplier (CTP, elements 6 and 7) must be the only one, and a discount (DIS) on the price of its line: "size(item._factors) == 0 || item._discounted"
       a price by the piece (PO1, element 5) needs a quantity in pieces, not in packs: >-
         item._pieces == 0 || item._unit > 1 || default(item.unit, 'EA') in ['EA', 'PC']
         || (has(item._pack) ? item._pack == 1 : item.unit in ['UN', 'HR'] || item._pieces > 1 && item.unit in ['FT', 'YD', 'MR', 'SF', 'LB', 'KG', 'GA', 'LT'])
@@ -214,7 +222,7 @@ segments:
         || one.percent_of in ['2', '4', '7'] && item._charges == 1)
       a net price (CTP NET) must be the price of its line (PO1): >-
         !has(item.price) || size(item.charges) > 0 || item.prices.all(one, default(one.kind, '') != 'NET' || !has(one.price)
-        || default(one.unit, default(item.unit, '')) != default(item.unit, '') || one.price == default(item.quoted.price, item.price))
+        || default(one.unit, default(item.unit, '')) != default(item.unit, '') || one.price == (item._discounted ? item._price : default(item.quoted.price, item.price)))
       quantities for places (SDQ) and dates (SCH) must be in the unit of their line: >-
         cel.bind(unit, default(item.unit, 'EA'), (item.destinations + item.schedule).all(one, default(one.unit, unit) == unit
         || unit in ['EA', 'PC'] && one.unit in ['EA', 'PC']))

@@ -15,6 +15,16 @@ settings:
     with: customer-sync
     type: bool
     default: false
+  item_taxes:
+    about: The names of the taxes that items get, where Odoo has several sales taxes of one rate and none is the company's default.
+    with: item-sync
+    type: [text]
+    default: []
+  sync_taxes:
+    about: Whether an item's tax rate travels to and from this system. Turn it off for a company in another country than the others.
+    with: item-sync
+    type: bool
+    default: true
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

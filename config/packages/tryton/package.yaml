@@ -11,10 +11,20 @@ settings:
     type: [text]
     default: []
   item_category:
-    about: The name of the accounting category of products that the sync creates. Without one, a product cannot be invoiced.
+    about: The name of the accounting category of new products whose tax rate is not known.
     with: item-sync
     type: text
     default: ""
+  item_categories:
+    about: The names of the accounting categories that items get, where several have a tax of one rate.
+    with: item-sync
+    type: [text]
+    default: []
+  sync_taxes:
+    about: Whether an item's tax rate travels to and from this system. Turn it off for a company in another country than the others.
+    with: item-sync
+    type: bool
+    default: true
   sync_prices:
     about: >-
       Whether prices travel to and from this system. If its prices include tax or are in another currency, turn this off before the first

@@ -37,7 +37,8 @@ pub(in crate::cli) struct UndoArgs {
 
 pub(super) async fn run(args: UndoArgs, out: Printer) -> Result<(), CliError> {
     let UndoArgs { process, source, since, until, apply, reason, to } = args;
-    let mut ask = UndoRequest { source, since, until, reason: reason.filter(|_| apply), after: None };
+    let mut ask =
+        UndoRequest { key: None, source, since, until, reason: reason.filter(|_| apply), after: None };
     let (client, progress) = (Client::new(&to)?, ProgressLine::start("reading the records"));
     let mut all = Page::<UndoneValue> { items: Vec::new(), next: None };
     loop {

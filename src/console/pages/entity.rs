@@ -8,7 +8,7 @@ use syncline_model::id::EntityId;
 use syncline_model::value::Value;
 
 use super::words::{entity_path, render_fields, render_minute, to_words};
-use super::{RECORDS, document, record, waiting};
+use super::{RECORDS, copies, document, record, waiting};
 use crate::Backend;
 use crate::operations::to_problem;
 
@@ -44,6 +44,12 @@ pub(super) async fn render_page(
         (None, Some(seq)) => super::render_booked(backend, id, seq).await?,
         (following, _) => following.unwrap_or_default(),
     };
+    let values = copies::render_copies(&entity.id, &overview.copies, may_decide);
+    let balance = if overview.copies.is_empty() {
+        Markup::default()
+    } else {
+        copies::render_balance(backend, id).await
+    };
     Ok(html! {
         (news)
         @if let Some(document) = &document {
@@ -51,11 +57,12 @@ pub(super) async fn render_page(
             div.split.document {
                 div {
                     (exceptions)
-                    @if document.counterparts.is_empty() { (record::render_systems(&overview.records)) }
+                    @if !overview.copies.is_empty() { (values) }
+                    @else if document.counterparts.is_empty() { (record::render_systems(&overview.records)) }
                     @else { (document::render_counterparts(document)) }
                     (document::render_history(document, actions))
                 }
-                div { (document::render_details(&document.details)) (render_files(entity)) }
+                div { (balance) (document::render_details(&document.details)) (render_files(entity)) }
             }
             details.others open[timeline.items.last().is_some_and(|last| last.seq < entity.seq)] {
                 summary { "Technical details" }
@@ -68,7 +75,7 @@ pub(super) async fn render_page(
             (record::render_head(&overview.head))
             (super::actions::render_links(&entity.id, actions))
             (waits)
-            (render_plain(overview, timeline, &exceptions))
+            (render_plain(overview, timeline, &html! { (exceptions) (balance) (values) }))
         }
     })
 }

@@ -13,6 +13,7 @@ use syncline_api::{
 };
 use syncline_base::problem::HttpProblem;
 
+use super::copies::name_field;
 use super::layout::{ErrorPage, HtmlPage, csv_headers};
 use super::records::group_digits;
 use super::visitor::{Decider, Visitor};
@@ -26,6 +27,9 @@ const OWN: &str = "syncline";
 
 /// Rows with more records than this have a line for each, instead of a column.
 const COLUMNS_MAX: usize = 3;
+
+/// The differing values that the page of a plan lists.
+const OVERWRITTEN_MAX: usize = 200;
 
 type FormPairs = Form<Vec<(String, String)>>;
 
@@ -83,6 +87,13 @@ async fn show(
         rows = backend.operate.list_sync_rows(&process, false).await.map_err(to_problem)?;
         rows.retain(|row| row.records.iter().all(|record| record.decision.is_empty()));
     }
+    let mut overwritten = Markup::default();
+    if let Some(plan) = plan.filter(|plan| sync.status == "planned" && !plan.fields.is_empty()) {
+        overwritten = render_overwritten(
+            &backend.operate.list_sync_rows(&process, true).await.map_err(to_problem)?,
+            plan,
+        );
+    }
     let place = rows.iter().position(|row| row.id > after).unwrap_or(0);
     let title = format!("First sync: {}", to_words(&process));
     let content = html! {
@@ -92,6 +103,7 @@ async fn show(
             div {
                 @if let Some(row) = rows.get(place) { (render_review(&process, row, (place + 1, rows.len()), may)) }
                 @if let Some(plan) = plan.filter(|_| sync.status != "live") { (render_plan(&sync, plan, may)) }
+                (overwritten)
                 (render_comparisons(&sync, may))
             }
             (render_next_step(&sync, plan, may))
@@ -226,6 +238,7 @@ fn render_figures(sync: &FirstSync, plan: &SyncPlan) -> Markup {
             li { "Needs review" strong { (group_digits(sync.undecided)) } small { "Records that may be the same" } }
             li { "Differing fields" strong { (group_digits(plan.fields.iter().map(|field| field.rows).sum::<u64>())) } small { "In linked records" } }
         }
+        @for (why, count) in &plan.left_out { p { span.pill { "Left out" } " " (group_digits(*count)) " in " (why) } }
         @for warning in &plan.warnings { p { span.pill.warn { "Note" } " " (warning) } }
     }
 }
@@ -309,8 +322,39 @@ fn render_records(process: &str, row: &SyncRow, asks: bool) -> Markup {
     }
 }
 
-fn name_field(path: &str) -> String {
-    to_words(&path.replace('.', " "))
+/// Renders the first of the values that the links of a plan would overwrite.
+fn render_overwritten(rows: &[SyncRow], plan: &SyncPlan) -> Markup {
+    let linked = rows.iter().filter(|row| row.action == "link");
+    let all: Vec<_> = linked.flat_map(|row| row.differing.iter().map(move |field| (row, field))).collect();
+    let show = |record: &SyncRowRecord, field: &str| {
+        let is_within = |path: &str| {
+            path.strip_prefix(field).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        };
+        record
+            .values
+            .iter()
+            .filter(|(path, _)| is_within(path))
+            .map(|(_, value)| &**value)
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    html! {
+        @if !all.is_empty() { section {
+            h2 { "Values that would be overwritten" }
+            p.quiet { "One value of each line stays. " @if all.len() > OVERWRITTEN_MAX { "These are the first " (OVERWRITTEN_MAX) "; the export of the plan has all." } }
+            div.wide tabindex="0" role="group" aria-label="Differing values" { table {
+                thead { tr { th scope="col" { "Record" } th scope="col" { "Field" } @for part in &plan.systems { th scope="col" { (part.system) } } } }
+                tbody { @for (row, field) in all.iter().take(OVERWRITTEN_MAX) { tr {
+                    th scope="row" { @if let Some(first) = row.records.first() { (first.values.get("name").unwrap_or(&first.id)) } }
+                    td { (name_field(field)) }
+                    @for part in &plan.systems {
+                        @let of = |system: &str| row.records.iter().find(|record| record.system == system);
+                        td { @if let Some(record) = of(&part.system).or_else(|| of(OWN)) { (show(record, field)) } }
+                    }
+                } } }
+            } }
+        } }
+    }
 }
 
 fn render_plan(sync: &FirstSync, plan: &SyncPlan, may: bool) -> Markup {

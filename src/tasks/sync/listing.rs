@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use syncline_actors::decide::{is_echo_of, is_respelt};
+use syncline_actors::decide::{is_cut_echo_of, is_respelt};
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::matching::plan::flatten;
@@ -46,7 +46,8 @@ fn is_suspicious(listed: usize, linked: usize, missing: usize) -> bool {
 /// Returns true if a system's record has an edit that its entity lacks. Some edits leave a record's time as it is, and no poll shows them.
 fn is_edited(process: &Process, state: &State, system: &str, record: &Value) -> bool {
     let differs = |(path, theirs): &(String, Value)| {
-        !is_echo_of(state.fields.path(path).unwrap_or(&Value::Null), theirs)
+        let cut = process.find_subscription(system).and_then(|known| known.cuts.get(path).copied());
+        !is_cut_echo_of(state.fields.path(path).unwrap_or(&Value::Null), theirs, cut)
     };
     flatten(process, record).iter().any(differs) || is_respelt(process, state, system, record)
 }

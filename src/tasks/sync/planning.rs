@@ -1,6 +1,6 @@
 //! Makes the plan of a first sync from the systems' lists and the entities. It calls only `list`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use syncline_actors::entity::State;
 use syncline_actors::mask::Mask;
@@ -158,7 +158,14 @@ fn summarize(
     for row in &planned.rows {
         match row.action {
             PlanAction::Review => summary.review += 1,
-            PlanAction::Skip => summary.skip += 1,
+            PlanAction::Skip => {
+                match row.members.first().and_then(|one| one.system.as_ref().zip(one.find_exclusion())) {
+                    Some((system, why)) => {
+                        *summary.left_out.entry(format!("{system}: {why}")).or_default() += 1
+                    }
+                    None => summary.skip += 1,
+                }
+            }
             PlanAction::Link | PlanAction::Create => count_row(synced, row, &mut summary, &mut differing),
         }
     }
@@ -184,8 +191,13 @@ fn count_row(
         *summary.linked_by.entry(row.reason.clone()).or_default() += 1;
         unequal = plan::list_unequal(&synced.process, &row.members);
     }
-    for field in unequal.iter().filter(|field| field.is_conflict()) {
-        *differing.entry(field.path.clone()).or_default() += 1;
+    let conflicts = plan::list_conflicts(&synced.process, &unequal);
+    for path in conflicts
+        .iter()
+        .map(|field| plan::name_conflict(&synced.process, &field.path))
+        .collect::<BTreeSet<_>>()
+    {
+        *differing.entry(path.to_owned()).or_default() += 1;
     }
     let lacking = plan::list_lacking(&synced.process, &row.members);
     let has: Vec<_> = row.members.iter().flat_map(MatchMember::list_ids).map(|(system, _)| system).collect();
@@ -196,7 +208,7 @@ fn count_row(
             plan::OWN
         };
         let changes = |field: &FieldSides<'_>| {
-            let is_written = |value: &Value| value.is_null() || field.is_conflict();
+            let is_written = |value: &Value| value.is_null() || conflicts.contains(&field);
             system.subscription.looks_at.contains(root(&field.path))
                 && field.sides.iter().any(|(name, value)| *name == side && is_written(value))
         };

@@ -29,7 +29,7 @@ cases:
       1.2E+07,Di,2020-01-01,,,,
     then:
       - {quarantined: "`last_day` must be such a day"}
-      - {quarantined: the error of a formula}
+      - {quarantined: is a spreadsheet's error}
       - to: employee/3
         data:
           faults: ["`salary` is no number such as 60000.50, or `currency` is no code such as EUR"]

@@ -56,6 +56,9 @@ class WooCommerce(Fake):
 
     def answer(self, request: Request) -> Any:
         kind, _, number = request.path[1:].partition("/")
+        if "/variations" in number:
+            kind, _, number = number.partition("/variations")
+            number = number.removeprefix("/")
         rows = self.rows[kind]
         if kind == "settings":
             return {"value": "EUR" if number.endswith("currency") else "no"}
@@ -80,7 +83,7 @@ class NetSuite(Fake):
         "customer": "id isinactive lastmodifieddate entityid isperson companyname firstname lastname email phone parent"
         " defaultbillingaddress",
         "item": "id isinactive lastmodifieddate itemid displayname itemtype subtype",
-        "entityaddress": "nkey addr1 city zip country",
+        "entityaddress": "nkey addr1 addr2 city zip country",
     }
 
     def answer(self, request: Request) -> Any:
@@ -123,7 +126,7 @@ class BusinessCentral(Fake):
     BLANK: dict[str, Row] = {
         "customers": dict.fromkeys(
             ("number", "displayName", "type", "email", "phoneNumber", "taxRegistrationNumber", "blocked")
-            + ("addressLine1", "city", "postalCode", "country"),
+            + ("addressLine1", "addressLine2", "city", "postalCode", "country"),
             "",
         ),
         "items": {"number": "", "displayName": "", "unitPrice": 0, "priceIncludesTax": False, "blocked": False},

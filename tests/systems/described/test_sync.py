@@ -1,6 +1,7 @@
 """The templates `customer-sync` and `item-sync`, for the systems that cannot run here. fake_records.py says what judges each."""
 
 import contextlib
+import random
 import shutil
 from decimal import Decimal
 
@@ -157,7 +158,47 @@ def test_a_merge_can_be_repeated_and_leaves_the_survivor(open_system, name):
         system.call(purpose, {"id": twin, "into": kept})
     (survivor,) = system.call("list", {"cursor": None})["records"]
     system.assert_has(survivor["id"], ANNA)
-    assert system.read(twin) == ({"id": twin, "merged_into": survivor["id"]} if name == "hubspot" else None)
+    assert system.read(twin) == ({"id": twin, "merged_into": survivor["id"], "survivor": survivor} if name == "hubspot" else None)
+
+
+@pytest.mark.parametrize("name", FAKES)
+def test_seeded_customers_lose_no_field_that_the_system_takes(open_system, name):
+    system, draw = open_system(name), random.Random(name)
+    words = ["Müller", "O'Neil", "& Söhne", "São", "c/o", "Łódź", "<b>", "12a", "Dr.", "北京"]
+
+    def write(count):
+        return " ".join(draw.choices(words, k=count))
+
+    for turn in range(4):
+        street = "\n".join(write(2) for _ in range(1 + turn % 2))
+        values = ANNA | {"key": f"k-{turn}", "name": f"Anna {turn} {draw.choice(words[:4])}", "email": f"a+{turn}@example.com"}
+        values |= {
+            "phone": f"+49401234{turn}",
+            "street": street,
+            "city": write(1),
+            "postal_code": f"0{draw.randrange(1000, 9999)}",
+        }
+        system.assert_has(system.create(values), values)
+
+
+def test_the_variations_of_a_product_are_items(open_system):
+    system = open_system("woocommerce", "item")
+    mug = system.create(BOLT | {"sku": "MUG"})
+    rows = system.fake.rows
+    shirt = rows["products"][mug] | {"id": 20, "type": "variable", "sku": "", "name": "Shirt", "variations": [21, 22]}
+    rows["products"]["20"] = shirt
+    for number, size, price in ((21, "Medium", "25.00"), (22, "Large", "27.00")):
+        rows["20"][str(number)] = shirt | {
+            "id": number,
+            "sku": f"SHIRT-{size[0]}",
+            "regular_price": price,
+            "attributes": [{"option": size}],
+        }
+    records = system.call("list", {"cursor": None})["records"]
+    assert [(one["sku"], one.get("variant_of")) for one in records] == [("MUG", None), ("SHIRT-M", "Shirt"), ("SHIRT-L", "Shirt")]
+    large = BOLT | {"sku": "SHIRT-L", "name": "Shirt - Large", "price": Decimal("28.00")}
+    system.change("20-22", large, "price")
+    system.assert_has("20-22", large)
 
 
 def test_hubspot_gets_its_property_for_the_key(open_system):

@@ -3,19 +3,15 @@
 scripts/systems tests/systems/real/bookkeeper_test.py
 """
 
-import json
-import os
 import secrets
-import shutil
-import subprocess
 from decimal import Decimal
-from pathlib import Path
 
 import pytest
 
 from tests.systems.company import overlay, set_key
 
 from . import tryton
+from .browser import run_step
 from .common import find_ports
 from .edits_test import Order
 from .plan_test import HOME, TODAY, Integration, Site
@@ -23,16 +19,7 @@ from .scenario import SharedNode
 from .vendure import Shop
 from .vendure_catalog import TRANSFER, VARIANTS
 
-SCRIPTS = Path(__file__).parents[2] / "browser"
 HEADER = "Kontoauszug Hausbank\n\nBuchungsdatum;Partner Name;Buchungsinfo Text;Betrag EUR;Zustand\n"
-
-
-def install_scripts():
-    place = HOME.parent / "browser"
-    shutil.copytree(SCRIPTS, place, dirs_exist_ok=True)
-    if not (place / "node_modules/playwright-core").exists():
-        subprocess.run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=place, check=True)
-    return place
 
 
 @pytest.fixture
@@ -64,7 +51,7 @@ def site(tmp_path):
             tokens.append(f'{{name = "{name}", {rights}, token = "file:{tmp_path / name}"}}')
         site.node = SharedNode(integration, f"auth.tokens=[{', '.join(tokens)}]")
         site.node.token_file, site.token = tmp_path / "admin", (tmp_path / "anna").read_text()
-        site.shop, site.scripts, site.reduced_tax = shop, install_scripts(), reduced.strip().split(",")[3]
+        site.shop, site.reduced_tax = shop, reduced.strip().split(",")[3]
         with site.node:
             site.wait_until_idle()
             site.node.run_program("source", "pause", "vendure")
@@ -76,8 +63,7 @@ def site(tmp_path):
 
 def play(site, step, **given):
     given |= {"home": site.node.url, "token": site.token, "today": str(TODAY)}
-    browser = {"CHROMIUM": os.environ.get("CHROMIUM") or shutil.which("chromium")}
-    subprocess.run(["node", "bookkeeper.mjs", step, json.dumps(given)], cwd=site.scripts, env=os.environ | browser, check=True)
+    run_step("bookkeeper.mjs", step, given)
     site.wait_until_idle()
 
 

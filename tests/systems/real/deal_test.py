@@ -31,7 +31,9 @@ class Crm(odoo.Erp):
     def _set_up_company(self):
         [self.tax] = self.call("account.tax", "search", [["type_tax_use", "=", "sale"], ["name", "=", "19%"]])
         [self.country] = self.call("res.country", "search", [["code", "=", "DE"]])
-        self.products = {sku: self.call("product.product", "create", {"name": sku, "default_code": sku}) for sku in ("PUMP", "VALVE")}
+        self.products = {
+            sku: self.call("product.product", "create", {"name": sku, "default_code": sku}) for sku in ("PUMP", "VALVE")
+        }
 
     def add_company(self, name, city="Kiel", **values):
         address = {"street": "Weg 1", "zip": "24103", "city": city, "country_id": self.country}
@@ -52,7 +54,10 @@ class Crm(odoo.Erp):
 
     def read_notes(self, deal):
         domain = [["model", "=", "sale.order"], ["res_id", "=", deal], ["subject", "like", "ERP: "]]
-        return [re.sub("<.*?>", "", row["body"]) for row in sorted(self.search("mail.message", domain, "body"), key=lambda row: row["id"])]
+        return [
+            re.sub("<.*?>", "", row["body"])
+            for row in sorted(self.search("mail.message", domain, "body"), key=lambda row: row["id"])
+        ]
 
 
 class Site(Scenario):

@@ -14,8 +14,6 @@ CUSTOMERS, ITEMS = ("vendure_customers", "tryton_customers"), ("vendure_items", 
 def play(stage: Stage) -> None:
     (shop,), node = stage.shops, stage.node
     seller, clerk = VendureStaff(shop, "ReadOrder", "ReadPaymentMethod"), TrytonStaff(stage.erp)
-    may_set_category = clerk.call("ir.model.data.get_id", "account_product.group_account_product_admin")
-    clerk.call("res.user.write", clerk.find("res.user", login="syncline"), {"groups": [["add", [may_set_category]]]})
     seller.make_skus_unique()
     write_integration(stage)
     for kind in ("customer", "item"):

@@ -86,7 +86,9 @@ def test_each_order_has_one_invoice_and_its_buyer_stays_in_the_region(site):
     reports = [{"order": sale.order, "changed_at": "1"} | sale.facts for sale in sales]
     load(site, site.node, "shop", "orders.jsonl", "".join(to_json(one) + "\n" for one in reports))
     site.node.restart()
-    numbers = [site.node.wait_for_state(f"order/@eu:shop-{sale.number}", "awaiting_payment")["fields"]["invoice"] for sale in sales[:6]]
+    numbers = [
+        site.node.wait_for_state(f"order/@eu:shop-{sale.number}", "awaiting_payment")["fields"]["invoice"] for sale in sales[:6]
+    ]
     rows = [f"T{n},{TODAY},119.00,EUR,A payer,Invoice {number}\n" for n, number in enumerate(numbers[:3])]
     load(site, site.other, "bank", "statement.csv", "id,date,amount,currency,name,text\n" + "".join(rows))
     for sale in sales[:3]:

@@ -22,7 +22,10 @@ class TrytonStaff:
         self.headers = {"content-type": "application/json"}
         user, session = self.send("common.db.login", "admin", {"password": (erp.home / "password").read_text()})[:2]
         self.headers["authorization"] = "Session " + base64.b64encode(f"admin:{user}:{session}".encode()).decode()
-        groups = [self.call("ir.model.data.get_id", f"{module}.group_{module}_admin") for module in ("party", "product")]
+        groups = [
+            self.call("ir.model.data.get_id", f"{module}.group_{module}_admin")
+            for module in ("party", "product", "account_product")
+        ]
         self.call("res.user.write", self.find("res.user", login="syncline"), {"groups": [["add", groups]]})
 
     def send(self, method: str, *parameters: object) -> Any:

@@ -15,7 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from tests.kit.node import Failure
-from tests.systems.company import overlay
+from tests.systems.company import overlay, set_key
 
 from . import odoo, tryton
 from .common import find_ports, say
@@ -66,6 +66,8 @@ def write_integration(node: Node, system: str) -> None:
     say(f"syncline init --template customer-sync --use vendure,{system}; add item-sync; lint; connectors check")
     node.run("init", "--template", "customer-sync", "--use", f"vendure,{system}", node.integration)
     node.run("add", "item-sync", "--config-dir", node.integration)
+    if system == "tryton":
+        set_key(node.integration, "systems", {"vendure": {}, "tryton": {"settings": {"item_category": "USt 19 %"}}})
     node.run("lint", "--deny-warnings", node.integration)
     for name in ("vendure", system):
         # After a kill, a write that was under way is repeated only when its timeout has passed.

@@ -448,3 +448,47 @@ fn a_listed_record_shows_an_edit_of_the_spelling_but_not_the_systems_own_spellin
     world.systems[0].set("odoo1", "name", &"ACME".into());
     assert!(is_respelt(&world, 0));
 }
+
+#[test]
+fn a_value_that_is_shortened_before_its_reading_is_no_echo() {
+    let mut world = link(CUSTOMER, Channel::Read, |_| {});
+    world.edit(0, "odoo1", "name", &"Lindenstrasse 123".into());
+    assert!(world.deliver(0));
+    while world.writes.is_empty() {
+        let (call, effect) = world.list_calls().remove(0);
+        world.advance(&call, &effect);
+    }
+    world.edit(1, "crm1", "name", &"Lindenstrasse 12".into());
+    world.settle();
+    decide_only(&mut world, "retry");
+    assert_eq!(list_values(&world, "name"), ["Lindenstrasse 12"; 2]);
+}
+
+#[test]
+fn of_two_records_that_are_merged_into_a_new_id_the_one_with_its_values_stays() {
+    let text = CUSTOMER.replace("messages:", "match: [{similar: name}, {same: name}]\nmessages:");
+    for (name, order) in [("Depot", [1, 2]), ("Depot", [2, 1]), ("Acme", [1, 2]), ("Acme", [2, 1])] {
+        for primary in [1, 2] {
+            let mut world = link(&text, Channel::Read, |systems| systems[0].can = &["list"]);
+            world.add(0, "B", name);
+            world.edit(0, "odoo2", "phone", &"040 222222".into());
+            world.settle();
+            let (new, kept) = (world.systems[0].add_row(), format!("odoo{primary}"));
+            for field in ["name", "phone"] {
+                let value = world.systems[0].get(&kept, field);
+                world.systems[0].set(&new, field, &value);
+            }
+            ["odoo1", "odoo2"].into_iter().for_each(|id| world.systems[0].merge(id, &new));
+            for number in order {
+                world.notify(0, &format!("odoo{number}"));
+                world.settle();
+            }
+            assert_eq!(world.systems[1].list_active(), [format!("crm{primary}")], "{name} {order:?}");
+            assert_eq!(
+                world.systems[1].get(&format!("crm{primary}"), "phone"),
+                world.systems[0].get(&new, "phone")
+            );
+            assert_eq!(list_summaries(&world), [""; 0]);
+        }
+    }
+}

@@ -70,6 +70,9 @@ impl PlayedSystem {
             phone: default(customer.phone, null)\n  billing.city: default(customer.billing.city, null)\n  \
             archived: default(customer.archived, false)\n"
             .to_owned();
+        if self.reformats {
+            text.push_str("cuts: {name: 20, billing.city: 20}\n");
+        }
         for key in self.can.iter().chain(&["read"]).filter(|_| self.is_read()) {
             text.extend([key, ": ", key, "\n"]);
         }
@@ -123,6 +126,9 @@ impl PlayedSystem {
         record.set_path("id", id.into());
         record.set_path("revision", row.revision.into());
         record.set_path("merged_into", row.merged_into.clone().map_or(Value::Null, Value::from));
+        if let Some(survivor) = row.merged_into.as_ref().and_then(|id| self.rows.get(id)) {
+            record.set_path("survivor", survivor.fields.clone());
+        }
         record
     }
 

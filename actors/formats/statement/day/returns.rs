@@ -8,7 +8,7 @@ use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
 use super::{BookingDay, DayOutcome, DayPart, EntryFacts, NEAR_DAYS, fold_letters, hash};
-use crate::statement::{BankEntry, BankLine, LineKind, normalize_account, to_id};
+use crate::statement::{BankEntry, BankLine, TransactionKind, normalize_account, to_id};
 
 /// The days after which a payment can still be taken back: those of a card's chargeback.
 const RETURN_DAYS: i64 = 120;
@@ -28,7 +28,7 @@ enum ReturnClue {
 /// Returns the hashes of the other party's account, which may be 0, and of the words in the text that may number an invoice.
 pub(super) fn list_marks(entry: &BankEntry) -> Vec<u64> {
     let line = &entry.lines[0];
-    if entry.lines[1..].iter().any(|other| other.kind != LineKind::Fee) {
+    if entry.lines[1..].iter().any(|other| other.kind != TransactionKind::Fee) {
         return Vec::new();
     }
     let is_number = |word: &&str| {
@@ -147,7 +147,7 @@ impl DayPart<'_> {
             let information = format!("The bank now lists this transfer as failed: {}", line.information);
             let line = BankLine {
                 amount: -line.amount,
-                kind: LineKind::Return,
+                kind: TransactionKind::Return,
                 is_reversal: true,
                 information,
                 ..line.clone()

@@ -9,8 +9,8 @@ use syncline_model::money::find_decimals;
 
 use super::cells::{DayReader, read_amount};
 use crate::shorten;
-use crate::statement::layout::{BankLayout, ColumnRole, MoneyDirection, RowStatus, fold_cell, fold_word};
-use crate::statement::{BankEntry, BankLine, LineKind, is_reference, join_texts};
+use crate::statement::layout::{BankLayout, BookingStatus, ColumnRole, MoneyDirection, fold_cell, fold_word};
+use crate::statement::{BankEntry, BankLine, TransactionKind, is_reference, join_texts};
 
 /// A row that the bank has booked, may have booked, or has taken back.
 pub(super) struct TableEntry {
@@ -107,13 +107,13 @@ impl<'r> EntryReader<'r> {
     }
 
     /// Returns the status of a row; `None` if its word is not known.
-    pub(super) fn read_status(&self, row: &Row) -> Option<RowStatus> {
+    pub(super) fn read_status(&self, row: &Row) -> Option<BookingStatus> {
         let direction = self.layout.directions.get(&fold_cell(self.get(row, ColumnRole::Direction)));
         if direction == Some(&MoneyDirection::Unmoved) {
-            return Some(RowStatus::Pending);
+            return Some(BookingStatus::Pending);
         }
         if !self.places.contains_key(&ColumnRole::Status) {
-            return Some(RowStatus::Booked);
+            return Some(BookingStatus::Booked);
         }
         self.layout.statuses.get(&fold_cell(self.get(row, ColumnRole::Status))).copied()
     }
@@ -176,7 +176,7 @@ impl<'r> EntryReader<'r> {
         }
     }
 
-    fn read_line(&self, row: &Row, amount: Decimal, status: Option<RowStatus>) -> BankLine {
+    fn read_line(&self, row: &Row, amount: Decimal, status: Option<BookingStatus>) -> BankLine {
         let get = |role| self.get(row, role);
         let text = join_texts(self.list(row, ColumnRole::Text).map(|(_, cell)| cell));
         let has_payee = amount < Decimal::ZERO && self.layout.columns.contains_key(&ColumnRole::Payee);
@@ -187,13 +187,17 @@ impl<'r> EntryReader<'r> {
         }
         let code = get(ColumnRole::Type);
         let kind = self.layout.types.get(&fold_cell(code)).copied();
-        let kind = kind.unwrap_or(if code.is_empty() { LineKind::Transfer } else { LineKind::Unknown });
+        let kind = kind.unwrap_or(if code.is_empty() {
+            TransactionKind::Transfer
+        } else {
+            TransactionKind::Unknown
+        });
         let reference =
             Some(get(ColumnRole::Reference)).filter(|text| is_reference(text)).unwrap_or_default();
         BankLine {
             amount,
             kind,
-            is_reversal: kind == LineKind::Return,
+            is_reversal: kind == TransactionKind::Return,
             code: if self.layout.is_plain { String::new() } else { code.to_owned() },
             reference: reference.to_owned(),
             name: name.to_owned(),
@@ -208,7 +212,7 @@ impl<'r> EntryReader<'r> {
     }
 
     /// Reads a row that is not pending.
-    pub(super) fn read(&self, row: &Row, status: Option<RowStatus>) -> Result<TableEntry, String> {
+    pub(super) fn read(&self, row: &Row, status: Option<BookingStatus>) -> Result<TableEntry, String> {
         self.check_cells(row)?;
         let read_day = |role| self.days.read(self.get(row, role)).map_err(|why| self.refuse(row, role, why));
         let date = read_day(ColumnRole::Date)?;
@@ -230,7 +234,7 @@ impl<'r> EntryReader<'r> {
             let text = "Fee".to_owned();
             lines.push(BankLine {
                 amount: fee,
-                kind: LineKind::Fee,
+                kind: TransactionKind::Fee,
                 information: text.clone(),
                 text,
                 ..BankLine::default()
@@ -253,7 +257,7 @@ impl<'r> EntryReader<'r> {
             line: row.line,
             account: self.get(row, ColumnRole::Account).to_owned(),
             balance: read(ColumnRole::Balance)?,
-            is_failed: status == Some(RowStatus::Failed),
+            is_failed: status == Some(BookingStatus::Failed),
             currency,
             entry,
         })

@@ -1,11 +1,17 @@
 # Rules that sources, processes, connectors and hooks share.
 
 functions:
+  # Gives the result of the program's function its type.
+  read_transfer_text:
+    takes: {text: any}
+    returns: {named: [text], others: [text], endings: [text], plain: text}
+    is: read_remittance(text)
+
   # Words that may be numbers of invoices: INV70065, INV-0042, INV/2026/00001, and bare numbers after a word such as "invoice". No date is one.
   find_invoice_numbers:
     takes: {text: text}
     returns: [text]
-    is: read_remittance(text).named
+    is: read_transfer_text(text).named
     examples:
       - {text: "inv-0042 and INV/2026/00001", is: [INV-0042, INV/2026/00001]}
       - {text: "Rechnung Nr. 17 und 18", is: ["17", "18"]}
@@ -115,7 +121,7 @@ functions:
     returns: [text]
     let:
       listed: >-
-        regex.extractAll(read_remittance(text).plain,
+        regex.extractAll(read_transfer_text(text).plain,
         '(?:\\b(?:ORDERS?|BESTELLUNG(?:EN)?|BESTELL|BEST|AUFTRAGS?|COMMANDES?|CDE|BESTELLING|PEDIDO|ORDINE)[ .:#-]*(?:(?:NUMBER|NUMMER|N[OR]?)\\b[ .:#°]*)?|#)((?:[A-Z0-9-]+ ?(?:[,;+&]|AND|UND)[ #]*)*[A-Z0-9-]+)')
       words: "regex.extractAll(text.trim().contains(' ') ? listed.join(' ') : text.upper(), '[A-Z0-9][A-Z0-9-]*')"
     is: "distinct(words.filter(one, one.matches('[0-9]') || size(one) >= 12))"

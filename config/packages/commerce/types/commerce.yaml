@@ -13,7 +13,7 @@ types:
   party:
     id?: text                  # in the system that the order comes from; a guest has none
     name: text
-    company?: bool             # an account of a CRM: its name identifies it, and `email` is only a contact's
+    company?: bool             # a CRM's account, or without `id` a firm that a buyer names: its name identifies it, and `email` is a contact's
     email?: text
     tax_id?: text
     address?: address

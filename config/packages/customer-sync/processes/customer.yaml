@@ -16,7 +16,10 @@ fields:
   email: {type: text, search: true}
   phone: text
   tax_id: {type: text, search: true}
-  billing: map                          # {street, city, postal_code, country}; the country is a code such as DE
+  billing: {type: map, members: whole}  # {street, city, postal_code, country}; the street may have several lines, and the country is a code
+  shipping: {type: map, members: whole} # the same, if goods go elsewhere
+  contact_emails: {type: map, members: entries}      # by the person's name
+  contact_phones: {type: map, members: entries}
   archived: bool
   merged_into: text                     # the key of the customer that it has become a part of
   ids: {type: map, search: true}        # its id in each system
@@ -27,7 +30,7 @@ match:
   - key
   - {same: tax_id, as: code}
   - {same: email, as: email}
-  - {same: [name, billing.postal_code], as: name}
+  - {same: [name, billing.postal_code, billing.street], as: name}
   - {similar: name}                     # only suggested to a person
 
 # More than this in an hour waits for a person, so that one system's accident does not reach the others.
@@ -35,7 +38,26 @@ brake: {changes: 5%, deletions: 1%}
 
 personal:
   of: "'customer/' + customer.merged_into"
-  fields: [name, email, phone, tax_id, billing]
+  fields: [name, email, phone, tax_id, billing, shipping, contact_emails, contact_phones]
+
+page:
+  number: "default(customer.name, entity.key)"
+  status: >-
+    has(customer.merged_into) ? 'merged' : default(customer.archived, false) ? 'archived' : entity.status == 'ready' ? 'active' : entity.status
+  details:
+    Key: entity.key
+    Merged into: "has(customer.merged_into) ? entity.kind + '/' + customer.merged_into : null"
+
+actions:
+  Merge:
+    when: "!has(customer.merged_into)"
+    command: record.merge
+    ask: {into: {label: "Key of the customer that stays", help: "Its page shows it under Details."}, reason: Reason}
+    confirm: {text: "'This customer becomes a part of ' + data.into + ' in every system. That cannot be undone.'"}
+  Unlink:
+    when: "size(list_linked(default(customer.ids, {}))) > 1"
+    command: record.unlink
+    ask: {system: {label: "System whose record is another customer", choices: "list_linked(customer.ids)"}, reason: Reason}
 
 messages:
   customer.changed: {is: event, starts: true}           # from sources/customers.yaml

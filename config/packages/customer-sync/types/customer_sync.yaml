@@ -13,5 +13,8 @@ types:
     city?: text
     postal_code?: text
     country?: text
+    shipping?: map          # {street, city, postal_code, country}
+    contact_emails?: map    # by name; null removes one
+    contact_phones?: map
     archived?: bool
     revision?: any          # of the last reading, for systems that can refuse to overwrite a newer one

@@ -4,7 +4,7 @@
 # `price: {type: number, prefer: [odoo]}`.
 
 process: item
-version: 1
+version: 2
 title: Item
 record: {when: "has(item.name)"}
 owner: {team: integration, escalate: "#integration"}
@@ -15,6 +15,10 @@ fields:
   sku: {type: text, search: true}
   name: {type: text, search: true}
   price: number                         # the list price without tax, in the currency of tables/items.csv
+  tax_rate: number                      # its tax class: the percent of the tax on a sale at home
+  type: text                            # goods or service
+  unit: text                            # as the systems' tables of units name it
+  variant_of: text                      # the name of the product, if that has several variants
   archived: bool
   merged_into: text                     # the key of the item that it has become a part of
   ids: {type: map, search: true}        # its id in each system
@@ -23,10 +27,31 @@ fields:
 match:
   - key
   - {same: sku, as: text}
+  - {same: [name, sku], as: code}       # also `mug` and `MUG`
   - {similar: name}                     # only suggested to a person
 
 # More than this in an hour waits for a person, so that one system's accident does not reach the others.
 brake: {changes: 5%, deletions: 1%}
+
+page:
+  number: "default(item.name, entity.key)"
+  status: >-
+    has(item.merged_into) ? 'merged' : default(item.archived, false) ? 'archived' : entity.status == 'ready' ? 'active' : entity.status
+  details:
+    Key: entity.key
+    Variant of: "default(item.variant_of, null)"
+    Merged into: "has(item.merged_into) ? entity.kind + '/' + item.merged_into : null"
+
+actions:
+  Merge:
+    when: "!has(item.merged_into)"
+    command: record.merge
+    ask: {into: {label: "Key of the item that stays", help: "Its page shows it under Details."}, reason: Reason}
+    confirm: {text: "'This item becomes a part of ' + data.into + ' in every system. That cannot be undone.'"}
+  Unlink:
+    when: "size(list_linked(default(item.ids, {}))) > 1"
+    command: record.unlink
+    ask: {system: {label: "System whose record is another item", choices: "list_linked(item.ids)"}, reason: Reason}
 
 messages:
   item.changed: {is: event, starts: true}               # for a source of your own
@@ -49,5 +74,5 @@ states:
   closed: {end: completed}
 
 anywhere:
-  item.changed: {set: {sku: data.sku, name: data.name, price?: data.price}}
+  item.changed: {set: {sku: data.sku, name: data.name, price?: data.price, tax_rate?: data.tax_rate, type?: data.type, unit?: data.unit}}
   item.close: {to: closed}

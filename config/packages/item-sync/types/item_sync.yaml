@@ -7,5 +7,8 @@ types:
     sku?: text
     name: text
     price?: number
+    tax_rate?: number
+    type?: text
+    unit?: text
     archived?: bool
     revision?: any          # of the last reading, for systems that can refuse to overwrite a newer one

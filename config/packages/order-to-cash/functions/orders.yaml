@@ -108,7 +108,11 @@ functions:
   to_buyer:
     takes: {key: text, order: order}
     returns: buyer
-    is: {reference: "debtor_key(shop_of(key), order.customer)", customer: order.customer, currency: order.total.currency}
+    let:
+      # The buyer's address is that of their own record in the sync.
+      hides_email: "default(order.customer.company, false) && !has(order.customer.id) && shop_of(key) in systems_of('customer-sync')"
+      customer: "hides_email ? merge(order.customer, {'email': null}) : order.customer"
+    is: {reference: "debtor_key(shop_of(key), order.customer)", customer: customer, currency: order.total.currency}
 
   parties:
     takes: {order: order}

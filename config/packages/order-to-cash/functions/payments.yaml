@@ -31,9 +31,15 @@ functions:
         others.map(one, default(one.customer, '').startsWith('withheld ') ? merge(one, {'customer': ''})
         : merge(one, {'taught': key_customer(one) in default(payment.taught, [])}))
       transfer: {text: payment.text, payer: name_payer(payment.payer), amount: payment.rest, numbers: payment.invoices, trusted?: payment.trusted}
-      by_id: "index_by(others, 'id')"
-      matched: "match_transfer(transfer, offered).transformMap(name, list, list.map(one, by_id[one.id][0]))"
-    is: {paid: matched.paid, doubted: matched.doubted, suggested: matched.suggested}
+    is: "as_offered(match_transfer(transfer, offered), others)"
+
+  # Puts the ERP's own invoices in place of those that were matched.
+  as_offered:
+    takes: {matched: map, invoices: [invoice_match]}
+    returns: {paid: [invoice_match], doubted: [invoice_match], suggested: [invoice_match]}
+    let:
+      by_id: "index_by(invoices, 'id')"
+    is: "matched.transformMap(name, list, list.map(one, by_id[one.id][0]))"
 
   name_payer:
     takes: {payer: text}
@@ -54,7 +60,7 @@ functions:
   list_asked_numbers:
     takes: {payment: payment_progress}
     returns: [text]
-    is: "payment.invoices + (default(payment.guesses, false) ? read_remittance(payment.text).others.filter(one, !(one in payment.invoices)) : [])"
+    is: "payment.invoices + (default(payment.guesses, false) ? read_transfer_text(payment.text).others.filter(one, !(one in payment.invoices)) : [])"
 
   all_but_first:
     takes: {items: list}

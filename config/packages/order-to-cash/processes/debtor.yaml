@@ -4,7 +4,7 @@
 
 process: debtor
 version: 3
-title: Customer
+title: Buyer
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: known

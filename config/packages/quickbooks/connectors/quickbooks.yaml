@@ -62,7 +62,7 @@ operations:
     probe:
       method: GET
       path: /query
-      query: {query: "'select * from Customer where DisplayName = \\'' + input.name.replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
+      query: {query: "'select * from Customer where DisplayName = \\'' + input.name.replace('\\\\', '\\\\\\\\').replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
       found: "status == 200 && size(default(body.QueryResponse.Customer, [])) == 1"
       absent: "status == 200 && has(body.QueryResponse) && size(default(body.QueryResponse.Customer, [])) == 0"
       result: {id: "body.QueryResponse.Customer[0].Id", sync_token: "body.QueryResponse.Customer[0].SyncToken"}
@@ -134,7 +134,7 @@ operations:
     probe:
       method: GET
       path: /query
-      query: {query: "'select * from Invoice where DocNumber = \\'' + input.number.replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
+      query: {query: "'select * from Invoice where DocNumber = \\'' + input.number.replace('\\\\', '\\\\\\\\').replace(\"'\", \"\\\\'\") + '\\''", minorversion: "75"}
       found: "status == 200 && size(default(body.QueryResponse.Invoice, [])) == 1"
       absent: "status == 200 && has(body.QueryResponse) && size(default(body.QueryResponse.Invoice, [])) == 0"
       result:

@@ -18,4 +18,4 @@ cases:
       - {to: bill/B2}
       - {quarantined: without a separator of thousands}
       - {quarantined: with the sign of}
-      - {quarantined: the error of a formula}
+      - {quarantined: is a spreadsheet's error}

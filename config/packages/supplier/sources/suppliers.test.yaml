@@ -11,4 +11,4 @@ cases:
     then:
       - {to: supplier/007, data: {supplier: {name: Acme Inc., status: approved, country: US, account_number: "0012345", valid_until: "2027-01-31"}}}
       - {quarantined: "must say approved, blocked or ended"}
-      - {quarantined: format its column as text}
+      - {quarantined: format the column as text}

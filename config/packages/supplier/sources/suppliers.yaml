@@ -22,8 +22,6 @@ messages:
       the column `name` must be filled, and not with the error of a formula: "!default(read_cell(default(body.name, '')), '#').startsWith('#')"
       the column `status` must say approved, blocked or ended: "default(body.status, '').lower() in ['approved', 'blocked', 'ended']"
       the column `valid_until` must be a day, written as 2027-01-31 or 31.01.2027, or empty: "is_day_or_empty(default(body.valid_until, ''))"
-      a spreadsheet has turned a long number into one like 1.2E+11; format its column as text: >-
-        ![default(body.account_number, ''), default(body.tax_id, '')].exists(cell, string(cell).matches('^[0-9][.,]?[0-9]*[Ee][+][0-9]+$'))
     send:
       - event: supplier.reported
         to: {process: supplier, key: string(body.id)}

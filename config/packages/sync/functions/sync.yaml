@@ -101,3 +101,10 @@ functions:
     is: "parse_time(math.greatest(times.map(time, format_time(timestamp(time), 'epoch_ms'))), 'epoch_ms')"
     examples:
       - {times: ["2026-12-01T10:30:00+01:00", "2026-12-01T10:00:00Z"], is: "2026-12-01T10:00:00Z"}
+
+  list_linked:
+    takes: {ids: map}
+    returns: [text]
+    is: "keys(ids).filter(system, default(ids[system], '') != '')"
+    examples:
+      - {ids: {odoo: "7", tryton: null}, is: [odoo]}

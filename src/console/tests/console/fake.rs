@@ -382,6 +382,7 @@ impl Operate for Fake {
             link: Some("https://erp.example.com/orders/7?a=1&b=2".to_owned()),
         };
         Ok(RecordOverview {
+            copies: Vec::new(),
             head: Vec::new(),
             title: "Order to cash".to_owned(),
             route: vec![

@@ -1,16 +1,17 @@
 # A company of HubSpot as a customer.
 
 expressions:
-  hubspot_members(): "{'name': 'name', 'phone': 'phone', 'address': 'street', 'city': 'city', 'zip': 'postal_code', 'country': 'country'}"
+  hubspot_members(): "{'name': 'name', 'phone': 'phone', 'address': 'street', 'address2': 'street2', 'city': 'city', 'zip': 'postal_code', 'country': 'country'}"
   hubspot_company_properties(): "keys(hubspot_members()) + ['syncline_key', 'hs_merged_object_ids']"
 
   hubspot_to_customer(row): >-
     cel.bind(one, row.properties, {'id': row.id, 'key': to_text(default(one.syncline_key, null)), 'changed_at': row.updatedAt,
     'name': to_text(default(one.name, null)), 'phone': to_text(default(one.phone, null)),
-    'billing': to_address(default(one.address, null), default(one.city, null), default(one.zip, null), default(one.country, null))})
+    'billing': to_address(join_street(default(one.address, null), default(one.address2, null)),
+    default(one.city, null), default(one.zip, null), default(one.country, null))})
 
   # The records that were merged into this one. Their ids have semicolons between them.
   hubspot_merged(row): >-
     default(row.properties.hs_merged_object_ids, '').split(';').filter(id, id != '' && id != row.id).map(id, {'id': id, 'merged_into': row.id})
 
-  hubspot_company_values(input): "merge(changed_fields(input, hubspot_members(), ''), needs_marker(input) ? {'syncline_key': input.key} : {})"
+  hubspot_company_values(input): "merge(changed_fields(split_street(input), hubspot_members(), ''), needs_marker(input) ? {'syncline_key': input.key} : {})"

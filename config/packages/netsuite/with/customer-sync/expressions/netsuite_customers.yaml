@@ -2,14 +2,15 @@
 
 expressions:
   netsuite_customer_select(): >-
-    'r.entityid, r.isperson, r.companyname, r.firstname, r.lastname, r.email, r.phone, a.addr1, a.city, a.zip, a.country '
+    'r.entityid, r.isperson, r.companyname, r.firstname, r.lastname, r.email, r.phone, a.addr1, a.addr2, a.city, a.zip, a.country '
     + 'FROM customer r LEFT JOIN entityaddress a ON a.nkey = r.defaultbillingaddress WHERE r.parent IS NULL'
 
   netsuite_to_customer(row): >-
     {'id': row.id, 'changed_at': netsuite_read_time(row.changed_at), 'archived': row.isinactive == 'T',
      'name': default(row.isperson == 'T' ? join_names(default(row.firstname, null), default(row.lastname, null)) : row.companyname, row.entityid),
      'email': default(row.email, null), 'phone': default(row.phone, null),
-     'billing': to_address(default(row.addr1, null), default(row.city, null), default(row.zip, null), default(row.country, null))}
+     'billing': to_address(join_street(default(row.addr1, null), default(row.addr2, null)),
+     default(row.city, null), default(row.zip, null), default(row.country, null))}
 
   # `lines` are those of the address book. One with an `internalId` is changed, any other is added.
   netsuite_customer_values(input, is_person, lines): >-
@@ -17,5 +18,5 @@ expressions:
       : is_person ? {'firstName': first_name(input.name), 'lastName': last_name(input.name)} : {'companyName': input.name.substring(0, 83)}),
     cel.bind(billing, lines.filter(line, line.defaultBilling), !is_changed(input, address_members()) || size(billing) == 0 && !has_address(input) ? {}
     : {'addressBook': {'items': [merge(size(billing) > 0 ? {'internalId': billing[0].internalId} : {'defaultBilling': true},
-      {'addressBookAddress': changed_fields(merge(input, {'country': has(input.country) ? {'id': input.country} : null}),
-        {'addr1': 'street', 'city': 'city', 'zip': 'postal_code', 'country': 'country'}, null)})]}}))
+      {'addressBookAddress': changed_fields(merge(split_street(input), {'country': has(input.country) ? {'id': input.country} : null}),
+        {'addr1': 'street', 'addr2': 'street2', 'city': 'city', 'zip': 'postal_code', 'country': 'country'}, null)})]}}))

@@ -99,11 +99,14 @@ functions:
     returns: number
     let:
       vat: "odoo_vat(default(customer.tax_id, null))"
-      is_namesake: "row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()"
+      is_namesake: >-
+        row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()
+        && (has(customer.id) || default(or_null(default(row.zip, null)), '') == default(customer.address.postal_code, ''))
+      is_firm: "default(customer.company, false)"
       has_email: "or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()"
     is: >-
-      (row.ref == reference ? 16 : 0) + (vat != null && odoo_vat(row.vat) == vat ? 8 : 0)
-      + ((default(customer.company, false) ? is_namesake : has_email) ? 4 : 0) + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
+      (row.ref == reference ? 32 : 0) + (vat != null && odoo_vat(row.vat) == vat ? 16 : 0) + (is_firm && is_namesake ? 8 : 0)
+      + (has_email && !(is_firm && has(customer.id)) ? 4 : 0) + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
 
   # A domain for the contacts that may be a customer.
   odoo_buyer_domain:
@@ -113,8 +116,8 @@ functions:
       vat: "odoo_vat(default(customer.tax_id, null))"
       email: "default(customer.email, '').trim()"
       by_name: >-
-        default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]]
-        : email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : []
+        (default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]] : [])
+        + (email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : [])
     is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != null ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
 
   odoo_address_domain:

@@ -52,10 +52,11 @@ functions:
       properties: shopify_attributes(properties)
 
   shopify_customer:
-    takes: {id?: any, names: [text], email?: text, billing?: address, shipping?: address}
+    takes: {id?: any, names: [text], email?: text, billing?: address, shipping?: address, firm?: text}
     returns: party
     is:
-      id: "id == null ? null : string(id)"
+      id: "id == null || or_null(firm) != null ? null : string(id)"
+      company?: "or_null(firm) != null ? true : null"
       email: or_null(email)
       address: "default(billing, shipping)"
       name: "coalesce(billing.name, or_null(names.join(' ')), shipping.name, or_null(email), 'Guest')"

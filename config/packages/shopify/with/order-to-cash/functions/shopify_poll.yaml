@@ -170,7 +170,8 @@ functions:
       customer: >-
         shopify_customer(default(order.customer.legacyResourceId, null),
         [default(order.customer.firstName, ''), default(order.customer.lastName, '')],
-        order.email, shopify_polled_address(order.billingAddress), shopify_polled_address(order.shippingAddress))
+        order.email, shopify_polled_address(order.billingAddress), shopify_polled_address(order.shippingAddress),
+        default(order.billingAddress.company, null))
       extra: "order_extra(shopify_raw_order(order, default(order.tags, []), default(order.customAttributes, [])))"
       ship_to: shopify_polled_address(order.shippingAddress)
       items: >-

@@ -130,7 +130,8 @@ functions:
       items: shopify_webhook_items(order)
       customer: >-
         shopify_customer(default(order.customer.id, null), [default(order.customer.first_name, ''), default(order.customer.last_name, '')],
-        coalesce(order.email, order.customer.email, null), shopify_webhook_address(default(order.billing_address, null)), ship_to)
+        coalesce(order.email, order.customer.email, null), shopify_webhook_address(default(order.billing_address, null)), ship_to,
+        default(order.billing_address.company, null))
       charges: >-
         order.financial_status in ['pending', 'authorized', 'voided'] ? [] : [{'gateway': default(order.payment_gateway_names[0],
         'shopify_payments'),

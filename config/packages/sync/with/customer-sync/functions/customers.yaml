@@ -71,3 +71,43 @@ functions:
       - {text: Österreich, is: AT}
       - {text: fr, is: FR}
       - {text: Atlantis, is: Atlantis}
+
+  join_street:
+    takes: {first: any, second: any}
+    returns?: text
+    is: "to_text([to_text(first), to_text(second)].filter(line, line != null).join('\\n'))"
+    examples:
+      - {first: c/o Hub 4, second: Torstrasse 9, is: "c/o Hub 4\nTorstrasse 9"}
+      - {first: false, second: "", is: null}
+
+  # For a system with two lines: gives an input or an address the members `street` and `street2`.
+  split_street:
+    takes: {input: map}
+    returns: map
+    let:
+      lines: "default(input.street, '').split('\\n').map(line, line.trim())"
+      changed: "'street' in default(input.changed, []) ? {'changed': input.changed + ['street2']} : {}"
+    is: "merge(merge(input, changed), {'street': lines[0], 'street2': lines.transformList(i, line, i > 0, line).join(', ')})"
+    examples:
+      - {input: {street: "A\nB\nC", changed: [street]}, is: {street: A, street2: "B, C", changed: [street, street2]}}
+
+  # The name of a member has no full stop, so a contact's name has the leader U+2024 in its place.
+  to_contacts:
+    takes: {people: list, member: text}
+    returns: map
+    let:
+      known: "people.filter(one, to_text(one.name) != null && to_text(one[member]) != null)"
+      named: "index_by(known.map(one, {'name': to_contact_key(one.name), 'value': to_text(one[member])}), 'name')"
+    is: "named.transformMap(name, same, same[0].value)"
+    examples:
+      - {people: [{name: Dr. Berg, email: a@b.example}, {name: Eva, email: false}], member: email, is: {"Dr\u2024 Berg": a@b.example}}
+
+  to_contact_key:
+    takes: {name: text}
+    returns: text
+    is: "name.trim().replace('.', '\\u2024')"
+
+  to_contact_name:
+    takes: {key: text}
+    returns: text
+    is: "key.replace('\\u2024', '.')"

@@ -33,3 +33,18 @@ functions:
       - {sku: A-1, archived: false, is: true}
       - {sku: "", archived: false, is: false}
       - {sku: A-1, archived: true, is: false}
+
+  # Translates between the columns `unit` and `name` of a system's table of units. One that it lacks keeps its name.
+  translate_unit:
+    takes: {rows: list, from: text, to: text, value: text}
+    returns: text
+    is: "(rows.map(row, row[from] == value, row[to]) + [value])[0]"
+    examples:
+      - {rows: [{unit: piece, name: u}], from: name, to: unit, value: u, is: piece}
+      - {rows: [], from: name, to: unit, value: crate, is: crate}
+
+  # A member that a system cannot state is absent, and so says nothing.
+  drop_unknown:
+    takes: {values: map}
+    returns: map
+    is: "values.transformMap(name, value, value != null, value)"

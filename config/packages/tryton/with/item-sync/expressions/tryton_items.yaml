@@ -3,16 +3,27 @@
 expressions:
   tryton_variant_fields(): >-
     'code suffix_code active list_price last_modified_at _timestamp list_prices.last_modified_at template.name template.code template.active '
-    + 'template.list_price template.products.id template.last_modified_at template._timestamp template.list_prices.last_modified_at'
+    + 'template.list_price template.products.id template.last_modified_at template._timestamp template.list_prices.last_modified_at '
+    + 'template.salable template.type template.default_uom.symbol template.account_category.id'
+
+  # Only a single tax in percent gives a category a rate.
+  tryton_category_rate(category): >-
+    cel.bind(taxes, category.customer_taxes_used,
+    size(taxes) == 1 && taxes[0].type == 'percentage' ? tryton_number(taxes[0].rate) * 100 : null)
 
   tryton_to_item(row): >-
+    merge(drop_unknown({'tax_rate': default(row.tax_rate, null), 'type': row.template.type == 'service' ? 'service' : 'goods',
+     'unit': translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol),
+     'variant_of': size(row.template.products) > 1 ? row.template.name : null}),
     keep_price(sync_prices(), 'price',
     {'id': string(row.id), 'revision': tryton_revision([[row, row.template]]), 'sku': to_text(row.code), 'name': to_text(row.template.name),
      'changed_at': tryton_changed_at([row, row.template] + row.list_prices + row.template.list_prices),
      'price': to_price(coalesce(row.list_price.decimal, row.template.list_price.decimal, null)),
-     'archived': !tryton_is_active(row) || !tryton_is_active(row.template)})
+     'archived': !tryton_is_active(row) || !tryton_is_active(row.template)}))
 
-  tryton_price(input): "has(input.price) ? {'__class__': 'Decimal', 'decimal': string(input.price)} : null"
+  # Tryton counts trailing zeros among its four decimals. A price that needs more is refused there.
+  tryton_price(input): >-
+    has(input.price) ? {'__class__': 'Decimal', 'decimal': string(round(input.price, 4) == input.price ? round(input.price, 4) : input.price)} : null
 
   # A variant's code is that of its product and its own suffix. A price is the product's, unless the variant has its own or has siblings.
   tryton_variant_values(row, input): >-

@@ -3,16 +3,19 @@
 expressions:
   vendure_customer_fields(): >-
     'id updatedAt firstName lastName emailAddress phoneNumber '
-    + 'addresses { id updatedAt defaultBillingAddress streetLine1 city postalCode country { code } }'
+    + 'addresses { id updatedAt defaultBillingAddress streetLine1 streetLine2 city postalCode country { code } } user { id } '
+    + 'orders(options: {filter: {orderPlacedAt: {isNull: false}}, sort: {orderPlacedAt: ASC}, take: 1}) { items { orderPlacedAt } }'
 
   # The default billing address, or else the first; empty without any.
   vendure_billing(row): "(row.addresses.filter(one, default(one.defaultBillingAddress, false)) + row.addresses + [{}])[0]"
 
   vendure_to_customer(row): >-
     cel.bind(address, vendure_billing(row),
-    {'id': row.id, 'changed_at': latest_time(([row] + row.addresses).map(one, one.updatedAt)),
+    {'id': row.id, 'changed_at': latest_time(([row] + row.addresses).map(one, one.updatedAt) + row.orders.items.map(one, one.orderPlacedAt)),
+     'left_out': row.user == null && size(row.orders.items) == 0 ? 'guests who have ordered nothing' : null,
      'name': default(join_names(row.firstName, row.lastName), row.emailAddress), 'email': row.emailAddress, 'phone': to_text(row.phoneNumber),
-     'billing': to_address(default(address.streetLine1, null), default(address.city, null), default(address.postalCode, null), default(address.country.code, null))})
+     'billing': to_address(join_street(default(address.streetLine1, null), default(address.streetLine2, null)),
+     default(address.city, null), default(address.postalCode, null), default(address.country.code, null))})
 
   vendure_customer_input(input): >-
     merge(changed_fields(input, {'emailAddress': 'email', 'phoneNumber': 'phone'}, ''),

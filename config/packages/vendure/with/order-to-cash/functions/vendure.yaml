@@ -79,8 +79,11 @@ functions:
     returns: party
     let:
       address: "coalesce(vendure_address(order.billingAddress), vendure_address(order.shippingAddress), null)"
+      is_firm: "or_null(default(order.billingAddress.company, null)) != null"
+      has_account: "default(order.customer.user, null) != null || system_name() in systems_of('customer-sync')"
     is:
-      id: "default(order.customer.user, null) != null || system_name() in systems_of('customer-sync') ? default(order.customer.id, null) : null"
+      id: "has_account && !is_firm ? default(order.customer.id, null) : null"
+      company?: "is_firm ? true : null"
       email: "default(order.customer.emailAddress, null)"
       address: address
       name: >-

@@ -6,6 +6,11 @@ expressions:
     {'id': string(row.id), 'changed_at': timestamp(row.date_modified_gmt + 'Z'), 'sku': to_text(row.sku), 'name': to_text(row.name.replace('&amp;', '&')),
      'price': to_price(row.regular_price), 'archived': row.status == 'private'})
 
+  # A variation without a SKU of its own shows that of its product.
+  woocommerce_to_variation(product, row): >-
+    merge(woocommerce_to_item(merge(row, {'name': product.name + ' - ' + row.attributes.map(one, one.option).join(', '), 'sku': row.sku == product.sku ? '' : row.sku})),
+    {'id': string(product.id) + '-' + string(row.id), 'variant_of': woocommerce_to_item(product).name})
+
   # WordPress stores a name as HTML. A product without a price cannot be bought.
   woocommerce_item_values(input): >-
     keep_price(sync_prices(), 'regular_price',

@@ -266,7 +266,8 @@ functions:
         date: "order.date_created.substring(0, 10)"
         ship_to: woocommerce_address(order.shipping)
         customer:
-          id: "order.customer_id == 0 ? null : string(order.customer_id)"
+          id: "order.customer_id == 0 || or_null(order.billing.company) != null ? null : string(order.customer_id)"
+          company?: "or_null(order.billing.company) != null ? true : null"
           email: or_null(order.billing.email)
           tax_id: "(vat_number_fields().map(name, woocommerce_meta(order, name)).filter(id, id != null) + [null])[0]"
           address: woocommerce_address(order.billing)

@@ -31,7 +31,7 @@ cases:
           shipped: true
           order:
             date: "2099-03-01"
-            customer: {id: "12", name: Berger GmbH, email: anna@example.com, address: {street: Hafenstr. 1, country: DE}}
+            customer: {company: true, name: Berger GmbH, email: anna@example.com, address: {street: Hafenstr. 1, country: DE}}
             ship_to: {name: Anna Berger, postal_code: "1010", country: AT}
             lines:
               - {sku: LAMP, quantity: 2, unit_price: {amount: 45}, discount: {amount: 10.00}, net: {amount: 90.00}, tax: {amount: 17.10}, tax_rate: 19}

@@ -12,7 +12,8 @@ expressions:
     {'id': row.ContactID, 'key': read_marker(default(row.ContactNumber, null)), 'changed_at': parse_time(row.UpdatedDateUTC, 'odata'),
      'name': to_text(row.Name), 'email': to_text(default(row.EmailAddress, null)), 'tax_id': to_text(default(row.TaxNumber, null)),
      'phone': to_text([default(phone.PhoneCountryCode, ''), default(phone.PhoneAreaCode, ''), default(phone.PhoneNumber, '')].filter(part, part != '').join(' ')),
-     'billing': to_address(default(address.AddressLine1, null), default(address.City, null), default(address.PostalCode, null), default(address.Country, null)),
+     'billing': to_address(join_street(default(address.AddressLine1, null), default(address.AddressLine2, null)),
+     default(address.City, null), default(address.PostalCode, null), default(address.Country, null)),
      'archived': row.ContactStatus != 'ACTIVE', 'merged_into': default(row.MergedToContactID, null)}))
 
   # Addresses and phones are sent whole, with what `row` has besides.
@@ -21,6 +22,7 @@ expressions:
       {'Name': 'name', 'EmailAddress': 'email', 'TaxNumber': 'tax_id', 'ContactStatus': 'archived'}, ''),
       needs_marker(input) ? {'ContactNumber': xero_marker(input.key)} : {}),
     merge(!is_changed(input, address_members()) ? {} : {'Addresses': default(row.Addresses, []).filter(one, one.AddressType != 'POBOX')
-      + [merge(xero_postal(row), changed_fields(input, {'AddressLine1': 'street', 'City': 'city', 'PostalCode': 'postal_code', 'Country': 'country'}, ''))]},
+      + [merge(xero_postal(row), changed_fields(split_street(input),
+        {'AddressLine1': 'street', 'AddressLine2': 'street2', 'City': 'city', 'PostalCode': 'postal_code', 'Country': 'country'}, ''))]},
     !is_changed(input, ['phone']) ? {} : {'Phones': default(row.Phones, []).filter(one, one.PhoneType != 'DEFAULT')
       + [{'PhoneType': 'DEFAULT', 'PhoneNumber': default(input.phone, ''), 'PhoneAreaCode': '', 'PhoneCountryCode': ''}]}))

@@ -22,7 +22,8 @@ operations:
     result:
       record: >-
         steps.found.row == null ? null
-        : steps.found.row.id != input.id ? {'id': input.id, 'merged_into': steps.found.row.id} : hubspot_to_customer(steps.found.row)
+        : steps.found.row.id != input.id ? {'id': input.id, 'merged_into': steps.found.row.id, 'survivor': hubspot_to_customer(steps.found.row)}
+        : hubspot_to_customer(steps.found.row)
 
   # A poll also reports the companies that were merged into one that has changed.
   scan_customers:

@@ -73,3 +73,4 @@ subscribes:
       country: "default(customer.billing.country, null)"
       archived: "default(customer.archived, false)"
     id: result.id
+    cuts: {name: 83}

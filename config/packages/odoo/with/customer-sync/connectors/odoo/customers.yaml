@@ -4,6 +4,8 @@
 # creates has its key as Reference. One that is deleted elsewhere is archived here. Odoo cannot refuse a write to a record that has changed,
 # so an edit of the same field in the moment between Syncline's reading and its write is overwritten.
 #
+# Of several invoice or delivery addresses, the oldest travels. A contact person who is removed elsewhere stays, without email address and phone.
+#
 # Run against Odoo 19 (scripts/real-sync --erp odoo). Facts about Odoo come from that version's source.
 
 extends: odoo
@@ -19,9 +21,7 @@ operations:
   # translation words the note otherwise, the merge counts as a deletion.
   read_customer:
     steps:
-      found:
-        call: search
-        with: {model: "'res.partner'", domain: "[['id', '=', int(input.id)], odoo_with_archived()]", fields: odoo_partner_fields()}
+      found: {call: search_partners, with: {domain: "[['id', '=', int(input.id)], odoo_with_archived()]"}}
       note:
         when: size(steps.found.rows) == 0
         call: search
@@ -38,14 +38,13 @@ operations:
     steps:
       users: {call: search, with: {model: "'res.users'", domain: odoo_own_users(), fields: "['partner_id']"}}
       found:
-        call: search
+        call: search_partners
         with:
-          model: "'res.partner'"
-          domain: "odoo_customer_domain() + [['id', 'not in', steps.users.rows.map(row, row.partner_id[0])]] + odoo_page_domain(input, ['write_date'])"
-          fields: odoo_partner_fields()
-          limit: "200"
+          domain: >-
+            odoo_customer_domain(input) + [['id', 'not in', steps.users.rows.map(row, row.partner_id[0])]]
+            + odoo_page_domain(input, ['write_date', 'child_ids.write_date'])
     result:
-      records: "steps.found.rows.map(row, odoo_to_customer(row))"
+      records: "steps.found.rows.map(row, odoo_list_customer(row))"
       next: "size(steps.found.rows) < 200 ? null : string(last(steps.found.rows).id)"
 
   add_customer:
@@ -64,17 +63,54 @@ operations:
         call: create
         with:
           model: "'res.partner'"
-          values: "merge(odoo_partner_values(input, steps.country.id), {'is_company': is_company(input), 'customer_rank': 1})"
+          values: >-
+            merge(merge(odoo_partner_values(input), odoo_address_values(input, steps.country.id)),
+            {'vat': default(input.tax_id, false), 'is_company': is_company(input), 'customer_rank': 1})
       id: {result: "coalesce(steps.created.id, steps.found.rows[0].id)"}
       marked: {call: write, with: {model: "'res.partner'", ids: "[steps.id]", values: {ref: "odoo_marker(input.key, steps.id)"}}}
+      within:
+        when: "has(input.shipping) || has(input.contact_emails) || has(input.contact_phones)"
+        call: change_customer
+        with: "merge(input, {'id': string(steps.id), 'changed': ['shipping', 'contact_emails', 'contact_phones']})"
     result: {id: string(steps.id)}
 
   change_customer:
     input: customer_change
     steps:
+      row:
+        call: search_partners
+        with: {domain: "[['id', '=', int(input.id)], odoo_with_archived()]"}
+        expect: [{that: "size(result.rows) == 1", else: "'Odoo has no contact with the id ' + input.id"}]
+        result: "result.rows[0]"
       country: {call: find_country_id, with: {code?: "is_changed(input, ['country']) ? input.country : null"}}
-      written: {call: write, with: {model: "'res.partner'", ids: "[int(input.id)]", values: "odoo_partner_values(input, steps.country.id)"}}
+      destination: {call: find_country_id, with: {code?: "is_changed(input, ['shipping']) ? default(input.shipping.country, null) : null"}}
+      edits:
+        result: >-
+          [{'id': steps.row.id, 'values': odoo_partner_values(input)}] + (steps.row.parent_id != false ? []
+          : [{'id': steps.row.id, 'values': changed_fields(input, {'vat': 'tax_id'}, false)},
+             {'id': odoo_billing(steps.row).id, 'values': odoo_address_values(input, steps.country.id)}]
+          + odoo_shipping_edits(steps.row, input, steps.destination.id) + odoo_contact_edits(steps.row, input))
+      written:
+        each: "steps.edits.filter(edit, has(edit.id) && size(edit.values) > 0)"
+        call: write
+        with: {model: "'res.partner'", ids: "[item.id]", values: item.values}
+      created:
+        each: steps.edits
+        unless: has(item.id)
+        call: create
+        with: {model: "'res.partner'", values: "merge(item.values, {'parent_id': steps.row.id})"}
     result: {id: input.id}
+
+  # Each row has the contacts within it as `children`, also archived ones.
+  search_partners:
+    steps:
+      found: {call: search, with: {model: "'res.partner'", domain: input.domain, fields: odoo_partner_fields(), limit: "200"}}
+      children:
+        when: size(steps.found.rows) > 0
+        call: search
+        with: {model: "'res.partner'", domain: "[['parent_id', 'in', steps.found.rows.map(row, row.id)], odoo_with_archived()]", fields: odoo_partner_fields()}
+        result: "index_by(result.rows.map(row, merge(row, {'parent': string(row.parent_id[0])})), 'parent')"
+    result: {rows: "steps.found.rows.map(row, merge(row, {'children': default(steps.children[string(row.id)], [])}))"}
 
   # Odoo moves all documents. Only an administrator may merge contacts with different email addresses, so the twin first gets the
   # survivor's. The dialog sees only active contacts (base/wizard/base_partner_merge.py).
@@ -131,5 +167,8 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      shipping: "default(customer.shipping, null)"
+      contact_emails: "default(customer.contact_emails, null)"
+      contact_phones: "default(customer.contact_phones, null)"
       archived: "default(customer.archived, false)"
     id: result.id

@@ -36,7 +36,9 @@ operations:
         call: search
         with:
           model: "'account.move'"
-          domain: "[['move_type', 'in', ['out_invoice', 'out_refund']], ['state', '=', 'posted'], ['amount_residual', '!=', 0], ['id', '>', default(input.after, 0)]]"
+          domain: >-
+            [['move_type', 'in', ['out_invoice', 'out_refund']], ['state', '=', 'posted'], ['amount_residual', '!=', 0], ['id', '>', default(input.after, 0)]]
+            + (has(input.customer_id) ? [['commercial_partner_id', '=', int(input.customer_id)]] : [])
           fields: "['name', 'move_type', 'commercial_partner_id', 'date', 'invoice_date_due', 'amount_residual', 'currency_id']"
           limit: 1000
     result:

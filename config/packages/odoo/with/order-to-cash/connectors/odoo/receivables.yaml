@@ -19,7 +19,7 @@ operations:
         with:
           model: "'res.partner'"
           domain: "odoo_buyer_domain(input.reference, input.customer)"
-          fields: "['ref', 'vat', 'name', 'email_normalized', 'active', 'parent_id', 'commercial_partner_id', 'property_account_position_id']"
+          fields: "['ref', 'vat', 'name', 'zip', 'email_normalized', 'active', 'parent_id', 'commercial_partner_id', 'property_account_position_id']"
         result: "result.rows.map(row, merge(row, {'score': odoo_score(row, input.reference, input.customer)})).filter(row, row.score >= 4)"
       top: {result: "math.greatest([0] + steps.found.map(row, row.score))"}
       best: {result: "distinct(steps.found.map(row, row.score == steps.top, row.commercial_partner_id))"}

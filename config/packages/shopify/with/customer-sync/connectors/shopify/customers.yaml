@@ -123,7 +123,7 @@ operations:
       variables:
         result:
           customer: shopify_customer_id(input.id)
-          address: "changed_fields(input, {'address1': 'street', 'city': 'city', 'zip': 'postal_code', 'countryCode': 'country'}, null)"
+          address: "changed_fields(split_street(input), {'address1': 'street', 'address2': 'street2', 'city': 'city', 'zip': 'postal_code', 'countryCode': 'country'}, null)"
       created:
         unless: "steps.found != null || !has_address(input)"
         call: mutate

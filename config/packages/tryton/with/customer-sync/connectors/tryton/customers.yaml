@@ -1,4 +1,5 @@
-# Parties as customers: the first email address and phone number, the tax identifier and the invoice address of each.
+# Parties as customers: the first email address and phone number, the tax identifier, and the addresses for invoices and deliveries.
+# Email addresses and numbers with a name are those of contact persons.
 #
 # The user needs the group Party Administration, and the module `company`. Suppliers are parties too: to leave them out, use
 # this system's setting `customer_categories` in company.yaml. A party that is deleted elsewhere becomes inactive here. Merging is
@@ -41,24 +42,25 @@ operations:
         with:
           model: "'party.party'"
           domain: >-
-            [['id', '>', int(default(cursor_after(input), 0))], ['id', 'not in', flatten(steps.own)], tryton_customer_domain()]
+            [['id', '>', int(default(cursor_after(input), 0))], ['id', 'not in', flatten(steps.own)], tryton_customer_domain(input)]
             + (cursor_since(input) == null ? [] : [['OR'] + ['', 'addresses.', 'contact_mechanisms.', 'identifiers.']
               .map(list, [list + 'last_modified_at', '>=', tryton_write_time(cursor_since(input))])])
           fields: tryton_party_fields()
           limit: "100"
     result:
-      records: "steps.found.rows.map(party, tryton_to_customer(party))"
+      records: "steps.found.rows.map(party, tryton_list_customer(party))"
       next: "size(steps.found.rows) < 100 ? null : string(last(steps.found.rows).id)"
 
   add_customer:
     input: customer_change
     steps:
       country: {call: find_country_id, with: {code?: input.country}}
+      destination: {call: find_country_id, with: {code?: "default(input.shipping.country, null)"}}
       created:
         call: create_record
         with:
           model: "'party.party'"
-          values: "tryton_party_values({'identifiers': [], 'contact_mechanisms': [], 'addresses': [], 'tax_identifier': null}, input, steps.country.id)"
+          values: "tryton_party_values({'identifiers': [], 'contact_mechanisms': [], 'addresses': [], 'tax_identifier': null}, input, steps.country.id, steps.destination.id)"
           unique: "[['identifiers', 'where', [['code', '=', to_marker(input.key)], ['active', '=', true]]]]"
     result: steps.created
 
@@ -80,12 +82,13 @@ operations:
           arguments: "[[int(input.id)], {'active': true}]"
           context: {_timestamp?: tryton_timestamps(input.revision)}
       country: {call: find_country_id, with: {code?: "is_changed(input, ['country']) ? input.country : null"}}
+      destination: {call: find_country_id, with: {code?: "is_changed(input, ['shipping']) ? default(input.shipping.country, null) : null"}}
       written:
         when: "tryton_is_active(steps.found.party) || has_edits(input)"
         call: call_method
         with:
           method: "'model.party.party.write'"
-          arguments: "[[int(input.id)], tryton_party_values(steps.found.party, input, steps.country.id)]"
+          arguments: "[[int(input.id)], tryton_party_values(steps.found.party, input, steps.country.id, steps.destination.id)]"
           context: "steps.restored == null && has(input.revision) ? {'_timestamp': tryton_timestamps(input.revision)} : {}"
     result: {id: input.id}
 
@@ -142,5 +145,8 @@ subscribes:
       city: "default(customer.billing.city, null)"
       postal_code: "default(customer.billing.postal_code, null)"
       country: "default(customer.billing.country, null)"
+      shipping: "default(customer.shipping, null)"
+      contact_emails: "default(customer.contact_emails, null)"
+      contact_phones: "default(customer.contact_phones, null)"
       archived: "default(customer.archived, false)"
     id: result.id

@@ -35,7 +35,9 @@ operations:
         call: find
         with:
           model: "'account.invoice'"
-          domain: "[['type', '=', 'out'], ['company', '=', tryton_company()], ['state', '=', 'posted'], ['id', '>', default(input.after, 0)]]"
+          domain: >-
+            [['type', '=', 'out'], ['company', '=', tryton_company()], ['state', '=', 'posted'], ['id', '>', default(input.after, 0)]]
+            + (has(input.customer_id) ? [['party', '=', int(input.customer_id)]] : [])
           limit: "200"
           fields: "'number invoice_date party.name currency.code amount_to_pay lines_to_pay.maturity_date'"
     result:

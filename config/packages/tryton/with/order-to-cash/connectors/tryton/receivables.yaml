@@ -11,9 +11,9 @@ operations:
   match_customer:
     steps:
       tax_id: {result: tryton_compact_tax_id(input.customer)}
-      # A company's email address is only that of a contact, so its name counts instead.
+      # A company's email address is only that of a contact, so its name counts instead, or for a firm that a buyer names, first.
       name: {result: "default(input.customer.company, false) ? or_null(default(tryton_text(input.customer.name), '').lower()) : null"}
-      email: {result: "default(input.customer.company, false) ? null : or_null(default(input.customer.email, '').lower())"}
+      email: {result: "default(input.customer.company, false) && has(input.customer.id) ? null : or_null(default(input.customer.email, '').lower())"}
       found:
         call: find
         with:
@@ -28,10 +28,10 @@ operations:
             'name code active replaced_by identifiers.type identifiers.code identifiers.code_compact identifiers.active '
             + 'contact_mechanisms.value contact_mechanisms.active addresses.postal_code'
       parties: {result: steps.found.rows}
-      # A customer of that name who was created for another account, and is in another place, is another firm.
+      # A customer of that name who is in another place is another firm, if a buyer names it or it was created for another account.
       namesakes:
         result: >-
-          steps.parties.map(party, party.identifiers.exists(one, one.type == null && one.code.matches('^[0-9a-f]{16}$'))
+          steps.parties.map(party, (!has(input.customer.id) || party.identifiers.exists(one, one.type == null && one.code.matches('^[0-9a-f]{16}$')))
           && !default(party.addresses, []).exists(one, default(one.postal_code, '') == default(input.customer.address.postal_code, '')), party.id)
       by_rule:
         result:
@@ -39,8 +39,8 @@ operations:
           - >-
             steps.tax_id == null ? []
             : steps.parties.map(party, [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])
-          - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])"
           - "steps.parties.map(party, [party, default(party.name, '').lower() == steps.name && !(party.id in steps.namesakes) ? [party] : []])"
+          - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])"
     result:
       best: "(steps.by_rule.map(pairs, tryton_best(pairs)).filter(ids, size(ids) > 0) + [[]])[0]"
       rows: steps.parties

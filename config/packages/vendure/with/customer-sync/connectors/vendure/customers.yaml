@@ -20,10 +20,12 @@ checks:
     fix: Give the key's role the permissions that the top of this file names.
 
 operations:
+  # Anybody can rewrite a guest by beginning a checkout with their email address (`CustomerService.createOrUpdate`). So a guest's values count
+  # only when they are linked.
   read_customer:
     steps:
       found: {call: read_customer_row, with: {id: input.id}}
-    result: {record: "steps.found.row == null ? null : vendure_to_customer(steps.found.row)"}
+    result: {record: "steps.found.row == null ? null : steps.found.row.user == null ? {'id': input.id} : vendure_to_customer(steps.found.row)"}
 
   scan_customers:
     steps:
@@ -96,7 +98,7 @@ operations:
           - that: "default(input.country, '') != '' || !has_address(input) && size(result.row.addresses) <= 1"
             else: "'Vendure needs a country for an address'"
         result: vendure_billing(result.row)
-      values: {result: "changed_fields(input, {'streetLine1': 'street', 'city': 'city', 'postalCode': 'postal_code', 'countryCode': 'country'}, '')"}
+      values: {result: "changed_fields(split_street(input), {'streetLine1': 'street', 'streetLine2': 'street2', 'city': 'city', 'postalCode': 'postal_code', 'countryCode': 'country'}, '')"}
       created:
         unless: "has(steps.found.id) || !has_address(input)"
         call: change

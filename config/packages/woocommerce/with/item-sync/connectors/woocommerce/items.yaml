@@ -1,4 +1,5 @@
-# Simple products as items: SKU, name and regular price. Variations are left out.
+# Simple products and variations as items: SKU, name and regular price. The id of a variation is that of its product, `-` and its own.
+# Its name is made of its product's and its options, and is changed only in WooCommerce.
 #
 # An archived item is a private product. A new item is a draft, as is one that is no longer archived, so that nothing is on sale before
 # somebody has looked at it. A product in the trash counts as deleted.
@@ -25,15 +26,38 @@ checks:
 operations:
   read_item:
     steps:
-      found: {call: read_record, with: {kind: "'products'", id: input.id}}
-    result: {record: "steps.found.row == null ? null : woocommerce_to_item(steps.found.row)"}
+      ids: {result: "input.id.split('-')"}
+      found: {call: read_record, with: {kind: "'products'", id: "steps.ids[0]"}}
+      variation: {when: "size(steps.ids) > 1 && steps.found.row != null", call: read_variation, with: {product: "steps.ids[0]", id: "steps.ids[1]"}}
+    result:
+      record: >-
+        size(steps.ids) > 1 ? (default(steps.variation.row, null) == null ? null : woocommerce_to_variation(steps.found.row, steps.variation.row))
+        : steps.found.row == null ? null : woocommerce_to_item(steps.found.row)
+
+  scan_items:
+    steps:
+      page: {call: list_products, with: input}
+      pages:
+        result: >-
+          flatten(steps.page.rows.filter(row, default(row.type, '') == 'variable')
+          .map(row, row.variations.transformList(i, id, i % 100 == 0, {'row': row, 'offset': i})))
+      variations:
+        each: steps.pages
+        call: list_variations
+        with: {product: string(item.row.id), offset: string(item.offset)}
+        result: "result.rows.map(row, woocommerce_to_variation(item.row, row))"
+    result:
+      records: >-
+        steps.page.rows.map(row, default(row.type, 'simple') == 'simple', woocommerce_to_item(row)) + flatten(steps.variations)
+        + steps.page.rows.map(row, cursor_since(input) == null && !(default(row.type, 'simple') in ['simple', 'variable']),
+          {'id': string(row.id), 'left_out': row.type + ' products'})
+      next: "size(steps.page.rows) < 100 ? null : string(int(default(cursor_after(input), '0')) + 100)"
 
   # The time has no `Z`, with which WordPress would convert it to the shop's time zone.
-  scan_items:
+  list_products:
     method: GET
     path: /products
     query:
-      type: "'simple'"
       modified_after?: "cursor_since(input) == null ? null : format_time(timestamp(cursor_since(input)) - duration('1s'), '%Y-%m-%dT%H:%M:%S')"
       dates_are_gmt: "'true'"
       orderby: "'id'"
@@ -41,11 +65,28 @@ operations:
       per_page: "100"
       offset: "default(cursor_after(input), '0')"
     outcomes:
-      - when: "status == 200 && type(body) == list"
-        is: ok
-        result:
-          records: "body.map(row, woocommerce_to_item(row))"
-          next: "size(body) < 100 ? null : string(int(default(cursor_after(input), '0')) + 100)"
+      - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
+
+  list_variations:
+    method: GET
+    path: "/products/{input.product}/variations"
+    query: {orderby: "'id'", order: "'asc'", per_page: "100", offset: input.offset}
+    outcomes:
+      - {when: "status == 200 && type(body) == list", is: ok, result: {rows: body}}
+
+  read_variation:
+    method: GET
+    path: "/products/{input.product}/variations/{input.id}"
+    outcomes:
+      - {when: "status == 200 && has(body.id)", is: ok, result: {row: "default(body.status, '') == 'trash' ? null : body"}}
+      - {when: "status == 404 && default(body.code, '').endsWith('invalid_id')", is: ok, result: {row: "null"}}
+
+  update_variation:
+    method: PUT
+    path: "/products/{input.product}/variations/{input.id}"
+    body: input.values
+    idempotency: natural
+    result: {id: string(body.id)}
 
   add_item:
     input: item_change
@@ -56,8 +97,18 @@ operations:
   change_item:
     input: item_change
     steps:
-      written: {call: update_record, with: {kind: "'products'", id: input.id, values: woocommerce_item_values(input)}}
-    result: {id: input.id, record: woocommerce_to_item(steps.written.row)}
+      ids: {result: "input.id.split('-')"}
+      named:
+        expect: [{that: "size(steps.ids) == 1 || !is_changed(input, ['name'])", else: "'a variation has the name of its product: change that in WooCommerce'"}]
+      written: {when: "size(steps.ids) == 1", call: update_record, with: {kind: "'products'", id: input.id, values: woocommerce_item_values(input)}}
+      variation:
+        when: "size(steps.ids) > 1"
+        call: update_variation
+        with:
+          product: "steps.ids[0]"
+          id: "steps.ids[1]"
+          values: "woocommerce_item_values(input).transformMap(name, value, name == 'status' && value == 'draft' ? 'publish' : value)"
+    result: {id: input.id, record?: "steps.written == null ? null : woocommerce_to_item(steps.written.row)"}
 
   read_setting:
     method: GET

@@ -71,3 +71,4 @@ subscribes:
     delete: remove_item
     with: {sku: "default(item.sku, null)", name: item.name, price: "sync_prices() ? default(item.price, null) : null"}
     id: result.id
+    cuts: {name: 50}

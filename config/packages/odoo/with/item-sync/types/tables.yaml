@@ -1,0 +1,2 @@
+tables:
+  odoo_units: {unit: text, name: text}
