@@ -6,7 +6,7 @@ import { inspectPage, openBrowser, signIn } from './driver.mjs';
 const [step, given] = [process.argv[2], JSON.parse(process.argv[3])];
 const browser = await openBrowser();
 const page = await (await browser.newContext({ locale: 'en-GB' })).newPage();
-page.setDefaultTimeout(90_000);
+page.setDefaultTimeout(45_000);
 const button = (name) => page.getByRole('button', { name, exact: true });
 const menu = page.getByRole('navigation', { name: 'Pages' });
 const open = (name) => menu.getByRole('link', { name }).click();

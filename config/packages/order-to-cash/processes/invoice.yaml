@@ -157,7 +157,7 @@ actions:
   Credit a line:
     when: "invoice_rests(entity.status) && invoice.back == 0 && creditable(invoice.erp, invoice.credited) > 0 && size(list_creditable_lines(invoice)) > 0"
     command: invoice.credit
-    ask: {line: {label: Line, choices: list_creditable_lines(invoice)}, quantity: Quantity, reason: Reason}
+    ask: {line: {label: Line, choices: list_creditable_lines(invoice)}, quantity: {label: Quantity, type: number}, reason: Reason}
     confirm:
       books: [write_credit, pay_back, book_refund]
       amount: "credit_line(invoice, data.line, data.quantity).amount"
