@@ -201,6 +201,12 @@ impl BankTransfer<'_> {
             Some(MentionStrength::Part) => is_same(one) && count_digits(one) >= 3,
             strength => strength == Some(MentionStrength::Whole),
         });
+        // A text may also name an invoice in order to say that it is not paid.
+        if let [only] = select(&|one| one.open == self.amount.amount && one.mention.is_some())[..]
+            && clear.contains(&only)
+        {
+            return vec![only];
+        }
         let has_no_words = self.runs.iter().all(TextRun::is_digits);
         let likely = select(&|one| {
             one.strength().is_some_and(|how| how > MentionStrength::Bare || is_same(one) || has_no_words)

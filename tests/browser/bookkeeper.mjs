@@ -10,6 +10,7 @@ page.setDefaultTimeout(45_000);
 const button = (name) => page.getByRole('button', { name, exact: true });
 const menu = page.getByRole('navigation', { name: 'Pages' });
 const open = (name) => menu.getByRole('link', { name }).click();
+const confirm = (name) => page.getByRole('button', { name }).last().click();
 const see = (text) => page.getByText(text).first().waitFor();
 
 const inspect = (name) => inspectPage(page, name);
@@ -86,11 +87,11 @@ const steps = {
       await page.getByLabel('Quantity').fill('1');
     });
     await see(/It has €1\.18 of tax/);
-    await button('Credit a line').click();
+    await confirm('Credit a line');
     await see(/4 × BOOK/);
     await inspect('invoice');
     await act(given.unpaid, 'Write off', async () => {});
-    await button('Write off').click();
+    await confirm('Write off');
   },
 
   async sign() {

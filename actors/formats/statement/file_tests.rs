@@ -286,6 +286,20 @@ fn an_unknown_layout_is_refused_with_a_proposal_that_reads_it() {
 }
 
 #[test]
+fn a_proposal_takes_the_account_by_its_number_and_finds_a_column_without_a_name() {
+    let text = "Bezeichnung Auftragskonto;Nummer Auftragskonto;Buchungstag;Verwendungszweck;Währung;Umsatz; \n\
+        Giro;DE02120300000000202051;30.12.2026;Rent;EUR;59,90;S\nGiro;DE02120300000000202051;31.12.2026;INV-6;EUR;93,36;H\n";
+    let Err(StatementError::UnknownLayout(proposal)) = read_with(&[], text.as_bytes(), None) else {
+        panic!("it is unknown")
+    };
+    let file = read_with(&[&proposal.to_yaml("house")], text.as_bytes(), None).unwrap();
+    assert_eq!(
+        list(&file, "account amount"),
+        ["DE02120300000000202051 -59.90", "DE02120300000000202051 93.36"]
+    );
+}
+
+#[test]
 fn a_file_that_fits_two_accounts_needs_its_own_named() {
     let banks = ["{bank: main, like: chase, account: 111}", "{bank: savings, like: chase, account: 222}"];
     let read = |account| read_with(&banks, SAMPLES[7].1.as_bytes(), account);

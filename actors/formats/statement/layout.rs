@@ -299,7 +299,11 @@ impl BankLayout {
 
     /// Returns true if it describes a file with these folded column names. Our own layout allows no others, since one may mark debits.
     pub(super) fn fits(&self, names: &[String]) -> bool {
-        let is_read = |name: &String| name.is_empty() || self.columns.values().any(|own| own.contains(name));
+        let is_read = |name: &String| {
+            name.is_empty()
+                || name.strip_prefix("column").is_some_and(|place| place.parse::<u32>().is_ok())
+                || self.columns.values().any(|own| own.contains(name))
+        };
         if self.known_by.is_empty() {
             return self.columns.values().all(|own| own.iter().any(|name| names.contains(name)));
         }

@@ -14,7 +14,7 @@ use super::layout::{
 };
 use super::table::beginning::{TableBeginning, find_title_account};
 use super::table::cells::{DayReader, is_day, read_amount};
-use super::table::row::get_cell;
+use super::table::row::{get_cell, name_columns};
 use crate::{FormatError, shorten};
 
 /// The rows that a proposal shows.
@@ -43,7 +43,7 @@ const HINTS: [(&str, &[&str]); 12] = [
             "kontonummeriban",
         ],
     ),
-    ("account", &["auftragskonto", "ownaccount"]),
+    ("account", &["ibanauftragskonto", "auftragskonto", "ownaccount"]),
     (
         "name",
         &[
@@ -157,6 +157,8 @@ impl SampledColumn<'_> {
             }
             "amount" | "balance" => !self.cells.is_empty() && self.cells.iter().all(|cell| is_amount(cell)),
             "credit" | "debit" => self.cells.iter().all(|cell| is_amount(cell)),
+            // A title such as "Current account" would make it another account than that of the same bank's camt.
+            "account" => self.cells.iter().all(|cell| cell.bytes().filter(u8::is_ascii_digit).count() >= 6),
             _ => true,
         }
     }
@@ -173,18 +175,23 @@ impl SampledColumn<'_> {
 
 impl LayoutProposal {
     fn guess(rows: &[Row], header: usize) -> Self {
-        let (names, data) = (list_cells(&rows[header]), &rows[header + 1..]);
+        let (names, data) = (name_columns(&rows[header]), &rows[header + 1..]);
         // The last row may be cut off, or be a total.
         let data: Vec<&Row> =
             data.iter().filter(|row| list_cells(row).iter().any(|cell| is_day(cell))).collect();
-        let sample = |(place, name): (usize, &&'_ str)| {
-            let cells = data.iter().map(|row| get_cell(row, place)).filter(|cell| !cell.is_empty());
-            (!name.is_empty())
-                .then(|| SampledColumn { name: get_cell(&rows[header], place), cells: cells.collect() })
-        };
-        let mut left: Vec<SampledColumn<'_>> = names.iter().enumerate().filter_map(sample).collect();
+        let list_column =
+            |place| data.iter().map(move |row| get_cell(row, place)).filter(|cell| !cell.is_empty());
+        let is_used =
+            |place| !get_cell(&rows[header], place).is_empty() || list_column(place).next().is_some();
+        let used = names.iter().enumerate().filter(|(place, _)| is_used(*place));
+        let mut left: Vec<_> =
+            used.map(|(place, name)| SampledColumn { name, cells: list_column(place).collect() }).collect();
         let mut proposal = Self {
-            names: names.iter().map(|name| shorten(name)).collect(),
+            names: names
+                .iter()
+                .enumerate()
+                .map(|(place, name)| if is_used(place) { shorten(name) } else { String::new() })
+                .collect(),
             sample: data
                 .iter()
                 .take(SAMPLE_ROWS)

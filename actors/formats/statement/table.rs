@@ -11,7 +11,7 @@ use syncline_model::document::rows::{Row, RowFormat, RowSplitter};
 
 use self::balances::{BalancedRun, put_oldest_first, split_runs};
 use self::beginning::{TableBeginning, find_title_account};
-use self::row::{EntryReader, TableEntry, get_cell};
+use self::row::{EntryReader, TableEntry, get_cell, name_columns};
 use super::layout::{BankLayout, BookingStatus, fold_word, list_shipped};
 use super::{
     BankBalance, BankStatement, LINES_MAX, StatementError, StatementFile, StatementKind, normalize_account,
@@ -56,7 +56,7 @@ fn find_header<'b, 'l>(
         .iter()
         .flat_map(|one| one.rows.iter().enumerate().map(move |(place, row)| (one, place, row)));
     rows.find_map(|(beginning, place, row)| {
-        let names = fold_names(row);
+        let names: Vec<_> = name_columns(row).iter().map(|name| fold_word(name)).collect();
         let fitting: Vec<_> = layouts.iter().copied().filter(|layout| layout.fits(&names)).collect();
         (!fitting.is_empty()).then_some((beginning, place, fitting))
     })

@@ -8,7 +8,6 @@ use syncline_actors::process::{Catalog, Process};
 use syncline_connector::contract::ConnectorDef;
 use syncline_expr::subscription::Subscription;
 use syncline_ingress::source::SourceDef;
-use syncline_model::document::Problem;
 
 use super::Loader;
 
@@ -28,15 +27,6 @@ impl Loader<'_> {
             let speaks =
                 |source: &&SourceDef| find_system(source, subscription, connectors) == &*subscription.system;
             let own: Vec<&SourceDef> = sources.values().filter(sends_to_kind).filter(speaks).collect();
-            if let Some(source) = own.first().filter(|_| subscription.read.is_none()) {
-                let message = format!(
-                    "`{}` reports edits of {}, but its record is not read before a write, so an edit may be lost",
-                    source.name, subscription.system
-                );
-                let problem =
-                    Problem::warning(subscription.place.clone(), format!("subscribes.{kind}"), message);
-                self.reader.note(problem.fix("add `read:` with an operation that returns the record"));
-            }
             let polled = own.iter().filter(|source| source.poll.is_some());
             let linked = Subscription {
                 sources: own.iter().map(|source| source.name.clone()).collect(),

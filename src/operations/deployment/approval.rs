@@ -281,6 +281,19 @@ impl OperationsService {
         Ok(())
     }
 
+    /// Describes an edit from the console that waits for approval, unless it has this hash.
+    pub(super) async fn find_other_edit(&self, hash: &str) -> Result<Option<String>, Refusal> {
+        for head in self.read_review_heads().await? {
+            if !head.ended && DeploymentKind::of(head.entity.key()) == DeploymentKind::Edits {
+                let StoredReview { state, proposal, .. } = self.load_review(&head.entity).await?;
+                if state.ending.is_none() && proposal.hash != hash {
+                    return Ok(Some(format!("{}, by {}", proposal.by.act.reason, proposal.by.act.by)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     /// Ends the deployments that were to replace other files than those in force. If that fails, the next look at them does it.
     async fn settle_reviews(&self) {
         for head in self.read_review_heads().await.unwrap_or_default() {

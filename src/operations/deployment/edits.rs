@@ -180,6 +180,12 @@ impl OperationsService {
             former_hash: hash_edits(&former),
             former_files: pack(&former)?,
         };
+        // Both would replace the same list, so approving one would discard the other.
+        if let Some(waiting) = self.find_other_edit(&change.hash).await? {
+            return Err(Refusal::Conflict(format!(
+                "another edit waits for approval, and must be decided first: {waiting}"
+            )));
+        }
         let draft = self.check_change(who, rules, change, (&reason, false)).await?;
         self.submit_draft(who, draft).await
     }

@@ -80,12 +80,15 @@ def fill(site):
     site.add_partner("Peter Schmidt", "Ring 1", "04109", "Leipzig", phone="+49 341 111111")
     site.add_party("Peter Schmidt", None, ("Markt 7", "04109", "Leipzig"))
     taxes = {row["name"]: row["id"] for row in site.odoo.search("account.tax", [["type_tax_use", "=", "sale"]], "name")}
+    values = {"name": "19% included", "amount": 19, "type_tax_use": "sale", "price_include_override": "tax_included"}
+    gross = site.odoo.call("account.tax", "create", values)
     [hours] = site.odoo.call("uom.uom", "search", [["name", "=", "Hours"]])
     for sku, values in {
         "NOVEL": {"taxes_id": [[6, 0, [taxes["7%"]]]]},
         "ADVICE": {"type": "service", "uom_id": hours},
         "mug": {"name": "Mug"},
         "PART": {"sale_ok": False},
+        "GROSS": {"taxes_id": [[6, 0, [gross]]]},
     }.items():
         site.odoo.call("product.product", "create", {"name": sku, "default_code": sku, "list_price": 11.0} | values)
     site.erp.add_products(
@@ -116,7 +119,7 @@ def site(tmp_path_factory):
             overlay(site.integration.folder, "connectors", system, limits={"concurrency": 1, "rate": "1000/s"})
             for kind in ("customers", "items"):
                 overlay(site.integration.folder, "sources", f"{system}_{kind}", poll={"every": "20m"})
-            site.integration.check(system)
+        site.integration.check("tryton")
         with site.node:
             site.plan = site.sync("plan", "customer")["plan"]
             site.browse("plan")
@@ -174,6 +177,26 @@ def test_addresses_and_contacts_travel_both_ways(site):
     assert (list_people("Neu GmbH"), site.list_questions()) == ([], {})
 
 
+def test_no_site_overwrites_another_and_namesakes_stay_two_people(site):
+    north, south = ("Nordweg 1", "20095", "Hamburg"), ("Südweg 2", "80331", "München")
+    firm = site.add_partner("Filialen AG", *OFFICE, is_company=True)
+    for email in ("one@example.test", "two@example.test"):
+        site.add_partner("Tom Müller", parent_id=firm, email=email)
+    for place in (north, south):
+        site.add_partner(False, *place, parent_id=firm, type="delivery")
+    site.poll()
+    [party] = site.tryton.find("party.party", name="Filialen AG")
+    place = dict(zip(("street", "postal_code", "city"), south, strict=True), party=party, delivery=True)
+    site.tryton.call("party.address.create", [place])
+    [second] = site.tryton.find("party.contact_mechanism", name="Tom Müller (2)")
+    site.tryton.call("party.contact_mechanism.write", [second], {"value": "new@example.test"})
+    site.poll()
+    people = sorted(site.odoo.search("res.partner", [["name", "=", "Tom Müller"]], "email"), key=lambda row: row["id"])
+    assert [row["email"] for row in people] == ["one@example.test", "new@example.test"]
+    assert (site.list_in_odoo("Filialen AG"), site.list_in_tryton("Filialen AG")) == ([OFFICE, north, south], [OFFICE, south])
+    assert site.list_questions() == {}
+
+
 def test_a_new_street_here_and_a_new_town_there_are_one_conflict(site):
     [moved] = site.odoo.call("res.partner", "search", [["name", "=", "Moved GmbH"]])
     site.odoo.call("res.partner", "write", [moved], {"street": "Hafen 5"})
@@ -206,8 +229,9 @@ def test_a_change_is_undone_on_the_customers_page(site):
 
 def test_an_item_arrives_with_its_price_tax_type_and_unit(site):
     assert site.item_plan["left_out"]["odoo: products that cannot be sold"] >= 1
+    assert site.item_plan["left_out"]["odoo: products whose price includes tax"] == 1
     fields = "code", "type", "list_price_used", "default_uom.symbol", "account_category.name"
-    rows = site.search("product.product", [["code", "in", ["NOVEL", "ADVICE", "mug", "MUG"]]], *fields)
+    rows = site.search("product.product", [["code", "in", ["NOVEL", "ADVICE", "mug", "MUG", "GROSS"]]], *fields)
     assert {
         row["code"]: (
             row["type"],

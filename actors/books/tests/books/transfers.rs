@@ -91,6 +91,14 @@ fn a_date_is_never_a_number_and_an_equal_amount_never_overrules_another_payer() 
 }
 
 #[test]
+fn of_two_named_invoices_the_one_with_just_that_amount_is_paid() {
+    let books = [open("INV-0004", "Acme GmbH", 11410), open("INV-0009", "Acme GmbH", 12955)];
+    let text = "INV-0004 is disputed. Payment for INV-0009";
+    assert_eq!(pay(&books, "Acme GmbH", text, 12955), ["INV-0009"]);
+    assert_eq!(pay(&books, "Acme GmbH", text, 20000), ["INV-0004", "INV-0009"]);
+}
+
+#[test]
 fn names_are_the_same_only_if_one_has_all_words_of_the_other() {
     for (payer, customer, relation) in [
         ("MUELLER, JOERG", "Jörg Müller", "same"),

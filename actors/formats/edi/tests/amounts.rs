@@ -68,6 +68,12 @@ fn a_price_is_that_of_one_unit_whatever_its_basis() {
 }
 
 #[test]
+fn a_trade_discount_multiplies_the_price_of_its_line() {
+    let order = read_850("PO1*1*4*EA*25.00*SR~CTP******DIS*.6~");
+    assert_eq!(first_line(&order).get("amount"), Some(&json("60")));
+}
+
+#[test]
 fn an_order_that_is_sent_on_keeps_its_amounts() {
     let mut order = read_850("SAC*C*D240***500~PO1*1*5000*EA*42.00*TP~SAC*A*C310****3*10~").value;
     let envelope = r#"{"type":"850","sender":"A","receiver":"B","control":1,"time":"2026-12-01"}"#;
@@ -161,7 +167,7 @@ fn a_value_is_read_or_ignored_with_a_reason_or_holds_its_document() {
     for (segments, reason) in [
         (
             "PO1*1*10*EA*1~CTP**RES*2***DIS*.9~",
-            "does not read `CTP.6` in segment 4, `CTP.7` in segment 4, which",
+            "must be the only one, and a discount (DIS) on the price of its line",
         ),
         ("PO1*1*10*EA*1~PO3*PC***2~", "does not read `PO3` in segment 4,"),
         ("CTP**RES*2~PO1*1*10*EA*1~", "does not read `CTP` in segment 3,"),

@@ -37,6 +37,16 @@ pub(in crate::statement) fn get_cell(row: &Row, place: usize) -> &str {
     row.cells.get(place).and_then(Option::as_deref).unwrap_or_default().trim()
 }
 
+/// Returns the names of a table's columns. One without a name is called by its place: `column 7`.
+pub(in crate::statement) fn name_columns(header: &Row) -> Vec<String> {
+    let name = |place| {
+        Some(get_cell(header, place))
+            .filter(|name| !name.is_empty())
+            .map_or_else(|| format!("column {}", place + 1), str::to_owned)
+    };
+    (0..header.cells.len()).map(name).collect()
+}
+
 /// Returns the bank's id of a row. A spreadsheet saves 000471 as 471, and may add `.0`.
 fn clean_id(cell: &str) -> &str {
     let number = cell.strip_suffix(".0").unwrap_or(cell);
@@ -57,7 +67,7 @@ fn to_key(id: &str) -> String {
 impl<'r> EntryReader<'r> {
     pub(super) fn new(layout: &'r BankLayout, header: &'r Row) -> Self {
         let names: Vec<&str> = (0..header.cells.len()).map(|place| get_cell(header, place)).collect();
-        let folded: Vec<String> = names.iter().map(|name| fold_word(name)).collect();
+        let folded: Vec<String> = name_columns(header).iter().map(|name| fold_word(name)).collect();
         let locate = |own: &Vec<String>| -> Vec<usize> {
             own.iter().filter_map(|name| folded.iter().position(|other| other == name)).collect()
         };
@@ -128,7 +138,8 @@ impl<'r> EntryReader<'r> {
         }
         let width = self.names.iter().rposition(|name| !name.is_empty()).map_or(0, |last| last + 1);
         let needed = self.places.values().flatten().max().map_or(0, |last| last + 1);
-        if row.cells.len() < needed || (width..row.cells.len()).any(|place| !get_cell(row, place).is_empty())
+        if row.cells.len() < needed
+            || (width.max(needed)..row.cells.len()).any(|place| !get_cell(row, place).is_empty())
         {
             return Err(format!(
                 "it has {} cells, but there are {width} columns: is a quote missing?",

@@ -14,7 +14,13 @@ functions:
     returns: [{value: text, label: text}]
     is: >-
       default(invoice.lines, []).transformList(i, line, has(line.tax) && line.net > 0 && !has(line.liability)
-      && default(invoice.lines_credited[string(i + 1)], 0) < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency)})
+      && default(invoice.lines_credited[string(i + 1)], 0) < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency)
+      + describe_credited(default(invoice.lines_credited[string(i + 1)], 0))})
+
+  describe_credited:
+    takes: {quantity: number}
+    returns: text
+    is: "quantity == 0 ? '' : ', of which ' + string(quantity) + ' credited'"
 
   credit_line:
     takes: {invoice: invoice_progress, place: text, quantity: number}

@@ -6,7 +6,8 @@ use syncline_api::LayoutProposal;
 use super::StatementForm;
 
 /// The roles that the form asks for. The others are kept as they were proposed.
-const ROLES: [(&str, &str); 9] = [
+const ROLES: [(&str, &str); 10] = [
+    ("account", "Or: column with the account"),
     ("date", "Booking day"),
     ("amount", "Amount"),
     ("credit", "Or: money in"),

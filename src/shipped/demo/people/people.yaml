@@ -1,2 +1,2 @@
-# `anna` is the buyer who edits suppliers. Commands from this machine count as `boris`, the treasury, who is also in the chat.
-people: {anna: [], boris: [local, U07BORIS]}
+# `anna` is the buyer who edits suppliers. `boris`, the treasury, is also in the chat.
+people: {anna: [], boris: [U07BORIS]}

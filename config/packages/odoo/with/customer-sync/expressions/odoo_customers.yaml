@@ -17,6 +17,13 @@ expressions:
   odoo_within(row, type): "row.children.filter(one, one.active && one.type == type && !one.is_company)"
   odoo_billing(row): "(odoo_within(row, 'invoice') + [row])[0]"
   odoo_shipping(row): "(odoo_within(row, 'delivery') + [row])[0]"
+  odoo_has_sites(row): "size(odoo_within(row, 'delivery')) > 1"
+
+  # People of one name are told apart by their order: "Ann Lee (2)".
+  odoo_people(row): >-
+    cel.bind(all, odoo_within(row, 'contact').filter(one, one.name != false), all.map(one,
+    cel.bind(place, size(all.filter(other, other.name == one.name && other.id <= one.id)), place == 1 ? one : merge(one, {'name': one.name + ' (' + string(place) + ')'}))))
+
   odoo_to_address(row): "to_address(join_street(row.street, row.street2), row.city, row.zip, row.country_code)"
 
   # Duplicating a contact copies its Reference. So the id follows the key as soon as it is known, and a copy has no key.
@@ -31,9 +38,9 @@ expressions:
     row.parent_id != false ? {'left_out': 'people within a company, who travel as its contacts'} : odoo_to_firm(row))
 
   odoo_to_firm(row): >-
-    {'tax_id': row.vat == '/' ? null : to_text(row.vat), 'billing': odoo_to_address(odoo_billing(row)),
-     'shipping': odoo_shipping(row).id == odoo_billing(row).id ? null : odoo_to_address(odoo_shipping(row)),
-     'contact_emails': to_contacts(odoo_within(row, 'contact'), 'email'), 'contact_phones': to_contacts(odoo_within(row, 'contact'), 'phone')}
+    merge({'tax_id': row.vat == '/' ? null : to_text(row.vat), 'billing': odoo_to_address(odoo_billing(row)),
+     'contact_emails': to_contacts(odoo_people(row), 'email'), 'contact_phones': to_contacts(odoo_people(row), 'phone')},
+    odoo_has_sites(row) ? {} : {'shipping': odoo_shipping(row).id == odoo_billing(row).id ? null : odoo_to_address(odoo_shipping(row))})
 
   odoo_list_customer(row): >-
     only_buyers() && row.parent_id == false && row.customer_rank == 0 ? {'id': string(row.id), 'left_out': 'contacts who have bought nothing'}
@@ -50,7 +57,7 @@ expressions:
   # What is written where, each as {id, values}; without an id, it is a new contact within the customer.
   odoo_shipping_edits(row, input, country): >-
     cel.bind(old, odoo_shipping(row), cel.bind(values, odoo_address_values(merge(default(input.shipping, {}), {'id': ''}), country),
-    !is_changed(input, ['shipping']) ? []
+    !is_changed(input, ['shipping']) || odoo_has_sites(row) ? []
     : old.id == odoo_billing(row).id ? (has_address(default(input.shipping, {})) ? [{'values': merge(values, {'type': 'delivery'})}] : [])
     : [{'id': old.id, 'values': has_address(default(input.shipping, {})) || old.id == row.id ? values : {'active': false}}]))
 
@@ -64,6 +71,6 @@ expressions:
     : [{'values': merge(values, {'name': to_contact_name(key), 'type': 'contact'})}])
 
   odoo_contact_edits(row, input): >-
-    cel.bind(people, index_by(odoo_within(row, 'contact').filter(one, one.name != false).map(one, merge(one, {'key': to_contact_key(one.name)})), 'key'),
+    cel.bind(people, index_by(odoo_people(row).map(one, merge(one, {'key': to_contact_key(one.name)})), 'key'),
     flatten(distinct(keys(default(input.contact_emails, {})) + keys(default(input.contact_phones, {})))
     .map(key, odoo_contact_edit(input, key, default(people[key][0], {})))))

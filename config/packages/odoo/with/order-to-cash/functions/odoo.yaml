@@ -103,7 +103,9 @@ functions:
         row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()
         && (has(customer.id) || default(or_null(default(row.zip, null)), '') == default(customer.address.postal_code, ''))
       is_firm: "default(customer.company, false)"
-      has_email: "or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()"
+      # One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
+      is_other: "default(or_null(row.ref), '').matches('^[0-9a-f]{16}$') && default(or_null(row.name), '').lower() != customer.name.trim().lower()"
+      has_email: "!is_other && or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()"
     is: >-
       (row.ref == reference ? 32 : 0) + (vat != null && odoo_vat(row.vat) == vat ? 16 : 0) + (is_firm && is_namesake ? 8 : 0)
       + (has_email && !(is_firm && has(customer.id)) ? 4 : 0) + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)

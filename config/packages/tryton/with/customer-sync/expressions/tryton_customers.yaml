@@ -19,6 +19,8 @@ expressions:
   tryton_billing(party): "tryton_first(party.addresses.filter(one, tryton_is_set(default(one.invoice, false))) + party.addresses)"
   tryton_shipping(party): "tryton_first(party.addresses.filter(one, tryton_is_set(default(one.delivery, false))) + party.addresses)"
   tryton_own_shipping(party): "tryton_shipping(party).filter(one, one.id != tryton_billing(party)[0].id)"
+  # Several delivery addresses are sites, of which a write might hit the wrong one. So they are neither read nor written.
+  tryton_has_sites(party): "size(party.addresses.filter(one, tryton_is_active(one) && tryton_is_set(default(one.delivery, false)))) > 1"
   tryton_to_address(rows): >-
     cel.bind(one, default(rows[0], {}), to_address(default(one.street, null), default(one.city, null), default(one.postal_code, null), default(one.country.code, null)))
 
@@ -42,16 +44,17 @@ expressions:
 
   tryton_to_customer(party): >-
     cel.bind(all, [[party], party.identifiers, party.contact_mechanisms, party.addresses],
+    merge(tryton_has_sites(party) ? {} : {'shipping': tryton_to_address(tryton_own_shipping(party))},
     {'id': string(party.id), 'revision': tryton_revision(all), 'changed_at': tryton_changed_at(flatten(all)),
      'key': default(tryton_marker(party).map(one, read_marker(one.code))[0], null),
      'name': to_text(party.name),
      'email': to_text(default(tryton_contact(party, 'email')[0].value, null)),
      'phone': to_text(default(tryton_contact(party, 'phone')[0].value, null)),
      'tax_id': default(tryton_tax(party).map(one, one.type == null ? one.code.substring(7) : tryton_tax_id(one.type, one.code_compact))[0], null),
-     'billing': tryton_to_address(tryton_billing(party)), 'shipping': tryton_to_address(tryton_own_shipping(party)),
+     'billing': tryton_to_address(tryton_billing(party)),
      'contact_emails': to_contacts(tryton_people(party, 'email'), 'value'), 'contact_phones': to_contacts(tryton_people(party, 'phone'), 'value'),
      'archived': !tryton_is_active(party),
-     'merged_into': party.replaced_by == null ? null : string(party.replaced_by)})
+     'merged_into': party.replaced_by == null ? null : string(party.replaced_by)}))
 
   # Tryton checks a tax number by its type. Only a VAT number of the EU shows its type; others get a label instead, unless they have one.
   tryton_tax_values(old, tax_id): >-
@@ -68,7 +71,7 @@ expressions:
   # The first address serves every use that no other has. So a new delivery address needs one for invoices before it.
   tryton_put_shipping(party, input, country): >-
     cel.bind(old, tryton_own_shipping(party), cel.bind(values, tryton_address_values(merge(default(input.shipping, {}), {'id': ''}), country),
-    !is_changed(input, ['shipping']) ? [] : !has_address(default(input.shipping, {})) ? tryton_put(old, null) : size(old) > 0 ? tryton_put(old, values)
+    !is_changed(input, ['shipping']) || tryton_has_sites(party) ? [] : !has_address(default(input.shipping, {})) ? tryton_put(old, null) : size(old) > 0 ? tryton_put(old, values)
     : (size(tryton_billing(party)) > 0 ? tryton_put(tryton_billing(party), {'delivery': false}) : is_changed(input, address_members()) ? [] : [['create', [{}]]])
     + [['create', [merge(values, {'delivery': true})]]]))
 

@@ -79,7 +79,9 @@ functions:
     returns: party
     let:
       address: "coalesce(vendure_address(order.billingAddress), vendure_address(order.shippingAddress), null)"
-      is_firm: "or_null(default(order.billingAddress.company, null)) != null"
+      # Without a billing address, the invoice goes to that for shipping.
+      firm: "or_null(vendure_address(order.billingAddress) == null ? default(order.shippingAddress.company, null) : default(order.billingAddress.company, null))"
+      is_firm: "firm != null"
       has_account: "default(order.customer.user, null) != null || system_name() in systems_of('customer-sync')"
     is:
       id: "has_account && !is_firm ? default(order.customer.id, null) : null"
@@ -87,7 +89,7 @@ functions:
       email: "default(order.customer.emailAddress, null)"
       address: address
       name: >-
-        coalesce(or_null(default(order.billingAddress.company, null)),
+        coalesce(firm,
         or_null(default(order.customer.firstName, '') + ' ' + default(order.customer.lastName, '')), address.name, order.customer.emailAddress)
 
   # An order is in the default channel and, if it was placed in another, in that one.

@@ -4,7 +4,8 @@
 # creates has its key as Reference. One that is deleted elsewhere is archived here. Odoo cannot refuse a write to a record that has changed,
 # so an edit of the same field in the moment between Syncline's reading and its write is overwritten.
 #
-# Of several invoice or delivery addresses, the oldest travels. A contact person who is removed elsewhere stays, without email address and phone.
+# Of several invoice addresses, the oldest travels. Several delivery addresses are sites: they are neither read nor written. A contact
+# person who is removed or renamed elsewhere stays, without email address and phone.
 #
 # Run against Odoo 19 (scripts/real-sync --erp odoo). Facts about Odoo come from that version's source.
 

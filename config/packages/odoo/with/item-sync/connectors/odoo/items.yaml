@@ -57,7 +57,12 @@ operations:
         call: search
         with: {model: "'product.product'", domain: "[['id', '=', int(input.id)], odoo_with_archived()]", fields: "['product_variant_count']"}
         expect:
-          - {that: "result.rows.all(row, row.product_variant_count <= 1)", else: "'several variants share this value in Odoo: change them there'"}
+          - {that: "result.rows.all(row, row.product_variant_count <= 1)", else: "input.sku + ' shares name, price, tax, type and unit with other variants in Odoo: change them there'"}
+      gross:
+        when: "sync_prices() && is_changed(input, ['price'])"
+        call: search
+        with: {model: "'product.product'", domain: "[['id', '=', int(input.id)], ['taxes_id.price_include', '=', true]]", fields: "['id']"}
+        expect: [{that: "size(result.rows) == 0", else: "'the price of ' + input.sku + ' includes tax in Odoo: change it there'"}]
       kind: {call: find_item_kind, with: input}
       written:
         call: write
@@ -113,9 +118,9 @@ operations:
         with:
           model: "'product.product'"
           domain: input.domain
-          fields: "['default_code', 'name', 'lst_price', 'active', 'write_date', 'sale_ok', 'taxes_id', 'type', 'uom_id', 'product_variant_count']"
+          fields: "['default_code', 'name', 'display_name', 'lst_price', 'active', 'write_date', 'sale_ok', 'taxes_id', 'type', 'uom_id', 'product_variant_count']"
           limit: "200"
-      taxes: {when: "sync_taxes() && size(steps.found.rows) > 0", call: list_sales_taxes}
+      taxes: {when: "(sync_taxes() || sync_prices()) && size(steps.found.rows) > 0", call: list_sales_taxes}
     result: {records: "steps.found.rows.map(row, odoo_to_item(row, default(steps.taxes.rows, []).filter(tax, tax.id in row.taxes_id)))"}
 
 subscribes:

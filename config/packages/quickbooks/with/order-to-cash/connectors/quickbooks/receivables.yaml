@@ -34,12 +34,15 @@ operations:
         result: "result.rows.filter(row, default(row.CurrencyRef.value, input.currency) == input.currency)"
       all: {result: "distinct(default(steps.mailed, []) + default(steps.named, []).filter(row, default(row.CurrencyRef.value, input.currency) == input.currency))"}
       tail: {result: "default(input.customer.tax_id, '').reverse().substring(0, 5).reverse()"}
+      # One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
+      own_mail:
+        result: "default(steps.mailed, []).filter(row, !default(row.Notes, '').matches('[0-9a-f]{16}') || row.DisplayName.lower() == steps.names[0].lower())"
       by_rule:
         result:
           - "steps.known == null ? [] : [steps.known]"
           - "steps.all.filter(row, default(row.Notes, '').contains(quickbooks_mark(input.reference)))"
           - "steps.all.filter(row, size(steps.tail) == 5 && default(row.PrimaryTaxIdentifier, '').endsWith(steps.tail))"
-          - "(default(input.customer.company, false) ? steps.all : default(steps.mailed, [])).filter(row, !default(row.Job, false))"
+          - "(default(input.customer.company, false) ? steps.all : steps.own_mail).filter(row, !default(row.Job, false))"
     result: {best: "(steps.by_rule.filter(some, size(some) > 0) + [[]])[0]", names: steps.names, named: steps.named}
 
   find_customer:

@@ -64,7 +64,7 @@ operations:
           - that: "has(input.price) || !sync_prices() || !is_changed(input, ['price'])"
             else: "'without a price, the item would be free in the shop'"
           - that: "result.row.product.hasOnlyDefaultVariant || !is_changed(input, ['name', 'archived'])"
-            else: "'several variants share this name and status in Shopify: change them there'"
+            else: "input.sku + ' is one of several variants that share this name and status in Shopify: change them there'"
         result: result.row
       variant:
         when: "is_changed(input, sync_prices() ? ['sku', 'price'] : ['sku'])"

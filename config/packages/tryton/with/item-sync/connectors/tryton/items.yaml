@@ -88,7 +88,7 @@ operations:
         expect:
           - {that: "size(result.rows) == 1", else: "'Tryton has no variant with the id ' + input.id"}
           - that: "size(result.rows[0].template.products) == 1 || !is_changed(input, ['name', 'sku', 'tax_rate', 'type', 'unit'])"
-            else: "'several variants share this value in Tryton: change them there'"
+            else: "input.sku + ' is one of several variants that share this value in Tryton: change them there'"
       kind: {call: find_item_kind, with: input}
       written:
         call: call_method

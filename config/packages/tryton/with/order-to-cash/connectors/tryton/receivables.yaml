@@ -33,6 +33,11 @@ operations:
         result: >-
           steps.parties.map(party, (!has(input.customer.id) || party.identifiers.exists(one, one.type == null && one.code.matches('^[0-9a-f]{16}$')))
           && !default(party.addresses, []).exists(one, default(one.postal_code, '') == default(input.customer.address.postal_code, '')), party.id)
+      # One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
+      others:
+        result: >-
+          steps.parties.map(party, party.identifiers.exists(one, one.type == null && one.code.matches('^[0-9a-f]{16}$'))
+          && default(party.name, '').lower() != default(tryton_text(input.customer.name), '').lower(), party.id)
       by_rule:
         result:
           - "steps.parties.map(party, [party, party.identifiers.filter(one, one.type == null && one.code == input.reference)])"
@@ -40,7 +45,7 @@ operations:
             steps.tax_id == null ? []
             : steps.parties.map(party, [party, party.identifiers.filter(one, one.code_compact in tryton_tax_ids(input.customer.tax_id, steps.tax_id))])
           - "steps.parties.map(party, [party, default(party.name, '').lower() == steps.name && !(party.id in steps.namesakes) ? [party] : []])"
-          - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email)])"
+          - "steps.parties.map(party, [party, party.contact_mechanisms.filter(one, one.value.lower() == steps.email && !(party.id in steps.others))])"
     result:
       best: "(steps.by_rule.map(pairs, tryton_best(pairs)).filter(ids, size(ids) > 0) + [[]])[0]"
       rows: steps.parties

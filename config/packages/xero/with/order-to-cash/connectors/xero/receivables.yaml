@@ -34,6 +34,8 @@ operations:
           page_size: 1000
         result: result.rows
       active: {result: "default(steps.contacts, []).filter(one, one.ContactStatus == 'ACTIVE')"}
+      # One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
+      others: {result: "steps.active.filter(one, default(one.ContactNumber, '').matches('^[0-9a-f]{16}$') && one.Name.lower() != steps.wanted.name.lower())"}
       rules:
         when: "steps.known == null"
         result:
@@ -41,7 +43,7 @@ operations:
           taxed: "steps.active.filter(one, steps.wanted.tax_id != null && default(one.TaxNumber, '').upper() == steps.wanted.tax_id.upper())"
           alike: >-
             steps.active.filter(one, default(input.customer.company, false) ? one.Name.lower() == steps.wanted.name.lower()
-            : steps.wanted.email != null && default(one.EmailAddress, '').lower() == steps.wanted.email.lower())
+            : steps.wanted.email != null && default(one.EmailAddress, '').lower() == steps.wanted.email.lower() && !(one in steps.others))
     result:
       wanted: steps.wanted
       is_name_taken: "steps.active.exists(one, one.Name.lower() == steps.wanted.name.lower())"
