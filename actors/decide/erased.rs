@@ -41,7 +41,7 @@ impl Draft<'_> {
             Body::Event(event) => {
                 if *event.name != *MISSING && self.state.exceptions.len() < EXCEPTIONS_MAX {
                     let summary = format!(
-                        "`{}` from {} arrived after this record was erased, and had no effect. Handle it in that system, mark this as done, and erase the person again: the message is readable until then",
+                        "`{}` from {} arrived after this record was erased, and had no effect. Its personal data is erased too. Handle it in that system, and mark this as done",
                         event.name, envelope.source
                     );
                     self.report_after_erasure(summary);

@@ -7,9 +7,13 @@ use syncline_model::builtin::letter;
 use syncline_model::entity::Step;
 use syncline_model::envelope::{Action, Body, Command, Event, Intervention, Outcome};
 use syncline_model::hash::Hash;
+use syncline_model::people::sender;
 use syncline_model::value::Value;
 
 use super::Draft;
+
+/// Crockford's base 32, which has no letters that look like digits.
+const REFERENCE_DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /// The part of the scope that comes from the message being processed.
 #[derive(Debug, Default, Clone)]
@@ -152,6 +156,7 @@ impl<'d> Draft<'d> {
         };
         Value::map([
             ("id", Value::from(id)),
+            ("reference", self.make_reference(id, source, payload.message.is_some())),
             ("source", Value::from(source)),
             ("type", Value::from(name)),
             ("correlation_id", Value::from(&*self.envelope.correlation_id)),
@@ -159,6 +164,21 @@ impl<'d> Draft<'d> {
             ("choice", choice),
             ("person", self.find_person().map_or(Value::Null, |person| Value::from(&**person))),
         ])
+    }
+
+    /// Returns a short text that is the same whenever a sender repeats a message, and stands for no other one, even after a restore. The
+    /// ids of outcomes and timers are made of record numbers, which a restore gives out again, so their time counts too.
+    fn make_reference(&self, id: &str, source: &str, was_deferred: bool) -> Value {
+        let is_counted = !was_deferred && matches!(self.envelope.body, Body::Outcome(_) | Body::Timer(_));
+        let at = if is_counted { self.envelope.at.0 } else { 0 };
+        let named = format!("{}\n{}\n{id}\n{at}", self.envelope.subject, sender::system(source));
+        let bytes = Hash::of(named.as_bytes()).0;
+        Value::from(
+            bytes[..12]
+                .iter()
+                .map(|byte| char::from(REFERENCE_DIGITS[usize::from(byte % 32)]))
+                .collect::<String>(),
+        )
     }
 
     /// Returns the id of a sender without the region of the process, as the process itself writes ids.

@@ -14,6 +14,9 @@ mod change;
 
 pub use change::{ApprovedChange, ProposedChange};
 
+/// Stands for an erased text.
+pub const ERASED: &str = "[erased]";
+
 /// A message to one entity. Attribute names follow CloudEvents 1.0.2 and its correlation extension.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Envelope {

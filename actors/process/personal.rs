@@ -6,15 +6,13 @@ use syncline_expr::{Expr, Names, Scope, reading};
 use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Item, Spanned, YamlNode};
 use syncline_model::entity::State;
+pub use syncline_model::envelope::ERASED;
 use syncline_model::id::EntityId;
 use syncline_model::ownership::root;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
 use super::{Field, Process};
-
-/// Stands for an erased text.
-pub const ERASED: &str = "[erased]";
 
 /// The program's event that tells an entity of an erasure in its data.
 pub const ERASURE_EVENT: &str = "personal_data.erased";

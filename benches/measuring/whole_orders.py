@@ -26,7 +26,7 @@ harness: Any = import_module("benches.measuring.harness")  # It has no types.
 
 # The customer's backlog is that of the first releases' files.
 CONFIG: Path = harness.ROOT / "config"
-SECRETS = {f"SYNCLINE_{source}_SECRET": harness.SECRET for source in ("WEBSHOP", "CRM", "WAREHOUSE", "BANK")}
+SECRETS = {f"SYNCLINE_{source}_SECRET": harness.SECRET for source in ("WEBSHOP", "OFFICE", "CRM", "WAREHOUSE", "BANK")}
 SENDERS = 16
 # A run fails if the simulated systems get no call for this long.
 PATIENCE_SECONDS = 180

@@ -237,6 +237,20 @@ tests:
               summary: Nodes are running but do not all see each other
               runbook: docs/runbooks.md#synclinenodescutoff
 
+  - name: a node that is down raises a ticket, unless it restarts at once
+    interval: 1m
+    input_series:
+      - {series: 'syncline_cluster_nodes_down{instance="a"}', values: '0 1 0 0 1x10'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: SynclineNodeDown, exp_alerts: []}
+      - eval_time: 8m
+        alertname: SynclineNodeDown
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: A node has crashed or cannot be reached
+              runbook: docs/runbooks.md#synclinenodedown
+
   - name: an archive that keeps failing opens a ticket
     interval: 1m
     input_series:

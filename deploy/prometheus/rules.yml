@@ -122,6 +122,13 @@ groups:
         annotations:
           summary: Some shards have no node, so their messages are refused
           runbook: docs/runbooks.md#synclineshardsunserved
+      - alert: SynclineNodeDown
+        expr: min(syncline_cluster_nodes_down) > 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: A node has crashed or cannot be reached
+          runbook: docs/runbooks.md#synclinenodedown
       - alert: SynclineNodesCutOff
         expr: min(syncline_cluster_members) < count(syncline_cluster_members)
         for: 5m

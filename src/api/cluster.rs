@@ -15,6 +15,12 @@ pub struct ClusterInfo {
     /// Nodes that are up, as seen by the node that answers; empty if the nodes do not communicate with each other.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<MemberInfo>,
+    /// Nodes that have crashed or cannot be reached. One that stopped in order is not listed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub down: Vec<String>,
+    /// The settings in which other nodes differ from the one that answers, although they must not.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mismatches: Vec<String>,
     /// The nodes that hold shards.
     pub holders: Vec<HolderInfo>,
     /// Number of shards that no node holds.
@@ -100,6 +106,14 @@ pub enum OverrideRequest {
         #[schemars(pattern(crate::patterns::NOT_BLANK))]
         reason: String,
     },
+    /// Stops listing a node that is down and will not come back.
+    Forget {
+        /// The node.
+        node: String,
+        /// The reason.
+        #[schemars(pattern(crate::patterns::NOT_BLANK))]
+        reason: String,
+    },
     /// Moves a shard to a node and keeps it there as long as the node may hold it.
     Move {
         /// The shard.
@@ -138,6 +152,7 @@ impl OverrideRequest {
         match self {
             Self::Drain { reason, .. }
             | Self::Undrain { reason, .. }
+            | Self::Forget { reason, .. }
             | Self::Move { reason, .. }
             | Self::Unpin { reason, .. }
             | Self::Pause { reason }

@@ -117,7 +117,7 @@ pub use operate::{Backup, Operate};
 pub use overview::{HeadInfo, RecordCopy, RecordOverview, RouteStepInfo, SystemRecord};
 pub use privacy::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, OperatePrivacy, PersonItem, PersonItemFate,
-    PersonSelection,
+    PersonSelection, SearchProgress,
 };
 pub use proposal::{
     AGENT_RULE, AgentProposal, CommandProposal, CorrectionProposal, DecisionProposal, OperateAgents,

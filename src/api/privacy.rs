@@ -11,7 +11,9 @@ use super::{EvidenceFile, Page, Principal, Refusal};
 /// The operations on a person's data. All are for admins who see every record.
 #[async_trait]
 pub trait OperatePrivacy: Send + Sync {
-    /// Takes one step of an erasure. Reads the whole store; an erasure goes on if the caller leaves.
+    /// Returns how far this node has come in its last search for a person.
+    async fn read_search_progress(&self, who: &Principal) -> Result<SearchProgress, Refusal>;
+    /// Takes one step of an erasure. An erasure goes on if the caller leaves.
     async fn erase(&self, who: &Principal, request: ErasureRequest) -> Result<ErasureReport, Refusal>;
     /// Returns all erasures, the newest first.
     async fn list_erasures(&self, who: &Principal) -> Result<Page<ErasureReport>, Refusal>;
@@ -19,6 +21,15 @@ pub trait OperatePrivacy: Send + Sync {
     async fn sign_receipt(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal>;
     /// Returns a signed file with a person's records, unmasked.
     async fn export_person(&self, who: &Principal, person: PersonSelection) -> Result<EvidenceFile, Refusal>;
+}
+
+/// The progress of a search for a person. The records that a node has indexed before pass quickly, even after a restart.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
+pub struct SearchProgress {
+    /// Number of records that are in the index now.
+    pub checked: u64,
+    /// Number of records in the store.
+    pub total: u64,
 }
 
 /// A person.

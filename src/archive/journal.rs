@@ -154,6 +154,10 @@ impl OutboxStore for ArchivedJournal {
         self.store.depths().await
     }
 
+    async fn read_all_depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
+        self.store.read_all_depths().await
+    }
+
     async fn share(&self, ask: &share::ShareRequest) -> Result<share::Share, Error> {
         self.store.share(ask).await
     }

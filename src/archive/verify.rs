@@ -1,12 +1,13 @@
 //! Verifies a whole archive, and compares it with a store's file. It blocks between its reads, so no running node calls it.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use futures::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use syncline_audit::AuditPublicKey;
+use syncline_base::codec;
 use syncline_journal::Error;
-use syncline_journal::archive::{BlockPlace, EntityBundle};
+use syncline_journal::archive::{ArchivingStore, BlockPlace, EntityBundle};
 use syncline_journal::redb::StoreFile;
 
 use crate::ArchivedJournal;
@@ -19,6 +20,32 @@ const GAP_MAX: u64 = 100;
 
 /// Number of stubs that are written at once.
 const RELINKS: usize = 128;
+
+/// The note that lists, one in each line, the entities that a restore has taken back although the archive has their end.
+pub const FORKS: &str = "archive/forks";
+
+/// Number of forks with a line of their own. The others are named in one.
+const FORKS_MAX: usize = 500;
+
+/// Returns true if an entity is in the store itself, without the last record of its archived copy.
+async fn is_taken_back(store: &dyn ArchivingStore, bundle: &EntityBundle) -> Result<bool, Error> {
+    let (entity, (seq, hash)) = (bundle.entity(), bundle.tip());
+    if store.find_place(entity).await?.is_some() {
+        return Ok(false);
+    }
+    let history = store.load(entity).await?;
+    let stored = history.snapshot.map_or(0, |snapshot| snapshot.seq) + history.tail.len() as u64;
+    if stored != seq {
+        return Ok((1..seq).contains(&stored));
+    }
+    Ok(history.tail.last().is_some_and(|last| codec::record_hash(last).ok() != Some(hash)))
+}
+
+fn list_forks(mut forks: Vec<String>) -> String {
+    let rest = forks.split_off(forks.len().min(FORKS_MAX));
+    forks.extend((!rest.is_empty()).then(|| rest.join("; ")));
+    forks.join("\n")
+}
 
 /// The result of a verification.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -64,10 +91,25 @@ impl<'v> ArchiveVerifier<'v> {
     /// If the archive or the store cannot be read at all.
     pub async fn verify(mut self, store: Option<&StoreFile>) -> Result<ArchiveReport, Error> {
         self.check_chain().await?;
-        let mut intact = HashSet::new();
+        let (mut intact, mut tips, mut forks) = (HashSet::new(), HashMap::new(), BTreeMap::new());
         for (_, seal) in std::mem::take(&mut self.segments) {
-            intact.extend(self.read_entities(&seal).await?.into_iter().map(|(_, place)| place));
+            for (bundle, place) in self.read_entities(&seal).await? {
+                intact.insert(place);
+                let entity = bundle.entity();
+                let stored = store.map(|store| store.find_tip(entity, bundle.tip().0)).transpose()?.flatten();
+                let earlier = tips.insert(entity.clone(), bundle.tip());
+                for (other, tip) in [("an earlier segment", earlier), ("the store", stored)] {
+                    if tip.is_some_and(|tip| !bundle.continues(tip)) {
+                        let fork = format!(
+                            "{entity} has forked, as after a restore: {} and {other} have different histories of it",
+                            seal.name
+                        );
+                        forks.entry(entity.clone()).or_insert(fork);
+                    }
+                }
+            }
         }
+        self.report.problems.extend(forks.into_values());
         let Some(store) = store else { return Ok(self.report) };
         let known = read_known(self.objects, find_noted(&store.read_notes()?)).await;
         self.note_failure(known);
@@ -84,6 +126,7 @@ impl<'v> ArchiveVerifier<'v> {
     }
 
     /// Gives a store that went back the entities which were archived since; if it `may_lack_any`, as after a salvage, all that it lacks.
+    /// Those of which the store has an earlier state are listed in the note [`FORKS`].
     /// `list_counts` returns the daily counters of an entity's records, each with its record's number. Returns the damage found.
     ///
     /// # Errors
@@ -94,7 +137,7 @@ impl<'v> ArchiveVerifier<'v> {
         may_lack_any: bool,
         list_counts: &(dyn Fn(&EntityBundle) -> Vec<(u64, String)> + Sync),
     ) -> Result<Vec<String>, Error> {
-        let (store, mut entities) = (&journal.store, 0_u64);
+        let (store, mut entities, mut forks) = (&journal.store, 0_u64, BTreeMap::new());
         let notes = store.notes().await?;
         let known = read_known(self.objects, find_noted(&notes)).await?.head.number;
         self.report.heads = if may_lack_any { 0 } else { known };
@@ -108,12 +151,23 @@ impl<'v> ArchiveVerifier<'v> {
             while !found.is_empty() {
                 let mut writes = Vec::new();
                 for (bundle, place) in found.split_off(found.len().saturating_sub(RELINKS)) {
+                    if number > known && is_taken_back(&**store, &bundle).await? {
+                        let fork = format!(
+                            "{} had ended as `{}`, and is in the archive",
+                            bundle.entity(),
+                            bundle.status()
+                        );
+                        forks.entry(bundle.entity().clone()).or_insert(fork);
+                    }
                     // The store has counted what it knew, even if it has lost the stub.
                     let counts = if number > known { list_counts(&bundle) } else { Vec::new() };
                     writes.push(store.relink(bundle, place, counts));
                 }
                 entities += try_join_all(writes).await?.into_iter().map(u64::from).sum::<u64>();
             }
+        }
+        if !forks.is_empty() {
+            store.set_note(FORKS, Some(&list_forks(forks.into_values().collect()))).await?;
         }
         tracing::info!(entities, "archived entities added to the restored store");
         Ok(self.report.problems)

@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 pub use archive::{ArchiveSettings, ArchivedProcess};
 pub use callers::{CallerSettings, ProgramClient, ProgramSettings, RequestRate};
 pub use check::is_loopback;
-pub use layer::SettingOrigin;
+pub use layer::{SettingOrigin, describe_settings};
 pub use privacy::PrivacySettings;
 use reference::SecretRef;
 pub use traces::TraceSettings;

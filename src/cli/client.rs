@@ -150,6 +150,16 @@ impl Client {
         Err(CliError::general(why).fix("run the command again without --answer, and sign in"))
     }
 
+    /// Like [`Self::post`], for work that grows with the store.
+    pub(super) async fn post_slow<T: DeserializeOwned>(
+        &self,
+        path: &[&str],
+        body: &impl Serialize,
+    ) -> Result<T, CliError> {
+        let body = serde_json::to_vec(body).map_err(|error| CliError::internal(error.to_string()))?;
+        self.ask_with_retries(Method::POST, path, &[], body, (LONG, Duration::ZERO)).await
+    }
+
     pub(super) async fn post<B: Serialize, T: DeserializeOwned>(
         &self,
         path: &[&str],

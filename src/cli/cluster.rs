@@ -1,5 +1,7 @@
 //! `syncline cluster`: shows and manages the nodes that share a store.
 
+mod init;
+
 use std::time::Duration;
 
 use syncline_api::{self as api, AcceptLossRequest, OverrideRequest};
@@ -14,6 +16,8 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 const EXAMPLES: &str = "\
 Examples:
+  syncline cluster init cluster --nodes a=10.0.0.1,b=10.0.0.2,c=10.0.0.3 \\
+    --redis rediss://redis.example:6379
   syncline cluster status
   syncline cluster drain b --wait 60s --reason 'kernel upgrade'
   syncline cluster move 17 a --reason 'debugging'
@@ -23,7 +27,9 @@ Examples:
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = EXAMPLES)]
 pub(super) enum ClusterCommand {
-    /// Show which node holds which shards, and any problems.
+    /// Write the keys, certificates and settings for the nodes of a new cluster.
+    Init(init::InitArgs),
+    /// Show which node holds which shards. Exit code 1 if a node is down or a shard is suspect.
     Status {
         /// Exit with code 1 unless the node is ready to accept messages, as its /readyz says.
         #[arg(long)]
@@ -46,6 +52,16 @@ pub(super) enum ClusterCommand {
     },
     /// Let a drained node hold shards again.
     Undrain {
+        /// The node's name.
+        name: String,
+        /// The reason; saved in the log.
+        #[arg(long)]
+        reason: String,
+        #[command(flatten)]
+        to: NodeOptions,
+    },
+    /// Stop listing a node that is down and will not come back.
+    Forget {
         /// The node's name.
         name: String,
         /// The reason; saved in the log.
@@ -111,8 +127,12 @@ pub(super) enum ClusterCommand {
 impl ClusterCommand {
     pub(super) async fn run(self, out: Printer) -> Result<(), CliError> {
         let (order, wait, to) = match self {
+            Self::Init(args) => return args.run(out),
+            Self::Forget { name: node, reason, to } => (OverrideRequest::Forget { node, reason }, None, to),
             Self::Status { ready: false, to } => {
-                return print_and_check(&fetch_status(&Client::new(&to)?).await?, out);
+                let cluster = fetch_status(&Client::new(&to)?).await?;
+                print_and_check(&cluster, out)?;
+                return if cluster.down.is_empty() { Ok(()) } else { Err(CliError::Reported) };
             }
             Self::Status { ready: true, to } => {
                 let cluster = fetch_status(&Client::new(&to)?).await?;

@@ -7,7 +7,7 @@ use syncline_actors::document::{Problem, Problems, Severity};
 use syncline_integration::LoadOutcome;
 
 use super::faults::find_faults;
-use super::late_events::describe_late_events;
+use super::hints::render_hints;
 use super::output::{Printer, note, wrap};
 use super::paint::Style;
 use super::progress::ProgressLine;
@@ -54,9 +54,9 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         out.print_value(&problems.iter().map(problem).collect::<Vec<_>>(), |_| String::new())?;
     } else {
         let hint = suggest_intake(&checked).unwrap_or_default();
-        let of_events = checked.integration.as_ref().map(describe_late_events).unwrap_or_default();
+        let of_processes = checked.integration.as_ref().map(render_hints).unwrap_or_default();
         let of_regions = describe_crossings(&checked);
-        out.print_text(&format!("{of_copies}{of_events}{of_regions}{hint}{}", render(&checked, out)))?;
+        out.print_text(&format!("{of_copies}{of_processes}{of_regions}{hint}{}", render(&checked, out)))?;
     }
     let fails = errors > 0 || (args.deny_warnings && warnings > 0);
     if fails { Err(CliError::Reported) } else { Ok(()) }

@@ -2,10 +2,12 @@
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use serde::Serialize;
 use syncline_api::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, Page, PersonItemFate, PersonSelection,
+    SearchProgress,
 };
 use syncline_base::config::Settings;
 use syncline_base::secret::private;
@@ -157,14 +159,24 @@ async fn download(
 }
 
 async fn post(node: &NodeOptions, route: &str, body: &impl Serialize) -> Result<Vec<u8>, CliError> {
-    let _progress = ProgressLine::start("reading the store");
+    let (client, line) = (Client::new(node)?, ProgressLine::start("searching the store"));
     let body = serde_json::to_vec(body).map_err(|error| CliError::internal(error.to_string()))?;
-    let (mut stream, mut answer) =
-        (Client::new(node)?.stream_with(&["v1", "privacy", route], &[], body).await?, Vec::new());
-    while let Some(part) = stream.next().await? {
-        answer.extend_from_slice(&part);
+    let mut answered = Box::pin(async {
+        let (mut stream, mut answer) =
+            (client.stream_with(&["v1", "privacy", route], &[], body).await?, Vec::new());
+        while let Some(part) = stream.next().await? {
+            answer.extend_from_slice(&part);
+        }
+        Ok(answer)
+    });
+    loop {
+        if let Ok(answer) = tokio::time::timeout(Duration::from_secs(1), &mut answered).await {
+            return answer;
+        }
+        if let Ok(SearchProgress { checked, total }) = client.get(&["v1", "privacy", "progress"], &[]).await {
+            line.set_message(format!("searching the store: {checked} of {total} records"));
+        }
     }
-    Ok(answer)
 }
 
 fn to_word(variant: impl std::fmt::Debug) -> String {

@@ -1,7 +1,7 @@
 //! `syncline run`: starts a node and runs it until it is asked to stop.
 
 use std::net::TcpListener;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use syncline_api::ConsoleEdit;
@@ -9,7 +9,7 @@ use syncline_base::config::{Settings, environment};
 use syncline_base::telemetry;
 use syncline_integration::edits;
 use syncline_integration::{Files, Integration};
-use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, TraceExporter};
+use syncline_node::{self as node, Deployment, Machine, Node, NodeDeps, StoreCopy, TraceExporter};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::faults::find_faults;
@@ -27,6 +27,9 @@ Examples:
 
   # while you write an integration: follows your changes
   syncline run --dev
+
+  # look at a backup: makes no call, and changes nothing
+  syncline run --read-only backup.redb --config /etc/syncline.toml
 
   syncline run --config /etc/syncline.toml
   syncline run --set http.listen=127.0.0.1:8080 --set log.format=json";
@@ -49,6 +52,10 @@ pub(super) struct Args {
     /// Run the files of `node.config_dir`, whatever `syncline config apply` has applied to all nodes.
     #[arg(long, conflicts_with = "dev")]
     own_files: bool,
+    /// Only show a backup, or the stopped embedded store: no call, poll, timer or write. It needs room for a temporary copy.
+    #[arg(long, value_name = "BACKUP", num_args = 0..=1, conflicts_with = "dev")]
+    #[expect(clippy::option_option, reason = "clap's form of a flag with an optional value")]
+    read_only: Option<Option<PathBuf>>,
 }
 
 /// Pause between two attempts to start.
@@ -64,6 +71,8 @@ pub(super) async fn run(args: Args) -> Result<(), CliError> {
     let traces = TraceExporter::start(&settings).map_err(|error| to_failure(&error))?;
     let ended = if args.dev {
         Box::pin(dev::run(settings, output::Printer::new(false))).await
+    } else if let Some(backup) = &args.read_only {
+        Box::pin(show_until_stopped(settings, backup.as_deref(), args.own_files)).await
     } else {
         Box::pin(run_until_stopped(settings, &args)).await
     };
@@ -71,6 +80,28 @@ pub(super) async fn run(args: Args) -> Result<(), CliError> {
         traces.flush().await;
     }
     ended
+}
+
+/// Runs a node that only shows a copy of a store.
+async fn show_until_stopped(
+    settings: Settings,
+    backup: Option<&Path>,
+    own_files: bool,
+) -> Result<(), CliError> {
+    let (mut signals, fail) = (Signals::listen()?, |error| to_failure(&error));
+    let copy = StoreCopy::make(settings, backup).await.map_err(|error| CliError::input(error.to_string()))?;
+    let machine = Machine::open_read_only(&copy).await.map_err(fail)?;
+    let integration = match machine.load_deployment().await.map_err(fail)?.filter(|_| !own_files) {
+        Some(deployment) => read_applied(deployment.files()).map_err(CliError::input)?,
+        None => load_integration(&copy.settings)?,
+    };
+    let integration = add_edits(integration, machine.load_edits().await.map_err(fail)?);
+    let node = Box::pin(Node::start(&copy.settings, machine.with(integration))).await.map_err(fail)?;
+    tracing::warn!("read-only: this node makes no call and takes no change");
+    sign_in::print_welcome_link(&copy.settings, node.address());
+    signals.next().await;
+    node.stop().await;
+    Ok(())
 }
 
 async fn run_until_stopped(settings: Settings, args: &Args) -> Result<(), CliError> {

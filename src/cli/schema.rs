@@ -40,9 +40,15 @@ pub(super) struct Args {
     /// Print the reference of all keys in Markdown instead.
     #[arg(long)]
     reference: bool,
+    /// Print the schema of a node's settings instead, as the Helm chart has it.
+    #[arg(long, conflicts_with = "reference")]
+    settings: bool,
 }
 
 pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
+    if args.settings {
+        return out.print_text(&format!("{:#}", syncline_base::config::describe_settings()));
+    }
     if args.reference {
         return out.print_text(&reference::render_page());
     }

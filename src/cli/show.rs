@@ -573,10 +573,11 @@ pub(super) fn render_cluster(cluster: &ClusterInfo, out: Printer) -> String {
         let label = |label: Option<&String>| label.cloned().unwrap_or_else(|| "-".to_owned());
         [
             format!("{node}{here}"),
-            boot.to_string(),
+            if boot == 0 { "-".to_owned() } else { boot.to_string() },
             match member {
                 Some(member) if member.draining => "draining",
                 Some(_) => "up",
+                None if cluster.down.iter().any(|down| down == node) => "down",
                 None if cluster.members.is_empty() => "-",
                 None => "unreachable",
             }
@@ -600,7 +601,18 @@ pub(super) fn render_cluster(cluster: &ClusterInfo, out: Printer) -> String {
     let others = cluster.holders.iter().filter(|holder| !is_member(holder));
     let others = others.map(|holder| row(&holder.node, holder.boot, Some(holder), None));
     let titles = ["node", "start", "state", "shards", "lease", "weight", "region", "zone", "API"];
-    let mut rendered = out.render_table(&titles, members.chain(others));
+    let down = cluster.down.iter().filter(|node| cluster.holders.iter().all(|holder| holder.node != **node));
+    let mut rendered =
+        out.render_table(&titles, members.chain(others).chain(down.map(|node| row(node, 0, None, None))));
+    if let Some(node) = cluster.down.first() {
+        let _ = write!(
+            rendered,
+            "\n\nStart the nodes that are down. If one will not come back:\n  syncline cluster forget {node} --reason …"
+        );
+    }
+    for mismatch in &cluster.mismatches {
+        let _ = write!(rendered, "\n\n{}", super::output::wrap(mismatch, 0));
+    }
     if cluster.free > 0 {
         let _ = write!(rendered, "\n\n{} shards are held by no node", cluster.free);
     }

@@ -15,6 +15,7 @@ mod operations;
 mod pages;
 mod privacy;
 mod proposals;
+mod read_only;
 mod search;
 mod sync;
 mod views;
@@ -55,6 +56,8 @@ pub struct ConsoleOptions {
 pub fn router(operate: Arc<dyn Operate>, guard: Guard) -> Router {
     router_with(operate, guard, ConsoleOptions::default())
 }
+
+pub use read_only::refuse_changes;
 
 /// Like [`router`], with other options than the defaults.
 pub fn router_with(operate: Arc<dyn Operate>, guard: Guard, options: ConsoleOptions) -> Router {

@@ -5,6 +5,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use syncline_api::{
     ErasureReport, ErasureRequest, ErasureStep, OperatePrivacy, Page, PersonSelection, Refusal,
+    SearchProgress,
 };
 use syncline_base::problem::HttpProblem;
 
@@ -16,6 +17,7 @@ use super::{Backend, ConsoleState};
 pub(super) fn routes() -> Router<ConsoleState> {
     Router::new()
         .route("/v1/privacy/erasures", get(list).post(erase))
+        .route("/v1/privacy/progress", get(show_progress))
         .route("/v1/privacy/receipt", post(sign_receipt))
         .route("/v1/privacy/export", post(export))
 }
@@ -31,6 +33,13 @@ async fn list(
     backend: Backend,
 ) -> Result<Json<Page<ErasureReport>>, HttpProblem> {
     find_privacy(&backend)?.list_erasures(&who).await.map(Json).map_err(to_problem)
+}
+
+async fn show_progress(
+    AdminCaller(who): AdminCaller,
+    backend: Backend,
+) -> Result<Json<SearchProgress>, HttpProblem> {
+    find_privacy(&backend)?.read_search_progress(&who).await.map(Json).map_err(to_problem)
 }
 
 async fn erase(

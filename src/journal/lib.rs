@@ -417,6 +417,10 @@ pub trait OutboxStore: std::fmt::Debug + Send + Sync + 'static {
     async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error>;
     /// Returns the queue length of each lane.
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error>;
+    /// Like [`Self::depths`], but of all shards, whichever node holds them.
+    async fn read_all_depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
+        self.depths().await
+    }
     /// Returns a node's share of a connector's limits, by the store's clock. Only for a shared store ([`OperationsStore::is_shared`]).
     async fn share(&self, _ask: &share::ShareRequest) -> Result<share::Share, Error> {
         Err(Error::Unavailable("this store belongs to one node, which has all of every budget".to_owned()))

@@ -54,6 +54,7 @@ mod refusal;
 mod rewrite;
 mod runs;
 mod salvage;
+pub mod side_file;
 mod table_name;
 mod tables;
 mod untouched;

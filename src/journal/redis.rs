@@ -614,6 +614,20 @@ impl EntityStore for Redis {
     }
 }
 
+impl Redis {
+    async fn add_depths(&self, shards: Vec<ShardId>) -> Result<BTreeMap<String, QueueDepth>, Error> {
+        let shards = self.read_across(shards, "depths", &[]).await?;
+        let shards = shards.into_values().map(request::read_depths).collect::<Result<Vec<_>, _>>()?;
+        let mut depths: BTreeMap<String, QueueDepth> = BTreeMap::new();
+        for (connector, depth) in shards.into_iter().flatten() {
+            let all = depths.entry(connector).or_default();
+            all.waiting += depth.waiting;
+            all.oldest = all.oldest.into_iter().chain(depth.oldest).min();
+        }
+        Ok(depths)
+    }
+}
+
 #[async_trait]
 impl OutboxStore for Redis {
     async fn due_effects(
@@ -661,15 +675,11 @@ impl OutboxStore for Redis {
     }
 
     async fn depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
-        let shards = self.read_across(self.list_held(), "depths", &[]).await?;
-        let shards = shards.into_values().map(request::read_depths).collect::<Result<Vec<_>, _>>()?;
-        let mut depths: BTreeMap<String, QueueDepth> = BTreeMap::new();
-        for (connector, depth) in shards.into_iter().flatten() {
-            let all = depths.entry(connector).or_default();
-            all.waiting += depth.waiting;
-            all.oldest = all.oldest.into_iter().chain(depth.oldest).min();
-        }
-        Ok(depths)
+        self.add_depths(self.list_held()).await
+    }
+
+    async fn read_all_depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
+        self.add_depths(ShardId::all().collect()).await
     }
 
     async fn share(&self, ask: &ShareRequest) -> Result<Share, Error> {

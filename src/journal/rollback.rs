@@ -33,6 +33,9 @@ pub const CLOSED_MARK: &str = "clocks/closed";
 /// The note of a Redis store that was filled from a backup or another store, with the time of that.
 pub const FILLED_MARK: &str = "clocks/filled";
 
+/// The note of a store that was moved, with the words for the audit trail, until a node has added them.
+pub const MOVED_MARK: &str = "clocks/moved";
+
 /// The length that is assumed of a lost time whose start is not known.
 const LOST_IF_UNKNOWN: Duration = Duration::from_hours(24);
 

@@ -35,7 +35,7 @@ mod traces;
 pub use error::Error;
 pub use start::archive::{list_trusted_keys, open_archive};
 pub use start::{
-    DataDirectory, Machine, NodeDeps, ReferenceResolver, SavedSignIns, StoreTransfer, move_store,
+    DataDirectory, Machine, NodeDeps, ReferenceResolver, SavedSignIns, StoreCopy, StoreTransfer, move_store,
     restore_store, seal_store,
 };
 pub use syncline_integration as integration;
@@ -176,6 +176,7 @@ impl Node {
     /// time; no acknowledged message is lost by that.
     pub async fn stop(self) -> bool {
         let given = self.hand_over_shards().await;
+        self.operator.leave_roster().await;
         let Self { host, dispatcher, journal, port, tasks, ending, mut server, shards, drain_for, .. } = self;
         // Otherwise connections would wait for an answer that never comes.
         drop(port);

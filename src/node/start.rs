@@ -56,6 +56,7 @@ mod labels;
 mod launch;
 mod machine;
 mod observers;
+mod read_only;
 mod sealing;
 mod sign_ins;
 mod store;
@@ -65,6 +66,7 @@ use background::{BackgroundTasks, Schedules};
 use hints::HintForwarder;
 pub use machine::{Machine, NodeDeps, ReferenceResolver};
 use observers::EventMetrics;
+pub use read_only::StoreCopy;
 pub use sealing::seal_store;
 pub use sign_ins::SavedSignIns;
 pub use store::DataDirectory;
@@ -96,7 +98,10 @@ pub(crate) async fn assemble(
     deps: NodeDeps,
     begun: &mut StartupParts,
 ) -> Result<Node, Error> {
-    let NodeDeps { integration, journal, clock, wire, seed, lookup, directory } = deps;
+    let NodeDeps { mut integration, journal, clock, wire, seed, lookup, directory } = deps;
+    if directory.as_ref().is_some_and(|directory| directory.is_read_only) {
+        read_only::disconnect(&mut integration, settings);
+    }
     let (tasks, is_same_process) = (TaskSet::default(), port.is_some());
     let startup = Startup { settings, journal, clock, wire, seed, lookup, directory, tasks, is_same_process };
     let (schedules, notice_plan) =
@@ -108,6 +113,7 @@ pub(crate) async fn assemble(
         return Err(Error::Lacking { lacking: vec![twins] });
     }
     let remembered = startup.check_store().await?;
+    startup.check_key_folder().await?;
     let sender_notes =
         senders::check_senders(&startup.journal, &integration.senders, startup.clock.now()).await?;
     Box::pin(startup.relink_archive(&integration)).await?;
@@ -227,6 +233,10 @@ struct NodeEdges {
 }
 
 impl Startup<'_> {
+    fn is_read_only(&self) -> bool {
+        self.directory.as_ref().is_some_and(|directory| directory.is_read_only)
+    }
+
     /// Reads the tokens and keys, and binds the port.
     fn open_entrance(&self, port: Option<TcpListener>, integration: &Integration) -> Result<Entrance, Error> {
         let settings = self.settings;
@@ -357,7 +367,7 @@ impl Startup<'_> {
         background: &BackgroundTasks,
     ) -> DispatcherDeps {
         let (Self { journal, clock, .. }, EntityRuntime { host, router, .. }) = (self, entities);
-        let held = host.clone();
+        let (held, may_call) = (host.clone(), !self.is_read_only());
         DispatcherDeps {
             journal: journal.clone(),
             own_entities: Arc::new(host.clone()),
@@ -367,7 +377,7 @@ impl Startup<'_> {
             wire: self.wire.clone(),
             results: background.results.clone(),
             clock: clock.clone(),
-            epochs: Arc::new(move |shard| held.epoch(shard)),
+            epochs: Arc::new(move |shard| held.epoch(shard).filter(|_| may_call)),
             rollbacks: entities.overrides.rollbacks.clone(),
             // A new run must not use what was leased to an earlier one.
             shared_as: journal.is_shared().then(|| format!("{}#{}", host.node(), clock.now().0)),

@@ -4,6 +4,7 @@ mod compare;
 mod heads;
 mod notary;
 mod parts;
+mod starts;
 
 use std::ops::Range;
 
@@ -30,7 +31,7 @@ use syncline_model::builtin::TIE_OUT_RUN;
 use super::activity::read_time;
 use super::trail::{TrailEntry, TrailReader};
 use super::{OperationsService, masking, query_checks, view};
-pub use notary::Notary;
+pub use notary::{Notary, OWN_KEY};
 use parts::EvidenceParts;
 
 /// Maximum number of journal entries in an export.

@@ -92,6 +92,7 @@ mod proposals;
 mod query_checks;
 mod retry;
 mod rights;
+mod roster;
 mod search;
 mod sight;
 mod sign_in;
@@ -107,7 +108,7 @@ mod waiting;
 mod watch;
 
 pub use deployment::DeploymentContext;
-pub use evidence::Notary;
+pub use evidence::{Notary, OWN_KEY};
 pub use finance::BalanceCache;
 pub use linked::ChatClickHandler;
 use pause::PauseChange;
@@ -515,7 +516,7 @@ impl api::Operate for OperationsService {
     async fn connectors(&self) -> Result<Page<api::ConnectorInfo>, Refusal> {
         let (overrides, now) = (self.overrides.current(), self.clock.now());
         let mut items = Vec::new();
-        for status in &self.dispatcher.status().await {
+        for status in &self.dispatcher.read_cluster_status().await {
             let sign_in = self.read_sign_in(status).await;
             items.push(api::ConnectorInfo { sign_in, ..view::to_api_connector(status, &overrides, now) });
         }
@@ -580,7 +581,12 @@ impl api::Operate for OperationsService {
         for why in cluster.list_unplaced().values() {
             *unplaced.entry(why.to_string()).or_default() += 1;
         }
-        Ok(api::ClusterInfo { unplaced, moving: cluster.count_moving() as u64, ..shown })
+        if !self.list_down().is_empty() {
+            // A node may have left since the last reading.
+            self.overrides.refresh().await.map_err(|error| store_refusal(&error))?;
+        }
+        let (down, mismatches) = (self.list_down(), self.list_mismatches().await);
+        Ok(api::ClusterInfo { unplaced, moving: cluster.count_moving() as u64, down, mismatches, ..shown })
     }
 
     async fn set_override(
@@ -617,6 +623,10 @@ impl api::Operate for OperationsService {
                 (OverrideKey::Node(node), Some(given_to(node, Some(boot))))
             }
             OverrideRequest::Undrain { node, .. } => (OverrideKey::Node(node), None),
+            OverrideRequest::Forget { node, .. } => {
+                self.forget_node(node).await?;
+                (OverrideKey::Node(node), None)
+            }
             OverrideRequest::Move { shard, node, .. } => {
                 member(node)?;
                 (OverrideKey::Shard(within(*shard)?), Some(given_to(node, None)))
@@ -1013,7 +1023,10 @@ impl OperationsService {
             exception_ages,
             connectors: connectors.iter().map(|status| (status.name.to_string(), gauges(status))).collect(),
             shards: stats.shards as u64,
-            cluster: self.cluster.as_ref().map(|cluster| view::to_cluster_gauges(cluster)),
+            cluster: self
+                .cluster
+                .as_ref()
+                .map(|cluster| view::to_cluster_gauges(cluster, self.list_down().len())),
             lease_age: self.host().lease_age(),
             lease_margin: self.host().lease_margin(),
             highest_epoch: self.host().highest_epoch().0,

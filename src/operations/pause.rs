@@ -19,7 +19,8 @@ pub(crate) struct PauseChange<'s> {
 
 impl OperationsService {
     pub(super) async fn find_connector(&self, name: &str) -> Result<ConnectorStatus, Refusal> {
-        let found = self.dispatcher.status().await.into_iter().find(|status| *status.name == *name);
+        let found =
+            self.dispatcher.read_cluster_status().await.into_iter().find(|status| *status.name == *name);
         found.ok_or_else(|| Refusal::NotFound(format!("there is no connector `{name}`")))
     }
 

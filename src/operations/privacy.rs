@@ -2,6 +2,7 @@
 
 mod export;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,12 +10,12 @@ use syncline_actors::id::{EntityId, ShardId};
 use syncline_actors::rights::ActionKind;
 use syncline_api::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, EvidenceFile, OperatePrivacy, Page,
-    PersonItemFate, PersonSelection, Principal, Refusal,
+    PersonItemFate, PersonSelection, Principal, Refusal, SearchProgress,
 };
 use syncline_host::UPKEEP;
 use syncline_journal::Error;
 use syncline_privacy::{Eraser, ErasureCase};
-use syncline_tasks::upkeep;
+use syncline_tasks::upkeep::{self, ProblemWatch};
 use tokio::sync::Notify;
 
 use super::{OperationsService, store_refusal};
@@ -24,6 +25,13 @@ const LOOK_EVERY: Duration = Duration::from_mins(1);
 
 /// Time between two searches for new records of erased people.
 const CHECK_EVERY: Duration = Duration::from_hours(24);
+
+/// Time before the first update of the index of mentions, and between two.
+const INDEX_AFTER: Duration = Duration::from_mins(1);
+const INDEX_EVERY: Duration = Duration::from_hours(1);
+
+/// Time for a late message to pass all entities on its way, and for more to follow.
+const ARRIVALS_SETTLE: Duration = Duration::from_secs(1);
 
 /// The first and the longest pause after a failure.
 const RETRY_MIN: Duration = Duration::from_secs(1);
@@ -73,6 +81,10 @@ async fn find_open(eraser: &Eraser, person: &str) -> Result<Option<ErasureCase>,
 
 #[syncline_macros::async_impl]
 impl OperatePrivacy for OperationsService {
+    async fn read_search_progress(&self, who: &Principal) -> Result<SearchProgress, Refusal> {
+        Ok(self.open_privacy(who)?.eraser.mentions.read_progress())
+    }
+
     async fn erase(&self, who: &Principal, request: ErasureRequest) -> Result<ErasureReport, Refusal> {
         let context = self.open_privacy(who)?;
         let (eraser, step) = (&context.eraser, request.step);
@@ -183,7 +195,7 @@ impl OperationsService {
             pass_on,
             ..ErasureReport::default()
         };
-        Ok(ErasureCase { report, entities, due, store: String::new() })
+        Ok(ErasureCase { report, entities, due, store: String::new(), late: Vec::new() })
     }
 
     /// Returns the erasure to go on with: the open one if it asks for the same, or else the new one.
@@ -269,19 +281,43 @@ impl OperationsService {
         advanced
     }
 
-    /// Continues the erasures that were interrupted, that wait, or whose retention has ended.
+    /// Keeps the index of mentions nearly up to date, if any process has personal data.
+    pub async fn keep_indexing_mentions(self: Arc<Self>) {
+        let Some(PrivacyContext { eraser, .. }) = self.privacy.as_deref() else { return };
+        let mut pause = INDEX_AFTER;
+        while eraser.catalog.iter().any(|process| process.personal.is_some()) {
+            tokio::time::sleep(std::mem::replace(&mut pause, INDEX_EVERY)).await;
+            if let Err(error) = Box::pin(eraser.update_mentions()).await {
+                tracing::warn!(%error, "index of mentions not updated; the next search for a person does it");
+            }
+        }
+    }
+
+    /// Continues the erasures that were interrupted, that wait, whose retention has ended, or for whose records messages have come.
     pub async fn keep_erasing(self: Arc<Self>) {
         let Some(context) = &self.privacy else { return };
-        let (mut retry, mut next_check) = (RETRY_MIN, self.clock.now());
+        let (eraser, mut retry, mut next_check) = (&context.eraser, RETRY_MIN, self.clock.now());
+        let [mut stall, mut folder] = ["erasures", "key-folder"]
+            .map(|name| ProblemWatch::new(&self.journal, &self.router, &self.clock, name));
+        // `None` stands for all: a node may have crashed before it had seen to its own.
+        let mut arrivals = None;
         loop {
             // One node checks for all.
             if next_check <= self.clock.now() && self.host().epoch(ShardId(0)).is_some() {
-                match Box::pin(self.report_returned(&context.eraser)).await {
-                    Ok(()) => next_check = self.clock.now().plus(CHECK_EVERY),
+                match Box::pin(self.report_returned(eraser)).await {
+                    Ok(()) => (next_check, arrivals) = (self.clock.now().plus(CHECK_EVERY), None),
                     Err(error) => tracing::warn!(%error, "new records of erased people not looked for"),
                 }
             }
-            let pause = match Box::pin(self.continue_due_erasures(&context.eraser)).await {
+            // Nodes that start at the same moment do not see each other at the join.
+            match eraser.store.check_shared_folder().await {
+                Err(Error::Open(why)) => folder.follow(Some(&why)).await,
+                Ok(()) => folder.follow(None).await,
+                Err(_) => {}
+            }
+            let continued = Box::pin(self.continue_due_erasures(eraser, &mut arrivals)).await;
+            stall.follow_job("Erasing", continued.as_ref().err().map(ToString::to_string)).await;
+            let pause = match continued {
                 Ok(pause) => {
                     retry = RETRY_MIN;
                     pause
@@ -292,7 +328,10 @@ impl OperationsService {
                     retry
                 }
             };
-            let _ = tokio::time::timeout(pause, context.wake.notified()).await;
+            tokio::select! {
+                _ = tokio::time::timeout(pause, context.wake.notified()) => {}
+                () = eraser.store.wait_for_arrival() => tokio::time::sleep(ARRIVALS_SETTLE).await,
+            }
         }
     }
 
@@ -309,9 +348,19 @@ impl OperationsService {
     }
 
     /// Returns the time until the next look.
-    async fn continue_due_erasures(&self, eraser: &Eraser) -> Result<Duration, Error> {
+    async fn continue_due_erasures(
+        &self,
+        eraser: &Eraser,
+        arrivals: &mut Option<BTreeSet<EntityId>>,
+    ) -> Result<Duration, Error> {
         eraser.store.refresh_keys().await?;
         let Some(_turn) = eraser.try_lock().await? else { return Ok(RETRY_MIN) };
+        let newest = eraser.store.take_arrivals();
+        if let Some(known) = arrivals {
+            known.extend(newest);
+        }
+        eraser.schedule_late(arrivals.as_ref()).await?;
+        *arrivals = Some(BTreeSet::new());
         let mut result = Ok(LOOK_EVERY);
         for mut case in eraser.list_due().await? {
             // A wrong clock must not end a legal retention.

@@ -10,6 +10,7 @@ use syncline_actors::id::ShardId;
 use syncline_actors::letter::ENTITY;
 use syncline_actors::rights::ActionKind;
 use syncline_api::{self as api, Principal, Refusal};
+use syncline_host::UPKEEP;
 use syncline_journal::{self as journal, ExceptionFilter};
 use syncline_outbox::LOST_TIME;
 use syncline_tasks::overrides::{Override, OverrideKey, new_override};
@@ -76,11 +77,16 @@ impl OperationsService {
         ask: api::RestoreConfirmation,
     ) -> Result<(), Refusal> {
         self.rights.check(who, ActionKind::Manage, "store")?;
-        let held = if ask.anyway {
-            0
+        let (held, forks) = if ask.anyway {
+            (0, 0)
         } else {
-            self.count_held_calls().await.map_err(|error| store_refusal(&error))?
+            self.count_held().await.map_err(|error| store_refusal(&error))?
         };
+        if forks > 0 {
+            return Err(Refusal::Conflict(format!(
+                "the restore has taken back rules or records that were newer, and {forks} of the exceptions about them are open: decide them first, or confirm anyway"
+            )));
+        }
         if held > 0 {
             return Err(Refusal::Conflict(format!(
                 "{held} {} of the lost time, and the calls that follow would not be checked: decide them first, or confirm anyway",
@@ -105,18 +111,26 @@ impl OperationsService {
         Ok(())
     }
 
-    async fn count_held_calls(&self) -> Result<usize, journal::Error> {
-        let (mut filter, mut held) = (ExceptionFilter { limit: PAGE, ..ExceptionFilter::default() }, 0);
+    /// Counts the open exceptions about calls of the lost time, and those about forks.
+    async fn count_held(&self) -> Result<(usize, usize), journal::Error> {
+        let (mut filter, mut held, mut forks) =
+            (ExceptionFilter { limit: PAGE, ..ExceptionFilter::default() }, 0, 0);
         loop {
             let rows = self.journal.exceptions(&filter).await?;
             let exceptions = rows.iter().map(|row| &row.exception);
             held += exceptions
                 .filter(|one| one.class != ExceptionClass::Hold && one.summary.contains(LOST_TIME))
                 .count();
+            forks += rows
+                .iter()
+                .filter(|row| {
+                    row.entity.kind() == UPKEEP && row.entity.key().starts_with(rollbacks::FORK_KEY)
+                })
+                .count();
             filter.after =
                 rows.last().filter(|_| rows.len() == PAGE).map(syncline_actors::outbox::ExceptionRow::id);
             if filter.after.is_none() {
-                return Ok(held);
+                return Ok((held, forks));
             }
         }
     }
@@ -124,6 +138,7 @@ impl OperationsService {
     pub(super) async fn stream_backup(&self, who: &Principal) -> Result<api::Backup, Refusal> {
         self.rights.check(who, ActionKind::Manage, "store")?;
         tracing::info!(who = who.0, "backing up the store");
+        self.audit_action(who, ("export", "began a backup of the store"), "the store", "").await;
         let parts = if self.journal.is_shared() {
             self.back_up_shared(who).await
         } else {

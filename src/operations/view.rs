@@ -60,11 +60,12 @@ fn describe_overrides(overrides: &OverrideSet) -> Vec<api::ActiveOverride> {
     placement.chain(drains).chain(pins).collect()
 }
 
-pub(crate) fn to_cluster_gauges(cluster: &ClusterMembership) -> ClusterGauges {
+pub(crate) fn to_cluster_gauges(cluster: &ClusterMembership, down: usize) -> ClusterGauges {
     let (gossip, transport) = cluster.stats();
     let calls = transport.calls;
     ClusterGauges {
         members: cluster.members().count() as u64,
+        down: down as u64,
         moving: cluster.count_moving() as u64,
         suspect: cluster.count_suspect() as u64,
         namesakes: gossip.namesakes,
@@ -132,6 +133,8 @@ pub(crate) fn to_api_cluster(
         node,
         not_ready,
         members,
+        down: Vec::new(),
+        mismatches: Vec::new(),
         holders: holders.into_values().collect(),
         free,
         suspect,

@@ -209,9 +209,20 @@ impl Dispatcher {
         true
     }
 
-    /// Returns the status of every connector, by name.
+    /// Returns the status of every connector, by name, with the queues of this node's shards.
     pub async fn status(&self) -> Vec<ConnectorStatus> {
-        let depths = self.journal.depths().await.ok();
+        self.describe(self.journal.depths().await.ok()).await
+    }
+
+    /// Like [`Self::status`], with the queues of all nodes.
+    pub async fn read_cluster_status(&self) -> Vec<ConnectorStatus> {
+        self.describe(self.journal.read_all_depths().await.ok()).await
+    }
+
+    async fn describe(
+        &self,
+        depths: Option<BTreeMap<String, syncline_journal::QueueDepth>>,
+    ) -> Vec<ConnectorStatus> {
         let of = |(name, (site, control)): (&Arc<str>, &ConnectorLane)| {
             let status = control.status();
             let depth = |latency: Latency| {

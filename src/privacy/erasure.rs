@@ -2,7 +2,9 @@
 //!
 //! Copies go first and the person's own record last: the values by which the copies are found last as long as they are needed.
 
+mod filter;
 mod links;
+mod mentions;
 mod pass_on;
 mod person;
 mod scrub;
@@ -19,7 +21,7 @@ use syncline_actors::blob::BLOB;
 use syncline_actors::envelope::{Body, Envelope, Event};
 use syncline_actors::id::EntityId;
 use syncline_actors::process::Catalog;
-use syncline_actors::process::personal::{ERASED, ERASURE_EVENT};
+use syncline_actors::process::personal::{ERASED, ERASURE_EVENT, is_erased};
 use syncline_actors::stream::Streams;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
@@ -31,10 +33,12 @@ use syncline_journal::{Error, OperationsStore as _};
 
 use crate::store::ErasureDepth;
 use crate::{SEALED_MARK, SealedJournal, to_corrupt};
+pub use mentions::MentionIndex;
 use person::PersonValues;
 use scrub::{Scrubber, visit_leaves};
-pub use survey::{PersonSurvey, list_files};
+pub use survey::PersonSurvey;
 use survey::{holds_copies, is_in_use};
+pub use walk::list_files;
 use walk::{DataPart, PartWalker};
 
 /// The subfolder of the key folder that has the erasures.
@@ -45,7 +49,7 @@ const ROUNDS_MAX: usize = 5;
 
 /// Time after which an erasure that waits is tried again.
 const WAIT: Duration = Duration::from_hours(24);
-const WAIT_FOR_INTAKE: Duration = Duration::from_mins(1);
+const WAIT_FOR_MESSAGES: Duration = Duration::from_mins(1);
 
 /// An erasure and its progress. It is kept with the keys, so no restore of the store takes it back.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -59,6 +63,9 @@ pub struct ErasureCase {
     /// The [`SEALED_MARK`] of the store in which it was carried out; empty until then. An unencrypted backup that is restored and sealed
     /// has another, and has the person again.
     pub store: String,
+    /// The erased entities for which something has arrived since.
+    #[serde(default)]
+    pub late: Vec<EntityId>,
 }
 
 /// Finds and erases people.
@@ -73,6 +80,8 @@ pub struct Eraser {
     pub entities: Arc<dyn Deliver>,
     /// The clock.
     pub clock: SharedClock,
+    /// The index by which copies are found.
+    pub mentions: MentionIndex,
 }
 
 impl std::fmt::Debug for Eraser {
@@ -130,14 +139,18 @@ impl Eraser {
 
     /// Carries an approved erasure as far as it can go now, and saves it. While anything of the person is open, nothing is erased.
     pub async fn advance(&self, case: &mut ErasureCase) -> Result<(), Error> {
-        // After a retention, only the retained records go: the person may have come back since.
+        // After a retention, only the retained records and late messages go: the person may have come back since.
         let is_first = case.store.is_empty();
-        let is_erased = |entity: &EntityId| {
+        let is_done = |entity: &EntityId| {
             let record = entity.to_string();
             case.report.items.iter().any(|item| item.record == record && item.fate == PersonItemFate::Erased)
         };
-        let named: Vec<_> =
-            case.entities.iter().filter(|entity| is_first || !is_erased(entity)).cloned().collect();
+        let named: Vec<_> = case
+            .entities
+            .iter()
+            .filter(|entity| is_first || !is_done(entity) || case.late.contains(entity))
+            .cloned()
+            .collect();
         let mut survey = self.survey(named.clone(), is_first, &case.report.without).await?;
         if is_first
             && case.report.pass_on
@@ -153,7 +166,9 @@ impl Eraser {
         }
         if survey.is_blocked() {
             merge_items(&mut case.report, &survey, &[PersonItemFate::Open]);
-            let wait = if survey.has_backlog { WAIT_FOR_INTAKE } else { WAIT };
+            // A late message may still be on its way through other entities.
+            let is_passing = !case.late.is_empty() && case.report.status != ErasureStatus::Waiting;
+            let wait = if survey.has_backlog || is_passing { WAIT_FOR_MESSAGES } else { WAIT };
             (case.report.status, case.due) = (ErasureStatus::Waiting, Some(self.clock.now().plus(wait)));
             return self.save(case).await;
         }
@@ -169,7 +184,7 @@ impl Eraser {
         }
         case.due =
             case.report.items.iter().filter_map(|item| Timestamp::parse_date(item.until.as_ref()?)).min();
-        case.store = self.read_mark().await?;
+        (case.store, case.late) = (self.read_mark().await?, Vec::new());
         case.report.status = if case.due.is_some() { ErasureStatus::Retained } else { ErasureStatus::Done };
         case.report.erased_at = Some(self.clock.now().to_string());
         case.report.limits = list_limits(case.store.split_once(' ').unwrap_or_default().1);
@@ -191,6 +206,7 @@ impl Eraser {
             let mentions = Scrubber::Mentions(&survey.values);
             let (scrubber, depth) = match entity.kind() {
                 BLOB => (Scrubber::File, ErasureDepth::Whole { closes: false }),
+                _ if survey.quarantined.contains(entity) => (Scrubber::Quarantined, ErasureDepth::Copies),
                 _ if holds_copies(entity) => (mentions, ErasureDepth::Copies),
                 _ if survey.commented.contains(entity) => (mentions, ErasureDepth::Texts),
                 _ => (mentions, ErasureDepth::Messages),
@@ -244,7 +260,12 @@ impl Eraser {
             let (mut history, mut replaced) = (self.store.load_history(entity).await?, Vec::new());
             let before = history.state.clone();
             walker.walk_state(&mut history.state);
+            if is_erased(&before) {
+                // They are about late messages, in the program's own words.
+                history.state.exceptions.clone_from(&before.exceptions);
+            }
             let is_needed = match (scrubber, depth) {
+                (Scrubber::Quarantined, _) => false,
                 (Scrubber::Own { .. }, _) => self.find_obstacle(entity, &before).await?.is_some(),
                 (_, ErasureDepth::Copies) => is_in_use(entity, &before, &history.state),
                 (_, ErasureDepth::Texts) => {
@@ -308,7 +329,7 @@ fn list_limits(sealed_at: &str) -> Vec<String> {
         "Earlier copies of the key folder, until they are deleted, or `privacy.key` is replaced and the old one destroyed.",
         "Keys of records, amounts, times, fields that are not declared personal, and hashes that can confirm a guess.",
         "In others' records and files: single words, compressed content, and entries that only a backup still has.",
-        "Messages that arrive later, ids of messages in logs, exported files, and other systems.",
+        "Later messages about other records, ids of messages in logs, exported files, and other systems.",
     ]
     .map(str::to_owned)
     .into()

@@ -6,6 +6,7 @@
 //! | `000.keys` to `255.keys` | the tree of a shard's keys, and its erased entities | `privacy.key` |
 //! | `remains/…` | an erased entity without the person | a key of the tree |
 //! | `cases/…` | an erasure and its progress | the common key |
+//! | `nodes/…` | nothing; each running node of a cluster holds the lock of its own | |
 //!
 //! A file of keys begins with its version, in eight bytes. Every file is replaced whole and atomically.
 
@@ -29,6 +30,17 @@ use crate::to_corrupt;
 use crate::tree::KeyTree;
 
 const COMMON: &str = "common.keys";
+
+/// The changes that opening a key folder may make.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FolderAccess {
+    /// None.
+    Read,
+    /// It is encrypted with the first secret.
+    Change,
+    /// It is also created if it is missing.
+    Create,
+}
 
 /// The keys of a shard.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -58,6 +70,8 @@ pub(crate) struct ErasureMark {
 pub struct KeyFolder {
     files: KeyFiles,
     pub(crate) common: CipherKey,
+    /// For the hashes in the index of mentions.
+    pub(crate) mentions: CipherKey,
     shards: Vec<Mutex<Arc<ShardKeys>>>,
 }
 
@@ -66,6 +80,7 @@ struct KeyFiles {
     path: PathBuf,
     /// The first one encrypts; all decrypt.
     masters: Vec<CipherKey>,
+    access: FolderAccess,
 }
 
 impl KeyFolder {
@@ -74,20 +89,29 @@ impl KeyFolder {
     /// # Errors
     /// [`Error::Open`] if a file is missing, or no secret opens it.
     pub fn open(path: &Path, secrets: &[&str], may_create: bool) -> Result<Arc<Self>, Error> {
+        Self::open_for(path, secrets, if may_create { FolderAccess::Create } else { FolderAccess::Change })
+    }
+
+    /// Like [`Self::open`], with any access.
+    ///
+    /// # Errors
+    /// See [`Self::open`].
+    pub fn open_for(path: &Path, secrets: &[&str], access: FolderAccess) -> Result<Arc<Self>, Error> {
+        let may_create = access == FolderAccess::Create;
         assert!(!secrets.is_empty(), "a key folder needs a key");
         let masters = secrets.iter().map(|secret| CipherKey(Hash::of(secret.as_bytes()).0)).collect();
-        let files = KeyFiles { path: path.to_owned(), masters };
+        let files = KeyFiles { path: path.to_owned(), masters, access };
         if may_create {
             private::create_directory(path).map_err(files.explain(""))?;
         }
-        let _lock = files.lock()?;
+        let _lock = (access != FolderAccess::Read).then(|| files.lock()).transpose()?;
         if may_create {
             files.create_missing()?;
         }
-        let common = files.read_and_rotate(COMMON)?;
+        let common: CipherKey = files.read_and_rotate(COMMON)?;
         let read = |shard| Ok(Mutex::new(Arc::new(files.read_and_rotate(&name_shard(shard))?)));
         let shards = ShardId::all().map(read).collect::<Result<_, Error>>()?;
-        Ok(Arc::new(Self { files, common, shards }))
+        Ok(Arc::new(Self { files, mentions: common.derive("mentions"), common, shards }))
     }
 
     /// Runs `work` on a thread that may block.
@@ -165,12 +189,21 @@ impl KeyFolder {
 
     /// Takes the lock that allows one erasure at a time among all nodes; `None` if another has it.
     pub(crate) fn try_begin_erasure(&self) -> Result<Option<File>, Error> {
-        let file =
-            private::create(&self.files.path.join("erasing")).map_err(self.files.explain("erasing"))?;
+        self.try_lock("erasing")
+    }
+
+    /// Takes the lock that shows that a node runs with this folder; `None` if it does.
+    pub(crate) fn try_lock_node(&self, node: &str, boot: u64) -> Result<Option<File>, Error> {
+        private::create_directory(&self.files.path.join("nodes")).map_err(self.files.explain("nodes"))?;
+        self.try_lock(&format!("nodes/{node}-{boot}"))
+    }
+
+    fn try_lock(&self, name: &str) -> Result<Option<File>, Error> {
+        let file = private::create(&self.files.path.join(name)).map_err(self.files.explain(name))?;
         match file.try_lock() {
             Ok(()) => Ok(Some(file)),
             Err(TryLockError::WouldBlock) => Ok(None),
-            Err(TryLockError::Error(error)) => Err(self.files.explain("erasing")(error)),
+            Err(TryLockError::Error(error)) => Err(self.files.explain(name)(error)),
         }
     }
 
@@ -235,7 +268,7 @@ impl KeyFiles {
 
     fn read_and_rotate<T: Serialize + DeserializeOwned>(&self, name: &str) -> Result<T, Error> {
         let (keys, outdated) = self.read_keys(name)?;
-        if let Some(version) = outdated {
+        if let Some(version) = outdated.filter(|_| self.access != FolderAccess::Read) {
             self.write_keys(name, version, &keys)?;
         }
         Ok(keys)

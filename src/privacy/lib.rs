@@ -13,8 +13,8 @@ mod folder;
 mod store;
 mod tree;
 
-pub use erasure::{Eraser, ErasureCase, PersonSurvey, list_files};
-pub use folder::KeyFolder;
+pub use erasure::{Eraser, ErasureCase, MentionIndex, PersonSurvey, list_files};
+pub use folder::{FolderAccess, KeyFolder};
 pub use store::{SEALED_MARK, SealedJournal, seal_file};
 use syncline_journal::Error;
 

@@ -5,10 +5,12 @@ mod existing;
 mod intake;
 mod keys;
 mod outline;
+mod peers;
 mod remains;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
+use std::fs::File;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
@@ -16,12 +18,13 @@ use lru::LruCache;
 use parking_lot::Mutex;
 use syncline_actors::hash::Hash;
 use syncline_actors::id::{EntityId, Epoch, ShardId};
-use syncline_actors::outbox::{ExceptionRow, OutboxRow};
+use syncline_actors::outbox::{ExceptionRow, OutboxRow, QUARANTINE};
 use syncline_actors::process::personal::{ERASED, ERASURE_EVENT};
 use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
 use syncline_journal::stream::is_event;
 use syncline_journal::{Append, AppendResult, Error, SharedJournal};
+use tokio::sync::Notify;
 
 use crate::{KeyFolder, to_corrupt};
 pub use existing::seal_file;
@@ -50,6 +53,11 @@ pub struct SealedJournal {
     /// For erased entities, the generation for which their actor was made to load them again.
     reloaded: Mutex<HashMap<EntityId, u32>>,
     epochs: Mutex<BTreeMap<ShardId, Epoch>>,
+    /// This node's lock in the key folder.
+    presence: Mutex<Option<File>>,
+    /// The erased entities for which something has arrived.
+    arrivals: Mutex<BTreeSet<EntityId>>,
+    arrived: Notify,
 }
 
 /// The newest record of an entity, as it is stored.
@@ -80,7 +88,16 @@ impl SealedJournal {
             return Err(folder.refuse("belongs to another store"));
         }
         let tips = Mutex::new(LruCache::new(TIPS_MAX));
-        let store = Self { inner, folder, tips, reloaded: Mutex::default(), epochs: Mutex::default() };
+        let store = Self {
+            inner,
+            folder,
+            tips,
+            reloaded: Mutex::default(),
+            epochs: Mutex::default(),
+            presence: Mutex::default(),
+            arrivals: Mutex::default(),
+            arrived: Notify::new(),
+        };
         store.refresh_keys().await?;
         Ok(Arc::new(store))
     }
@@ -98,6 +115,26 @@ impl SealedJournal {
             version if version > noted => self.inner.set_note(VERSION_MARK, Some(&version.to_string())).await,
             _ => Ok(()),
         }
+    }
+
+    /// Waits until something has been stored for an erased entity.
+    pub async fn wait_for_arrival(&self) {
+        self.arrived.notified().await;
+    }
+
+    /// Returns the erased entities for which something was stored since the last call.
+    pub fn take_arrivals(&self) -> BTreeSet<EntityId> {
+        std::mem::take(&mut self.arrivals.lock())
+    }
+
+    /// Returns the erased entity that a record is for: its own, or the subject of a quarantined message.
+    fn find_erased_subject(&self, keys: &EntityKeys, append: &Append) -> Option<EntityId> {
+        if append.entity.kind() != QUARANTINE || append.seq > 1 {
+            return keys.mark.is_closed.then(|| append.entity.clone());
+        }
+        let record = codec::decode_record(&append.frame).ok()?;
+        let subject = EntityId::parse(record.envelope.body.data()?.get("subject")?.as_text()?).ok()?;
+        self.get_keys(&subject).mark.is_closed.then_some(subject)
     }
 
     /// Returns an entity's keys as this node last read them.
@@ -160,6 +197,7 @@ impl SealedJournal {
         {
             return Err(Error::Conflict { entity, expected: last, found: last });
         }
+        let erased = if follows_erasure { None } else { self.find_erased_subject(&keys, first) };
         let (mut prev, mut links) = (tip.hash, Vec::with_capacity(appends.len()));
         for append in &mut appends {
             let link = ChainLink { generation, seq: append.seq, prev: append.prev, hash: append.hash };
@@ -172,6 +210,10 @@ impl SealedJournal {
         } else {
             vec![self.inner.append(appends.remove(0)).await?]
         };
+        if let Some(erased) = erased {
+            self.arrivals.lock().insert(erased);
+            self.arrived.notify_one();
+        }
         let open = |(result, (link, hash)): (AppendResult, (ChainLink, Hash))| match result {
             AppendResult::Duplicate(answer) => keys.open_answer(answer).map(AppendResult::Duplicate),
             AppendResult::Written => {

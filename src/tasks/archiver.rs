@@ -3,14 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncline_archive::ArchivedJournal;
+use syncline_actors::hash::Hash;
+use syncline_archive::{ArchivedJournal, FORKS};
 use syncline_base::clock::SharedClock;
 use syncline_base::telemetry;
-use syncline_host::UPKEEP;
-use syncline_journal::{Error, OperationsStore as _};
+use syncline_journal::rollback::Rollback;
+use syncline_journal::{Error, OperationsStore as _, SharedJournal};
 use syncline_routing::{ClusterMembership, Router};
 
-use super::upkeep;
+use super::rollbacks::FORK_KEY;
+use super::upkeep::{self, ProblemWatch};
 
 /// The time before the first round, and after a failed one.
 const RETRY: Duration = Duration::from_mins(1);
@@ -37,16 +39,24 @@ impl Archiver {
         if let Err(error) = self.journal.announce().await {
             tracing::error!(%error, "archive not opened");
         }
+        // No shard may have a node yet.
+        while let Err(error) = self.report_restore().await {
+            tracing::debug!(error, "exceptions about the restored store not opened yet");
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        let journal: SharedJournal = self.journal.clone();
+        let mut watch = ProblemWatch::new(&journal, &self.router, &self.clock, "archive");
         let (mut wait, mut failures) = (self.every.min(RETRY), 0);
         loop {
             tokio::time::sleep(wait).await;
             let failure = self.run_round().await.err();
             (wait, failures) =
                 if failure.is_some() { (self.every.min(RETRY), failures + 1) } else { (self.every, 0) };
-            if (failures == 0 || failures >= FAILURES_MAX)
-                && let Err(error) = self.report(failure).await
-            {
-                tracing::warn!(error, "exception about the archive not updated");
+            if failures == 0 || failures >= FAILURES_MAX {
+                let node = self.router.host().node();
+                watch
+                    .follow(failure.map(|why| format!("archiving fails on node `{node}`: {why}")).as_deref())
+                    .await;
             }
         }
     }
@@ -76,28 +86,28 @@ impl Archiver {
         Ok(())
     }
 
-    /// Opens or closes this node's exception, which may be from before its start.
-    async fn report(&self, failure: Option<String>) -> Result<(), String> {
-        let (node, now) = (self.router.host().node(), self.clock.now());
-        let notes = self.journal.notes().await.map_err(|error| error.to_string())?;
-        if let Some(problem) = notes.get(UNLINKED) {
-            let key = format!("unlinked:{now}");
-            upkeep::report(&self.router, &key, Some(problem.as_str()), now)
-                .await
-                .map_err(|error| error.to_string())?;
-            self.journal.set_note(UNLINKED, None).await.map_err(|error| error.to_string())?;
-        }
-        let prefix = format!("archive:{node}:");
-        let known =
-            self.journal.heads(UPKEEP, Some(&prefix), usize::MAX).await.map_err(|error| error.to_string())?;
-        let open = known.iter().find(|head| !head.ended && head.entity.key().starts_with(&prefix));
-        let (key, problem) = match (open, failure) {
-            (Some(open), None) => (open.entity.key().to_owned(), None),
-            (None, Some(why)) => {
-                (format!("{prefix}{now}"), Some(format!("archiving fails on node `{node}`: {why}")))
+    /// Opens the exceptions about what a restored store has found in its archive.
+    async fn report_restore(&self) -> Result<(), String> {
+        let mut notes = self.journal.notes().await.map_err(|error| error.to_string())?;
+        for note in [UNLINKED, FORKS] {
+            let Some(text) = notes.remove(note) else { continue };
+            let problems = if note == FORKS { text.lines().map(explain_fork).collect() } else { vec![text] };
+            for problem in problems {
+                let kind = if note == FORKS { FORK_KEY } else { "unlinked:" };
+                // Each node may report it, and a later restore may find the same again.
+                let restores = Rollback::list(&notes).map_err(|error| error.to_string())?.len();
+                let key = format!("{kind}{restores}:{:.16}", Hash::of(problem.as_bytes()).to_string());
+                let reported = upkeep::report(&self.router, &key, Some(&problem), self.clock.now()).await;
+                reported.map_err(|error| error.to_string())?;
             }
-            _ => return Ok(()),
-        };
-        upkeep::report(&self.router, &key, problem.as_deref(), now).await.map_err(|error| error.to_string())
+            self.journal.set_note(note, None).await.map_err(|error| error.to_string())?;
+        }
+        Ok(())
     }
+}
+
+fn explain_fork(fork: &str) -> String {
+    format!(
+        "{fork}. The restore has taken it back: decide nothing there a second time. Bring it to the same end, or cancel it, and then mark this as done"
+    )
 }

@@ -19,6 +19,8 @@ use syncline_journal::{Error, INDEX, SharedJournal};
 use syncline_routing::Router;
 use tokio::time::Instant;
 
+use crate::upkeep::ProblemWatch;
+
 /// Part of the hash in a note. Increase it when texts are split into words in another way, so that every index is built again.
 const RULES: u32 = 1;
 
@@ -90,12 +92,15 @@ impl Indexer {
     pub async fn run(self: Arc<Self>) {
         let catalog = self.router.host().catalog();
         let kinds = catalog.names().into_iter().map(str::to_owned).collect::<Vec<_>>();
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, "index");
         for kind in kinds {
-            while let Err(error) = self.build(catalog, &kind).await {
-                tracing::warn!(process = kind, %error, "search index not built; trying again");
+            while let Err(error) = self.build(catalog, &kind).await.map_err(|error| error.to_string()) {
+                tracing::warn!(process = kind, error, "search index not built; trying again");
+                watch.follow_job("Building the search index", Some(error)).await;
                 tokio::time::sleep(RETRY_AFTER).await;
             }
         }
+        watch.follow(None).await;
     }
 
     /// Builds the index of one process, unless it is complete.

@@ -8,7 +8,7 @@ use syncline_base::clock::SharedClock;
 use syncline_journal::{SharedJournal, StoreMemory};
 use syncline_routing::Router;
 
-use super::upkeep;
+use super::upkeep::ProblemWatch;
 
 /// Time between two looks.
 const EVERY: Duration = Duration::from_secs(1);
@@ -48,32 +48,21 @@ impl MemoryWatch {
 
     /// Looks until it is cancelled; returns at once for a store on disk.
     pub async fn run(self: Arc<Self>) {
-        // The key of the exception, and whether it is open yet: a server that is quite full does not take it.
-        let mut exception: Option<(String, bool)> = None;
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, "memory");
+        let mut is_refusing = false;
         while self.journal.is_shared() {
             if let Ok(memory) = self.journal.memory().await {
                 *self.last.lock() = memory;
-                let problem = memory.and_then(|memory| describe_shortage(memory, exception.is_some()));
+                let problem = memory.and_then(|memory| describe_shortage(memory, is_refusing));
+                if let Some(problem) = problem.as_ref().filter(|_| !is_refusing) {
+                    tracing::error!(alarm = true, "{problem}");
+                }
+                is_refusing = problem.is_some();
                 self.router.set_refusal(problem.clone());
-                self.follow(&mut exception, problem.as_deref()).await;
+                watch.follow(problem.as_deref()).await;
             }
             tokio::time::sleep(EVERY).await;
         }
-    }
-
-    async fn follow(&self, exception: &mut Option<(String, bool)>, problem: Option<&str>) {
-        let now = self.clock.now();
-        let Some(problem) = problem else {
-            if let Some((key, true)) = exception.take() {
-                let _ = upkeep::report(&self.router, &key, None, now).await;
-            }
-            return;
-        };
-        let (key, is_open) = exception.get_or_insert_with(|| {
-            tracing::error!(alarm = true, "{problem}");
-            (format!("memory:{}:{}", self.router.host().node(), now.0), false)
-        });
-        *is_open = *is_open || upkeep::report(&self.router, key, Some(problem), now).await.is_ok();
     }
 }
 

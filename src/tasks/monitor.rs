@@ -49,6 +49,8 @@ pub struct Monitor {
     pub journal: SharedJournal,
     pub clock: SharedClock,
     pub board_counts: Arc<BoardCounts>,
+    /// False on a node that only shows a backup.
+    pub may_wake: bool,
 }
 
 impl Monitor {
@@ -130,7 +132,9 @@ impl Monitor {
     /// Wakes an instance that waits for nothing, or that has not begun although messages have long waited for it, so that it opens an exception.
     async fn wake_if_stranded(&self, entity: &EntityId, state: &State, is_unclaimed: bool) {
         let process = self.host.catalog().find_governing(entity.kind(), state.version);
-        if is_unclaimed || process.is_some_and(|process| decide::is_stranded(process, state)) {
+        if self.may_wake
+            && (is_unclaimed || process.is_some_and(|process| decide::is_stranded(process, state)))
+        {
             let look = decide::build_stranded_check(entity, state, self.clock.now());
             // One that cannot be reached now is found again in the next round.
             if let Err(error) = self.host.deliver(look, Priority::INSIDE).await {

@@ -6,6 +6,7 @@
 //! node/<name>/drain           that run of the node hands over its shards
 //! placement/paused            no shard moves to balance the load
 //! node/<name>/run             not an override: the newest process that runs as this node
+//! cluster/node/<name>         not an override: the node has joined and not left; the fingerprint of its audit key
 //! signed-out/<session>        not an override: the session is refused until that time
 //! ```
 //! Each node reads them every second, and at once if it received the command itself.
@@ -34,6 +35,9 @@ const PLACEMENT: &str = "placement/paused";
 /// Prefix of the regions that were ever listed, which are not overrides. Each is an entry of its own, so that two nodes that start to list
 /// different regions at the same time overwrite nothing.
 const REGIONS: &str = "cluster/region/";
+
+/// Prefix of the nodes that have joined the cluster and not left it.
+const ROSTER: &str = "cluster/node/";
 
 /// Prefix of the sessions whose people have signed out.
 const SIGNED_OUT: &str = "signed-out/";
@@ -80,13 +84,17 @@ pub struct OverrideSet {
     /// The boot number of the newest process that runs as each node.
     pub runs: BTreeMap<String, u64>,
     pub placement: Option<Override>,
+    /// The nodes that should be up, each with the fingerprint of its audit key.
+    pub roster: BTreeMap<String, String>,
 }
 
 impl OverrideSet {
     /// Reads the overrides in force at `now`. One that is over stays in the store until there is another one about the same: a node that
     /// removed it could remove a new one.
     fn read(kept: &BTreeMap<String, String>, now: Timestamp) -> Self {
-        let mut overrides = Self::default();
+        let roster =
+            kept.iter().filter_map(|(key, text)| Some((key.strip_prefix(ROSTER)?.to_owned(), text.clone())));
+        let mut overrides = Self { roster: roster.collect(), ..Self::default() };
         // A later version may have overrides under other keys.
         let is_like_one = |text: &str| serde_json::from_str::<Override>(text).is_ok();
         for (key, text) in kept.iter().filter(|(key, text)| is_override(key) || is_like_one(text)) {
@@ -219,6 +227,12 @@ impl OverrideStore {
     pub async fn set_override(&self, about: OverrideKey<'_>, given: Option<&Override>) -> Result<(), Error> {
         let text = given.map(|given| serde_json::to_string(given).expect("an override is written as JSON"));
         self.journal.set_note(&about.key(), text.as_deref()).await?;
+        self.refresh().await
+    }
+
+    /// Lists a node with the fingerprint of its audit key, or takes it off the list.
+    pub async fn set_listed(&self, node: &str, fingerprint: Option<&str>) -> Result<(), Error> {
+        self.journal.set_note(&format!("{ROSTER}{node}"), fingerprint).await?;
         self.refresh().await
     }
 

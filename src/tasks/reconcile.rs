@@ -33,6 +33,8 @@ use tokio::sync::watch;
 
 pub use chosen::show_change;
 use compare::Correction;
+
+use crate::upkeep::ProblemWatch;
 pub use view::to_api_reconciliation;
 
 /// Time between two checks for runs that wait for a page.
@@ -204,6 +206,7 @@ impl Reconciler {
         }
         let (mut started, mut active, mut search_at) = (LastStartTimes::new(), BTreeSet::new(), Timestamp(0));
         let mut searches = 0_u64;
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, "reconciliation");
         loop {
             let now = self.clock.now();
             self.start_due(&mut started, now).await;
@@ -213,14 +216,15 @@ impl Reconciler {
                 active.extend(self.list_active(depth).await);
                 searches += 1;
             }
-            let mut over = Vec::new();
+            let (mut over, mut failure) = (Vec::new(), None);
             for run in &active {
                 match self.send_page(run).await {
                     Ok(true) => {}
                     Ok(false) => over.push(run.clone()),
-                    Err(error) => tracing::debug!(%run, %error, "next page not sent; trying again"),
+                    Err(error) => failure = Some(format!("{run}: {error}")),
                 }
             }
+            watch.follow_job("A reconciliation", failure).await;
             for run in over {
                 active.remove(&run);
             }

@@ -19,6 +19,10 @@ use super::{balance, upkeep};
 /// The reason of the pause of messages between entities during a backup of a shared store.
 pub const BACKUP_REASON: &str = "a backup is being taken";
 
+/// Begins the key of each exception about something that was newer outside the store than in the restored one. A restore is not confirmed
+/// while one is open.
+pub const FORK_KEY: &str = "fork:";
+
 /// The time within which every node that reaches the store has read a new note.
 const SPREAD: Duration = Duration::from_secs(3);
 

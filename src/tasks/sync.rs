@@ -40,6 +40,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::refusal::{store_refusal, to_refusal};
+
+use crate::upkeep::ProblemWatch;
 pub use listing::ListPurpose;
 pub(crate) use review::ReviewRows;
 pub use review::{read_decisions, read_rows, write_decision};
@@ -240,12 +242,16 @@ impl Syncer {
 
     async fn keep_syncing(&self, synced: &SyncedProcess) {
         let mut memory = live::MatcherMemory::default();
+        let (kind, job) = (synced.kind(), format!("The sync of `{}`", synced.kind()));
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, &format!("sync:{kind}"));
         while synced.process.matching.is_some() {
             let began = Instant::now();
-            let has_advanced = Box::pin(self.advance(synced, &mut memory)).await.unwrap_or_else(|error| {
-                tracing::debug!(process = synced.kind(), %error, "sync interrupted; trying again");
-                false
+            let advanced = Box::pin(self.advance(synced, &mut memory)).await.map_err(|error| {
+                tracing::debug!(process = kind, %error, "sync interrupted; trying again");
+                error.to_string()
             });
+            let has_advanced = advanced == Ok(true);
+            watch.follow_job(&job, advanced.err()).await;
             let rest = (began.elapsed() * 4).clamp(LOOK, REST_MAX);
             tokio::time::sleep(if has_advanced { LOOK / 10 } else { rest }).await;
         }

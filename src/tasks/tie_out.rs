@@ -33,6 +33,8 @@ use tokio::sync::watch;
 
 use crate::sync::read_text;
 
+use crate::upkeep::ProblemWatch;
+
 /// Time between two looks at a run.
 const LOOK: Duration = Duration::from_secs(1);
 
@@ -140,17 +142,24 @@ impl TieOutRunner {
     /// Works for the runs that this node holds, until `stopping`.
     pub async fn run(self: Arc<Self>, mut stopping: watch::Receiver<bool>) {
         let started_at = self.clock.now();
-        let keep_running = async |plan: &TieOutPlan| loop {
-            let advanced = Box::pin(self.advance(plan, started_at)).await;
-            if let Err(error) = &advanced {
-                tracing::warn!(company = plan.company, %error, "tie-out interrupted; trying again");
-            }
-            tokio::time::sleep(if advanced.is_ok() { LOOK } else { LOOK_AGAIN }).await;
-        };
-        let work: Vec<_> = self.plans.iter().map(keep_running).collect();
+        let work: Vec<_> = self.plans.iter().map(|plan| self.keep_running(plan, started_at)).collect();
         tokio::select! {
             _ = stopping.wait_for(|stop| *stop) => {}
             _ = futures::future::join_all(work) => {}
+        }
+    }
+
+    async fn keep_running(&self, plan: &TieOutPlan, started_at: Timestamp) {
+        let name = format!("tie-out:{}", plan.company);
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, &name);
+        loop {
+            let failure = Box::pin(self.advance(plan, started_at)).await.err().map(|error| error.to_string());
+            if let Some(error) = &failure {
+                tracing::warn!(company = plan.company, error, "tie-out interrupted; trying again");
+            }
+            let pause = if failure.is_none() { LOOK } else { LOOK_AGAIN };
+            watch.follow_job("The tie-out", failure).await;
+            tokio::time::sleep(pause).await;
         }
     }
 

@@ -26,12 +26,14 @@ class Crm(http.server.ThreadingHTTPServer):
         self.records: dict[str, Json] = {}
         self.changes: list[Json] = []
         self.booked: list[Json] = []
+        self.paths: list[str] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request: object, client_address: object) -> None:
         """A killed node leaves broken connections."""
 
     def answer(self, path: str, body: Json) -> Json:
+        self.paths.append(path)
         if path == "/changes":
             page = self.changes[body["cursor"] :]
             return {"records": page, "next": body["cursor"] + len(page)}

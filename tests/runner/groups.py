@@ -145,6 +145,18 @@ GROUPS = {
         ("python", "redis"),
         {"real regions": "scripts/systems tests/systems/real/region_test.py"},
     ),
+    "together": Group(
+        "restore, erasure, archive and cluster, where they meet",
+        6,
+        ("redis",),
+        {"together": "python3 -B tests/privacy/test_together.py"},
+    ),
+    "operations": Group(
+        "operations in any order, on the packages; SEEDS=1-50",
+        8,
+        ("redis",),
+        {"operations": f"{UNITTEST} tests/operations --top-level-directory ."},
+    ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
     "servers": Group(

@@ -29,6 +29,7 @@ SINGLE = {
     "tokens": [
         {"name": "ops", "role": "admin", "secret": {"name": "access", "key": "ops"}},
         {"name": "anna", "role": "viewer", "groups": ["audit"], "secret": {"name": "access", "key": "anna"}},
+        {"name": "bot", "role": "agent", "rate": "10/s", "secret": {"name": "access", "key": "bot"}},
     ],
     "envFrom": [{"secretRef": {"name": "systems"}}],
 }
@@ -113,12 +114,17 @@ class Manifests(unittest.TestCase):
             (SINGLE | {"ingress": {"enabled": True}}, ["an Ingress needs a host"]),
             (SINGLE | {"integration": {"files": {"tables/a.csv": "a" * (2**20 + 1)}}}, ["into the image"]),
             (SINGLE | {"settings": {"journal": {"store": "redis"}}}, ["settings.journal.store: the chart sets this"]),
+            (SINGLE | {"settings": {"archive": {"folders": "a"}}}, ["folders"]),
             (SINGLE | {"replicaCount": 3}, ["replicaCount"]),
             (CLUSTER | {"cluster": {"keys": {"name": "access"}}}, ["cluster", "key"]),
         ]:
             with self.subTest(fixes[0]):
                 done = call("helm", "template", "syncline", CHART, "--values=-", input=json.dumps(values))
                 self.assertEqual((done.returncode, [fix for fix in fixes if fix not in done.stderr]), (1, []), done.stderr)
+
+    def test_the_schema_of_the_settings_is_the_programs(self):
+        own = json.loads((CHART / "values.schema.json").read_text())["properties"]["settings"]
+        self.assertEqual(own, json.loads(run(PROGRAM, "schema", "--settings")), "copy it from `syncline schema --settings`")
 
     def test_services_and_the_budget_select_the_pods(self):
         objects = parse(render(EVERYTHING))
@@ -211,7 +217,7 @@ class Nodes(unittest.TestCase):
         key = base64.b64encode(secrets.token_bytes(32)).decode()
         self.stored = {
             "certificate": self.make_certificate(),
-            "access": {name: secrets.token_hex(32) for name in ("ops", "anna", "redis")} | {"gossip": key},
+            "access": {name: secrets.token_hex(32) for name in ("ops", "anna", "bot", "redis")} | {"gossip": key},
             "systems": {"WEBSITE_SECRET": f"whsec_{key}", "DESK_URL": f"http://127.0.0.1:{desk.getsockname()[1]}"},
         }
 
@@ -251,6 +257,7 @@ class Nodes(unittest.TestCase):
 
     def test_one_node_runs_the_integration_of_the_image_and_keeps_its_data_on_the_volume(self):
         settings = {"limits": {"residents_max": 2_000_000}, "http": {"search_ids_for": ["anna"]}, "auth": {"open": False}}
+        settings["archive"] = {"folder": "archive", "processes": [{"name": "request", "after": "30d"}]}
         objects = parse(render(SINGLE | {"settings": settings}))
         pod = Pod(objects, self.stored, "syncline-0", self.folder / "pod", {":7171": f":{find_free_port()}"})
         shutil.copytree(self.integration, pod.folder / "etc/syncline/integration")

@@ -102,7 +102,10 @@ impl<'f> EntryLinks<'f> {
         let plain = ENDINGS.iter().find_map(|ending| bare.strip_suffix(ending)).unwrap_or(bare);
         let uncounted = plain
             .rsplit_once('-')
-            .filter(|(_, count)| count.len() <= 3 && count.parse::<u16>().is_ok())
+            .filter(|(_, count)| {
+                (count.len() <= 3 && count.parse::<u16>().is_ok())
+                    || count.strip_prefix('a').is_some_and(|cents| cents.parse::<u64>().is_ok())
+            })
             .map(|(id, _)| id.into());
         [sale, Some(whole.clone()), Some(plain.into()), uncounted].into_iter().flatten()
     }

@@ -38,7 +38,8 @@ tls:
   issuer: {}
 
 # Who may use the console and the API: at least one. The command line in a pod uses the first.
-# - {name: ops, role: admin, secret: {name: syncline, key: token-ops}}      # also `groups`; make one with `openssl rand -hex 32`
+# - {name: ops, role: admin, secret: {name: syncline, key: token-ops}}      # make one with `openssl rand -hex 32`
+# Besides `secret`, each takes the keys of a token in the settings: `groups`, `views`, `commands` and `rate`.
 tokens: []
 
 integration:

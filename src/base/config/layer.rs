@@ -392,9 +392,45 @@ fn get<'t>(table: &'t Table, key: &[String]) -> Option<&'t Value> {
     sections.iter().try_fold(table, |table, section| table.get(section)?.as_table())?.get(last)
 }
 
-/// Parses `text` as a TOML value.
+/// Parses `text` as a TOML value, or else as JSON, which is what tools such as Helm can write.
 fn parse_value(text: &str) -> Option<Value> {
-    toml::from_str::<Table>(&format!("value = {text}")).ok()?.remove("value")
+    let toml =
+        toml::from_str::<Table>(&format!("value = {text}")).ok().and_then(|mut table| table.remove("value"));
+    toml.or_else(|| to_plain(serde_json::from_str(text).ok()?))
+}
+
+/// Converts JSON by its values: the numbers of `serde_json` may serialize as tables.
+fn to_plain(json: serde_json::Value) -> Option<Value> {
+    use serde_json::Value as Json;
+    Some(match json {
+        Json::Null => return None,
+        Json::Bool(value) => value.into(),
+        Json::Number(number) => {
+            number.as_i64().map(Value::from).or_else(|| number.as_f64().map(Value::from))?
+        }
+        Json::String(text) => text.into(),
+        Json::Array(items) => Value::Array(items.into_iter().map(to_plain).collect::<Option<_>>()?),
+        Json::Object(members) => {
+            Value::Table(members.into_iter().filter_map(|(key, one)| Some((key, to_plain(one)?))).collect())
+        }
+    })
+}
+
+/// Returns a JSON Schema with the sections, keys and types of all settings. Their values are checked by the node.
+pub fn describe_settings() -> serde_json::Value {
+    fn describe(default: &serde_json::Value) -> serde_json::Value {
+        use serde_json::{Map, Value as Json, json};
+        match default {
+            Json::Object(keys) => {
+                let keys: Map<_, _> =
+                    keys.iter().map(|(key, below)| (key.clone(), describe(below))).collect();
+                json!({"type": "object", "additionalProperties": false, "properties": keys})
+            }
+            Json::Array(_) => json!({"type": ["array", "string", "null"]}),
+            _ => json!({"type": ["string", "number", "boolean", "null"]}),
+        }
+    }
+    describe(&build_key_tree())
 }
 
 /// Returns the places of the elements of a list, and of the keys in them.

@@ -24,8 +24,17 @@ use crate::telemetry::{self, trace};
 /// `Retry-After` of a request that timed out, in seconds.
 const RETRY_AFTER: u64 = 2;
 
-/// Routes that accept or build large files, or wait for another system. They have their own timeouts.
-const LONG: [&str; 15] = [
+/// Routes that accept or build large files, wait for another system, or do work that grows with the store. They have their own timeouts.
+const LONG: [&str; 24] = [
+    "/v1/privacy/erasures",
+    "/v1/privacy/export",
+    "/v1/privacy/receipt",
+    "/v1/sync/{process}/undo",
+    "/v1/store/backup",
+    "/v1/store/restore",
+    "/v1/migrations",
+    "/v1/deployments/check",
+    "/v1/activity",
     "/edits",
     "/setup",
     "/receivables",

@@ -296,6 +296,11 @@ pub(super) const MOVED: Metric = Metric::counter(
 );
 pub(super) const MEMBERS: Metric =
     Metric::gauge("syncline_cluster_members", &[], "Nodes that are up as seen by this one, including itself");
+pub(super) const NODES_DOWN: Metric = Metric::gauge(
+    "syncline_cluster_nodes_down",
+    &[],
+    "Nodes that have crashed or cannot be reached, as seen by this one",
+);
 pub(super) const MOVING: Metric =
     Metric::gauge("syncline_shards_moving", &[], "Shards that are moving from this node to others");
 pub(super) const NAMESAKES: Metric = Metric::counter(
@@ -423,6 +428,7 @@ pub(super) const METRICS: &[Metric] = &[
     FORWARDED,
     MOVED,
     MEMBERS,
+    NODES_DOWN,
     MOVING,
     NAMESAKES,
     UNAUTHENTIC,

@@ -7,9 +7,9 @@ use super::catalog::{
     BALANCE, BREAKER, BUILD, CALLS, CONFIG, DAILY_CALLS, DAMAGE, DELETION_PAUSED, EXCEPTION_AGE, EXCEPTIONS,
     FILES, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT,
     INTAKE_OLDEST, INTAKE_REQUESTS, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING, MOVING, NAMESAKES,
-    PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS, SHARDS,
-    SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT, TIE_OUT,
-    UNAUTHENTIC,
+    NODES_DOWN, PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS,
+    SHARDS, SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT,
+    TIE_OUT, UNAUTHENTIC,
 };
 use super::metric::Metric;
 
@@ -77,6 +77,8 @@ pub struct BalanceGauges {
 pub struct ClusterGauges {
     /// Nodes that are up, as seen by this one.
     pub members: u64,
+    /// Nodes that have joined, have not stopped in order, and are not up.
+    pub down: u64,
     /// Shards that are moving away from it.
     pub moving: u64,
     /// Shards of the cluster that accept no messages until an admin accepts their data loss.
@@ -248,6 +250,7 @@ impl GaugeSnapshot {
         }
         if let Some(cluster) = &self.cluster {
             put(MEMBERS, &[], to_float(cluster.members));
+            put(NODES_DOWN, &[], to_float(cluster.down));
             put(MOVING, &[], to_float(cluster.moving));
             put(SUSPECT, &[], to_float(cluster.suspect));
         }

@@ -34,6 +34,7 @@ fn snapshot() -> GaugeSnapshot {
         )]),
         shards: 85,
         cluster: Some(ClusterGauges {
+            down: 1,
             members: 3,
             suspect: 1,
             namesakes: 2,
@@ -216,6 +217,7 @@ fn what_is_counted_is_read() {
         "syncline_shard_epoch_highest 7",
         "syncline_shards_suspect 1",
         "syncline_cluster_members 3",
+        "syncline_cluster_nodes_down 1",
         "syncline_residents 12",
         "syncline_in_flight_bytes 4096",
         r#"syncline_config_info{hash="ab12"} 1"#,

@@ -42,7 +42,7 @@ pub(super) async fn run(args: UndoArgs, out: Printer) -> Result<(), CliError> {
     let (client, progress) = (Client::new(&to)?, ProgressLine::start("reading the records"));
     let mut all = Page::<UndoneValue> { items: Vec::new(), next: None };
     loop {
-        let page: Page<UndoneValue> = client.post(&["v1", "sync", &process, "undo"], &ask).await?;
+        let page: Page<UndoneValue> = client.post_slow(&["v1", "sync", &process, "undo"], &ask).await?;
         all.items.extend(page.items);
         progress.set_message(format!("{} values", all.items.len()));
         ask.after = page.next;

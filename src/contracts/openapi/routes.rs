@@ -238,6 +238,14 @@ fn add_privacy(api: &mut ApiBuilder) {
         .role(Admin)
         .problems(&[409])
         .answer::<Page<types::ErasureReport>>();
+    api.get(
+        "/v1/privacy/progress",
+        "get_search_progress",
+        "Read how far this node has come in its search for a person.",
+    )
+    .role(Admin)
+    .problems(&[409])
+    .answer::<types::SearchProgress>();
     api.post(
         "/v1/privacy/erasures",
         "erase_person",

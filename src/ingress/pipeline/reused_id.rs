@@ -11,7 +11,7 @@ use syncline_base::deliver::{DeliverError, Priority, Reply};
 use syncline_model::builtin::letter::{Letter, XREF};
 use syncline_model::builtin::quarantine::QuarantinedMessage;
 use syncline_model::decision::Verdict;
-use syncline_model::envelope::{Body, Envelope, Evidence};
+use syncline_model::envelope::{Body, ERASED, Envelope, Evidence};
 use syncline_model::id::EntityId;
 use syncline_model::people::sender;
 use syncline_model::time::Timestamp;
@@ -31,6 +31,8 @@ const DELIVERY_SPAN: Duration = Duration::from_mins(5);
 struct DeliveryPair<'d> {
     first: &'d Envelope,
     again: &'d Envelope,
+    /// True if an erasure has removed values of the first. Only the others can be compared.
+    is_erased: bool,
 }
 
 /// Returns the sender's id of a quarantined message, and true if an earlier message has it too.
@@ -64,7 +66,8 @@ impl DeliveryPair<'_> {
         }
         let [first, again] = [self.first, self.again].map(unwrap_body);
         if first.name() != again.name() {
-            return self.is_one_channel().then(|| format!("the type `{}`", first.name()));
+            return (self.is_one_channel() && !self.is_erased)
+                .then(|| format!("the type `{}`", first.name()));
         }
         let mut path = self.find_difference(first.data()?, again.data()?)?;
         path.reverse();
@@ -87,6 +90,7 @@ impl DeliveryPair<'_> {
         };
         match (first, again) {
             _ if first == again => None,
+            _ if self.is_erased && (*first == Value::Null || first.as_text() == Some(ERASED)) => None,
             (Value::Map(one), Value::Map(other)) => {
                 one.keys().chain(other.keys()).find_map(|key| below(key, one.get(key), other.get(key)))
             }
@@ -143,7 +147,11 @@ impl Ingress {
                 && sender::system(&first.source) == sender::system(&again.source)
         };
         let first = self.read_first(&again.subject, reply).await?.filter(has_id);
-        let difference = first.and_then(|first| DeliveryPair { first: &first, again }.describe_difference());
+        let difference = first.and_then(|first| {
+            let is_erased = first.evidence.is_none()
+                && first.body.data().is_some_and(|data| data.to_json().contains(ERASED));
+            DeliveryPair { first: &first, again, is_erased }.describe_difference()
+        });
         Ok(difference.map(|difference| {
             let (entity, seq) = (&again.subject, reply.answer.seq);
             format!("its id was used before: record {seq} of {entity} has the same id and {difference}")

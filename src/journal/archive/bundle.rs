@@ -6,6 +6,7 @@ use bytes::Bytes;
 use syncline_base::codec;
 use syncline_model::decision::Answer;
 use syncline_model::entity::search::IndexEntry;
+use syncline_model::hash::Hash;
 use syncline_model::id::EntityId;
 
 use super::BlockPlace;
@@ -101,6 +102,26 @@ impl EntityBundle {
     /// Returns the number of its first record.
     pub(crate) fn first_seq(&self) -> u64 {
         (self.head.seq + 1).saturating_sub(self.records.len() as u64)
+    }
+
+    /// Returns the number and the hash of its last record.
+    pub fn tip(&self) -> (u64, Hash) {
+        (self.head.seq, self.head.hash)
+    }
+
+    /// Returns its status.
+    pub fn status(&self) -> &str {
+        &self.head.status
+    }
+
+    /// Returns false if it is not a history that went on from the record with this number and hash. One whose record was deleted counts.
+    pub fn continues(&self, (seq, hash): (u64, Hash)) -> bool {
+        if seq >= self.head.seq {
+            return (seq, hash) == self.tip();
+        }
+        seq < self.first_seq()
+            || self.list_records(seq, 1).first().and_then(|frame| codec::record_hash(frame).ok())
+                == Some(hash)
     }
 
     /// Returns true if `stored` is the stub of an earlier copy.

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use syncline_base::codec;
+use syncline_model::hash::Hash;
 use syncline_model::id::EntityId;
 
 use super::backup::{TargetStore, visit_rows};
@@ -78,6 +80,23 @@ impl StoreFile {
             })
         });
         visited.map(drop).map_err(TransactionFailure::into_error)
+    }
+
+    /// Returns the number and hash of an entity's last record, or of record `seq_max` if it has more; `None` if that is not here. Blocks.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    pub fn find_tip(&self, entity: &EntityId, seq_max: u64) -> Result<Option<(u64, Hash)>, Error> {
+        let found = self.store.read(|view| match read::read_head(view, entity)? {
+            Some(head) if head.seq <= seq_max => Ok(Some((head.seq, head.hash))),
+            Some(head) if head.place.is_none() => {
+                let next = read::records(view, entity, seq_max + 1, 1)?.pop();
+                let next = next.and_then(|frame| codec::decode_record(&frame).ok());
+                Ok(next.filter(|next| next.seq == seq_max + 1).map(|next| (seq_max, next.prev)))
+            }
+            _ => Ok(None),
+        });
+        found.map_err(TransactionFailure::into_error)
     }
 
     /// Calls `see` for each row, table by table and in the order of the keys. Blocks.

@@ -25,6 +25,7 @@ use syncline_operations::{Notary, OperationsService};
 use syncline_tasks::archiver::{Archiver, UNLINKED};
 
 use super::Startup;
+use super::read_only::ReadOnlyArchive;
 use crate::Error;
 
 /// The note with the time of the last restore after which the store was compared with its archive.
@@ -112,9 +113,8 @@ fn list_counts(bundle: &EntityBundle, is_sealed: bool) -> Vec<(u64, String)> {
 impl Startup<'_> {
     /// Gives a store that went back the archived entities that it lacks, before a message could begin one of them anew.
     pub(super) async fn relink_archive(&self, integration: &Integration) -> Result<(), Error> {
-        let Some(archive) = self.directory.as_ref().and_then(|directory| directory.archive.clone()) else {
-            return Ok(());
-        };
+        let archive = self.directory.as_ref().and_then(|directory| directory.archive.clone());
+        let Some(archive) = archive.filter(|_| !self.is_read_only()) else { return Ok(()) };
         let notes = self.journal.notes().await?;
         let restore = Rollback::list(&notes)?.into_iter().rfind(|(_, rollback)| rollback.shards.is_none());
         let Some((_, Rollback { at, from, .. })) = restore else { return Ok(()) };
@@ -181,6 +181,7 @@ impl Startup<'_> {
                 clients.find(|client| Some(&*client.contract.name) == name).expect("its name was checked");
             Arc::new(ArchiveBucket { client: client.clone(), wire: self.wire.clone() })
         });
+        let objects = if self.is_read_only() { Arc::new(ReadOnlyArchive(objects)) } else { objects };
         let (notary, clock) = (operator.notary.clone(), self.clock.clone());
         journal.connect(ArchiveDeps {
             objects,
@@ -188,6 +189,9 @@ impl Startup<'_> {
             clock: clock.clone(),
         });
         let _ = operator.maintenance.archive.set(journal.clone());
+        if self.is_read_only() {
+            return;
+        }
         let archiver = Archiver {
             journal,
             router: operator.router.clone(),

@@ -28,7 +28,9 @@ impl Startup<'_> {
         &self,
         operator: &OperationsService,
     ) -> Result<(), syncline_journal::Error> {
-        let Some(store) = self.journal.clone().open_intake() else { return Ok(()) };
+        let Some(store) = self.journal.clone().open_intake().filter(|_| !self.is_read_only()) else {
+            return Ok(());
+        };
         let (settings, router, is_shared) = (self.settings, &operator.router, self.journal.is_shared());
         let site = IntakeNode {
             router: router.clone(),
@@ -65,14 +67,18 @@ impl Startup<'_> {
         self.start_archive(&operator);
         let renew = self.start_renewals(&listener, renewals, &operator);
         let (follower, outdated) = self.follow_deployments(&operator);
-        self.start_schedules(&entities, &operator, background);
-        self.start_upkeep(&operator, notice_plan);
-        self.watch_store(&operator, last_beat);
+        self.start_lists(&operator);
+        if !self.is_read_only() {
+            self.start_schedules(&entities, &operator, background);
+            self.start_upkeep(&operator, notice_plan);
+            self.watch_store(&operator, last_beat);
+        }
         let replaced = self.follow_overrides(&operator);
 
         let (settings, address) = (self.settings, listener.address());
         let options = console::ConsoleOptions { search_ids_for: settings.http.search_ids_for.clone() };
         let routes = console::router_with(operator.clone(), guard, options).merge(operator.ingress.router());
+        let routes = if self.is_read_only() { console::refuse_changes(routes) } else { routes };
         let routes = operator.guard.protect(routes);
         let drain_for = settings.shutdown.drain_for;
         let (ending, ended) = watch::channel(ShutdownPhase::Running);
@@ -131,6 +137,9 @@ impl Startup<'_> {
         let follower =
             DeploymentFollower::new(sources, node, &operator.config_hash, operator.cluster.clone());
         let (wanted, outdated) = watch::channel(false);
+        if self.is_read_only() {
+            return (follower, outdated);
+        }
         self.tasks.spawn_cancellable("deployments", follower.clone().run(wanted.clone()));
         let edits = DeploymentFollower::new(
             sources,
@@ -166,24 +175,34 @@ impl Startup<'_> {
         background.start(&operator.ingress, queues, &self.tasks);
     }
 
-    /// Starts the counts, the search index, the inbox, notices and maintenance.
-    fn start_upkeep(&self, operator: &Arc<OperationsService>, notice_plan: Option<NoticePlan>) {
+    /// Starts the counts, the search index and the inbox.
+    fn start_lists(&self, operator: &OperationsService) {
         let (Self { journal, clock, tasks, .. }, host) = (self, operator.router.host());
         let monitor = Monitor {
             host: host.clone(),
             journal: journal.clone(),
             clock: clock.clone(),
             board_counts: operator.board_counts.clone(),
+            may_wake: !self.is_read_only(),
         };
         tasks.spawn_cancellable("monitor", monitor.run());
         tasks.spawn_cancellable("indexer", operator.indexer.clone().run());
         tasks.spawn_cancellable("inbox", operator.exceptions.clone().run(host.clone(), journal.clone()));
+    }
+
+    /// Starts signed heads, erasures, notices and maintenance.
+    fn start_upkeep(&self, operator: &Arc<OperationsService>, notice_plan: Option<NoticePlan>) {
+        let (Self { journal, clock, tasks, .. }, host) = (self, operator.router.host());
         if self.directory.is_some() {
             tasks.spawn_cancellable("heads", operator.clone().keep_signing_heads());
             tasks.spawn_cancellable("audit", operator.clone().audit_integration());
+            if operator.cluster.is_some() {
+                tasks.spawn_cancellable("roster", operator.clone().join_roster());
+            }
         }
         if operator.privacy.is_some() {
             tasks.spawn_cancellable("erasures", operator.clone().keep_erasing());
+            tasks.spawn_cancellable("mentions", operator.clone().keep_indexing_mentions());
         }
         if let Some(plan) = notice_plan {
             let notifier = Notifier {

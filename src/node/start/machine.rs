@@ -60,10 +60,23 @@ impl Machine {
     /// # Errors
     /// [`Error::InUse`] if another process runs the node, [`Error::Journal`] if the store cannot be opened.
     pub async fn open(settings: &Settings) -> Result<Self, Error> {
-        let mut directory = DataDirectory::open(&settings.node.data_dir, &SystemClock)?;
+        Self::open_in(settings, DataDirectory::open(&settings.node.data_dir, &SystemClock)?).await
+    }
+
+    /// Opens a [`super::StoreCopy`], for a node that makes no call and takes no message.
+    ///
+    /// # Errors
+    /// See [`Self::open`].
+    pub async fn open_read_only(copy: &super::StoreCopy) -> Result<Self, Error> {
+        let mut directory = DataDirectory::open(&copy.settings.node.data_dir, &SystemClock)?;
+        directory.is_read_only = true;
+        Self::open_in(&copy.settings, directory).await
+    }
+
+    async fn open_in(settings: &Settings, mut directory: DataDirectory) -> Result<Self, Error> {
         let seed = clock::seed();
         let journal = store::open(settings, &mut directory, seed).await?;
-        directory.sealed = match super::sealing::open(settings, &journal).await {
+        directory.sealed = match super::sealing::open(settings, &journal, directory.is_read_only).await {
             Ok(sealed) => sealed,
             Err(error) => {
                 let _ = journal.close().await;

@@ -9,7 +9,9 @@ use syncline_base::opaque::Opaque;
 use syncline_base::secret::SecretRef;
 use syncline_journal::{SharedJournal, redb};
 use syncline_operations::PrivacyContext;
-use syncline_privacy::{Eraser, KeyFolder, SEALED_MARK, SealedJournal, seal_file};
+use syncline_privacy::{
+    Eraser, FolderAccess, KeyFolder, MentionIndex, SEALED_MARK, SealedJournal, seal_file,
+};
 use syncline_routing::Router;
 use tokio::sync::Notify;
 
@@ -35,6 +37,7 @@ fn blame_settings(error: syncline_journal::Error) -> Error {
 pub(super) async fn open(
     settings: &Settings,
     journal: &SharedJournal,
+    is_read_only: bool,
 ) -> Result<Option<Arc<SealedJournal>>, Error> {
     // In this order, because a node that starts at the same time seals the store before it uses it.
     let is_used = settings.privacy.key.is_some() && !journal.definitions().await?.is_empty();
@@ -47,7 +50,12 @@ pub(super) async fn open(
             "the store is not encrypted yet: stop all nodes, and run `syncline store seal`",
         )),
         (Some(_), _) => {
-            let folder = open_folder(settings, !is_sealed)?;
+            let access = match (is_read_only, is_sealed) {
+                (true, _) => FolderAccess::Read,
+                (false, true) => FolderAccess::Change,
+                (false, false) => FolderAccess::Create,
+            };
+            let folder = open_folder(settings, access)?;
             Ok(Some(
                 SealedJournal::open(journal.clone(), folder, SystemClock.now())
                     .await
@@ -58,6 +66,17 @@ pub(super) async fn open(
 }
 
 impl Startup<'_> {
+    /// Checks that the running nodes of a cluster have the same key folder as this one, and no copy of it.
+    pub(super) async fn check_key_folder(&self) -> Result<(), Error> {
+        let Some((store, boot)) =
+            self.directory.as_ref().and_then(|own| Some((own.sealed.as_ref()?, own.boot())))
+        else {
+            return Ok(());
+        };
+        store.check_shared_folder().await.map_err(blame_settings)?;
+        store.announce_node(&self.settings.node.name, boot).await.map_err(blame_settings)
+    }
+
     /// Returns what erasures need, if the store is encrypted.
     pub(super) fn build_privacy(&self, router: &Router) -> Option<Opaque<PrivacyContext>> {
         let (store, catalog) = (self.directory.as_ref()?.sealed.clone()?, router.host().catalog().clone());
@@ -67,13 +86,14 @@ impl Startup<'_> {
             streams: router.host().streams().clone(),
             entities: Arc::new(router.clone()),
             clock: self.clock.clone(),
+            mentions: MentionIndex::new(&self.settings.node.data_dir),
         };
         let needs_second_person = self.settings.privacy.second_person;
         Some(Opaque::new(PrivacyContext { eraser, needs_second_person, wake: Notify::new() }))
     }
 }
 
-fn open_folder(settings: &Settings, may_create: bool) -> Result<Arc<KeyFolder>, Error> {
+fn open_folder(settings: &Settings, access: FolderAccess) -> Result<Arc<KeyFolder>, Error> {
     let privacy = &settings.privacy;
     let resolve = |name, reference: &SecretRef| match reference.resolve() {
         Ok(secret) if secret.expose_secret().trim().len() >= KEY_MIN => Ok(secret),
@@ -88,7 +108,7 @@ fn open_folder(settings: &Settings, may_create: bool) -> Result<Arc<KeyFolder>, 
     let secrets: Vec<_> = secrets.iter().map(|secret| secret.expose_secret().trim()).collect();
     let why = "it is not set: name a folder that all nodes share, and that is in no backup of the store";
     let path = privacy.keys_dir.as_ref().ok_or_else(|| refuse("privacy.keys_dir", why))?;
-    KeyFolder::open(path, &secrets, may_create).map_err(blame_settings)
+    KeyFolder::open_for(path, &secrets, access).map_err(blame_settings)
 }
 
 /// Replaces the embedded store by an encrypted copy, while no node runs. After an interruption, it is run again.
@@ -117,7 +137,7 @@ pub async fn seal_store(settings: &Settings) -> Result<StoreTransfer, Error> {
     }
     if !is_copied {
         fresh = transfer::clear_scratch(&path);
-        let (folder, copy) = (open_folder(settings, true)?, fresh.clone());
+        let (folder, copy) = (open_folder(settings, FolderAccess::Create)?, fresh.clone());
         let checked =
             transfer::run_blocking(move || seal_file(&file, &folder, &copy, SystemClock.now())).await?;
         if let Some(damage) = checked.damage.first() {

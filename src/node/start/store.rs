@@ -33,6 +33,8 @@ pub struct DataDirectory {
     pub(super) sealed: Option<Arc<syncline_privacy::SealedJournal>>,
     /// The store with its archive, if it has one.
     pub(super) archive: Option<Arc<ArchivedJournal>>,
+    /// True if the store is a copy that is only shown.
+    pub(super) is_read_only: bool,
     /// Releases the lock when dropped.
     _lock: File,
 }
@@ -54,7 +56,15 @@ impl DataDirectory {
         let counter = path.join("boot");
         let has_run = counter.exists();
         let boot = gossip::next_boot(&counter, clock.now())?;
-        Ok(Self { boot, has_run, renewals: Vec::new(), sealed: None, archive: None, _lock: lock })
+        Ok(Self {
+            boot,
+            has_run,
+            renewals: Vec::new(),
+            sealed: None,
+            archive: None,
+            is_read_only: false,
+            _lock: lock,
+        })
     }
 
     pub(crate) fn take_renewals(&mut self) -> Vec<Renewal> {

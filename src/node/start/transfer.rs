@@ -10,7 +10,7 @@ use syncline_base::clock::{self, Clock as _, SystemClock};
 use syncline_base::config::{Settings, StoreKind};
 use syncline_journal::redb::{self, BackupFile, Redb, RedbOptions, StoreFile};
 use syncline_journal::redis::Redis;
-use syncline_journal::rollback::{BACKUP_MARK, CLOSED_MARK, FILLED_MARK, Rollback};
+use syncline_journal::rollback::{BACKUP_MARK, CLOSED_MARK, FILLED_MARK, MOVED_MARK, Rollback};
 use syncline_journal::{self as journal, EntityStore as _, OperationsStore as _};
 use syncline_tasks::witness;
 
@@ -89,7 +89,12 @@ pub async fn move_store(settings: &Settings, to: StoreKind) -> Result<StoreTrans
     let file = open_file(&path).await?;
     let entities = file.count_entities();
     fill_redis(&redis, file, None).await?;
+    redis.set_note(MOVED_MARK, Some(&describe_move("Redis"))).await?;
     Ok(StoreTransfer { entities, complete_until: None, set_aside: None })
+}
+
+fn describe_move(target: &str) -> String {
+    format!("started on the store that was moved to {target} at {}", SystemClock.now())
 }
 
 async fn move_to_file(redis: &Redis, path: &Path) -> Result<StoreTransfer, Error> {
@@ -120,6 +125,7 @@ async fn move_to_file(redis: &Redis, path: &Path) -> Result<StoreTransfer, Error
             file.write_chunk(&part?)?;
         }
         file.set_note(CLOSED_MARK, None)?;
+        file.set_note(MOVED_MARK, Some(&describe_move("a file")))?;
         file.finish()
     })
     .await?;

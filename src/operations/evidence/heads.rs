@@ -5,16 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use syncline_actors::activity::DEPLOY;
 use syncline_actors::time::Timestamp;
-use syncline_api::{Operate as _, Principal, Refusal};
+use syncline_api::Refusal;
 use syncline_audit::{ChainHead, hash_bytes};
-use syncline_host::UPKEEP;
 use syncline_journal::JournalHead;
-use syncline_tasks::upkeep;
+use syncline_tasks::upkeep::ProblemWatch;
 
-use super::{EvidenceParts, Notary, OperationsService, PAGE, RecordScan};
-use crate::to_refusal;
+use super::{EvidenceParts, Notary, OperationsService, RecordScan};
 
 /// The longest time expected between the receipt of a message, which dates its entry, and the write of that entry.
 pub(super) const LATE: Duration = Duration::from_mins(15);
@@ -32,6 +29,7 @@ impl OperationsService {
         if every.is_zero() {
             return;
         }
+        let mut watch = ProblemWatch::new(&self.journal, &self.router, &self.clock, "heads");
         let mut wait = every.min(RETRY);
         loop {
             tokio::time::sleep(wait).await;
@@ -40,26 +38,11 @@ impl OperationsService {
             if let Some(error) = &failure {
                 tracing::error!(%error, "signed heads not written");
             }
-            if let Err(error) = self.report_signing(failure).await {
-                tracing::warn!(%error, "exception about signed heads not updated");
-            }
+            let node = self.host().node();
+            watch
+                .follow(failure.map(|error| format!("{node} cannot write signed heads: {error}")).as_deref())
+                .await;
         }
-    }
-
-    /// Opens or closes this node's exception, which may be from before its start.
-    async fn report_signing(&self, failure: Option<Refusal>) -> Result<(), Refusal> {
-        let (node, now) = (self.host().node(), self.clock.now());
-        let prefix = format!("heads:{node}:");
-        let known = self.read_visible_heads(UPKEEP, Some(&prefix), PAGE).await?;
-        let open = known.iter().find(|head| !head.ended && head.entity.key().starts_with(&prefix));
-        let (key, problem) = match (open, failure) {
-            (Some(open), None) => (open.entity.key().to_owned(), None),
-            (None, Some(error)) => {
-                (format!("{prefix}{now}"), Some(format!("{node} cannot write signed heads: {error}")))
-            }
-            _ => return Ok(()),
-        };
-        upkeep::report(&self.router, &key, problem.as_deref(), now).await.map_err(|error| to_refusal(&error))
     }
 
     async fn sign_heads(&self) -> Result<(), Refusal> {
@@ -117,26 +100,6 @@ impl OperationsService {
                 at: last.envelope.at.to_string(),
                 hash: hash.to_string(),
             })),
-        }
-    }
-
-    /// Adds to the audit trail that this node runs other files than before. That covers deployments by replacing its directory.
-    pub async fn audit_integration(self: Arc<Self>) {
-        let (hash, former) =
-            (self.config_hash.clone(), self.notary.run(|notary| Ok(notary.read_integration())).await);
-        if let Ok(Some(former)) = former {
-            if former == hash {
-                return;
-            }
-            while self.ready().await.is_err() {
-                tokio::time::sleep(Duration::from_secs(1)).await;
-            }
-            let node = Principal::from(&*self.host().node().to_string());
-            let words = format!("started with integration {hash} instead of {former}");
-            self.audit_action(&node, (DEPLOY, &words), "the node", "").await;
-        }
-        if let Err(error) = self.notary.run(move |notary| notary.save_integration(&hash)).await {
-            tracing::warn!(%error, "hash of the integration not saved");
         }
     }
 }

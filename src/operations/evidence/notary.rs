@@ -12,6 +12,7 @@ use syncline_api::{AuditStatus, Refusal};
 use syncline_audit::{AuditKey, AuditPublicKey};
 use syncline_base::config::{AuditSettings, RetentionSettings, Settings};
 use syncline_base::secret::private;
+use syncline_integration::{hash_files, read_files};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// Maximum number of exports and checks at the same time. Each may hold a whole file in memory.
@@ -23,6 +24,7 @@ pub struct Notary {
     pub(super) settings: AuditSettings,
     pub(super) retention: RetentionSettings,
     data_dir: PathBuf,
+    config_dir: PathBuf,
     folder: PathBuf,
     turns: Semaphore,
     /// Held while the node's own key is read or created.
@@ -35,6 +37,7 @@ impl Notary {
             settings: audit.clone(),
             retention: retention.clone(),
             data_dir: node.data_dir.clone(),
+            config_dir: node.config_dir.clone(),
             folder: node.data_dir.join(&audit.heads_dir).join(&node.name),
             turns: Semaphore::new(AT_ONCE),
             own_key: Mutex::default(),
@@ -122,19 +125,47 @@ impl Notary {
         write_whole(&path, content, |path| File::create(path)).map_err(name_path(&path))
     }
 
-    /// Returns the hash of the integration that this node ran before, if it has run.
-    pub(super) fn read_integration(&self) -> Option<String> {
-        fs::read_to_string(self.data_dir.join(LAST_INTEGRATION)).ok()
+    /// Returns what this node ran before, if it has run.
+    pub(super) fn read_rules(&self) -> Option<LastRules> {
+        let files = fs::read_to_string(self.data_dir.join(LAST_INTEGRATION)).ok()?;
+        let start = fs::read_to_string(self.data_dir.join(LAST_START)).unwrap_or_default();
+        let (at, edits) = start.split_once(' ').unzip();
+        Some(LastRules {
+            files,
+            edits: edits.map(str::to_owned),
+            at: at.and_then(Timestamp::parse).unwrap_or_default(),
+        })
     }
 
-    pub(super) fn save_integration(&self, hash: &str) -> Result<(), String> {
-        let path = self.data_dir.join(LAST_INTEGRATION);
-        write_whole(&path, hash.as_bytes(), private::create).map_err(name_path(&path))
+    pub(super) fn save_rules(&self, LastRules { files, edits, at }: &LastRules) -> Result<(), String> {
+        let start = format!("{at} {}", edits.as_deref().unwrap_or_default());
+        [(LAST_INTEGRATION, files), (LAST_START, &start)].into_iter().try_for_each(|(name, text)| {
+            let path = self.data_dir.join(name);
+            write_whole(&path, text.as_bytes(), private::create).map_err(name_path(&path))
+        })
+    }
+
+    /// Returns the hash of the files in `node.config_dir`, if it has any.
+    pub(super) fn hash_own_files(&self) -> Option<String> {
+        read_files(&self.config_dir).ok().filter(|files| !files.is_empty()).map(|files| hash_files(&files))
     }
 }
 
+/// The rules with which a node has started.
+#[derive(Debug)]
+pub(super) struct LastRules {
+    /// The hash of the integration's files.
+    pub(super) files: String,
+    /// The hash of the edits from the console; `None` if an earlier release ran.
+    pub(super) edits: Option<String>,
+    pub(super) at: Timestamp,
+}
+
+/// The file with the time of the node's last start, and the hash of the edits that it ran.
+const LAST_START: &str = "last-start";
+
 /// The file with the key that the node makes if the settings name none.
-const OWN_KEY: &str = "audit-key.pem";
+pub const OWN_KEY: &str = "audit-key.pem";
 
 /// The file with the hash of the integration that the node last ran.
 const LAST_INTEGRATION: &str = "last-integration";

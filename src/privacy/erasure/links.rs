@@ -1,49 +1,72 @@
-//! Follows `personal.of` from a person to their entities.
+//! Follows `personal.of` from a person to their entities, and finds what has come since their erasure.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use syncline_actors::id::EntityId;
 use syncline_actors::process::personal::is_erased;
 use syncline_api::{ErasureReport, PersonItemFate};
 use syncline_journal::Error;
 
+use super::mentions::{FreshIndex, IndexLink};
 use super::{Eraser, ErasureCase};
 
-/// The entities that belong to each entity.
-type OwnedEntities = BTreeMap<EntityId, Vec<EntityId>>;
-
-/// Adds all entities that belong to those in `own`, each after its owner.
-pub(super) fn follow_links(links: &OwnedEntities, mut own: Vec<EntityId>) -> Vec<EntityId> {
-    let (mut known, mut next): (BTreeSet<_>, usize) = (own.iter().cloned().collect(), 0);
-    while let Some(owner) = own.get(next) {
-        let found = links.get(owner).cloned().unwrap_or_default();
-        own.extend(found.into_iter().filter(|member| known.insert(member.clone())));
-        next += 1;
-    }
-    own
-}
-
 impl Eraser {
-    pub(super) async fn read_links(&self) -> Result<OwnedEntities, Error> {
-        let mut links = OwnedEntities::new();
-        for kind in self.catalog.names() {
-            let Some((_, rules)) = self.find_rules(kind).filter(|(_, rules)| rules.of.is_some()) else {
-                continue;
-            };
-            for entity in self.list_entities(kind).await? {
-                for owner in rules.list_owners(&entity, &self.store.load_history(&entity).await?.state) {
-                    links.entry(owner).or_default().push(entity.clone());
+    /// Adds all entities that belong to those in `own`, each after its owner.
+    pub(super) async fn follow_links(
+        &self,
+        index: &FreshIndex<'_>,
+        mut own: Vec<EntityId>,
+    ) -> Result<Vec<EntityId>, Error> {
+        let (mut known, mut next): (BTreeSet<_>, usize) = (own.iter().cloned().collect(), 0);
+        while let Some(owner) = own.get(next).cloned() {
+            for member in index.find_linked(IndexLink::Owner(&owner)).await? {
+                let Some((_, rules)) = self.find_rules(member.kind()) else { continue };
+                let state = self.store.load_history(&member).await?.state;
+                if state.seq > 0
+                    && rules.list_owners(&member, &state).contains(&owner)
+                    && known.insert(member.clone())
+                {
+                    own.push(member);
                 }
-                tokio::task::yield_now().await;
             }
+            next += 1;
         }
-        Ok(links)
+        Ok(own)
     }
 
     /// Returns true if an entity exists, or one that belongs to it.
     pub async fn has_records(&self, entity: &EntityId) -> Result<bool, Error> {
         Ok(self.store.load_history(entity).await?.state.seq > 0
-            || self.read_links().await?.contains_key(entity))
+            || self.follow_links(&self.open_index(0).await?, vec![entity.clone()]).await?.len() > 1)
+    }
+
+    /// Makes the erasures due for whose entities something has arrived since: those `among`, or all. Needs the lock.
+    pub async fn schedule_late(&self, among: Option<&BTreeSet<EntityId>>) -> Result<(), Error> {
+        let (mut cases, mut seen) = (self.list_cases().await?, BTreeSet::new());
+        cases.retain(|case| case.report.erased_at.is_some());
+        if cases.is_empty() || among.is_some_and(BTreeSet::is_empty) {
+            return Ok(());
+        }
+        let index = self.open_index(0).await?;
+        for mut case in cases {
+            let known = case.late.len();
+            for entity in &case.entities {
+                if among.is_none_or(|among| among.contains(entity))
+                    && seen.insert(entity.clone())
+                    && !case.late.contains(entity)
+                    && self.store.get_keys(entity).mark.is_closed
+                    && (self.store.has_late_messages(entity).await?
+                        || !self.list_quarantined(&index, entity).await?.is_empty())
+                {
+                    case.late.push(entity.clone());
+                }
+            }
+            if case.late.len() > known {
+                case.due = Some(self.clock.now());
+                self.save(&case).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the last erasure of each person who has a readable entity again, with the first such entity. New entities of a person
@@ -54,10 +77,10 @@ impl Eraser {
         if cases.is_empty() {
             return Ok(returned);
         }
-        let links = self.read_links().await?;
+        let index = self.open_index(0).await?;
         for ErasureCase { report, entities, .. } in cases {
             let may_return = entities.first().is_some_and(|person| self.is_reusable(person));
-            let own = if may_return { entities } else { follow_links(&links, entities) };
+            let own = if may_return { entities } else { self.follow_links(&index, entities).await? };
             for entity in own {
                 let (record, state) = (entity.to_string(), self.store.load_history(&entity).await?.state);
                 let is_retained = report

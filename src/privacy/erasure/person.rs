@@ -51,6 +51,18 @@ impl PersonValues {
         self.parts.insert(words);
     }
 
+    /// Returns the words of each value that identifies the person. A text that names them has all words of one; see [`split_words`].
+    pub(super) fn list_sought_words(&self) -> impl Iterator<Item = Vec<&str>> {
+        self.sought.iter().map(|value| {
+            let mut words: Vec<_> = split_words(value).collect();
+            // The others may be parts of longer words.
+            if value.contains(is_unspaced) {
+                words.retain(|word| word.contains(is_unspaced));
+            }
+            words
+        })
+    }
+
     /// Returns true if a text contains a value that identifies the person.
     pub(super) fn is_named_in(&self, text: &str) -> bool {
         let words = to_words(text);
@@ -65,10 +77,7 @@ impl PersonValues {
 
     /// Like [`Self::is_named_in`], for UTF-8, Latin-1, and the Latin letters of UTF-16.
     pub(super) fn is_named_in_bytes(&self, bytes: &[u8]) -> bool {
-        let chunks = bytes.utf8_chunks();
-        let text = chunks
-            .flat_map(|chunk| chunk.valid().chars().chain(chunk.invalid().iter().copied().map(char::from)));
-        self.is_named_in(&text.filter(|c| *c != '\0').collect::<String>())
+        self.is_named_in(&to_text(bytes))
     }
 
     /// Returns true if a text is one of the values, or a word of one.
@@ -77,12 +86,28 @@ impl PersonValues {
     }
 }
 
+/// Reads UTF-8, Latin-1, and the Latin letters of UTF-16.
+pub(super) fn to_text(bytes: &[u8]) -> String {
+    let text = bytes
+        .utf8_chunks()
+        .flat_map(|chunk| chunk.valid().chars().chain(chunk.invalid().iter().copied().map(char::from)));
+    text.filter(|c| *c != '\0').collect()
+}
+
+/// Splits the result of [`to_words`]. In scripts without spaces, each letter counts as a word.
+pub(super) fn split_words(words: &str) -> impl Iterator<Item = &str> {
+    words
+        .split(|c| c == ' ' || is_unspaced(c))
+        .filter(|word| !word.is_empty())
+        .chain(words.matches(is_unspaced))
+}
+
 fn is_unspaced(c: char) -> bool {
     c >= '\u{2e80}'
 }
 
 /// Returns the words of a text in lower case, with a space before and after each. Umlauts are spelled as banks do.
-fn to_words(text: &str) -> String {
+pub(super) fn to_words(text: &str) -> String {
     let (mut words, mut rest) = (String::from(" "), text);
     while let Some(first) = rest.chars().next() {
         let (c, length) = read_escape(rest).unwrap_or_else(|| (first, first.len_utf8()));

@@ -16,6 +16,11 @@ const ACTORS: [&str; 3] = ["by", "decided_by", "person"];
 /// The names under which built-in processes keep the content of one message.
 const CONTENTS: [&str; 3] = ["content", "data", "record"];
 
+/// The members of a quarantined message that its sender has not written.
+const LABELS: [&str; 8] = ["class", "content_type", "entity", "kind", "owner", "source", "subject", "type"];
+
+const ERASED_MESSAGE: &str = "This message is for an erased record, and was erased with it. Handle it in its system, and discard it here";
+
 /// Whole numbers from here on may be telephone or account numbers.
 const LONG_NUMBER: u64 = 1_000_000;
 
@@ -26,6 +31,8 @@ pub(super) enum Scrubber<'s> {
     Own { person: &'s PersonValues, rules: &'s PersonalRules, kept: &'s BTreeSet<String> },
     /// The entity only names the person. Everything else stays.
     Mentions(&'s PersonValues),
+    /// The entity is a quarantined message for one of the person's entities. Only its sender, type and subject stay.
+    Quarantined,
     /// The entity is a chunk of a file.
     File,
 }
@@ -38,6 +45,16 @@ impl Scrubber<'_> {
             }
             (_, DataPart::Evidence(evidence)) => *evidence = None,
             (Self::File, _) => {}
+            (Self::Quarantined, DataPart::Id(id)) => {
+                if !LABELS.contains(&&**id)
+                    && !["content", "drift", "headers", "message_id", "reason"].contains(&&**id)
+                {
+                    *id = ERASED.into();
+                }
+            }
+            (Self::Quarantined, DataPart::Text(text)) => *text = ERASED_MESSAGE.into(),
+            (Self::Quarantined, DataPart::Field(path, value)) => *value = keep_labels(path, value),
+            (Self::Quarantined, DataPart::Data(value)) => *value = keep_labels("", value),
             (Self::Own { person, .. }, DataPart::Id(id)) if person.is_embedded_in(id) => *id = ERASED.into(),
             (Self::Own { .. }, DataPart::Text(text)) if !text.is_empty() => *text = ERASED.into(),
             (
@@ -72,6 +89,19 @@ impl Scrubber<'_> {
                 *value = erase_leaves(person, "", value, &is_erased);
             }
         }
+    }
+}
+
+/// Empties all members of a quarantined message but its [`LABELS`]. Even the names in its content may be personal.
+fn keep_labels(name: &str, value: &Value) -> Value {
+    match value {
+        _ if LABELS.contains(&name) => value.clone(),
+        Value::Map(entries) if name.is_empty() => {
+            Value::map(entries.iter().map(|(name, inner)| (name.clone(), keep_labels(name, inner))))
+        }
+        Value::Map(_) => Value::map::<&str>([]),
+        Value::List(_) => Value::list([]),
+        leaf => erase_leaf(leaf),
     }
 }
 

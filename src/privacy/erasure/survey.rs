@@ -1,4 +1,4 @@
-//! Finds everything that a store holds about a person. Reads all records, and changes nothing.
+//! Finds everything that a store holds about a person. Changes nothing in it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,19 +9,16 @@ use syncline_actors::id::EntityId;
 use syncline_actors::outbox::QUARANTINE;
 use syncline_actors::process::personal::{PersonalRules, is_erased};
 use syncline_actors::process::{BUILTIN, Process};
-use syncline_actors::record::Record;
 use syncline_actors::time::Timestamp;
+use syncline_actors::value::Value;
 use syncline_api::{PersonItem, PersonItemFate};
-use syncline_journal::{Error, OperationsStore as _, OutboxStore as _};
+use syncline_journal::{Error, OutboxStore as _};
 
 use super::Eraser;
-use super::links::follow_links;
+use super::mentions::{FreshIndex, IndexLink, find_file_hash};
 use super::person::PersonValues;
 use super::scrub::{IN_REQUESTS, IN_TEXTS, Scrubber, locate_mention, visit_leaves};
-use super::walk::{DataPart, PartWalker};
-
-/// Number of heads read at once.
-const PAGE: usize = 1_000;
+use super::walk::{DataPart, PartWalker, list_files};
 
 /// The built-in processes whose data are not copies: books, the integration's files, and sign-ins.
 const ORIGINALS: [&str; 7] = [
@@ -46,6 +43,8 @@ pub struct PersonSurvey {
     pub(super) has_backlog: bool,
     /// The entities of others that name the person only in comments and other sentences.
     pub(super) commented: BTreeSet<EntityId>,
+    /// The quarantined messages for the person's entities.
+    pub(super) quarantined: BTreeSet<EntityId>,
     /// The hashes of the files that have data of the person.
     files: BTreeSet<String>,
     /// The hashes of the files that other entities still need.
@@ -63,18 +62,6 @@ impl PersonSurvey {
     }
 }
 
-/// Returns the files to which a record refers.
-pub fn list_files(record: &mut Record) -> Vec<BlobRef> {
-    let mut files = Vec::new();
-    PartWalker::new(|part| match part {
-        DataPart::Field(_, value) | DataPart::Data(value) => files.extend(BlobRef::find_all(value)),
-        DataPart::Evidence(evidence) => files.extend(evidence.as_ref().and_then(BlobRef::from_evidence)),
-        DataPart::Text(_) | DataPart::Id(_) => {}
-    })
-    .walk_record(record);
-    files
-}
-
 /// Adds the identifying values in a part. An entity that `is_closed` has them only in the messages that came after its erasure.
 fn collect_values(rules: &PersonalRules, is_closed: bool, part: DataPart<'_>, values: &mut PersonValues) {
     let (path, value) = match part {
@@ -83,9 +70,8 @@ fn collect_values(rules: &PersonalRules, is_closed: bool, part: DataPart<'_>, va
         _ => return,
     };
     visit_leaves(path, value, &mut |path, leaf| {
-        if rules.is_identifying(path)
-            || (is_closed && rules.is_identifying(path.trim_start_matches("record.")))
-        {
+        let mut tails = path.match_indices('.').map(|(at, _)| &path[at + 1..]);
+        if rules.is_identifying(path) || (is_closed && tails.any(|tail| rules.is_identifying(tail))) {
             values.add(path, leaf);
         }
     });
@@ -117,21 +103,25 @@ impl Eraser {
         self.store.refresh_keys().await?;
         let mut survey = PersonSurvey::default();
         let backlogs = self.store.wait_for_intake().await?;
-        let own = if follows_links { follow_links(&self.read_links().await?, named) } else { named };
+        let index = self.open_index(0).await?;
+        let own = if follows_links { self.follow_links(&index, named).await? } else { named };
         for entity in own.iter().rev() {
             self.survey_own(entity, &own, &mut survey).await?;
         }
         if survey.items.is_empty() {
             return Ok(survey);
         }
-        for kind in self.catalog.names().into_iter().filter(|kind| *kind != BLOB).collect::<Vec<_>>() {
-            for entity in self.list_entities(kind).await? {
-                if !survey.items.contains_key(&entity) {
-                    self.survey_other(&entity, &mut survey).await?;
-                }
+        for entity in survey.own.clone() {
+            for message in self.list_quarantined(&index, &entity).await? {
+                self.survey_quarantined(&message, &entity, &mut survey).await?;
             }
         }
-        self.survey_files(&mut survey).await?;
+        let mut others: BTreeSet<_> = index.find_mentions(&survey.values).await?.into_iter().collect();
+        others.extend(index.find_linked(IndexLink::Unfinished).await?);
+        for entity in &others {
+            self.survey_other(entity, &mut survey).await?;
+        }
+        self.survey_files(&index, &mut survey).await?;
         for (entity, item) in &mut survey.items {
             if without.contains(&item.record) && !own.contains(entity) {
                 (item.fate, item.note) = (PersonItemFate::Stays, "left out on request".to_owned());
@@ -151,15 +141,44 @@ impl Eraser {
         Ok(survey)
     }
 
-    pub(super) async fn list_entities(&self, kind: &str) -> Result<Vec<EntityId>, Error> {
-        let mut entities = Vec::new();
-        loop {
-            let heads = self.store.heads(kind, entities.last().map(EntityId::key), PAGE).await?;
-            if heads.is_empty() {
-                return Ok(entities);
+    /// Returns the quarantined messages for an entity that are not erased yet.
+    pub(super) async fn list_quarantined(
+        &self,
+        index: &FreshIndex<'_>,
+        entity: &EntityId,
+    ) -> Result<Vec<EntityId>, Error> {
+        let (subject, mut found) = (entity.to_string(), Vec::new());
+        for message in index.find_linked(IndexLink::Subject(&subject)).await? {
+            let state = self.store.load_history(&message).await?.state;
+            let mut clean = state.clone();
+            PartWalker::new(|part| Scrubber::Quarantined.scrub(part)).walk_state(&mut clean);
+            let is_readable =
+                clean.fields != state.fields || self.store.get_keys(&message).mark.is_unfinished;
+            if is_readable && state.field("subject").and_then(Value::as_text) == Some(&subject) {
+                found.push(message);
             }
-            entities.extend(heads.into_iter().map(|head| head.entity));
         }
+        Ok(found)
+    }
+
+    /// Adds a quarantined message for one of the person's entities. Only once that is erased can the message have no effect any more.
+    async fn survey_quarantined(
+        &self,
+        message: &EntityId,
+        subject: &EntityId,
+        survey: &mut PersonSurvey,
+    ) -> Result<(), Error> {
+        let state = self.store.load_history(message).await?.state;
+        let (is_open, files) =
+            (state.ending.is_none(), self.find_mentions(message, state, &survey.values).await?.1);
+        if is_open && !self.store.get_keys(subject).mark.is_closed {
+            survey.add(message, PersonItemFate::Open, "it is not finished");
+        } else if survey.items[subject].fate != PersonItemFate::Retained {
+            survey.files.extend(to_hashes(files));
+            survey.quarantined.insert(message.clone());
+            survey.add(message, PersonItemFate::Cleaned, "a message for the person's record");
+        }
+        Ok(())
     }
 
     /// Returns true if an entity has calls or exceptions.
@@ -178,10 +197,10 @@ impl Eraser {
         };
         Ok(if !state.pending.is_empty() || !self.store.outbox_of(entity).await?.is_empty() {
             Some("a call is under way".to_owned())
-        } else if !state.exceptions.is_empty() {
-            Some("it has an open exception".to_owned())
         } else if is_erased(state) {
             None
+        } else if !state.exceptions.is_empty() {
+            Some("it has an open exception".to_owned())
         } else if !state.deferred.is_empty() || !rules.is_at_rest(process, state) {
             Some(format!("it is still running, in the state {}", state.status))
         } else {
@@ -268,9 +287,19 @@ impl Eraser {
     }
 
     async fn survey_other(&self, entity: &EntityId, survey: &mut PersonSurvey) -> Result<(), Error> {
+        if survey.items.contains_key(entity) || !self.catalog.names().contains(&entity.kind()) {
+            return Ok(());
+        }
         tokio::task::yield_now().await;
         let state = self.store.load_history(entity).await?.state;
+        if state.seq == 0 {
+            return Ok(());
+        }
         let (places, mut files) = self.find_mentions(entity, state.clone(), &survey.values).await?;
+        if entity.kind() == BLOB {
+            survey.files.extend(places.contains(IN_REQUESTS).then(|| find_file_hash(entity).to_owned()));
+            return Ok(());
+        }
         let mut clean = state.clone();
         PartWalker::new(|part| Scrubber::Mentions(&survey.values).scrub(part)).walk_state(&mut clean);
         let is_retained = self.find_retention(entity, &state).is_some();
@@ -306,25 +335,20 @@ impl Eraser {
         Ok(())
     }
 
-    async fn survey_files(&self, survey: &mut PersonSurvey) -> Result<(), Error> {
+    /// Adds the chunks of the person's files, and finds out which of those other entities need.
+    async fn survey_files(&self, index: &FreshIndex<'_>, survey: &mut PersonSurvey) -> Result<(), Error> {
         let mut chunks = Vec::new();
-        for chunk in self.list_entities(BLOB).await? {
-            let hash = chunk.key().rsplit([':', '.']).nth(1).unwrap_or_default().to_owned();
-            let visited = self.store.visit_records(&chunk, 1, |record| {
-                if record
-                    .decode()?
-                    .envelope
-                    .evidence
-                    .is_some_and(|content| survey.values.is_named_in_bytes(&content.body.0))
+        for hash in survey.files.clone() {
+            for entity in index.find_linked(IndexLink::File(&hash)).await? {
+                if entity.kind() != BLOB {
+                    self.survey_other(&entity, survey).await?;
+                } else if find_file_hash(&entity) == hash
+                    && self.store.load_history(&entity).await?.state.seq > 0
                 {
-                    survey.files.insert(hash.clone());
+                    chunks.push((entity, hash.clone()));
                 }
-                Ok(())
-            });
-            visited.await?;
-            chunks.push((chunk, hash));
+            }
         }
-        chunks.retain(|(_, hash)| survey.files.contains(hash));
         for (chunk, hash) in chunks {
             if survey.needed_files.contains(&hash) {
                 survey.add(&chunk, PersonItemFate::Stays, "a file that a retained or other record needs");

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use syncline_actors::blob::BlobRef;
 use syncline_actors::decision::{Change, Effect, Exception, Rejection, Verdict};
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Action, Body, Evidence, ProposedChange};
@@ -206,4 +207,16 @@ impl<F: FnMut(DataPart<'_>)> PartWalker<F> {
             self.walk_texts([text]);
         }
     }
+}
+
+/// Returns the files to which a record refers.
+pub fn list_files(record: &mut Record) -> Vec<BlobRef> {
+    let mut files = Vec::new();
+    PartWalker::new(|part| match part {
+        DataPart::Field(_, value) | DataPart::Data(value) => files.extend(BlobRef::find_all(value)),
+        DataPart::Evidence(evidence) => files.extend(evidence.as_ref().and_then(BlobRef::from_evidence)),
+        DataPart::Text(_) | DataPart::Id(_) => {}
+    })
+    .walk_record(record);
+    files
 }

@@ -146,6 +146,10 @@ impl OutboxStore for SealedJournal {
         self.inner.depths().await
     }
 
+    async fn read_all_depths(&self) -> Result<BTreeMap<String, QueueDepth>, Error> {
+        self.inner.read_all_depths().await
+    }
+
     async fn share(&self, ask: &share::ShareRequest) -> Result<share::Share, Error> {
         self.inner.share(ask).await
     }

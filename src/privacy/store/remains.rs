@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use syncline_actors::entity::State;
+use syncline_actors::envelope::Body;
 use syncline_actors::hash::Hash;
 use syncline_actors::id::EntityId;
-use syncline_actors::process::personal::mark_erased;
+use syncline_actors::process::personal::{ERASURE_EVENT, mark_erased};
 use syncline_actors::record::Record;
 use syncline_base::codec;
 use syncline_journal::{EntitySnapshot, Error, History, StoredHistory};
@@ -315,6 +316,19 @@ impl SealedJournal {
             Ok(former + 1)
         });
         written.await
+    }
+
+    /// Returns true if an entity has had a message since its last erasure, other than the news of that.
+    pub(crate) async fn has_late_messages(&self, entity: &EntityId) -> Result<bool, Error> {
+        let (generation, mut is_found) = (self.load_keys(entity).await?.mark.generation, false);
+        let visited = self.visit_records(entity, 1, |record| {
+            if record.link.generation == generation {
+                let body = record.decode()?.envelope.body;
+                is_found |= matches!(body, Body::Event(_) | Body::Command(_)) && body.name() != ERASURE_EVENT;
+            }
+            Ok(())
+        });
+        visited.await.map(|()| is_found)
     }
 
     /// Returns true if record `seq` was decided on the state after the entity's last erasure.

@@ -106,7 +106,10 @@ fn open_s3(address: &BucketAddress, keys: Option<AwsKeys>, transport: BucketTran
         .with_bucket_name(&address.bucket)
         // The endpoint has the name of the bucket already, in its host or in its path.
         .with_virtual_hosted_style_request(true)
-        .with_endpoint(&address.root);
+        .with_endpoint(&address.root)
+        // A bucket with a default retention refuses a write without a checksum:
+        // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html
+        .with_checksum_algorithm(object_store::aws::Checksum::SHA256);
     let Some(AwsKeys { access_key, secret_key, session_token, region }) = keys else {
         return Ok((Box::new(builder.with_skip_signature(true).build()?), BucketSigner::None));
     };

@@ -16,7 +16,7 @@ cases:
       - run: true
         then:
           calls:
-            create_link: {reference: us-INV9-L1}
+            create_link: {reference: us-INV9-LH0T6GMH1V1PZ}
             ask_for_payment: {subject: Rechnung INV9, text: "Bitte zahlen Sie unter https://pay.example/1"}
       - {wait: 60h, then: {state: open}}      # 23:00 in New York
       - wait: 1h

@@ -7,4 +7,5 @@ same: [new, reading, unreadable, deleted, deciding, offered, paying, payment_ref
        not_reversed, checking_reversal, reversed, release_kept, release_done, credit_wanted, credit_refused, credit_confirmed, crediting,
        miscredited, credited, refunding, credit_done, paying_back, refund_due, transferred, left_on_account, booking_refund, linking,
        no_link, unlinked, open, overdue, reminding, unpaid, settled, other_invoice]
+drop: [links]
 pending: carry

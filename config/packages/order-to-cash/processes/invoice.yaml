@@ -33,7 +33,6 @@ fields:
   dispute: text                # the customer's objection
   tax_document: text
   link: {type: {id: text, url: text, amount: money}}
-  links: number
   reminders: number
   offer: {type: {payment: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   taken: money                 # of that offer
@@ -266,7 +265,7 @@ effects:
     failure: exception
   create_link:
     call: payments.create_pay_link
-    with: {reference: "company_prefix() + entity.key + '-L' + string(invoice.links)", invoice: invoice.number, amount: invoice.open}
+    with: {reference: "company_prefix() + entity.key + '-L' + message.reference", invoice: invoice.number, amount: invoice.open}
   collect:
     when: has_role('payments.collect')
     call: payments.collect
@@ -293,7 +292,7 @@ effects:
 states:
   new:
     waits_for: [invoice.issued, invoice.changed, invoice.pay]
-    set: {stale: false, collect: false, link: null, links: 0, reminders: 0, payments: [], credited: [], bookings: 0,
+    set: {stale: false, collect: false, link: null, reminders: 0, payments: [], credited: [], bookings: 0,
           offered_by: [], release: null, offer: null, wanted: null, order: null, told: "'open'"}
 
   reading:
@@ -358,7 +357,7 @@ states:
       - {when: "default(invoice.dispute, null) != null", to: disputed}
       - {when: "default(invoice.mandate, null) != null && default(invoice.debit, '') != 'failed'", to: awaiting_debit}
       - {when: "invoice.order != null && size(list_waits(invoice)) > 0 && is_paid_short(invoice) && invoice.open * 20 <= invoice.erp.total", to: unpaid}
-      - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", set: {links: "invoice.links + 1"}, to: linking}
+      - {when: "has_role('payments.create_pay_link') && invoice.collect && invoice.link == null", to: linking}
       - {when: "invoice.reminders > size(list_waits(invoice))", to: unpaid}
       - {when: "invoice.reminders > 0", to: overdue}
       - to: open

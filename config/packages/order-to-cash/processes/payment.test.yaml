@@ -47,7 +47,7 @@ cases:
       - {when: invoice.taken, from: invoice/INV2, data: {amount: 100.10 EUR}, then: {calls: {offer: {to: invoice/INV1, data: {amount: 199.90 EUR}}}}}
       - {when: invoice.taken, then: {exceptions: [{summary: 80.90 EUR of a payment by Ada fit no invoice}]}}
       - decide: Leave it on the customer's account
-        then: {calls: {book_on_account: {reference: L1-3, customer_id: C1, account: bank, amount: 80.90 EUR, invoice_id: null}}}
+        then: {calls: {book_on_account: {reference: L1-A0, customer_id: C1, account: bank, amount: 80.90 EUR, invoice_id: null}}}
       - {when: book_on_account.ok, then: {state: applied, fields: {rest: 0 EUR, on_account: 80.90 EUR}}}
 
   - name: an equal amount is only a suggestion, and a person names the invoice

@@ -179,7 +179,8 @@ effects:
   book_on_account:
     call: receivables.book_payment
     with:
-      reference: "company_prefix() + entity.key + '-' + string(payment.offers)"
+      # By what is on account already, so that a decision that is made again after a restore finds its booking.
+      reference: "company_prefix() + entity.key + '-A' + string(int(payment.on_account.amount * 100))"
       customer_id: payment.customer_id
       account: "default(payment.account, payment.channel == 'transfer' ? 'bank' : 'clearing')"
       provider?: payment.provider
@@ -468,7 +469,7 @@ states:
   leaving:
     always:
       - {when: "payment.customer_id == null", set: {trouble: "'the customer is not known: name one of their invoices first'"}, to: unapplied}
-      - {set: {offers: "payment.offers + 1"}, to: booking_on_account}
+      - {to: booking_on_account}
 
   booking_on_account:
     call: [book_on_account]

@@ -24,8 +24,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $name := include "syncline.name" . -}}
 {{- $tokens := list -}}
 {{- range $index, $token := .Values.tokens -}}
-  {{- $groups := toRawJson (default list .groups) -}}
-  {{- $tokens = append $tokens (printf `{ name = %s, role = %q, groups = %s, token = "file:/run/secrets/syncline/token-%d" }` (toRawJson .name) .role $groups $index) -}}
+  {{- $tokens = append $tokens (set (omit . "secret") "token" (printf "file:/run/secrets/syncline/token-%d" $index)) -}}
 {{- end -}}
 node.name: $(POD_NAME)
 {{- /* The volume's root belongs to root, so the node could not make it private. */}}
@@ -36,7 +35,7 @@ node.config_dir: /run/integration
 http.listen: 0.0.0.0:7171
 http.tls.cert: /run/tls/tls.crt
 http.tls.key: /run/tls/tls.key
-auth.tokens: {{ printf "[%s]" (join ", " $tokens) | quote }}
+auth.tokens: {{ toRawJson $tokens | replace "$" "$$" | quote }}
 journal.store: {{ .Values.store }}
 {{- if eq .Values.store "redis" }}
 {{- $seeds := list }}

@@ -712,6 +712,8 @@ impl Operate for Fake {
         };
         let suspect = SuspectShard { shard: 9, why: "order/SO-1 was at record 7 and is at 5".into() };
         Ok(ClusterInfo {
+            down: Vec::new(),
+            mismatches: Vec::new(),
             members: Vec::new(),
             unplaced: BTreeMap::new(),
             moving: 0,

@@ -11,7 +11,7 @@ messages:
     send:
       - event: customer.changed
         to: {process: customer, key: body.key}
-        map: {name: body.name, email: body.email, address: body.address, passport?: body.passport}
+        map: {name: body.name, email: body.email, address: body.address, passport?: body.passport, rank?: body.rank}
   order:
     send:
       - event: order.placed

@@ -3,29 +3,28 @@
 use std::sync::Arc;
 
 use syncline_actors::process::{OutOfTurn, Process, StateDef, TimerDue, Trigger};
-use syncline_integration::Integration;
 
-use super::output::wrap;
+use super::LintHint;
 
-/// Returns a paragraph for each process and kind. They are no warnings, so that older files still pass `--deny-warnings`.
-pub(super) fn describe_late_events(integration: &Integration) -> String {
-    let mut hints = String::new();
-    let newest = integration.catalog.names().into_iter().filter_map(|name| integration.catalog.newest(name));
-    // Master data has checks of its own for what waits.
-    for process in newest.filter(|process| !process.is_master_data) {
-        let name = &process.name;
-        hints += &render(
-            &format!("`{name}` drops these events once it has ended, without an exception"),
-            &list_events(process, is_dropped),
+pub(super) fn find_hints(process: &Process) -> impl Iterator<Item = LintHint> {
+    let find = |finding: &str, is_affected, fix| {
+        let events = list_events(process, is_affected).join(", ");
+        (!events.is_empty()).then(|| (format!("`{}` {finding}: {events}", process.name), fix))
+    };
+    let hints = [
+        find(
+            "drops these events once it has ended, without an exception",
+            is_dropped as fn(&EventInState<'_>) -> bool,
             "write `out_of_turn: hold` or `ignore`, or `reopen` the end",
-        );
-        hints += &render(
-            &format!("`{name}` can keep these events waiting without a deadline"),
-            &list_events(process, is_kept_waiting),
+        ),
+        find(
+            "can keep these events waiting without a deadline",
+            is_kept_waiting,
             "take the event in that state, or give the state an `after`",
-        );
-    }
-    hints
+        ),
+    ];
+    // Master data has checks of its own for what waits.
+    hints.into_iter().flatten().filter(|_| !process.is_master_data)
 }
 
 /// An event that arrives in a state.
@@ -70,11 +69,4 @@ fn list_events(process: &Process, is_affected: fn(&EventInState<'_>) -> bool) ->
             Some(format!("`{event}` (in `{name}`)"))
         })
         .collect()
-}
-
-fn render(finding: &str, events: &[String], fix: &str) -> String {
-    if events.is_empty() {
-        return String::new();
-    }
-    format!("{}\n    {fix}\n\n", wrap(&format!("hint: {finding}: {}", events.join(", ")), 4).trim())
 }

@@ -1,0 +1,66 @@
+//! The nodes that belong to a cluster: those that have joined and not stopped in order. Gossip knows only those that are up.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use syncline_api::Refusal;
+
+use super::{Notary, OperationsService, store_refusal};
+
+/// The time for which a node that stops waits for the store.
+const LEAVE_WITHIN: Duration = Duration::from_secs(2);
+
+impl OperationsService {
+    /// Lists this node, and warns of nodes whose signatures it would not accept.
+    pub async fn join_roster(self: Arc<Self>) {
+        let own =
+            self.notary.run(Notary::read_status).await.map(|status| status.fingerprint).unwrap_or_default();
+        while self.overrides.set_listed(&self.host().node().0, Some(&own)).await.is_err() {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
+        for mismatch in self.list_mismatches().await {
+            tracing::warn!(alarm = true, "{mismatch}");
+        }
+    }
+
+    /// Takes this node off the list, unless another process runs under its name.
+    pub async fn leave_roster(&self) {
+        let Some(cluster) = &self.cluster else { return };
+        let name = &*cluster.node().0;
+        if self.overrides.current().runs.get(name).is_none_or(|newest| *newest <= cluster.boot()) {
+            let _ = tokio::time::timeout(LEAVE_WITHIN, self.overrides.set_listed(name, None)).await;
+        }
+    }
+
+    /// Returns the nodes that should be up and are not.
+    pub(super) fn list_down(&self) -> Vec<String> {
+        let Some(members) = self.cluster.as_ref().map(|cluster| cluster.members()) else { return Vec::new() };
+        let is_up = |name: &str| members.iter().any(|member| *member.card.node.0 == *name);
+        self.overrides.current().roster.keys().filter(|name| !is_up(name)).cloned().collect()
+    }
+
+    pub(super) async fn list_mismatches(&self) -> Vec<String> {
+        let (overrides, own) = (self.overrides.current(), self.host().node());
+        if self.cluster.is_none() || overrides.roster.len() < 2 {
+            return Vec::new();
+        }
+        let Ok(trusted) = self.notary.run(Notary::load_existing_keys).await else { return Vec::new() };
+        let is_trusted = |key: &str| key.is_empty() || trusted.iter().any(|one| one.fingerprint() == key);
+        let strangers = overrides.roster.iter().filter(|(name, key)| ***name != *own.0 && !is_trusted(key));
+        let explain = |(name, _)| {
+            format!(
+                "node `{name}` has another audit key, so `{own}` cannot check its evidence or archive: give all nodes the same `audit.key`"
+            )
+        };
+        strangers.map(explain).collect()
+    }
+
+    pub(super) async fn forget_node(&self, node: &str) -> Result<(), Refusal> {
+        if !self.list_down().iter().any(|down| down == node) {
+            return Err(Refusal::NotFound(format!(
+                "no node `{node}` is down; see `syncline cluster status`"
+            )));
+        }
+        self.overrides.set_listed(node, None).await.map_err(|error| store_refusal(&error))
+    }
+}

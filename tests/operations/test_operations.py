@@ -1,0 +1,179 @@
+"""Draws operations in any order, on the shipped packages, and checks what must hold after all of them.
+
+python3 -m tests.operations.test_operations    a few fixed seeds
+SEEDS=1-50 python3 -m tests.operations.test_operations
+"""
+
+import json
+import os
+import random
+import signal
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from tests.kit.node import wait_until
+
+from .site import Site, make_key
+
+OPERATIONS = "kill pause switch_over spike deploy back_up restore archive erase change_key move".split()
+STEPS = 8
+CONNECTORS = ["accounts", "office", "webshop", "chat"]
+
+
+class Story:
+    """Every operation follows a new order, which is still under way then."""
+
+    def __init__(self, site, seed):
+        self.site, self.random = site, random.Random(seed)
+        self.webhooks, self.erased, self.withdrawn, self.backups, self.forks = [], {}, [], [], ""
+
+    def pick_node(self):
+        return self.random.choice(sorted(self.site.nodes))
+
+    def place_order(self):
+        self.webhooks.append(self.site.place_order(len(self.webhooks), f"Quokka Number{len(self.webhooks)}x"))
+        return self.webhooks[-1]
+
+    def play(self, operations):
+        for operation in operations:
+            self.site.send(self.place_order(), self.pick_node())
+            time.sleep(self.random.random() / 2)
+            getattr(self, operation)()
+            self.site.wait_until_served()
+
+    def kill(self):
+        self.site.nodes[self.pick_node()].restart()
+
+    def pause(self):
+        process = self.site.nodes[self.pick_node()].process
+        process.send_signal(signal.SIGSTOP)
+        time.sleep(self.random.choice([1, 10]))  # The second outlasts its leases.
+        process.send_signal(signal.SIGCONT)
+
+    def switch_over(self):
+        site = self.site
+        if site.store == "redis":
+            primary, replica = site.redis
+            wait_until(lambda: "state=online" in site.tell_redis(primary, "INFO", "replication"))
+            site.tell_redis(primary, "FAILOVER")
+            wait_until(lambda: site.tell_redis(replica, "ROLE").startswith("master"))
+            site.redis.reverse()
+
+    def spike(self):
+        with ThreadPoolExecutor(8) as senders:
+            list(senders.map(self.site.send, [self.place_order() for _ in range(8)], [self.pick_node() for _ in range(8)]))
+
+    def apply(self):
+        self.site.run("config apply config --yes --reason test")
+        self.site.wait_until_served()
+
+    def deploy(self):
+        """Takes the right to pause one more connector from the operators."""
+        self.withdrawn = CONNECTORS[: len(self.withdrawn) + 1]
+        rule = {"name": "admins pause", "actions": ["pause"], "only": f"who.role == 'admin' || !(what in {self.withdrawn})"}
+        (self.site.folder / "config/rights").mkdir(exist_ok=True)
+        (self.site.folder / "config/rights/pauses.yaml").write_text(json.dumps({"rights": [rule]}))
+        self.apply()
+
+    def back_up(self):
+        self.backups.append(f"backup-{len(self.backups)}.redb")
+        self.site.run("store backup", self.backups[-1])
+
+    def restore(self):
+        """Follows docs/store.md."""
+        site = self.site
+        if not self.backups:
+            self.back_up()
+            site.send(self.place_order())
+        site.stop()
+        site.run("store restore --replace", self.random.choice(self.backups), site.write_settings())
+        site.start()
+        for webhook in self.webhooks:
+            site.send(webhook)
+        site.wait_until_idle()
+        if any("Rights that were withdrawn" in one["summary"] for one in site.list_exceptions()):
+            self.apply()
+        self.forks += json.dumps(site.list_exceptions())
+        site.run("store confirm-restore --anyway --reason test")
+
+    def archive(self):
+        newest = f"entities/order/webshop-{len(self.webhooks) - 1}"
+        wait_until(lambda: self.site.ask(newest)["status"] == "completed", pause_max=1)
+        time.sleep(7)  # A round of the archive.
+
+    def erase(self):
+        self.site.wait_until_idle()
+        number = self.random.randrange(len(self.webhooks))
+        report = json.loads(self.site.run(f"erase order/webshop-{number} --apply --json --reason test", codes=(0, 1)).stdout)
+        self.erased |= {one["record"]: number for one in report["items"] if one["fate"] in ("erased", "cleaned")}
+
+    def change_key(self):
+        """Follows docs/privacy.md, one node at a time."""
+        site, old, new = self.site, self.site.keys[0], f"KEY_{len(self.webhooks)}"
+        site.env[new] = make_key()
+        for site.keys in ([old, new], [new, old], [new]):
+            for name in sorted(site.nodes):
+                site.nodes[name].stop()
+                site.spawn_node(name).wait_until_ready()
+
+    def move(self):
+        site, target = self.site, "embedded" if self.site.store == "redis" else "redis"
+        site.stop()
+        site.start_redis()
+        site.run("store move --to", target, site.write_settings())
+        site.store = target
+        site.start()
+
+
+class Operations(unittest.TestCase):
+    def check(self, story):
+        site = story.site
+        site.wait_until_idle()
+        for name in story.withdrawn:
+            site.run(f"connectors pause {name} --reason test", who="otto", codes=(3,))
+        for record, number in story.erased.items():
+            self.assertNotIn(f"Number{number}x", json.dumps([site.ask(f"entities/{record}{end}") for end in ("", "/timeline")]))
+        summary, asked = site.sandbox.fetch("GET", "/ledger/summary").json, json.dumps(site.list_exceptions())
+        invoices = summary["operations"]["accounts.issue_invoice"]["applied"]
+        self.assertEqual((summary["violations"], invoices), (0, len(story.webhooks)), asked)
+        tie_out = json.loads(site.run("close --run --json", codes=(0, 1)).stdout)["tie_outs"][0]["report"]
+        self.assertTrue(tie_out["rows"], tie_out)
+        # A restore can leave a question about a record, but no difference in the books.
+        self.assertEqual([one["summary"] for one in tie_out["findings"] if one["standing"] == "open"], [], asked)
+        self.assertEqual([row["id"] for row in tie_out["rows"] if row["status"] not in ("equal", "explained")], [])
+        site.run("audit export --heads --to heads.zip")
+        (site.folder / "public.pem").write_text(site.run("audit key").stdout)
+        site.run("audit verify heads.zip --key public.pem")
+        site.run("audit check heads.zip")
+        site.run("store backup last.redb")
+        archive = json.loads(site.run("store verify-archive --json --store last.redb", site.write_settings(), codes=(0, 1)).stdout)
+        for problem in archive["problems"]:
+            self.assertIn(f"{problem.split(' has forked')[0]} had ended", story.forks, problem)
+        site.stop()
+
+    def test_any_order_of_operations_keeps_books_erasures_rights_and_evidence(self):
+        first, _, last = os.environ.get("SEEDS", "10-11").partition("-")
+        for seed in range(int(first), int(last or first) + 1):
+            operations = random.Random(seed).choices(OPERATIONS, k=STEPS)
+            with self.subTest(seed=seed, operations=operations), Site("redis" if seed % 2 else "embedded") as site:
+                site.open()
+                story = Story(site, seed)
+                story.play(operations)
+                self.check(story)
+
+    def test_a_statement_says_what_became_of_each_line_also_the_second_time(self):
+        with Site("embedded") as site:
+            site.open()
+            site.send(site.place_order(0, "Acme GmbH", is_paid=False))
+            invoice = wait_until(lambda: site.ask("entities/order/webshop-0")["fields"].get("invoice"))
+            day = time.strftime("%d.%m.%y")
+            rows = [f"1,{day},238.00,EUR,Acme GmbH,{invoice},COMPLETED", f"2,{day},9.00,EUR,Acme GmbH,{invoice},REVERTED"]
+            rows.append(f"3,{day},#REF!,EUR,Acme GmbH,{invoice},COMPLETED")
+            (site.folder / "bank.csv").write_text("\n".join(["id,date,amount,currency,name,text,State", *rows]))
+            first, again = (json.loads(site.run("statement import bank.csv --json", codes=(1,)).stdout) for _ in range(2))
+            self.assertEqual([(one["booked"], one["known"], one["refused"]) for one in (first, again)], [(1, 0, 1), (0, 1, 1)])
+
+
+if __name__ == "__main__":
+    unittest.main()
