@@ -300,7 +300,9 @@ pub fn to_value(statements: &[BankStatement]) -> Value {
             known.add(&outcome.to_record().map(|record| record.entries).unwrap_or_default());
             returns.offer(&part.day(), &known, true);
         }
-        outcomes.iter_mut().for_each(|outcome| returns.mark(outcome));
+        for outcome in &mut outcomes {
+            returns.mark(outcome);
+        }
         statement
             .to_value(outcomes.into_iter().flat_map(DayOutcome::into_lines).map(|(line, _)| line).collect())
     };

@@ -527,7 +527,7 @@ fn parse_field(item: &Item<'_>) -> Field {
     let is_large = fields.boolean("large", false);
     let members = MemberRule::parse(&mut fields, kind);
     fields.finish();
-    Field { members, ownership, merge, mask, by_hand, search, is_large, ..plain(kind) }
+    Field { ownership, merge, mask, by_hand, search, members, is_large, ..plain(kind) }
 }
 
 fn parse_ownership(owner: &str, fields: &mut Fields<'_>) -> Ownership {

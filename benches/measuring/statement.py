@@ -36,7 +36,7 @@ def main() -> int:
         options = ["--json", "--node", node.url, "--token", f"file:{node.data / 'token'}"]
         done = subprocess.run([lab.program, "statement", "import", file, *options], check=True, stdout=subprocess.PIPE)
         report, took = json.loads(done.stdout), time.monotonic() - began
-        if (stored := int(node.read_metric("syncline_instances", 'process="payment"'))) != SIZE:
+        if (stored := report["under_way"]) != SIZE:
             raise harness.Failure(f"{stored} of {SIZE} lines are payments: {str(report)[:500]}")
         cpu, memory = node.read_cpu() - before, node.read_memory("VmHWM") >> 20
         print(f"{SIZE:,} lines took {took:.0f} s, {cpu:.0f} s of CPU and {memory} MiB.")

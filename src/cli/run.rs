@@ -289,7 +289,7 @@ fn add_edits(integration: Integration, all: Vec<ConsoleEdit>) -> Integration {
             alarm = true,
             why,
             "the edits from the console do not fit the files, and are not used"
-        )
+        );
     });
     read.unwrap_or(integration).as_edited(files, all)
 }

@@ -50,6 +50,7 @@ const RESERVED: [&str; 8] = ["schedule", "timer", "delivery", "operator", "api",
 
 /// A system that sends messages to us.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts of its file")]
 pub struct SourceDef {
     /// The name: the last part of `/hooks/{source}`.
     pub name: Arc<str>,
@@ -241,14 +242,11 @@ pub struct SendRule {
     pub region: Option<Arc<str>>,
 }
 
-/// Parses a source. Mistakes are reported to the reader.
-pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
-    let mut top = item.fields()?;
-    let name = top.text("source")?;
+fn check_name(item: &Item<'_>, name: &syncline_model::document::Spanned<String>) {
     if syncline_model::id::check_kind(&name.value.replace('-', "_")).is_err() {
         reading::refuse(
             item.reader(),
-            &name,
+            name,
             "a source's name is part of a URL",
             "use lower-case letters, digits, `-` and `_`",
         );
@@ -257,6 +255,13 @@ pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
         let message = format!("`{}` is the name that the node itself uses as a sender", name.value);
         name.refuse(item.reader(), message, "give the source another name");
     }
+}
+
+/// Parses a source. Mistakes are reported to the reader.
+pub fn parse(item: &Item<'_>, presets: &Presets) -> Option<SourceDef> {
+    let mut top = item.fields()?;
+    let name = top.text("source")?;
+    check_name(item, &name);
     let title = top.optional_text("title").map_or_else(|| name.value.clone(), |title| title.value);
     let owner = top.map("owner").map(reading::parse_owner).unwrap_or_default();
     let class = top.optional_map("class").map(ServiceClass::read).unwrap_or_default();

@@ -1,4 +1,4 @@
-"""The shipped packages on real nodes, encrypted and archived, with the simulated systems of `syncline sandbox`. All on loopback."""
+"""The shipped packages on real nodes, encrypted and archived, with the systems of `syncline sandbox`. All on loopback."""
 
 import base64
 import contextlib
@@ -53,7 +53,9 @@ class Site(contextlib.ExitStack):
             port = find_port()
             (self.folder / str(port)).mkdir()
             role = f"--replicaof 127.0.0.1 {self.redis[0]}" if self.redis else ""
-            self.spawn(f"redis-{port}", port, *f"redis-server --bind 127.0.0.1 --port {port} --dir {port} {DURABLE} {role}".split())
+            self.spawn(
+                f"redis-{port}", port, *f"redis-server --bind 127.0.0.1 --port {port} --dir {port} {DURABLE} {role}".split()
+            )
             self.redis.append(port)
 
     def tell_redis(self, port, *words):
@@ -120,7 +122,9 @@ class Site(contextlib.ExitStack):
 
     def run(self, words, *more, who="ada", codes=(0,)):
         env = self.env | {"SYNCLINE_NODE": f"http://127.0.0.1:{self.ports['a'][0]}", "SYNCLINE_TOKEN": self.env[who]}
-        done = subprocess.run([PROGRAM, *words.split(), *more], cwd=self.folder, env=env, capture_output=True, text=True, timeout=300)
+        done = subprocess.run(
+            [PROGRAM, *words.split(), *more], cwd=self.folder, env=env, capture_output=True, text=True, timeout=300
+        )
         if done.returncode not in codes:
             raise Failure(f"syncline {words}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
@@ -129,7 +133,9 @@ class Site(contextlib.ExitStack):
         """Enters an order in the shop, and returns its webhook."""
         _, name, message = build_order(number, number, is_paid=is_paid)
         message["data"]["order"]["customer"]["name"] = buyer
-        message["data"]["shipments"] = [{"id": "1", "date": message["data"]["order"]["date"], "goods": [{"sku": "LAMP", "quantity": 2}]}]
+        message["data"]["shipments"] = [
+            {"id": "1", "date": message["data"]["order"]["date"], "goods": [{"sku": "LAMP", "quantity": 2}]}
+        ]
         headers = {"authorization": "Bearer sandbox-secret"}
         self.sandbox.fetch("PUT", f"/webshop/screen/orders/{number}", message["data"], headers).raise_for_status()
         return name, json.dumps(message)

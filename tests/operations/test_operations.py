@@ -16,7 +16,7 @@ from tests.kit.node import wait_until
 
 from .site import Site, make_key
 
-OPERATIONS = "kill pause switch_over spike deploy back_up restore archive erase change_key move".split()
+OPERATIONS = ["kill", "pause", "switch_over", "spike", "deploy", "back_up", "restore", "archive", "erase", "change_key", "move"]
 STEPS = 8
 CONNECTORS = ["accounts", "office", "webshop", "chat"]
 
@@ -147,7 +147,9 @@ class Operations(unittest.TestCase):
         site.run("audit verify heads.zip --key public.pem")
         site.run("audit check heads.zip")
         site.run("store backup last.redb")
-        archive = json.loads(site.run("store verify-archive --json --store last.redb", site.write_settings(), codes=(0, 1)).stdout)
+        archive = json.loads(
+            site.run("store verify-archive --json --store last.redb", site.write_settings(), codes=(0, 1)).stdout
+        )
         for problem in archive["problems"]:
             self.assertIn(f"{problem.split(' has forked')[0]} had ended", story.forks, problem)
         site.stop()

@@ -121,7 +121,7 @@ fn is_within_other(runs: &[TextRun<'_>], place: &Range<usize>) -> bool {
 pub(super) fn find_mention(runs: &[TextRun<'_>], groups: &[TextRun<'_>]) -> Option<InvoiceMention> {
     let digits: Vec<TextRun<'_>> = groups.iter().copied().filter(TextRun::is_digits).collect();
     let counter =
-        digits.iter().rfind(|group| !group.is_year()).or(digits.last()).map(std::slice::from_ref)?;
+        digits.iter().rfind(|group| !group.is_year()).or_else(|| digits.last()).map(std::slice::from_ref)?;
     let places = (0..runs.len())
         .flat_map(|start| (start + 1..=runs.len().min(start + RUNS_MAX)).map(move |end| start..end));
     let places =

@@ -55,7 +55,7 @@ impl<'a> Draft<'a> {
         self.sync.edited.insert(report.system.clone());
         self.close_edit_conflict(&report.system, field, "it has another value now");
         match self.apply_policy(report, field, &theirs) {
-            Some(true) => return self.write(field, theirs).map(|_| true),
+            Some(true) => return self.write(field, theirs).map(|()| true),
             Some(false) => {}
             None => self.open_edit_conflict(report, field, &theirs, ConflictKind::Edits),
         }

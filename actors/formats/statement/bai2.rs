@@ -72,7 +72,7 @@ fn parse_day(text: &str) -> Option<Date> {
 fn join_records(file: &str) -> Vec<JoinedRecord<'_>> {
     let (mut records, mut at) = (Vec::<JoinedRecord<'_>>::new(), 0);
     for line in file.split_inclusive(['\n', '\r']) {
-        let (code, fields) = line.trim().split_once(',').unwrap_or((line.trim(), ""));
+        let (code, fields) = line.trim().split_once(',').unwrap_or_else(|| (line.trim(), ""));
         let fields = fields.strip_suffix('/').unwrap_or(fields);
         match records.last_mut().filter(|_| code == "88") {
             Some(last) => last.fields.extend([",", fields]),

@@ -18,6 +18,7 @@ pub(crate) enum TransactionKind {
 
 /// Reads ISO 20022's domain, family and sub-family, as in its "Bank Transaction Code" list of external code sets. A German bank's own code,
 /// such as `NTRF+166`, is read as in MT940. Other banks' own codes say nothing.
+#[expect(clippy::match_same_arms, reason = "the first arm that fits counts")]
 pub(super) fn read_camt(code: &str, is_credit: bool) -> TransactionKind {
     match code.split('/').collect::<Vec<_>>()[..] {
         ["PMNT", _, "CHRG" | "FEES" | "COMM" | "INTR" | "TAXE"] => TransactionKind::Other,
@@ -37,6 +38,7 @@ pub(super) fn read_camt(code: &str, is_credit: bool) -> TransactionKind {
 
 /// Reads SWIFT's transaction type, such as `NTRF` (MT940, field 61, subfield 6), and the German business transaction code at the beginning
 /// of `text` (DFÜ-Abkommen, Anlage 3, "Geschäftsvorfallcodes"). A bank's own type, which has digits, says nothing.
+#[expect(clippy::match_same_arms, reason = "the first arm that fits counts")]
 pub(crate) fn read_mt940(swift: &str, text: &str) -> TransactionKind {
     let is_german = text.len() == 3 || matches!(text.get(3..4), Some("?" | "+"));
     let german = text.get(..3).filter(|_| is_german).and_then(|code| code.parse::<u16>().ok());

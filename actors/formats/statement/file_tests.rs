@@ -4,7 +4,7 @@ use syncline_model::document::{Item, Reader};
 
 use super::*;
 
-/// Each has a receipt of 1,250.50 by Müller GmbH for INV-7 on 2026-12-23, and a debit of 20.00 a day later.
+/// Each has a receipt of 1,250.50 by `Müller GmbH` for INV-7 on 2026-12-23, and a debit of 20.00 a day later.
 const SAMPLES: [(&str, &str); 9] = [
     (
         "revolut",

@@ -244,7 +244,7 @@ impl LayoutProposal {
         self.columns.insert(role.to_owned(), shorten(column.name));
         match role {
             "direction" | "status" | "type" => {
-                drop(self.words.insert(role.to_owned(), column.list_words(role)))
+                self.words.insert(role.to_owned(), column.list_words(role));
             }
             "date" => {
                 let mut days = DayReader::new(None);

@@ -169,7 +169,9 @@ impl SharedDefinitions {
             let only = LeavingFields::new([field.value.clone()]);
             if !inputs.iter().any(|input| only.concerns(input)) {
                 let (mut all, none) = (BTreeSet::new(), LeavingFields::default());
-                inputs.iter().for_each(|input| none.sort_fields(input, &mut BTreeSet::new(), &mut all));
+                for input in &inputs {
+                    none.sort_fields(input, &mut BTreeSet::new(), &mut all);
+                }
                 let fix = suggest_among(&field.value, all.iter().map(String::as_str));
                 field.refuse(
                     item.reader(),

@@ -164,6 +164,12 @@ pub struct GaugeSnapshot {
 /// A time series of a gauge: its name and the values of its labels.
 pub(super) type Series = (&'static str, Vec<String>);
 
+impl ClusterGauges {
+    fn list_gauges(&self) -> [(Metric, u64); 4] {
+        [(MEMBERS, self.members), (NODES_DOWN, self.down), (MOVING, self.moving), (SUSPECT, self.suspect)]
+    }
+}
+
 impl GaugeSnapshot {
     pub(super) fn gauges(&self) -> BTreeMap<Series, (Metric, f64)> {
         let mut gauges = BTreeMap::new();
@@ -249,10 +255,9 @@ impl GaugeSnapshot {
             put(INTAKE_DRAIN, &[source], intake.drain_in.map_or(f64::NAN, |time| time.as_secs_f64()));
         }
         if let Some(cluster) = &self.cluster {
-            put(MEMBERS, &[], to_float(cluster.members));
-            put(NODES_DOWN, &[], to_float(cluster.down));
-            put(MOVING, &[], to_float(cluster.moving));
-            put(SUSPECT, &[], to_float(cluster.suspect));
+            for (metric, count) in cluster.list_gauges() {
+                put(metric, &[], to_float(count));
+            }
         }
         put(SHARDS, &[], to_float(self.shards));
         put(LEASE_AGE, &[], self.lease_age.as_secs_f64());

@@ -53,7 +53,7 @@ impl StatementForm {
             match part.name()?.to_owned() {
                 name if name == "file" => form.file = part.bytes().await.ok()?,
                 name if name == "carried" => {
-                    form.file = STANDARD.decode(part.bytes().await.ok()?).ok()?.into()
+                    form.file = STANDARD.decode(part.bytes().await.ok()?).ok()?.into();
                 }
                 name => drop(form.fields.insert(name, part.text().await.ok()?)),
             }

@@ -108,7 +108,9 @@ pub(crate) fn complete_plans(
     let skus: BTreeMap<_, _> = rows
         .filter_map(|row| Some((row.get("sku")?.to_plain_text(), row.get("erp_sku")?.to_plain_text())))
         .collect();
-    plans.iter_mut().for_each(|plan| plan.skus.clone_from(&skus));
+    for plan in &mut plans {
+        plan.skus.clone_from(&skus);
+    }
     let planned: BTreeSet<String> =
         plans.iter().flat_map(|plan| &plan.systems).map(|system| system.name.clone()).collect();
     let others = connectors

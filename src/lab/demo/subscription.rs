@@ -40,7 +40,7 @@ pub(super) async fn play(stage: Arc<DemoStage>, number: u64) -> Result<Vec<Expec
     ends.push(Expectation::new(order::PAYMENT, &payment, &["applied"]));
     ends.push(stage.wait_for_end(BILLED, &id, &["booked"]).await?);
 
-    let is_ending = number % 4 == 0;
+    let is_ending = number.is_multiple_of(4);
     if is_ending {
         (facts["state"], facts["ends_at"]) = (json!("ended"), json!("2026-02-01T00:00:00Z"));
         stage.edit_screen("office", &format!("screen/subscriptions/{key}"), &facts)?;

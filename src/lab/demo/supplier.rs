@@ -54,7 +54,7 @@ pub(super) async fn play(stage: Arc<DemoStage>, number: u64) -> Result<Vec<Expec
         stage.wait_for_state(KIND, &key, &[state]).await
     };
     let (old, new) = (json!(invent_iban(number, false)), json!(invent_iban(number, true)));
-    if number % 5 == 0 {
+    if number.is_multiple_of(5) {
         report(1, "approved", Json::Null, "incomplete").await?;
         return Ok(vec![Expectation::new(KIND, &key, &["incomplete"])]);
     }

@@ -224,7 +224,7 @@ impl OperationsService {
                     {
                         Err(busy @ Refusal::Busy { .. }) => return Err(busy),
                         Err(error) => {
-                            tracing::warn!(%error, exception = open.id, "not retried after an edit")
+                            tracing::warn!(%error, exception = open.id, "not retried after an edit");
                         }
                         Ok(_) => {}
                     }

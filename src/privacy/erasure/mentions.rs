@@ -7,7 +7,6 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Instant;
 
 use parking_lot::Mutex;
 use syncline_actors::blob::{BLOB, BlobRef};
@@ -18,6 +17,7 @@ use syncline_actors::value::Value;
 use syncline_api::SearchProgress;
 use syncline_journal::redb::side_file::{OpenSideFile, SideFile, SideRow};
 use syncline_journal::{Error, JournalHead, OperationsStore as _};
+use tokio::time::Instant;
 
 use super::Eraser;
 use super::filter::{build_filter, may_contain};

@@ -161,7 +161,7 @@ fn summarize(
             PlanAction::Skip => {
                 match row.members.first().and_then(|one| one.system.as_ref().zip(one.find_exclusion())) {
                     Some((system, why)) => {
-                        *summary.left_out.entry(format!("{system}: {why}")).or_default() += 1
+                        *summary.left_out.entry(format!("{system}: {why}")).or_default() += 1;
                     }
                     None => summary.skip += 1,
                 }

@@ -15,15 +15,14 @@ struct OpenInvoice {
 }
 
 fn to_money(cents: i64) -> Value {
-    MoneyAmount::new(rust_decimal::Decimal::new(cents, 2), "EUR").unwrap().into()
+    MoneyAmount::new(rust_decimal::Decimal::new(cents, 2), "EUR").expect("it is money").into()
 }
 
 fn list_texts(value: &Value, name: &str) -> Vec<String> {
     value
         .get(name)
-        .unwrap()
-        .as_list()
-        .unwrap()
+        .and_then(Value::as_list)
+        .expect("it is a list")
         .iter()
         .map(|one| one.get("number").unwrap_or(one).to_plain_text())
         .collect()
@@ -34,7 +33,7 @@ fn pay(books: &[OpenInvoice], payer: &str, text: &str, cents: i64) -> Vec<String
     let read = read_remittance(text);
     let (asked, endings) =
         ([list_texts(&read, "named"), list_texts(&read, "others")].concat(), list_texts(&read, "endings"));
-    let numbers = read.get("named").unwrap().clone();
+    let numbers = read.get("named").expect("it is there").clone();
     let transfer = Value::map([
         ("text", text.into()),
         ("payer", payer.into()),
@@ -50,7 +49,7 @@ fn pay(books: &[OpenInvoice], payer: &str, text: &str, cents: i64) -> Vec<String
             ])
         };
         let found: Vec<Value> = books.iter().filter(|one| is_found(one)).take(200).map(to_value).collect();
-        list_texts(&match_transfer(&transfer, &found).unwrap(), "paid")
+        list_texts(&match_transfer(&transfer, &found).expect("it has an amount"), "paid")
     };
     let first = look(&|one| asked.contains(&one.number));
     if first.is_empty() {

@@ -478,7 +478,9 @@ fn of_two_records_that_are_merged_into_a_new_id_the_one_with_its_values_stays() 
                 let value = world.systems[0].get(&kept, field);
                 world.systems[0].set(&new, field, &value);
             }
-            ["odoo1", "odoo2"].into_iter().for_each(|id| world.systems[0].merge(id, &new));
+            for id in ["odoo1", "odoo2"] {
+                world.systems[0].merge(id, &new);
+            }
             for number in order {
                 world.notify(0, &format!("odoo{number}"));
                 world.settle();

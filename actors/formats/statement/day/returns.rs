@@ -57,13 +57,15 @@ impl EntryFacts {
     }
 }
 
+type LinesByClues = HashMap<[ReturnClue; 2], Vec<(Date, String)>>;
+
 /// Compares the entries of a file with those that its account has on other days.
 #[derive(Debug, Default)]
 pub struct ReturnFinder {
     /// The pairs of clues of the file's debits, and of its credits.
     wanted: [HashSet<[ReturnClue; 2]>; 2],
     /// The known credits and debits with such a pair: the day, and the line's id.
-    found: [HashMap<[ReturnClue; 2], Vec<(Date, String)>>; 2],
+    found: [LinesByClues; 2],
     span: Option<(Date, Date)>,
 }
 

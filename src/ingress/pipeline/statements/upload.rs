@@ -148,7 +148,9 @@ pub fn read_statement_files(
         report.read_as.clone_from(&file.read_as);
         for statement in &file.statements {
             let account = format!("{} in {}", statement.account(), statement.currency());
-            days.entry(account).or_default().extend(statement.split_days().iter().map(|part| part.day()));
+            days.entry(account)
+                .or_default()
+                .extend(statement.split_days().iter().map(syncline_formats::statement::DayPart::day));
         }
         files.push(file);
     }
