@@ -319,15 +319,21 @@ class LaterReleaseTests(ReleaseTests):
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
         # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads,
-        # and has further fields, which are empty. A payment also keeps the orders that it names.
+        # and has further fields, which are empty. A payment keeps the orders that it names, and asks for more spellings.
         effects = {name: [group["effect"] for group in tally["groups"]] for name, tally in report["effect"].items()}
         del effects["order 2"]
         expected = {
             "invoice 2": [
-                ["sends other content with read", "has other fields: dispute, fresh_until, mandate, unconfirmed"],
-                ["sends other content with read", "has other fields: fresh_until, mandate, unconfirmed"],
+                ["sends other content with read", "has other fields: dispute, fresh_until, links, mandate, unconfirmed"],
+                ["sends other content with read", "has other fields: fresh_until, links, mandate, unconfirmed"],
             ],
-            "payment 3": [["has other fields: orders"], ["has other fields: by_orders, orders"]],
+            "payment 3": [
+                ["has other fields: guesses, orders, passed, trusted"],
+                [
+                    "sends other content with find_invoices",
+                    "has other fields: by_orders, doubted, guesses, orders, passed, trusted",
+                ],
+            ],
         }
         self.assertEqual({name: one for name, one in effects.items() if one}, expected)
         site.start_node(*self.list_upgrade_settings())

@@ -228,7 +228,11 @@ impl FolderDraft {
     pub(in crate::cli) fn list_new_tables(&self) -> Vec<String> {
         let tables =
             self.files.keys().filter(|name| name.starts_with("tables/") && !self.before.contains_key(*name));
-        tables.map(|name| self.locate(name)).collect()
+        // One without rows has no values to check.
+        tables
+            .filter(|name| self.files[*name].trim().lines().count() > 1)
+            .map(|name| self.locate(name))
+            .collect()
     }
 
     /// Writes all changes or none, and then the editors' schemas. Returns the paths of the written files.
