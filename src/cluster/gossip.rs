@@ -30,6 +30,8 @@ use tokio::time::Instant;
 mod boot;
 mod card;
 mod datagrams;
+#[doc(hidden)]
+pub mod fuzz;
 mod key;
 mod peer;
 mod piggyback;

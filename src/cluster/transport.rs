@@ -37,6 +37,8 @@ use tokio::time::{Instant, timeout};
 mod bounds;
 mod callers;
 mod frame;
+#[doc(hidden)]
+pub mod fuzz;
 mod hello;
 mod incoming;
 mod link;

@@ -5,6 +5,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use syncline_model::value::Value;
 
 use crate::inputs::command::cloudevents;
+use crate::inputs::watch::mime::ReceivedMail;
 use crate::verify::public_key::PublicKey;
 use crate::verify::token::SenderJwt;
 use crate::verify::{Algorithm, VerifyScheme};
@@ -23,6 +24,11 @@ pub fn read_web_key(document: &[u8]) -> bool {
 /// Reads a sender's JSON Web Token.
 pub fn read_sender_token(text: &str) -> bool {
     SenderJwt::parse(text).is_some()
+}
+
+/// Reads a mail with its attachments.
+pub fn read_mail(raw: &[u8]) -> bool {
+    ReceivedMail::parse(raw).is_ok()
 }
 
 /// Reads CloudEvents: one in JSON, a batch, or lines of headers followed by an empty line and the data.

@@ -2,9 +2,11 @@
 
 import base64
 import contextlib
+import hashlib
 import hmac
 import json
 import os
+import re
 import secrets
 import subprocess
 import tempfile
@@ -40,9 +42,22 @@ class Site(contextlib.ExitStack):
         self.run("init --template sandbox config")
         company = self.folder / "config/company.yaml"
         company.write_text(company.read_text().replace("{own_shops: [webshop]}", "{own_shops: [webshop], end_after: 10s}"))
+        self.pin_earlier_invoice()
         (self.folder / "archive").mkdir()
         subprocess.run(["openssl", "genpkey", "-algorithm", "ed25519", "-out", self.folder / "audit.pem"], check=True)
         self.start()
+
+    def pin_earlier_invoice(self):
+        """Leaves the folder as an earlier program would have, so that `syncline update` has running invoices to migrate."""
+        package, lock = self.folder / "config/.packages/order-to-cash", self.folder / "config/syncline.lock"
+        invoice = package / "processes/invoice.yaml"
+        text = invoice.read_text().replace("\nversion: 2\n", "\nversion: 1\n")
+        invoice.write_text(text.replace("\nfields:\n", "\nfields:\n  links: map\n"))
+        (package / "migrations/invoice.1-2.yaml").unlink()
+        names = sorted(str(file.relative_to(package)) for file in package.rglob("*") if file.is_file())
+        lines = [line for name in names for line in ("\0", name, *(package / name).read_text().splitlines())]
+        digest = hashlib.sha256("".join(f"{line}\n" for line in lines).encode()).hexdigest()[:32]
+        lock.write_text(re.sub(r"(order-to-cash: .*sha256-)\w+", rf"\g<1>{digest}", lock.read_text()))
 
     def spawn(self, name, port, *command):
         return self.enter_context(Server(command, self.folder / f"{name}.log", port, dict(self.env), cwd=self.folder))
@@ -129,13 +144,17 @@ class Site(contextlib.ExitStack):
             raise Failure(f"syncline {words}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
 
+    def report(self, words, *more, codes=(0, 1)):
+        done = self.run(words, *more, "--json", codes=codes)
+        if not done.stdout:
+            raise Failure(f"syncline {words}: {done.stderr}")
+        return json.loads(done.stdout)
+
     def place_order(self, number, buyer, is_paid=True):
         """Enters an order in the shop, and returns its webhook."""
         _, name, message = build_order(number, number, is_paid=is_paid)
         message["data"]["order"]["customer"]["name"] = buyer
-        message["data"]["shipments"] = [
-            {"id": "1", "date": message["data"]["order"]["date"], "goods": [{"sku": "LAMP", "quantity": 2}]}
-        ]
+        message["data"]["shipments"] = [{"date": message["data"]["order"]["date"], "goods": [{"sku": "LAMP", "quantity": 2}]}]
         headers = {"authorization": "Bearer sandbox-secret"}
         self.sandbox.fetch("PUT", f"/webshop/screen/orders/{number}", message["data"], headers).raise_for_status()
         return name, json.dumps(message)

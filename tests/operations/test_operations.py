@@ -16,7 +16,8 @@ from tests.kit.node import wait_until
 
 from .site import Site, make_key
 
-OPERATIONS = ["kill", "pause", "switch_over", "spike", "deploy", "back_up", "restore", "archive", "erase", "change_key", "move"]
+OPERATIONS = ["kill", "pause", "switch_over", "spike", "deploy", "update"]
+OPERATIONS += ["back_up", "restore", "archive", "erase", "change_key", "move"]
 STEPS = 8
 CONNECTORS = ["accounts", "office", "webshop", "chat"]
 
@@ -31,11 +32,12 @@ class Story:
     def pick_node(self):
         return self.random.choice(sorted(self.site.nodes))
 
-    def place_order(self):
-        self.webhooks.append(self.site.place_order(len(self.webhooks), f"Quokka Number{len(self.webhooks)}x"))
+    def place_order(self, is_paid=True):
+        self.webhooks.append(self.site.place_order(len(self.webhooks), f"Quokka Number{len(self.webhooks)}x", is_paid))
         return self.webhooks[-1]
 
     def play(self, operations):
+        self.site.send(self.place_order(is_paid=False))  # Its invoice stays open through all that follows.
         for operation in operations:
             self.site.send(self.place_order(), self.pick_node())
             time.sleep(self.random.random() / 2)
@@ -76,6 +78,12 @@ class Story:
         (self.site.folder / "config/rights/pauses.yaml").write_text(json.dumps({"rights": [rule]}))
         self.apply()
 
+    def update(self):
+        report = self.site.report("update --yes --reason test --node", self.site.nodes["a"].url, codes=(0,))
+        assert report["deployed"], report
+        invoice = wait_until(lambda: self.site.ask("entities/order/webshop-0")["fields"].get("invoice"))
+        assert self.site.ask(f"entities/invoice/{invoice}")["version"] == 2, report
+
     def back_up(self):
         self.backups.append(f"backup-{len(self.backups)}.redb")
         self.site.run("store backup", self.backups[-1])
@@ -105,7 +113,7 @@ class Story:
     def erase(self):
         self.site.wait_until_idle()
         number = self.random.randrange(len(self.webhooks))
-        report = json.loads(self.site.run(f"erase order/webshop-{number} --apply --json --reason test", codes=(0, 1)).stdout)
+        report = self.site.report(f"erase order/webshop-{number} --apply --reason test")
         self.erased |= {one["record"]: number for one in report["items"] if one["fate"] in ("erased", "cleaned")}
 
     def change_key(self):
@@ -137,7 +145,7 @@ class Operations(unittest.TestCase):
         summary, asked = site.sandbox.fetch("GET", "/ledger/summary").json, json.dumps(site.list_exceptions())
         invoices = summary["operations"]["accounts.issue_invoice"]["applied"]
         self.assertEqual((summary["violations"], invoices), (0, len(story.webhooks)), asked)
-        tie_out = json.loads(site.run("close --run --json", codes=(0, 1)).stdout)["tie_outs"][0]["report"]
+        tie_out = site.report("close --run")["tie_outs"][0]["report"]
         self.assertTrue(tie_out["rows"], tie_out)
         # A restore can leave a question about a record, but no difference in the books.
         self.assertEqual([one["summary"] for one in tie_out["findings"] if one["standing"] == "open"], [], asked)
@@ -147,9 +155,7 @@ class Operations(unittest.TestCase):
         site.run("audit verify heads.zip --key public.pem")
         site.run("audit check heads.zip")
         site.run("store backup last.redb")
-        archive = json.loads(
-            site.run("store verify-archive --json --store last.redb", site.write_settings(), codes=(0, 1)).stdout
-        )
+        archive = site.report("store verify-archive --store last.redb", site.write_settings())
         for problem in archive["problems"]:
             self.assertIn(f"{problem.split(' has forked')[0]} had ended", story.forks, problem)
         site.stop()
@@ -173,7 +179,7 @@ class Operations(unittest.TestCase):
             rows = [f"1,{day},238.00,EUR,Acme GmbH,{invoice},COMPLETED", f"2,{day},9.00,EUR,Acme GmbH,{invoice},REVERTED"]
             rows.append(f"3,{day},#REF!,EUR,Acme GmbH,{invoice},COMPLETED")
             (site.folder / "bank.csv").write_text("\n".join(["id,date,amount,currency,name,text,State", *rows]))
-            first, again = (json.loads(site.run("statement import bank.csv --json", codes=(1,)).stdout) for _ in range(2))
+            first, again = (site.report("statement import bank.csv", codes=(1,)) for _ in range(2))
             self.assertEqual([(one["booked"], one["known"], one["refused"]) for one in (first, again)], [(1, 0, 1), (0, 1, 1)])
 
 

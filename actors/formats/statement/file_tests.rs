@@ -6,69 +6,19 @@ use super::*;
 
 /// Each has a receipt of 1,250.50 by `Müller GmbH` for INV-7 on 2026-12-23, and a debit of 20.00 a day later.
 const SAMPLES: [(&str, &str); 9] = [
-    (
-        "revolut",
-        "Date started (UTC),Date completed (UTC),ID,Type,State,Description,Reference,Payer,Payment currency,Amount,Fee,Balance,Account\n\
-         2026-12-25,,c,TRANSFER,DECLINED,Payment from X,INV-8,,EUR,5.00,0.00,,Main\n\
-         2026-12-24,2026-12-24,b,CARD_PAYMENT,COMPLETED,Shop,,,EUR,-20.00,0.00,1230.50,Main\n\
-         2026-12-22,2026-12-23,a,TOPUP,COMPLETED,Payment from Müller GmbH,INV-7,,EUR,1250.50,0.00,1250.50,Main\n",
-    ),
-    (
-        "paypal",
-        "Date,Time,TimeZone,Name,Type,Status,Currency,Gross,Fee,Net,Transaction ID,Invoice Number,Balance,Balance Impact\n\
-         12/23/2026,09:00:00,PST,Müller GmbH,Website Payment,Completed,USD,\"1,250.50\",0.00,\"1,250.50\",A,INV-7,\"1,250.50\",Credit\n\
-         12/23/2026,09:00:00,PST,Müller GmbH,Shopping Cart Item,Completed,USD,9.00,0.00,9.00,A,INV-7,\"1,250.50\",Memo\n\
-         12/24/2026,09:00:00,PST,,General Withdrawal,Completed,USD,-20.00,0.00,-20.00,B,,\"1,230.50\",Debit\n",
-    ),
-    (
-        "paypal_de",
-        "Datum,Uhrzeit,Name,Typ,Status,Währung,Brutto,Gebühr,Netto,Transaktionscode,Betreff\n\
-         23.12.2026,09:00,Müller GmbH,Handyzahlung,Abgeschlossen,EUR,\"1.250,50\",\"0,00\",\"1.250,50\",A,INV-7\n\
-         23.12.2026,09:00,X,Handyzahlung,Storniert,EUR,\"7,00\",\"0,00\",\"7,00\",C,INV-8\n\
-         24.12.2026,09:00,,Allgemeine Abbuchung,Abgeschlossen,EUR,\"-20,00\",\"0,00\",\"-20,00\",B,\n",
-    ),
-    (
-        "wise",
-        "\"TransferWise ID\",Date,Amount,Currency,Description,\"Payment Reference\",\"Running Balance\",\"Payer Name\"\n\
-         CARD-2,24-12-2026,-20.00,EUR,Card,,1230.50,\nTRANSFER-1,23-12-2026,1250.50,EUR,Received,INV-7,1250.50,Müller GmbH\n",
-    ),
-    (
-        "sparkasse",
-        "Auftragskonto;Buchungstag;Valutadatum;Buchungstext;Verwendungszweck;Beguenstigter/Zahlungspflichtiger;Betrag;Waehrung;Info\n\
-         DE89370400440532013000;25.12.26;25.12.26;GUTSCHR. UEBERWEISUNG;INV-8;X;5,00;EUR;Umsatz vorgemerkt\n\
-         DE89370400440532013000;24.12.26;24.12.26;KARTENZAHLUNG;Karte;Shop;-20,00;EUR;Umsatz gebucht\n\
-         DE89370400440532013000;23.12.26;23.12.26;GUTSCHR. UEBERWEISUNG;INV-7;Müller GmbH;1250,50;EUR;Umsatz gebucht\n",
-    ),
-    (
-        "dkb",
-        "\"Girokonto\";\"DE89 3704 0044 0532 0130 00\"\n\"\"\n\"Kontostand vom 25.12.2026:\";\"1.230,50 €\"\n\"\"\n\
-         Buchungsdatum;Wertstellung;Status;Zahlungspflichtige*r;Zahlungsempfänger*in;Verwendungszweck;Umsatztyp;IBAN;Betrag (€)\n\
-         24.12.26;24.12.26;Gebucht;Wir;Shop;Karte;Ausgang;;-20\n23.12.26;23.12.26;Gebucht;Müller GmbH;Wir;INV-7;Eingang;DE02;1.250,5 €\n",
-    ),
-    (
-        "ing",
-        "Umsatzanzeige;Datei erstellt am: 25.12.2026 09:00\n\nIBAN;DE89 3704 0044 0532 0130 00\nSaldo;1.230,50;EUR\n\nEin Satz, mit Komma.\n\n\
-         Buchung;Valuta;Auftraggeber/Empfänger;Buchungstext;Verwendungszweck;Saldo;Währung;Betrag;Währung\n\
-         24.12.2026;24.12.2026;Shop;Lastschrift;Karte;1.230,50;EUR;-20,00;EUR\n23.12.2026;23.12.2026;Müller GmbH;Gutschrift;INV-7;1.250,50;EUR;1.250,50;EUR\n",
-    ),
-    (
-        "chase",
-        "Details,Posting Date,Description,Amount,Type,Balance,Check or Slip #\nDEBIT,12/24/2026,\"SHOP\",-20.00,DEBIT_CARD,1230.50,,\n\
-         CREDIT,12/23/2026,\"ORIG CO NAME:Müller GmbH     ORIG ID:1 IND NAME:INV-7\",1250.50,ACH_CREDIT,1250.50,,\n",
-    ),
-    (
-        "plain",
-        "id,date,amount,currency,name,text\nA,2026-12-23,1250.50,EUR,Müller GmbH,INV-7\nB,2026-12-24,-20.00,EUR,Shop,\n",
-    ),
+    ("revolut", include_str!("samples/revolut.csv")),
+    ("paypal", include_str!("samples/paypal.csv")),
+    ("paypal_de", include_str!("samples/paypal_de.csv")),
+    ("wise", include_str!("samples/wise.csv")),
+    ("sparkasse", include_str!("samples/sparkasse.csv")),
+    ("dkb", include_str!("samples/dkb.csv")),
+    ("ing", include_str!("samples/ing.csv")),
+    ("chase", include_str!("samples/chase.csv")),
+    ("plain", include_str!("samples/plain.csv")),
 ];
 
-const OFX: &str = "OFXHEADER:100\nDATA:OFXSGML\n\n<OFX><BANKMSGSRSV1><STMTTRNRS><STMTRS><CURDEF>USD\n<BANKACCTFROM><BANKID>1<ACCTID>22</BANKACCTFROM>\n\
-    <BANKTRANLIST>\n<STMTTRN><TRNTYPE>CREDIT<DTPOSTED>20261223120000[-5:EST]<TRNAMT>1250.5<FITID>A<NAME>M &amp; S<MEMO>INV-7</STMTTRN>\n\
-    <STMTTRN><TRNTYPE>INT</TRNTYPE><DTPOSTED>20261224</DTPOSTED><TRNAMT>1,250</TRNAMT><FITID>B</FITID></STMTTRN>\n\
-    </BANKTRANLIST></STMTRS></STMTTRNRS></BANKMSGSRSV1></OFX>";
-
-const BAI2: &str = "01,1,2,261224,0800,1,,,2/\n02,2,1,1,261223,,USD,2/\n03,22,,010,1000,,,015,124050,,/\n\
-    16,165,125050,S,125050,0,0,R1,,ACME, INC\n88,INV-7\n16,555,2000,V,261222,,R2,/\n49,252100,5/\n98,252100,1,7/\n99,252100,1,9/\n";
+const OFX: &str = include_str!("samples/bank.ofx");
+const BAI2: &str = include_str!("samples/bank.bai");
 
 fn read_with(banks: &[&str], bytes: &[u8], account: Option<&str>) -> Result<StatementFile, StatementError> {
     let reader = Reader::default();

@@ -127,7 +127,10 @@ async fn preview_undo(
                 tbody { @for value in &values { tr {
                     th scope="row" { (name_field(&value.field)) }
                     td { (value.written) }
-                    td { @if value.status == "restorable" { (value.before) } @else { span.quiet { (name_field(&value.status)) } } }
+                    td {
+                        @if value.status != "restorable" { span.quiet { (name_field(&value.status)) } }
+                        @else if value.before.is_empty() { span.quiet { "Empty" } } @else { (value.before) }
+                    }
                 } } }
             } }
             @if visitor.may_decide { form.card method="post" action="/undo" {

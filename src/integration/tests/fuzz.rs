@@ -1,31 +1,29 @@
 //! Fuzzes every parser of external input. None may panic, and whatever parses must survive a round trip.
 //!
 //! The seeds in the folder `fuzz` are mutated by a generator with a fixed seed (`FUZZ_SEED`), 200 times for each
-//! parser. `scripts/fuzz` runs for as long as you like, with new mutations. When an input finds a fault, add
-//! it to the seeds of its parser, between lines of `====`.
-#![expect(clippy::disallowed_methods, reason = "a long run ends by the clock of this machine")]
+//! parser. When an input finds a fault, add it to the seeds of its parser, between lines of `====`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::STANDARD;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use syncline_actors::document::{self, Reader};
 use syncline_actors::expr::{Expr, Names, Scope};
-use syncline_actors::format::{BodyFormat, FileRows, FormatKind, MemberOrder};
+use syncline_actors::format::{BodyFormat, FileRows, FormatKind};
 use syncline_actors::retry::parse_retry_time;
 use syncline_actors::table::Table;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_base::unpack::{pack_gzip, unpack};
-use syncline_connector::fuzz::{read_digest_challenge, read_id_token, read_private_key};
-use syncline_ingress::fuzz::{read_cloud_events, read_public_key, read_sender_token, read_web_key};
+use syncline_connector::fuzz::{read_digest_challenge, read_private_key};
+use syncline_fuzz::{divide_again, read_again, read_token};
+use syncline_ingress::fuzz::{read_cloud_events, read_public_key, read_web_key};
 use syncline_integration::import::{ApiDescription, ConnectorNames};
 
-/// The number of mutations per run, unless `FUZZ_ROUNDS` or `FUZZ_SECONDS` is set.
+/// The number of mutations per run, unless `FUZZ_ROUNDS` is set.
 const ROUNDS: u64 = 200;
 
 /// Maximum size of an input, in bytes.
@@ -79,46 +77,46 @@ type Target = fn(&[u8], &mut StdRng);
 
 #[test]
 fn damaged_json_is_read_or_refused() {
-    fuzz(include_str!("fuzz/json"), |bytes, _| read_again(FormatKind::Json, bytes));
+    fuzz(include_str!("fuzz/json"), |bytes, _| _ = read_again(FormatKind::Json, bytes));
 }
 
 #[test]
 fn damaged_forms_are_read_or_refused() {
-    fuzz(include_str!("fuzz/form"), |bytes, _| read_again(FormatKind::Form, bytes));
+    fuzz(include_str!("fuzz/form"), |bytes, _| _ = read_again(FormatKind::Form, bytes));
 }
 
 #[test]
 fn damaged_xml_is_read_or_refused() {
-    fuzz(include_str!("fuzz/xml"), |bytes, _| read_again(FormatKind::Xml, bytes));
+    fuzz(include_str!("fuzz/xml"), |bytes, _| _ = read_again(FormatKind::Xml, bytes));
 }
 
 #[test]
 fn damaged_soap_is_read_or_refused() {
-    fuzz(include_str!("fuzz/soap"), |bytes, _| read_again(FormatKind::Soap, bytes));
+    fuzz(include_str!("fuzz/soap"), |bytes, _| _ = read_again(FormatKind::Soap, bytes));
 }
 
 #[test]
 fn damaged_tables_are_read_or_refused() {
-    fuzz(include_str!("fuzz/csv"), |bytes, _| read_again(FormatKind::Csv, bytes));
+    fuzz(include_str!("fuzz/csv"), |bytes, _| _ = read_again(FormatKind::Csv, bytes));
 }
 
 #[test]
 fn damaged_multipart_bodies_are_read_or_refused() {
-    fuzz(include_str!("fuzz/multipart"), |bytes, _| read_again(FormatKind::Multipart, bytes));
+    fuzz(include_str!("fuzz/multipart"), |bytes, _| _ = read_again(FormatKind::Multipart, bytes));
 }
 
 #[test]
 fn damaged_bank_statements_are_read_or_refused() {
-    fuzz(include_str!("fuzz/mt940"), |bytes, _| read_again(FormatKind::Mt940, bytes));
+    fuzz(include_str!("fuzz/mt940"), |bytes, _| _ = read_again(FormatKind::Mt940, bytes));
     for seeds in [include_str!("fuzz/mt940"), include_str!("fuzz/camt")] {
-        fuzz(seeds, |bytes, _| read_again(FormatKind::Statement, bytes));
+        fuzz(seeds, |bytes, _| _ = read_again(FormatKind::Statement, bytes));
     }
 }
 
 #[test]
 fn damaged_interchanges_are_read_or_refused() {
-    fuzz(include_str!("fuzz/x12"), |bytes, _| divide_again(FormatKind::X12, bytes));
-    fuzz(include_str!("fuzz/edifact"), |bytes, _| divide_again(FormatKind::Edifact, bytes));
+    fuzz(include_str!("fuzz/x12"), |bytes, _| _ = divide_again(FormatKind::X12, bytes));
+    fuzz(include_str!("fuzz/edifact"), |bytes, _| _ = divide_again(FormatKind::Edifact, bytes));
 }
 
 #[test]
@@ -250,17 +248,7 @@ fn damaged_web_keys_are_read_or_refused() {
 
 #[test]
 fn damaged_tokens_are_read_or_refused() {
-    fuzz_short(&split_seeds(include_str!("fuzz/jwt")), &|bytes| {
-        // JSON becomes the header and the claims, so that the damage gets past Base64.
-        let token = if bytes.starts_with(b"{") {
-            let part = URL_SAFE_NO_PAD.encode(bytes);
-            format!("{part}.{part}.AAAA")
-        } else {
-            String::from_utf8_lossy(bytes).into_owned()
-        };
-        let is_id_token = read_id_token(&token);
-        read_sender_token(&token) && is_id_token
-    });
+    fuzz_short(&split_seeds(include_str!("fuzz/jwt")), &read_token);
 }
 
 #[test]
@@ -297,50 +285,6 @@ fn import_damaged(description: &str) {
             assert!(!error.to_string().contains("is not YAML"), "{error}");
         }
     });
-}
-
-/// Parses a body and, if that succeeds, checks that its serialized form parses too.
-fn read_again(kind: FormatKind, bytes: &[u8]) {
-    let format = BodyFormat::of(kind);
-    let Ok(read) = format.read(bytes, SIZE_MAX, None) else { return };
-    let Ok(written) = format.write(&read.value, &MemberOrder::default()) else { return };
-    if kind == FormatKind::Csv {
-        return; // The separator is guessed, so the written text may parse differently.
-    }
-    let again = format.read(&written, usize::MAX, None);
-    let again = again.unwrap_or_else(|error| panic!("{error}: {:?}", String::from_utf8_lossy(&written)));
-    if kind == FormatKind::Json {
-        assert_eq!(again.value, read.value);
-    }
-}
-
-/// Splits a body into documents. Each valid one must parse the same on its own, and receipts must be
-/// writable.
-fn divide_again(kind: FormatKind, bytes: &[u8]) {
-    let format = BodyFormat::of(kind);
-    for message in format.split_documents(bytes, SIZE_MAX).into_iter().flatten() {
-        if message.is_receipt {
-            let kind = if kind == FormatKind::X12 { "997" } else { "CONTRL" };
-            let envelope = [
-                ("type", kind),
-                ("sender", "A"),
-                ("receiver", "B"),
-                ("control", "1"),
-                ("time", "2026-12-23"),
-            ];
-            let envelope = Value::map(envelope.map(|(name, text)| (name, Value::from(text))));
-            let document = message.value.get("document").cloned().unwrap_or_default();
-            let _either = format.write(
-                &Value::map([("envelope", envelope), ("document", document)]),
-                &MemberOrder::default(),
-            );
-        } else if message.fault.is_none() {
-            let again = format.read(&message.bytes, usize::MAX, None);
-            let again = again
-                .unwrap_or_else(|error| panic!("{error}: {:?}", String::from_utf8_lossy(&message.bytes)));
-            assert_eq!(again.value.get("document"), message.value.get("document"));
-        }
-    }
 }
 
 /// Returns the rows of a file that arrives in pieces of `size` bytes.
@@ -384,14 +328,10 @@ fn split_seeds(seeds: &str) -> Vec<&[u8]> {
 
 /// Feeds the seeds and their mutations to a parser. A panic shows the input.
 fn fuzz_bytes(seeds: &[&[u8]], target: &dyn Fn(&[u8], &mut StdRng)) {
-    let seconds = std::env::var("FUZZ_SECONDS").ok().and_then(|text| text.parse().ok());
-    let until = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds));
-    let chosen = std::env::var("FUZZ_SEED").ok().and_then(|text| text.parse().ok());
-    let first = chosen.unwrap_or_else(|| if until.is_some() { syncline_base::clock::seed() } else { 1 });
+    let first = std::env::var("FUZZ_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let mut random = StdRng::seed_from_u64(first);
     let rounds = std::env::var("FUZZ_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(ROUNDS);
-    let goes_on = |round| until.map_or(round < rounds, |until| Instant::now() < until);
-    for round in (0..).take_while(|round| goes_on(*round)) {
+    for round in 0..rounds {
         let input = match seeds.get(usize::try_from(round).unwrap()) {
             Some(seed) => seed.to_vec(),
             None => mutate(seeds, &mut random),

@@ -164,11 +164,10 @@ fn read_vendor_files() -> BTreeMap<String, String> {
 fn read_customer_files() -> integration::Files {
     let mut files = integration::read_files(&root().join("config/packages/customer-sync")).unwrap();
     files.retain(|path, _| path.starts_with("processes/") || path == "sources/customers.yaml");
-    let shared = "functions/sync.yaml";
-    files.insert(
-        shared.into(),
-        std::fs::read_to_string(root().join("config/packages/sync").join(shared)).unwrap(),
-    );
+    for shared in ["functions/sync.yaml", "types/sync.yaml"] {
+        let text = std::fs::read_to_string(root().join("config/packages/sync").join(shared)).unwrap();
+        files.insert(shared.into(), text);
+    }
     files
 }
 

@@ -89,7 +89,7 @@ def test_each_order_has_one_invoice_and_its_buyer_stays_in_the_region(site):
     numbers = [
         site.node.wait_for_state(f"order/@eu:shop-{sale.number}", "awaiting_payment")["fields"]["invoice"] for sale in sales[:6]
     ]
-    rows = [f"T{n},{TODAY},119.00,EUR,A payer,Invoice {number}\n" for n, number in enumerate(numbers[:3])]
+    rows = [f"T{n},{TODAY},119.00,EUR,,Invoice {number}\n" for n, number in enumerate(numbers[:3])]
     load(site, site.other, "bank", "statement.csv", "id,date,amount,currency,name,text\n" + "".join(rows))
     for sale in sales[:3]:
         site.node.wait_for_state(f"order/@eu:shop-{sale.number}", "paid")

@@ -43,7 +43,7 @@ pub(super) fn render_coverage(coverage: &[CloseCoverage]) -> Markup {
             @else { li.good { strong { "Covered: " } (covered.join(", ")) ", unreadable messages, and open items from earlier months." } }
             li {
                 strong { "Not covered: " }
-                @for one in coverage { @if let Some(why) = &one.left_out { (pluralize(&one.process)) " (" (why) "); " } }
+                @for one in coverage { @if let Some(why) = &one.left_out { (pluralize(&one.process)) " (" (why.trim_end_matches('.')) "); " } }
                 "bookings that no system has reported to Syncline."
             }
         }

@@ -46,7 +46,7 @@ const IDENTIFYING: [&str; 11] = [
 
 /// A mail that was read.
 #[derive(Debug)]
-pub(super) struct ReceivedMail {
+pub(crate) struct ReceivedMail {
     /// Equal for two deliveries of one mail. It covers the content, so a sender who reuses a `Message-ID` cannot suppress another mail.
     pub(super) id: String,
     /// The address of the sender, in lower case; empty unless there is exactly one.
@@ -69,7 +69,7 @@ struct MailContent {
 
 impl ReceivedMail {
     /// Reads a whole mail. O(bytes × depth). The error says why it cannot be read, and contains nothing of it.
-    pub(super) fn parse(raw: &[u8]) -> Result<Self, String> {
+    pub(crate) fn parse(raw: &[u8]) -> Result<Self, String> {
         if raw.is_empty() {
             return Err("it is empty, or the server does not hand it out".to_owned());
         }

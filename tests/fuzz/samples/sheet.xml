@@ -1,0 +1,1 @@
+<worksheet><dimension ref="A1:D2"/><sheetData><row r="1"><c r="A1" t="s"><v>0</v></c><c r="B1" t="inlineStr"><is><t>day</t></is></c><c r="C1" t="str"><v>price</v></c></row><row r="2"><c r="A2" t="b"><v>1</v></c><c r="B2" s="1"><v>46000.5</v></c><c r="C2" s="2"><f>1+1</f><v>1.05E1</v></c></row></sheetData></worksheet>
