@@ -161,6 +161,10 @@ impl Draft<'_> {
         self.check_result(exception, result)?;
         let result = find_unconfirmed(exception).filter(|_| result.is_null()).unwrap_or(result);
         if exception.class == ExceptionClass::Hold {
+            // These only tell a person something, and end when that is seen to.
+            if matches!(&*self.process.name, "balance" | "upkeep") {
+                return self.retry(by, exception, &Value::Null);
+            }
             return Err(self.reject_stranded(Some(exception)));
         }
         let parked = self.state.parked.get(&exception.number).cloned();

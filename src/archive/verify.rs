@@ -9,6 +9,8 @@ use syncline_base::codec;
 use syncline_journal::Error;
 use syncline_journal::archive::{ArchivingStore, BlockPlace, EntityBundle};
 use syncline_journal::redb::StoreFile;
+use syncline_journal::rollback::Rollback;
+use syncline_model::time::Timestamp;
 
 use crate::ArchivedJournal;
 use crate::chain::{ArchiveHead, find_noted, link_error, name_head, read_head, read_known};
@@ -33,12 +35,25 @@ async fn is_taken_back(store: &dyn ArchivingStore, bundle: &EntityBundle) -> Res
     if store.find_place(entity).await?.is_some() {
         return Ok(false);
     }
-    let history = store.load(entity).await?;
+    let history = match store.load(entity).await {
+        // Another starting node has just written its stub.
+        Err(Error::Archived { .. }) => return Ok(false),
+        loaded => loaded?,
+    };
     let stored = history.snapshot.map_or(0, |snapshot| snapshot.seq) + history.tail.len() as u64;
     if stored != seq {
         return Ok((1..seq).contains(&stored));
     }
     Ok(history.tail.last().is_some_and(|last| codec::record_hash(last).ok() != Some(hash)))
+}
+
+/// Returns true if a head of this time was signed in the lost time of a restore that an admin has confirmed.
+fn is_given_up(restores: &[(String, Rollback)], signed_at: Option<Timestamp>) -> bool {
+    let mut confirmed =
+        restores.iter().map(|(_, restore)| restore).filter(|restore| restore.confirmed.is_some());
+    signed_at.is_some_and(|at| {
+        confirmed.any(|restore| restore.from.is_none_or(|from| from <= at) && at < restore.at)
+    })
 }
 
 fn list_forks(mut forks: Vec<String>) -> String {
@@ -60,6 +75,9 @@ pub struct ArchiveReport {
     pub entities: u64,
     /// Everything that is wrong.
     pub problems: Vec<String>,
+    /// The forks that a confirmed restore explains. They are no problems.
+    #[serde(default)]
+    pub restored: Vec<String>,
 }
 
 /// Reads an archive from its first head to its last.
@@ -68,8 +86,8 @@ pub struct ArchiveVerifier<'v> {
     objects: &'v dyn ArchiveObjects,
     trusted: &'v [AuditPublicKey],
     report: ArchiveReport,
-    /// The segments of entities that a trusted key has signed, with the numbers of their heads, oldest first.
-    segments: Vec<(u64, SegmentSeal)>,
+    /// The segments of entities that a trusted key has signed, with the numbers and times of their heads, oldest first.
+    segments: Vec<(u64, Option<Timestamp>, SegmentSeal)>,
     strangers: HashSet<String>,
 }
 
@@ -92,26 +110,32 @@ impl<'v> ArchiveVerifier<'v> {
     pub async fn verify(mut self, store: Option<&StoreFile>) -> Result<ArchiveReport, Error> {
         self.check_chain().await?;
         let (mut intact, mut tips, mut forks) = (HashSet::new(), HashMap::new(), BTreeMap::new());
-        for (_, seal) in std::mem::take(&mut self.segments) {
+        let notes = store.map(StoreFile::read_notes).transpose()?.unwrap_or_default();
+        let (restores, mut restored) = (Rollback::list(&notes)?, BTreeMap::new());
+        for (_, at, seal) in std::mem::take(&mut self.segments) {
             for (bundle, place) in self.read_entities(&seal).await? {
                 intact.insert(place);
                 let entity = bundle.entity();
                 let stored = store.map(|store| store.find_tip(entity, bundle.tip().0)).transpose()?.flatten();
-                let earlier = tips.insert(entity.clone(), bundle.tip());
-                for (other, tip) in [("an earlier segment", earlier), ("the store", stored)] {
-                    if tip.is_some_and(|tip| !bundle.continues(tip)) {
+                let earlier = tips.insert(entity.clone(), (bundle.tip(), at));
+                for (other, found) in
+                    [("an earlier segment", earlier), ("the store", stored.map(|tip| (tip, at)))]
+                {
+                    if let Some((_, older_at)) = found.filter(|(tip, _)| !bundle.continues(*tip)) {
                         let fork = format!(
                             "{entity} has forked, as after a restore: {} and {other} have different histories of it",
                             seal.name
                         );
-                        forks.entry(entity.clone()).or_insert(fork);
+                        let list = if is_given_up(&restores, older_at) { &mut restored } else { &mut forks };
+                        list.entry(entity.clone()).or_insert(fork);
                     }
                 }
             }
         }
         self.report.problems.extend(forks.into_values());
+        self.report.restored = restored.into_values().collect();
         let Some(store) = store else { return Ok(self.report) };
-        let known = read_known(self.objects, find_noted(&store.read_notes()?)).await;
+        let known = read_known(self.objects, find_noted(&notes)).await;
         self.note_failure(known);
         let mut lacking = BTreeMap::new();
         store.visit_stubs(|entity, place| {
@@ -145,7 +169,7 @@ impl<'v> ArchiveVerifier<'v> {
         if !self.strangers.is_empty() {
             return Err(Error::Open(self.report.problems.join("; ")));
         }
-        while let Some((number, seal)) = self.segments.pop() {
+        while let Some((number, _, seal)) = self.segments.pop() {
             store.exclude_older_releases().await?;
             let mut found = self.read_entities(&seal).await?;
             while !found.is_empty() {
@@ -223,7 +247,8 @@ impl<'v> ArchiveVerifier<'v> {
             let read = read_segment(self.objects, seal).await;
             self.note_failure(read);
         }
-        self.segments.extend(head.entities.clone().map(|seal| (head.number, seal)));
+        self.segments
+            .extend(head.entities.clone().map(|seal| (head.number, Timestamp::parse(&head.at), seal)));
     }
 
     /// Returns the intact entities of a segment.

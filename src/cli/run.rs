@@ -88,20 +88,36 @@ async fn show_until_stopped(
     backup: Option<&Path>,
     own_files: bool,
 ) -> Result<(), CliError> {
-    let (mut signals, fail) = (Signals::listen()?, |error| to_failure(&error));
+    let mut signals = Signals::listen()?;
     let copy = StoreCopy::make(settings, backup).await.map_err(|error| CliError::input(error.to_string()))?;
-    let machine = Machine::open_read_only(&copy).await.map_err(fail)?;
+    let mut node = Box::pin(start_read_only(&copy, None, own_files)).await?;
+    tracing::warn!("read-only: this node makes no call and takes no change");
+    loop {
+        sign_in::print_welcome_link(&copy.settings, node.address());
+        tokio::select! {
+            () = signals.next() => break,
+            () = node.wait_for_erasure() => tracing::warn!("a person was erased; reading the backup anew"),
+        }
+        let port = node.stop_for_restart().await;
+        node = Box::pin(start_read_only(&copy, port, own_files)).await?;
+    }
+    node.stop().await;
+    Ok(())
+}
+
+async fn start_read_only(
+    copy: &StoreCopy,
+    port: Option<std::net::TcpListener>,
+    own_files: bool,
+) -> Result<Node, CliError> {
+    let fail = |error| to_failure(&error);
+    let machine = Machine::open_read_only(copy).await.map_err(fail)?;
     let integration = match machine.load_deployment().await.map_err(fail)?.filter(|_| !own_files) {
         Some(deployment) => read_applied(deployment.files()).map_err(CliError::input)?,
         None => load_integration(&copy.settings)?,
     };
     let integration = add_edits(integration, machine.load_edits().await.map_err(fail)?);
-    let node = Box::pin(Node::start(&copy.settings, machine.with(integration))).await.map_err(fail)?;
-    tracing::warn!("read-only: this node makes no call and takes no change");
-    sign_in::print_welcome_link(&copy.settings, node.address());
-    signals.next().await;
-    node.stop().await;
-    Ok(())
+    Box::pin(Node::start_on(port, &copy.settings, machine.with(integration))).await.map_err(fail)
 }
 
 async fn run_until_stopped(settings: Settings, args: &Args) -> Result<(), CliError> {

@@ -70,7 +70,7 @@ pub(super) enum StoreCommand {
         /// The reason; saved in the audit trail.
         #[arg(long)]
         reason: String,
-        /// Confirm although calls of the lost time still wait for a person, or too many timers would go unchecked.
+        /// Confirm although calls, rules or records of the lost time still wait for a person, or too many timers would go unchecked.
         #[arg(long)]
         anyway: bool,
         #[command(flatten)]
@@ -256,7 +256,7 @@ async fn restore(file: &Path, may_delete: bool, settings: &Settings, out: Printe
     let since = restored.complete_until.unwrap_or_else(|| "the backup was made".to_owned());
     output::note(format!(
         "1. Start the nodes.\n2. Have senders repeat what they have sent since {since}.\n\
-         3. Decide the calls that wait: `syncline exceptions list`.\n4. End the checks: `syncline store confirm-restore --reason …`."
+         3. Decide the rules and records that were newer, and the calls that wait:\n   `syncline exceptions list`.\n4. End the checks: `syncline store confirm-restore --reason …`."
     ));
     Ok(())
 }

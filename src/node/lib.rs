@@ -167,6 +167,14 @@ impl Node {
         port
     }
 
+    /// Waits until a person is erased. A read-only node must then start again, because it has entities in memory.
+    pub async fn wait_for_erasure(&self) {
+        match &self.operator.privacy {
+            Some(privacy) => privacy.eraser.store.wait_for_erasure().await,
+            None => std::future::pending().await,
+        }
+    }
+
     /// Returns the operations API, which the pages and the command line use over HTTP.
     pub fn operate(&self) -> Arc<dyn api::Operate> {
         self.operator.clone()

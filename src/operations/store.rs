@@ -84,12 +84,12 @@ impl OperationsService {
         };
         if forks > 0 {
             return Err(Refusal::Conflict(format!(
-                "the restore has taken back rules or records that were newer, and {forks} of the exceptions about them are open: decide them first, or confirm anyway"
+                "the restore has taken back rules or records that were newer, and {forks} of the exceptions about them are open: decide them first, or confirm anyway (`--anyway`)"
             )));
         }
         if held > 0 {
             return Err(Refusal::Conflict(format!(
-                "{held} {} of the lost time, and the calls that follow would not be checked: decide them first, or confirm anyway",
+                "{held} {} of the lost time, and the calls that follow would not be checked: decide them first, or confirm anyway (`--anyway`)",
                 if held == 1 { "exception is about a call" } else { "exceptions are about calls" }
             )));
         }

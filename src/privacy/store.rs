@@ -117,6 +117,18 @@ impl SealedJournal {
         }
     }
 
+    /// Waits until another node has destroyed keys.
+    pub async fn wait_for_erasure(&self) {
+        let known = self.folder.version();
+        while self.folder.version() == known {
+            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+            // Keys that cannot be read may be destroyed.
+            if self.refresh_keys().await.is_err() {
+                return;
+            }
+        }
+    }
+
     /// Waits until something has been stored for an erased entity.
     pub async fn wait_for_arrival(&self) {
         self.arrived.notified().await;

@@ -108,6 +108,6 @@ impl Archiver {
 
 fn explain_fork(fork: &str) -> String {
     format!(
-        "{fork}. The restore has taken it back: decide nothing there a second time. Bring it to the same end, or cancel it, and then mark this as done"
+        "{fork}. The restore has taken it back: decide nothing there a second time. Bring it to the same end, or cancel it, and then close this with `exceptions resolve` or Try again"
     )
 }

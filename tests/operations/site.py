@@ -135,6 +135,11 @@ class Site(contextlib.ExitStack):
         method = "GET" if body is None else "POST"
         return wait_until(lambda: self.nodes[name].fetch(method, f"/v1/{path}", body).raise_for_status(), path).json
 
+    def read_record(self, record):
+        """Returns its page and its timeline as text, or else the answer that there is none."""
+        answers = [self.nodes["a"].fetch("GET", f"/v1/entities/{record}{end}") for end in ("", "/timeline")]
+        return str([(answer if answer.status == 404 else answer.raise_for_status()).json for answer in answers])
+
     def run(self, words, *more, who="ada", codes=(0,)):
         env = self.env | {"SYNCLINE_NODE": f"http://127.0.0.1:{self.ports['a'][0]}", "SYNCLINE_TOKEN": self.env[who]}
         done = subprocess.run(
@@ -154,7 +159,8 @@ class Site(contextlib.ExitStack):
         """Enters an order in the shop, and returns its webhook."""
         _, name, message = build_order(number, number, is_paid=is_paid)
         message["data"]["order"]["customer"]["name"] = buyer
-        message["data"]["shipments"] = [{"date": message["data"]["order"]["date"], "goods": [{"sku": "LAMP", "quantity": 2}]}]
+        day = {"date": message["data"]["order"]["date"]}
+        message["data"] |= {"shipped_on": day, "shipments": [day | {"goods": [{"sku": "LAMP", "quantity": 2}]}]}
         headers = {"authorization": "Bearer sandbox-secret"}
         self.sandbox.fetch("PUT", f"/webshop/screen/orders/{number}", message["data"], headers).raise_for_status()
         return name, json.dumps(message)

@@ -141,7 +141,8 @@ class Operations(unittest.TestCase):
         for name in story.withdrawn:
             site.run(f"connectors pause {name} --reason test", who="otto", codes=(3,))
         for record, number in story.erased.items():
-            self.assertNotIn(f"Number{number}x", json.dumps([site.ask(f"entities/{record}{end}") for end in ("", "/timeline")]))
+            # A message that is repeated after a restore is erased within a minute.
+            wait_until(lambda record=record, number=number: f"Number{number}x" not in site.read_record(record), record)
         summary, asked = site.sandbox.fetch("GET", "/ledger/summary").json, json.dumps(site.list_exceptions())
         invoices = summary["operations"]["accounts.issue_invoice"]["applied"]
         self.assertEqual((summary["violations"], invoices), (0, len(story.webhooks)), asked)
@@ -149,19 +150,23 @@ class Operations(unittest.TestCase):
         self.assertTrue(tie_out["rows"], tie_out)
         # A restore can leave a question about a record, but no difference in the books.
         self.assertEqual([one["summary"] for one in tie_out["findings"] if one["standing"] == "open"], [], asked)
-        self.assertEqual([row["id"] for row in tie_out["rows"] if row["status"] not in ("equal", "explained")], [])
+        # No statement says whether the open invoice was paid.
+        others = {row["id"]: row["status"] for row in tie_out["rows"] if row["status"] not in ("equal", "explained")}
+        self.assertEqual(others, {"receivables:EUR": "not_checked", "bank:EUR": "not_checked"})
         site.run("audit export --heads --to heads.zip")
         (site.folder / "public.pem").write_text(site.run("audit key").stdout)
         site.run("audit verify heads.zip --key public.pem")
         site.run("audit check heads.zip")
+        wait_until(lambda: list(site.folder.glob("archive/heads/*")), "the first order to be archived")
         site.run("store backup last.redb")
         archive = site.report("store verify-archive --store last.redb", site.write_settings())
-        for problem in archive["problems"]:
-            self.assertIn(f"{problem.split(' has forked')[0]} had ended", story.forks, problem)
+        self.assertEqual(archive["problems"], [])
+        for fork in archive["restored"]:
+            self.assertIn(f"{fork.split(' has forked')[0]} had ended", story.forks, fork)
         site.stop()
 
     def test_any_order_of_operations_keeps_books_erasures_rights_and_evidence(self):
-        first, _, last = os.environ.get("SEEDS", "10-11").partition("-")
+        first, _, last = os.environ.get("SEEDS", "3-5").partition("-")
         for seed in range(int(first), int(last or first) + 1):
             operations = random.Random(seed).choices(OPERATIONS, k=STEPS)
             with self.subTest(seed=seed, operations=operations), Site("redis" if seed % 2 else "embedded") as site:

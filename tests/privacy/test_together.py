@@ -87,6 +87,12 @@ class Restore(Together):
         self.ask("commands", {"entity": "order/1", "command": "order.ship"})
         self.wait_until_archived()
         self.assertIn("order/1 has forked", self.cli("store verify-archive", self.write_settings(), code=1))
+        self.cli("store backup open.redb")
+        self.cli("store verify-archive --store open.redb", self.write_settings(), code=1)
+        self.cli("exceptions resolve --reason ended", self.list_upkeep("order/1 had ended")[0]["id"])
+        self.cli("store confirm-restore --reason test")
+        self.cli("store backup confirmed.redb")
+        self.assertIn("order/1 has forked", self.cli("store verify-archive --store confirmed.redb", self.write_settings()))
 
     def test_a_reference_is_the_same_for_a_repeat_and_new_for_another_message(self):
         order = self.copy_config() / "processes/order.yaml"
@@ -169,6 +175,36 @@ class Arrivals(Together):
         self.cli("exceptions resolve --reason handled", self.list_exceptions("quarantine")[0]["id"])
         self.stop()
         self.assertEqual(self.search_files(), [])
+
+    def test_a_repeat_does_not_bring_back_a_person_whom_the_restored_store_lacks(self):
+        self.start()
+        self.cli("store backup empty.redb")
+        self.send("order", {"1": ERIKA})
+        self.ask("commands", {"entity": "order/1", "command": "order.ship"})
+        wait_until(lambda: self.show("order/1")["status"] == "done")
+        self.erase()
+        self.restore("empty.redb")
+        self.send("order", {"1": ERIKA})
+        wait_until(lambda: "after this record was erased" in json.dumps(self.list_exceptions("order")))
+        wait_until(lambda: b"Erika" not in self.request("/v1/entities/order/1/timeline"))
+        self.stop()
+        self.start()
+        self.send("order", {"1": ERIKA}, again="later")
+        self.assertEqual(len(self.list_exceptions("order")), 2)
+        self.cli("store backup checked.redb")
+
+    def test_a_read_only_node_forgets_a_person_who_is_erased_meanwhile(self):
+        self.start()
+        self.begin_business()
+        self.ship()
+        self.wait_for_rest()
+        self.cli("store backup before.redb")
+        node = Node(self.folder, name="b", env=self.env, port=self.ports["b"][0], data="a", settings_file="a.toml")
+        node.command += ["--read-only", "before.redb"]
+        self.nodes["b"] = self.enterContext(node)
+        self.assertIn("Erika", json.dumps(self.ask("entities/customer/1", node="b")))
+        self.erase()
+        wait_until(lambda: "Erika" not in json.dumps(self.ask("entities/customer/1", node="b")), timeout=30)
 
     def test_a_search_outlasts_the_timeout_of_requests_and_a_damaged_index(self):
         self.start()

@@ -68,12 +68,14 @@ fn print_report(report: Result<ArchiveReport, Error>, out: Printer) -> Result<()
     out.print_value(&report, |report| {
         let problems =
             if report.problems.is_empty() { "none".to_owned() } else { report.problems.join("\n") };
-        out.render_facts([
+        let facts = [
             ("last head", format!("{}, signed at {}", report.heads, report.signed_at)),
             ("sha256", report.sha256.clone()),
             ("entities", report.entities.to_string()),
+            ("after a confirmed restore", report.restored.join("\n")),
             ("problems", problems),
-        ])
+        ];
+        out.render_facts(facts.into_iter().filter(|(_, text)| !text.is_empty()))
     })?;
     if report.problems.is_empty() { Ok(()) } else { Err(CliError::Reported) }
 }

@@ -12,7 +12,8 @@ use syncline_actors::id::EntityId;
 use syncline_actors::record::Record;
 use syncline_actors::value::Value;
 use syncline_api::{
-    EvidenceFile, OperatePrivacy as _, PersonSelection, Principal, Refusal, TimelineEntry, to_raw_json,
+    EvidenceFile, OperatePrivacy as _, PersonItemFate, PersonSelection, Principal, Refusal, TimelineEntry,
+    to_raw_json,
 };
 use syncline_audit::EvidenceWriter;
 use syncline_base::blobs::BlobError;
@@ -90,10 +91,17 @@ impl OperationsService {
         asked: &PersonSelection,
     ) -> Result<EvidenceFile, Refusal> {
         let (eraser, person) = (&self.open_privacy(who)?.eraser, &asked.person);
-        let survey = eraser
-            .survey(parse_records(eraser, person, &asked.with)?, true, &[])
-            .await
-            .map_err(to_refusal)?;
+        let mut named = parse_records(eraser, person, &asked.with)?;
+        // After a restore, a retained record may no longer say whose it is.
+        for case in eraser.list_cases().await.map_err(to_refusal)? {
+            let retained = case.report.items.iter().filter(|item| item.fate == PersonItemFate::Retained);
+            for entity in retained.filter_map(|item| EntityId::parse(&item.record).ok()) {
+                if case.report.person == *person && !named.contains(&entity) {
+                    named.push(entity);
+                }
+            }
+        }
+        let survey = eraser.survey(named, true, &[]).await.map_err(to_refusal)?;
         if survey.own.is_empty() {
             return Err(refuse_unknown(person));
         }

@@ -92,6 +92,13 @@ fn name_remains(keys: &EntityKeys) -> String {
     format!("remains/{:03}-{:016x}-{}", keys.entity.shard().0, keys.number, keys.mark.generation)
 }
 
+/// Returns the state of an erased entity that a restored store has never had, so that a repeated message does not begin it anew.
+fn build_erased_start() -> Result<EntitySnapshot, Error> {
+    let History { mut state, hash, .. } = History::default();
+    mark_erased(&mut state);
+    Ok(EntitySnapshot { seq: 0, hash, frame: codec::encode_state(&state).map_err(to_corrupt)? })
+}
+
 /// Stores an entity's mark, unless the write of an erasure that was cancelled has ended since the `expected` generation was read.
 fn set_mark(shard: &mut ShardKeys, keys: &EntityKeys, expected: u32) -> Result<(), Error> {
     if shard.erased.insert(keys.number, keys.mark).unwrap_or_default().generation == expected {
@@ -196,6 +203,8 @@ impl SealedJournal {
         if let Some(((link, _), frame)) = tail.last().zip(stored.tail.last()) {
             self.remember_tip(*link, codec::record_hash(frame).map_err(to_corrupt)?);
         }
+        let snapshot =
+            if snapshot.is_none() && keys.mark.is_closed { Some(build_erased_start()?) } else { snapshot };
         Ok(StoredHistory { snapshot, tail: tail.into_iter().map(|(_, frame)| frame).collect() })
     }
 
