@@ -53,9 +53,9 @@ async fn offer(
     backend: Backend,
     mut params: QueryParams,
 ) -> Result<Json<MappingOffer>, HttpProblem> {
-    let exception =
-        params.take_text("exception").ok_or_else(|| HttpProblem::bad_request("`exception` is missing"))?;
+    let exception = params.take_text("exception");
     params.finish("exception")?;
+    let exception = exception.ok_or_else(|| HttpProblem::bad_request("`exception` is missing"))?;
     let offer = find_finance(&backend)?.offer_mapping(&exception).await.map_err(to_problem)?;
     offer.map(Json).ok_or_else(|| HttpProblem::not_found(format!("{exception} waits for no row of a table")))
 }

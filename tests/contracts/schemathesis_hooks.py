@@ -10,7 +10,9 @@ from schemathesis.openapi.checks import RejectedPositiveData
 # The only reasons for which the node may refuse a request that fits the description, as patterns for "operation: detail".
 BEYOND_SCHEMA = [
     # Names that the integration or the cluster lacks, and positions that no answer gave.
-    r"there is no (?!parameter)|has no message|write one of|names no region",
+    r"there is no (?!parameter)|has no message|write one of|names no region|name the source that takes",
+    # A layout or a row that `lint` would refuse in a file too.
+    r"/v1/edits: the integration has mistakes",
     r"`after` is|is not an exception id|`seen` is",
     # Times, amounts and delimiters, which have many forms.
     r"is not a (month|day|duration)|is still to come|`(since|until|snooze|older_than|today|amount_from|amount_to|delimiter)` is",

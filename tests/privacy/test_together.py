@@ -8,6 +8,7 @@ import sys
 import time
 import unittest
 import urllib.request
+import zipfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
@@ -192,6 +193,23 @@ class Arrivals(Together):
         self.send("order", {"1": ERIKA}, again="later")
         self.assertEqual(len(self.list_exceptions("order")), 2)
         self.cli("store backup checked.redb")
+
+    def test_an_export_has_a_retained_record_that_has_lost_its_link_in_a_restore(self):
+        def issue(order):
+            self.ask("commands", {"entity": "invoice/1", "command": "invoice.issue", "data": {"order": order, "name": "Erika Z"}})
+
+        self.start()
+        self.cli("store backup empty.redb")
+        self.send("order", {"1": ERIKA})
+        self.ask("commands", {"entity": "order/1", "command": "order.ship"})
+        wait_until(lambda: self.show("order/1")["status"] == "done")
+        issue("order/1")
+        self.assertEqual(self.erase()["status"], "retained")
+        self.restore("empty.redb")
+        issue(None)
+        self.cli("person export customer/1 --to person.zip")
+        with zipfile.ZipFile(self.folder / "person.zip") as exported:
+            self.assertIn(b"Erika Z", exported.read("records.json"))
 
     def test_a_read_only_node_forgets_a_person_who_is_erased_meanwhile(self):
         self.start()

@@ -87,7 +87,7 @@ def write_integration(stage: Stage) -> None:
     (folder / ".env").write_text("".join(lines))
     (folder / "company.yaml").write_text(f"since: {datetime.now(UTC).date() - timedelta(days=1)}\n{COMPANY}")
     stage.erp.configure(folder)
-    for table in sorted((folder / "tables").glob("*.csv")):
+    for table in [*folder.glob("tables/tryton*.csv"), *folder.glob("tables/vendure*.csv")]:
         shutil.copy(table, table.with_name(table.name.replace("tryton", "erp_us").replace("vendure", "shop_us")))
     node.edit("tables/erp_us.csv", r"^company,1", "company,2")
     stage.check_and_start(*SHOPS, "tryton", "erp_us")
