@@ -1,5 +1,6 @@
 // A month is closed: its open items are explained, its figures are equal wherever they are shown, and it is signed off.
 import assert from 'node:assert/strict';
+import { navigate } from './driver.mjs';
 import { inspect, play, until } from './office.mjs';
 
 // The records of the office that is being played.
@@ -11,7 +12,6 @@ const link = (within, name) => within.getByRole('link', { name, exact: true });
 const keyOf = (id) => id.split('/')[1];
 const toCents = (amount) => Math.round(Number(amount) * 100);
 const sum = (amounts) => amounts.reduce((total, amount) => total + toCents(amount), 0);
-const navigate = (page, name) => page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click();
 const settle = (office) => until('no call is queued', async () => (await office.api('connectors')).items.every(({ waiting }) => !waiting));
 
 // Returns the rows of a file without quoted cells, with decimal points.

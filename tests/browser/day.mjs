@@ -4,7 +4,7 @@
 // node day.mjs URL '{"anna": TOKEN, "boris": TOKEN, "order": KEY, "lacking": [KEY, …], "backorder": KEY, "supplier": KEY}'
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { openBrowser, signIn } from './driver.mjs';
+import { navigate, openBrowser, signIn } from './driver.mjs';
 
 const home = process.argv[2];
 const { anna, boris, order, lacking, backorder, supplier } = JSON.parse(process.argv[3]);
@@ -49,7 +49,7 @@ const steps = {
   },
 
   async 'orders that lack the same are decided with one form'(page) {
-    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Inbox' }).click();
+    await navigate(page, 'Inbox');
     await page.getByRole('link', { name: `Decide all ${lacking.length}` }).click();
     await page.getByLabel('Tax class').selectOption({ label: 'Goods' });
     await page.getByRole('button', { name: 'Save and continue' }).click();
@@ -142,7 +142,7 @@ const steps = {
   },
 
   async 'a system is paused for an hour, and everybody sees it'(page) {
-    await page.getByRole('link', { name: 'Systems', exact: true }).click();
+    await navigate(page, 'Systems');
     const pause = page.locator('details.act', { has: page.locator('input[value=warehouse]') });
     await pause.locator('summary').click();
     await pause.getByLabel('Reason').fill('stocktaking');

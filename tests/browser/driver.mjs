@@ -57,3 +57,11 @@ export async function inspectPage(page, name) {
     assert.deepEqual([await measureOverflow(page), await axe.findAll()], [0, []], `${name} at ${width} px`);
   }
 }
+
+/** Follows an entry of the navigation, also one that is folded under More. */
+export async function navigate(page, name) {
+  const menu = page.getByRole('navigation', { name: 'Pages' });
+  await menu.getByRole('link', { name: 'Inbox' }).waitFor();
+  if (!(await menu.getByRole('link', { name }).count())) await menu.getByText('More', { exact: true }).click();
+  await menu.getByRole('link', { name }).click();
+}

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { navigate } from './driver.mjs';
 import { inspect, play, until } from './office.mjs';
 
 const SUPPLIER = 'supplier/SUP-00011';
@@ -132,7 +133,7 @@ await play({
     await inspect(page, 'report');
 
     const auditor = await openAs('viewer', { javaScriptEnabled: false });
-    await auditor.getByRole('link', { name: 'Evidence', exact: true }).click();
+    await navigate(auditor, 'Evidence');
     const key = await download(auditor.getByRole('link', { name: 'Download public key' }), join(office.folder, 'key.pem'));
     await verify(auditor, file);
     await auditor.getByRole('status').getByText('genuine and unchanged').waitFor();

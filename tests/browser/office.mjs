@@ -14,7 +14,7 @@ import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
 
 const { SYNCLINE, ROOT, PORT, PICTURES, LOCALES = 'en-US,de-DE' } = process.env;
 const ROLES = { anna: 'operator', boris: 'operator', admin: 'admin', viewer: 'viewer' };
-const SENDERS = ['crm', 'warehouse', 'sourcing', 'payments', 'bank', 'chat', 'webshop'];
+const SENDERS = ['crm', 'warehouse', 'sourcing', 'payments', 'bank', 'chat', 'webshop', 'office'];
 const PATIENCE_MS = 90_000;
 
 // Returns the first truthy result of `find`.
@@ -54,7 +54,7 @@ export class Office {
   async open({ template, settings = [], env = {} } = {}) {
     const [listen, systems] = (await findPorts()).map((port) => `127.0.0.1:${port}`);
     [this.home, this.sandbox] = [`http://${listen}`, `http://${systems}`];
-    const connectors = ['accounts', 'webshop', ...readdirSync(join(ROOT, 'config/connectors')).map((file) => parse(file).name)];
+    const connectors = ['accounts', 'office', 'webshop', ...readdirSync(join(ROOT, 'config/connectors')).map((file) => parse(file).name)];
     this.#env = Object.fromEntries([
       ...connectors.map((name) => [`SYNCLINE_${name.toUpperCase()}_URL`, `${this.sandbox}/${name}`]),
       ...SENDERS.map((name) => [`SYNCLINE_${name.toUpperCase()}_SECRET`, `whsec_${this.#key.toString('base64')}`]),
