@@ -76,6 +76,8 @@ class Systems(ThreadingHTTPServer):
     def replay_in_turn(self, call: str) -> Exchange:
         """Returns the latest answer that this call had got by the same number of writes. A read may thus be repeated."""
         writes_left, found = len(list_writes(self.calls)), None
+        # Today's package also asks for other spellings of a number, which no recorded invoice has.
+        call = re.sub(r"(UPPER\(t.tranid\) IN \('INV\d+')[^)]*", r"\1", call)
         for each in self.exchanges:
             if writes_left >= 0 and each["call"] == call:
                 found = each

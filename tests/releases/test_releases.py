@@ -338,6 +338,12 @@ class LaterReleaseTests(ReleaseTests):
         self.assertEqual({name: one for name, one in effects.items() if one}, expected)
         site.start_node(*self.list_upgrade_settings())
         self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
+        # A line that comes again has more than its payment's version knows, so it waits until that is migrated.
+        orders.transfer(site, "unpaid", "10.00")
+        [waiting] = wait_until(lambda: site.get("/v1/exceptions")["items"])
+        self.assertIn("`payment.received` waits", waiting["summary"])
+        site.require("migrate", "payment.2-3", "--apply", "--reason", "a test")
+        site.require("exceptions", "retry", waiting["id"], "--reason", "a test")
         self.check_orders_end(site, recorded)
 
     def test_a_folder_is_updated_on_a_running_node_and_all_but_its_orders_are_migrated(self) -> None:
