@@ -284,7 +284,9 @@ fn the_demo_balances_and_says_so() {
     assert_eq!(said.code, 0, "{}{}", said.out, said.err);
     let books = said.json();
     let orders = books["standing"]["order"].as_object().unwrap().values().filter_map(Value::as_u64);
-    assert!(books["balance"] == true && orders.sum::<u64>() == 20, "{books}");
-    assert_eq!(books["standing"].as_object().unwrap().len(), 7, "every kind: {books}");
+    // Each invoice of a subscription is an order too.
+    let billed = books["standing"]["billed"]["booked"].as_u64().unwrap();
+    assert!(books["balance"] == true && orders.sum::<u64>() == 20 + billed, "{books}");
+    assert_eq!(books["standing"].as_object().unwrap().len(), 8, "every kind: {books}");
     assert!(books["checks"].as_array().unwrap().iter().all(|check| check["holds"] == true));
 }

@@ -133,9 +133,9 @@ impl Target {
 
     pub(super) fn assert_valid(&self) {
         let linted = self.run(&["lint", "--deny-warnings"]).assert_exit_code(0);
-        // The processes of the first releases are frozen, with the events that they drop.
-        let of_events = linted.out.matches(" these events").count();
-        let allowed = if self.path.join("company.yaml").exists() { 0 } else { of_events };
+        // The processes of the first releases are frozen, with the events that they drop and the systems that they do not read.
+        let frozen = linted.out.matches(" these events").count() + linted.out.matches("add `read:`").count();
+        let allowed = if self.path.join("company.yaml").exists() { 0 } else { frozen };
         assert_eq!(linted.out.matches("hint:").count(), allowed, "{}", linted.out);
         self.run(&["test"]).assert_exit_code(0);
     }
