@@ -411,10 +411,11 @@ def test_a_backorder_without_stock_is_not_forced(site):
 
 def test_a_transfer_may_name_its_order_before_or_after_the_invoice(site):
     prepaid, delivered = Sale(site, MUG=1), Sale(site, MUG=2).ship()
+    delivered.facts["collect"] = False
     with site.expect_changes(revenue=30, tax="5.70", MUG=-3, invoices=2):
         prepaid.report("awaiting_shipment")
         delivered.report("awaiting_payment")
-        receive(site, "Somebody else", "11.90", f"Bestellung {prepaid.number}")
+        receive(site, prepaid.customer["name"], "11.90", f"Bestellung {prepaid.number}")
         receive(site, "Parcel service", "23.80", f"Cash on delivery for order {delivered.number}")
         prepaid.ship().report("paid")
     assert site.node.read_entity(delivered.entity)["status"] == "paid"
@@ -432,11 +433,12 @@ def test_a_transfer_that_names_orders_is_divided_among_their_invoices(site):
     parcels, twice, early = [Sale(site, MUG=1).ship(), Sale(site, MUG=2).ship()], Sale(site, MUG=1, LAMP=1), Sale(site, MUG=3)
     with site.expect_changes(revenue="118.80", tax="22.57", MUG=-5, LAMP=-1, invoices=6):
         for sale in parcels:
+            sale.facts["collect"] = False
             sale.report("awaiting_payment")
         receive(site, "Parcel service", "35.70", f"Order {parcels[0].number} order {parcels[1].number}")
         ship_in_parts(twice).ship_part(TODAY, LAMP=1).ship().report("awaiting_payment")
         receive(site, twice.customer["name"], "69.97", f"Order {twice.number} less discount")
-        receive(site, "Somebody else", "35.70", f"Order {ship_in_parts(early).number}")
+        receive(site, early.customer["name"], "35.70", f"Order {ship_in_parts(early).number}")
 
 
 def test_a_payment_on_the_day_of_the_go_live_counts_by_its_time(site):
