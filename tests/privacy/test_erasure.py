@@ -97,7 +97,7 @@ class Erasure(Customers):
         self.assertIn("after this record was erased", self.list_exceptions("customer")[0]["summary"])
         wait_until(lambda: b"Erika" not in self.request("/v1/entities/customer/1/timeline"))
         self.ask("exceptions/resolve", {"id": self.list_exceptions("customer")[0]["id"], "reason": "handled"})
-        self.erase()
+        self.cli("erase customer/1 --apply --reason again")  # Her name is no longer known, so a reason would keep it.
         self.check_erased()
         self.stop()
         self.cli("store verify a")
