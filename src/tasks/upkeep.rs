@@ -40,7 +40,7 @@ pub struct ProblemWatch {
     clock: SharedClock,
     /// The beginning of the keys of its exceptions. The time follows, since an exception that was closed does not open again.
     prefix: String,
-    /// Whether the store has an open one; `None` until it has been asked.
+    /// True if the store has an open exception with this prefix; `None` until the store has been asked.
     is_open: Option<bool>,
     failing_since: Option<Timestamp>,
 }

@@ -8,6 +8,8 @@ use crate::support::program::{Copy, SMALL, syncline};
 fn the_shipped_integration_has_no_problems() {
     let ran = syncline(["lint", "config", "--deny-warnings"]).run().assert_exit_code(0);
     assert!(ran.out.ends_with(" files checked, no problems\n"), "{}", ran.out);
+    let frozen = ran.out.matches(" these events").count() + ran.out.matches("add `read:`").count();
+    assert_eq!(ran.out.matches("hint:").count(), frozen, "{}", ran.out);
     let words = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         words.contains("so an edit there may be lost: `crm`") && !words.contains("in a spike"),

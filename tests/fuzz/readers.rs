@@ -15,8 +15,11 @@ use syncline_model::value::Value;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-/// Maximum size of a body, and of what is unpacked from it, in bytes.
-const SIZE_MAX: usize = 1 << 20;
+/// Maximum size of a body, in bytes.
+const SIZE_MAX: usize = 64 * 1024;
+
+/// Maximum size of all that is unpacked from a file, in bytes.
+const UNPACKED_MAX: usize = 1 << 20;
 
 /// Parses a body and, if that succeeds, checks that its serialized form parses too.
 pub fn read_again(kind: FormatKind, bytes: &[u8]) -> bool {
@@ -97,7 +100,7 @@ pub(crate) fn unpack(bytes: &[u8]) -> bool {
     let content = Bytes::from(if bytes.starts_with(b"<") { build_workbook(bytes) } else { bytes.to_vec() });
     let kind = if bytes.starts_with(b"%PDF") { FormatKind::Xml } else { FormatKind::Csv };
     let file = NamedFile { name: "file".to_owned(), content };
-    Unpacker::new(SIZE_MAX).open(file, &WantedData { kind, dialect: Dialect::default() }).is_ok()
+    Unpacker::new(UNPACKED_MAX).open(file, &WantedData { kind, dialect: Dialect::default() }).is_ok()
 }
 
 fn build_workbook(sheet: &[u8]) -> Vec<u8> {
