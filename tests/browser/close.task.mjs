@@ -1,7 +1,7 @@
 // A month is closed: its open items are explained, its figures are equal wherever they are shown, and it is signed off.
 import assert from 'node:assert/strict';
 import { navigate } from './driver.mjs';
-import { inspect, play, until } from './office.mjs';
+import { inspect, play, until } from './sample.mjs';
 
 // The records of the office that is being played.
 let unbilled, overpaid, stray, lacking;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { inspect, play, until } from './office.mjs';
+import { inspect, play, until } from './sample.mjs';
 
 const REASON = 'Tell the warehouse <b>how urgent</b> an order is';
 

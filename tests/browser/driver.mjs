@@ -65,3 +65,21 @@ export async function navigate(page, name) {
   if (!(await menu.getByRole('link', { name }).count())) await menu.getByText('More', { exact: true }).click();
   await menu.getByRole('link', { name }).click();
 }
+
+export const click = (page, role, name) => page.getByRole(role, { name }).first().click();
+export const see = (page, text) => page.getByText(text).filter({ visible: true }).first().waitFor();
+
+// Fills the form of a choice, by its labels, and sends it.
+export async function choose(page, name, values = {}) {
+  const form = page.locator('.choice', { has: page.locator('summary', { hasText: name }) });
+  if (!(await form.evaluate(({ open }) => open))) await form.locator('> summary').click();
+  for (const [label, value] of Object.entries(values)) await form.getByLabel(label).fill(value);
+  await form.getByRole('button', { name }).click();
+}
+
+// Says yes to the question before money moves, which must have this sentence.
+export async function confirm(page, sentence) {
+  await page.locator('.sentence').getByText(sentence).waitFor();
+  await page.locator('.confirm').getByRole('button').first().click();
+  await page.getByRole('status').first().waitFor();
+}

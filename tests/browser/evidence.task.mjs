@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { navigate } from './driver.mjs';
-import { inspect, play, until } from './office.mjs';
+import { inspect, play, until } from './sample.mjs';
 
 const SUPPLIER = 'supplier/SUP-00011';
 const toIban = (account) => `DE${String(98n - (BigInt(`${account}131400`) % 97n)).padStart(2, '0')}${account}`;

@@ -1,21 +1,28 @@
-// A node with the sample integration or a template, and the simulated systems, for the scripts named `*.task.mjs`. tests/browser.rs runs each of them; by hand:
+// A node with the packages of the template `sandbox`, and the simulated systems, for the scripts named `*.task.mjs`. tests/browser.rs runs
+// each of them; by hand:
 //
-// SYNCLINE=PROGRAM ROOT=REPOSITORY CHROMIUM=BROWSER [PORT=FIRST_OF_TWO] [LOCALES=de-DE] [PICTURES=FOLDER] node close.task.mjs
+// SYNCLINE=PROGRAM CHROMIUM=BROWSER [PORT=FIRST_OF_TWO] [LOCALES=de-DE] [PICTURES=FOLDER] node close.task.mjs
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { createHmac, randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join, parse } from 'node:path';
+import { dirname, join, parse } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
 
-const { SYNCLINE, ROOT, PORT, PICTURES, LOCALES = 'en-US,de-DE' } = process.env;
+const { SYNCLINE, PORT, PICTURES, LOCALES = 'en-US,de-DE' } = process.env;
 const ROLES = { anna: 'operator', boris: 'operator', admin: 'admin', viewer: 'viewer' };
-const SENDERS = ['crm', 'warehouse', 'sourcing', 'payments', 'bank', 'chat', 'webshop', 'office'];
+const SENDERS = ['chat', 'office', 'sourcing', 'webshop'];
 const PATIENCE_MS = 90_000;
+
+export const TODAY = new Date().toISOString().slice(0, 10);
+// The simulated bank knows another holder for the last of these.
+export const IBANS = ['370400440000011000', '470400440000011001', '570400440000011409'].map(
+  (account) => `DE${String(98n - (BigInt(`${account}131400`) % 97n)).padStart(2, '0')}${account}`,
+);
 
 // Returns the first truthy result of `find`.
 export async function until(what, find) {
@@ -48,32 +55,31 @@ export class Office {
   #key = randomBytes(24);
   #children = [];
   #orders = 0;
-  #env;
+  #transfers = 0;
+  #env = {};
 
-  // Starts the simulated systems and the node. `settings` are further arguments of `--set`.
-  async open({ template, settings = [], env = {} } = {}) {
+  // Starts the simulated systems and the node. `adapt` may change the integration first, and `settings` are further arguments of `--set`.
+  async open({ template = 'sandbox', adapt, settings = [] } = {}) {
     const [listen, systems] = (await findPorts()).map((port) => `127.0.0.1:${port}`);
     [this.home, this.sandbox] = [`http://${listen}`, `http://${systems}`];
-    const connectors = ['accounts', 'office', 'webshop', ...readdirSync(join(ROOT, 'config/connectors')).map((file) => parse(file).name)];
+    assert.equal(this.cli('init', '--template', template).status, 0);
+    adapt?.(this);
+    const connectors = ['accounts', 'office', 'webshop', ...readdirSync(join(this.folder, 'config/connectors')).map((file) => parse(file).name)];
     this.#env = Object.fromEntries([
       ...connectors.map((name) => [`SYNCLINE_${name.toUpperCase()}_URL`, `${this.sandbox}/${name}`]),
       ...SENDERS.map((name) => [`SYNCLINE_${name.toUpperCase()}_SECRET`, `whsec_${this.#key.toString('base64')}`]),
       ...Object.entries(this.tokens).map(([name, token]) => [`TOKEN_OF_${name}`, token]),
-      ...Object.entries({ SYNCLINE_NODE: this.home, SYNCLINE_TOKEN_REF: 'env:TOKEN_OF_anna', ...env }),
+      ...Object.entries({ SYNCLINE_NODE: this.home, SYNCLINE_TOKEN_REF: 'env:TOKEN_OF_anna' }),
     ]);
-    const tokens = Object.entries(ROLES).map(([name, role]) => `{name="${name}", role="${role}", groups=["finance"], token="env:TOKEN_OF_${name}"}`);
-    const all = [`http.listen=${listen}`, `node.data_dir=${this.folder}/data`, `auth.tokens=[${tokens}]`, ...settings];
-    if (template) {
-      assert.equal(this.cli('init', '--template', template).status, 0);
-      all.push(`node.config_dir=${this.folder}/config`);
-    }
-    await this.#start(`${this.sandbox}/faults`, ['sandbox', '--listen', systems, '--target', this.home, '--shipping-delay', '50ms']);
+    const tokens = Object.entries(ROLES).map(([name, role]) => `{name="${name}", role="${role}", groups=["finance", "payables"], token="env:TOKEN_OF_${name}"}`);
+    const all = [`http.listen=${listen}`, 'node.data_dir=data', 'node.config_dir=config', `auth.tokens=[${tokens}]`, ...settings];
+    await this.#start(`${this.sandbox}/faults`, ['sandbox', '--listen', systems, '--target', this.home]);
     await this.#start(`${this.home}/readyz`, ['run', ...all.flatMap((setting) => ['--set', setting])]);
   }
 
   async #start(probe, words) {
     const log = join(this.folder, `${words[0]}.log`);
-    const child = spawn(SYNCLINE, words, { cwd: ROOT, env: this.#env, stdio: ['ignore', 'ignore', openSync(log, 'a')] });
+    const child = spawn(SYNCLINE, words, { cwd: this.folder, env: this.#env, stdio: ['ignore', 'ignore', openSync(log, 'a')] });
     this.#children.push({ child, ended: once(child, 'exit') });
     await until(`${probe} answers`, () => {
       assert.equal(child.exitCode, null, readFileSync(log, 'utf8'));
@@ -87,6 +93,19 @@ export class Office {
     rmSync(this.folder, { recursive: true });
   }
 
+  // Adds a file to the integration's folder.
+  write(file, text) {
+    const path = join(this.folder, 'config', file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  }
+
+  edit(file, from, to) {
+    const text = readFileSync(join(this.folder, 'config', file), 'utf8');
+    assert.notEqual(text.replace(from, to), text, `${file} has no ${from}`);
+    this.write(file, text.replace(from, to));
+  }
+
   // Reads a path below `/v1`, or posts `body` to it.
   api(path, body, person = 'anna') {
     return request(body ? 'POST' : 'GET', `${this.home}/v1/${path}`, body, { authorization: `Bearer ${this.tokens[person]}` });
@@ -97,9 +116,13 @@ export class Office {
     return spawnSync(SYNCLINE, words, { cwd: this.folder, env: this.#env, encoding: 'utf8' });
   }
 
-  // Calls the simulated systems as a person: `act('POST', 'bank/screen/lines', …)`, `act('PUT', 'faults/erp', …)`.
+  // Calls the simulated systems as a person: `act('POST', 'accounts/v1/read_invoice', …)`, `act('PUT', 'faults/accounts', …)`.
   act(method, path, body) {
     return request(method, `${this.sandbox}/${path}`, body, { authorization: 'Bearer sandbox-secret' });
+  }
+
+  visit(page, id) {
+    return page.goto(`${this.home}/entities/${id}`);
   }
 
   // Returns a record once it is in a state, or passes a test.
@@ -108,44 +131,51 @@ export class Office {
     return until(`${id} is ${wanted}`, () => this.api(`entities/${id}`).then((entity) => passes(entity) && entity, () => false));
   }
 
-  // Confirms an order with one line in the CRM, and returns its id. The tax is 19 %.
-  async order({ net = '100.00', currency = 'EUR', account, sku = 'SKU-7', taxClass = 'P0000000' } = {}) {
-    const number = String(++this.#orders).padStart(4, '0');
-    const address = { street: 'Dock 1', city: 'Hamburg', postalCode: '20457', countryCode: 'DE' };
-    const data = {
-      Id: `006SO00000${number}`,
-      OrderNumber__c: `SO-00${number}`,
-      AccountId: account ?? `ACC-${number}`,
-      CurrencyIsoCode: currency,
-      Amount: net,
-      ContactEmail__c: `buyer-${number}@customer.example`,
-      RequestedDate__c: '2027-01-15',
-      BillingAddress: address,
-      ShippingAddress: address,
-      OpportunityLineItems: [{ ProductCode: sku, Quantity: 1, UnitPrice: net, TaxClass__c: taxClass }],
+  // Saves an order of lamps in the shop, and returns its id. It is shipped unless `facts` of its report say otherwise. The ERP knows the
+  // tax of 19 % only for DE, and an order above 10,000 is held.
+  async order({ number = 1001 + this.#orders++, lamps = 1, currency = 'EUR', customer = `Company ${number}`, country = 'DE', ...facts } = {}) {
+    const [unit_price, net, tax, total] = [100, 100 * lamps, 19 * lamps, 119 * lamps].map((amount) => `${amount.toFixed(2)} ${currency}`);
+    const order = {
+      number: String(number),
+      date: TODAY,
+      customer: { name: customer, company: true, email: `buyer-${number}@customer.example`, address: { city: 'Hamburg', country } },
+      lines: [{ sku: 'LAMP', description: 'Lamp', quantity: lamps, unit_price, net, tax, tax_rate: 19 }],
+      tax,
+      total,
     };
-    const body = { type: 'opportunity.confirmed', timestamp: new Date().toISOString(), schema_version: 1, data };
-    const [id, at] = [`msg_${number}`, String(Math.floor(Date.now() / 1000))];
-    const signature = createHmac('sha256', this.#key).update(`${id}.${at}.${JSON.stringify(body)}`).digest('base64');
-    await request('POST', `${this.home}/hooks/crm`, body, { 'webhook-id': id, 'webhook-timestamp': at, 'webhook-signature': `v1,${signature}` });
-    return `order/${data.OrderNumber__c}`;
+    await this.act('PUT', `webshop/screen/orders/${number}`, { order, shipped: true, ...facts });
+    return `order/webshop-${number}`;
   }
 
-  // Confirms an order, and returns its id and the number of its open invoice.
+  // Saves an order, and returns its id and the number of its open invoice.
   async invoice(options) {
     const order = await this.order(options);
-    const number = (await this.waitFor(order, 'invoiced')).fields.invoice_number;
+    const number = (await this.waitFor(order, 'awaiting_payment')).fields.invoice;
     await this.waitFor(`invoice/${number}`, 'open');
     return { order, number };
   }
 
-  // Both return the id of the payment.
-  async payByCard(invoice, amount, currency = 'EUR') {
-    return `payment/${(await this.act('POST', 'payments/screen/charges', { invoice, amount, currency, name: 'A. Buyer' })).id}`;
+  // Imports a bank statement with one line, and returns the id of its payment.
+  transfer(name, text, amount, currency = 'EUR') {
+    const key = `BANK-${++this.#transfers}`;
+    writeFileSync(join(this.folder, 'statement.csv'), `id,date,amount,currency,name,text\n${[key, TODAY, amount, currency, name, text]}\n`);
+    const { status, stdout, stderr } = this.cli('statement', 'import', 'statement.csv');
+    assert.equal(status, 0, stdout + stderr);
+    return `payment/${key}`;
   }
 
-  async transfer(name, text, amount, currency = 'EUR') {
-    return `payment/${(await this.act('POST', 'bank/screen/lines', { name, text, amount, currency })).id}`;
+  // Sends a signed webhook to a source.
+  send(source, body) {
+    const [id, at] = [randomUUID(), String(Math.floor(Date.now() / 1000))];
+    const signature = createHmac('sha256', this.#key).update(`${id}.${at}.${JSON.stringify(body)}`).digest('base64');
+    return request('POST', `${this.home}/hooks/${source}`, body, { 'webhook-id': id, 'webhook-timestamp': at, 'webhook-signature': `v1,${signature}` });
+  }
+
+  // Reports a supplier as anna has saved it in the sourcing system, and returns its id.
+  async supplier(fields) {
+    const supplier = { name: 'Lumen Parts', status: 'approved', country: 'DE', tax_id: 'DE000000011', iban: IBANS[0], ...fields };
+    await this.send('office', { type: 'supplier.changed', id: 'SUP-11', data: { supplier, read_at: new Date().toISOString(), changed_by: 'anna' } });
+    return 'supplier/SUP-11';
   }
 }
 

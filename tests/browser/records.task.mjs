@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { inspect, play } from './office.mjs';
+import { inspect, play } from './sample.mjs';
 
 const click = (page, role, name) => page.getByRole(role, { name }).first().click();
 const see = (page, text) => page.getByText(text).filter({ visible: true }).first().waitFor();
