@@ -1,10 +1,12 @@
 // A month is closed: its open items are explained, its figures are equal wherever they are shown, and it is signed off.
 import assert from 'node:assert/strict';
-import { navigate } from './driver.mjs';
-import { inspect, play, until } from './sample.mjs';
+import { choose, navigate } from './driver.mjs';
+import { inspect, play, until } from './office.mjs';
 
 // The records of the office that is being played.
-let unbilled, overpaid, stray, lacking;
+let unbilled, overpaid, stray, written;
+
+const TITLE = 'Simulated ERP did not complete: issue invoice';
 
 const region = (page, name) => page.getByRole('region', { name, exact: true });
 const row = (within, text) => within.getByRole('row').filter({ hasText: text });
@@ -23,22 +25,22 @@ async function download(page, path, locale) {
 }
 
 await play({
-  async 'a shipment whose invoice the ERP has refused is in the close'({ office, page, money }) {
-    await office.act('PUT', 'faults/erp', { kinds: [{ status: { code: 400 } }], operations: ['create_invoice'], count: 1 });
-    unbilled = await office.order({ net: '40000.00' });
+  async 'a shipment whose invoice the ERP has not confirmed is in the close'({ office, page, money }) {
+    await office.act('PUT', 'faults/accounts', { kinds: [{ status: { code: 503 } }], operations: ['issue_invoice'], count: 3 });
+    unbilled = await office.order({ lamps: 80 });
     await office.waitFor(unbilled, ({ exceptions }) => exceptions.length);
-    const { number } = await office.invoice({ net: '1000.00' });
-    await office.invoice({ net: '200.00', currency: 'GBP' });
-    await office.invoice({ net: '80.00' });
-    overpaid = await office.transfer('Tessmer <b>Logistik</b>', number, '1202.00');
-    stray = await office.transfer('Quillon Labs', 'thank you', '387.85', 'USD');
+    const { number } = await office.invoice({ lamps: 10, customer: 'Tessmer <b>Logistik</b>' });
+    await office.invoice({ lamps: 4, currency: 'GBP' });
+    await office.invoice({ lamps: 2 });
+    overpaid = office.transfer('Tessmer <b>Logistik</b>', number, '1202.00');
+    stray = office.transfer('Quillon Labs', 'thank you', '387.85', 'USD');
     for (const id of [overpaid, stray]) await office.waitFor(id, 'unapplied');
     await until('three items are left', async () => (await office.api('close')).items.length === 3);
 
     await navigate(page, 'Month close');
     const item = row(region(page, 'Unbilled shipments'), unbilled);
-    await item.getByText(money(47600)).waitFor();
-    await item.getByText('NetSuite refused: create invoice').waitFor();
+    await item.getByText(money(9520)).waitFor();
+    await item.getByText(TITLE).waitFor();
     await page.getByText(/Covered: invoices, orders, payments/).waitFor();
     await page.getByText(/Not covered: .*subscriptions/).waitFor();
     await inspect(page, 'close');
@@ -48,9 +50,9 @@ await play({
     await row(region(page, 'Unapplied payments'), 'Tessmer <b>Logistik</b>').getByText(money(12)).waitFor();
     await navigate(page, 'Inbox 3');
     await row(page, keyOf(overpaid)).getByRole('cell', { name: money(12), exact: true }).waitFor();
-    await page.getByText(`${money(47612)} + ${money(387.85, 'USD')} held`).waitFor();
+    await page.getByText(`${money(9532)} + ${money(387.85, 'USD')} held`).waitFor();
     const titles = await page.locator('.group h2').allTextContents();
-    assert.deepEqual(titles.sort(), ['NetSuite refused: create invoice', 'Overpayment', 'Payment without a reference']);
+    assert.deepEqual(titles.sort(), ['Overpayment', 'Payment without a known reference', TITLE]);
   },
 
   async 'every figure is equal in inbox, close, reports, lists, files, API and command line'({ office, page, locale, money }) {
@@ -89,7 +91,7 @@ await play({
     }
 
     const find = (...wanted) => sum(figures.filter(([process, , currency, , part]) => `${[process, currency, part]}` === `${wanted}`).map((one) => one[5]));
-    assert.deepEqual([find('order', 'EUR', 'invoiced'), find('invoice', 'EUR', 'total')], [128520, 128520]);
+    assert.deepEqual([find('order', 'EUR', 'invoiced'), find('invoice', 'EUR', 'total')], [142800, 142800]);
     assert.deepEqual([find('invoice', 'EUR', 'paid'), find('payment', 'EUR', 'applied')], [119000, 119000]);
     for (const name of ['order', 'invoice', 'payment']) {
       const reported = (figure) => report.processes.find(({ process }) => process === name).figures.find((one) => one.name === figure).value;
@@ -107,7 +109,7 @@ await play({
     await page.getByRole('heading', { name: 'Payments in EUR: unapplied' }).waitFor();
     await inspect(page, 'close-records');
     await link(page, overpaid).click();
-    await page.getByText('more than was open').first().waitFor();
+    await page.getByText(`had only ${money(1190)} open`).first().waitFor();
   },
 
   async 'the month is signed without scripts, but not with figures that have changed'({ office, openAs }) {
@@ -117,7 +119,7 @@ await play({
     await viewer.close();
     const page = await openAs('boris', { javaScriptEnabled: false });
     await navigate(page, 'Month close');
-    await page.getByLabel('Note on the open items').fill('The shipment is accrued.\nBoth payers are asked.');
+    await page.getByLabel('Note on what is not checked').fill('The shipment is accrued.\nBoth payers are asked.');
     await office.invoice();
     await settle(office);
     const sign = async () => {
@@ -135,14 +137,20 @@ await play({
   },
 
   async 'an invoice that was written by hand is entered in fields'({ office, page, locale }) {
+    const { input } = (await office.api(`entities/${unbilled}`)).exceptions[0].detail;
+    const { result } = await office.act('POST', 'accounts/v1/issue_invoice', { ...input, reference: 'by hand' });
+    written = `invoice/${result.number}`;
     await navigate(page, 'Month close');
     await link(row(page, unbilled), 'Resolve').click();
     await page.locator('summary', { hasText: 'Mark as done' }).click();
-    await page.getByLabel('Invoice id').fill('0901');
-    await page.getByLabel('Invoice number').fill('INV90001');
-    await page.getByLabel('What was done').fill('written in NetSuite');
+    const [total, tax] = [9520, 1520].map((amount) => amount.toLocaleString(locale));
+    const values = { Id: result.id, Number: result.number, 'Customer id': result.customer_id, Total: total, Open: total, Tax: tax };
+    for (const [name, value] of Object.entries(values)) await page.getByRole('textbox', { name, exact: true }).fill(value);
+    await page.getByLabel('Parts, as JSON').fill(JSON.stringify(result.parts));
+    await page.getByLabel('Cancelled').selectOption('no');
+    await page.getByLabel('What was done').fill('written in the ERP');
     const send = async (day) => {
-      await page.getByLabel('Due date').fill(day);
+      await page.getByLabel(/^Due/).fill(day);
       await page.getByRole('button', { name: 'Mark as done' }).click();
     };
     await send('soon');
@@ -150,9 +158,9 @@ await play({
     await inspect(page, 'done');
     await send(locale === 'de-DE' ? '01.02.2099' : '02/01/2099');
     await page.getByRole('status').getByText('marked as done').waitFor();
-    const { fields } = await office.waitFor(unbilled, 'invoiced');
-    assert.deepEqual([fields.invoice_id, fields.due_date], ['0901', '2099-02-01']);
-    await office.waitFor('invoice/INV90001', 'open');
+    assert.equal((await office.waitFor(unbilled, 'awaiting_payment')).fields.invoice, result.number);
+    const { erp } = (await office.waitFor(written, 'open')).fields;
+    assert.deepEqual([erp.id, erp.due, erp.total], [result.id, '2099-02-01', { amount: 9520, currency: 'EUR' }]);
   },
 
   async 'the close shows what has changed, and keeps what was signed'({ office, page, money }) {
@@ -160,28 +168,27 @@ await play({
     await navigate(page, 'Month close');
     const changes = region(page, 'Changed since sign-off');
     await row(changes, unbilled).getByText('Settled').waitFor();
-    await row(changes, 'invoice/INV90001').getByText('Updated').waitFor();
-    await row(changes, 'Orders in EUR: unbilled').getByText(money(47600)).waitFor();
+    await row(changes, written).getByText('Updated').waitFor();
+    await row(changes, 'Orders in EUR: unbilled').getByText(money(9520)).waitFor();
     await inspect(page, 'close-changed');
     await link(changes, 'Invoices in EUR: total').click();
-    await link(row(page, 'Changed since sign-off'), 'invoice/INV90001').waitFor();
+    await link(row(page, 'Changed since sign-off'), written).waitFor();
     await page.goBack();
     await link(page, 'Signed figures').click();
-    await row(page, unbilled).getByText(money(47600)).waitFor();
+    await row(page, unbilled).getByText(money(9520)).waitFor();
     assert.equal(office.cli('close', '--changes').status, 1);
     assert.equal(office.cli('close', '--sign', (await office.api('close')).digest, '--note', 'invoiced late').status, 0);
     await page.reload();
     await page.getByText('Signed off by anna').waitFor();
     await inspect(page, 'close-signed');
     await navigate(page, 'Inbox');
-    await link(page, keyOf(stray)).click();
-    await page.locator('summary', { hasText: 'Refund' }).click();
-    await page.getByRole('button', { name: 'Refund…' }).click();
+    await link(page, keyOf(overpaid)).click();
+    await choose(page, "Leave it on the customer's account");
     await page.getByText('which anna has signed off').waitFor();
   },
 
   async 'lists and search results are sorted by their business columns'({ office, page, locale, money }) {
-    const expected = ['47600', '1190', '119', '95.2', '238'].map(toCents);
+    const expected = [9520, 1190, 238, 119, 476].map(toCents);
     const readFile = async () => {
       const [head, ...rows] = await download(page, await link(page, 'Download CSV').getAttribute('href'), locale);
       return rows.filter(([id]) => id.startsWith('invoice/')).map((cells) => toCents(cells[head.indexOf('amount')]));
@@ -190,17 +197,16 @@ await play({
       await page.goto(`${office.home}/${path}`);
       await link(page, column).click();
       await page.locator('[aria-sort=descending]').waitFor();
-      await page.locator('tbody tr').first().getByText(money(47600)).first().waitFor();
+      await page.locator('tbody tr').first().getByText(money(9520)).first().waitFor();
       assert.deepEqual(await readFile(), expected);
     }
     await inspect(page, 'records');
   },
 
-  async 'a misspelt assignee and an empty choice are refused, and tags filter'({ office, page }) {
-    lacking = await office.order({ sku: 'SKU-120', taxClass: null });
-    await office.waitFor(lacking, 'tax_class_missing');
+  async 'a misspelt assignee is refused, and tags filter'({ office, page }) {
+    const { id: held } = await office.waitFor(await office.order({ lamps: 100 }), 'held');
     await navigate(page, 'Inbox');
-    await page.getByLabel(`Select ${keyOf(lacking)}`).check();
+    await page.getByLabel(`Select ${keyOf(held)}`).check();
     await page.getByLabel('Add tags').fill('VAT');
     await page.getByLabel('Assignee').fill('borsi');
     await page.keyboard.press('Enter');
@@ -209,30 +215,23 @@ await play({
     await page.keyboard.press('Enter');
     await link(row(page, 'boris'), 'VAT').click();
     await page.getByText('Tag: VAT').waitFor();
-    assert.deepEqual(await page.locator('.key').allTextContents(), [keyOf(lacking)]);
+    assert.deepEqual(await page.locator('.key').allTextContents(), [keyOf(held)]);
     const tagged = office.cli('exceptions', 'list', '--tagged', 'vat', '-o', 'csv').stdout;
-    assert.deepEqual([tagged.includes(lacking), tagged.includes(stray)], [true, false]);
-
-    const readException = async () => (await office.api(`entities/${lacking}`)).exceptions[0].id;
-    const before = await readException();
-    await link(page, keyOf(lacking)).click();
-    await page.getByRole('button', { name: 'Save and continue' }).click();
-    await page.getByRole('alert').getByText('Choose a value').waitFor();
-    assert.equal(await readException(), before, 'nothing was retried');
+    assert.deepEqual([tagged.includes(held), tagged.includes(stray)], [true, false]);
   },
 
   async 'every page names a system that is paused or does not respond'({ office, page }) {
     await navigate(page, 'Inbox');
     await page.getByRole('button', { name: 'Resume updates' }).click();
-    await office.api('connectors/tax/pause', { reason: 'upgrade', until: '1h' });
-    await office.waitFor(await office.order(), 'tax');
+    await office.api('connectors/office/pause', { reason: 'upgrade', until: '1h' });
+    await office.waitFor(await office.supplier(), 'working');
     await page.getByRole('banner').getByText(/is paused until .* · 1 request queued/).waitFor();
     await page.getByRole('button', { name: 'Pause updates' }).click();
-    await office.act('PUT', 'faults/crm', { kinds: [{ status: { code: 503 } }], count: 10_000 });
+    await office.act('PUT', 'faults/accounts', { kinds: [{ status: { code: 503 } }], count: 10_000 });
     for (let count = 0; count < 10; count++) await office.order();
     await until('a circuit breaker opens', async () => (await office.api('connectors')).items.some(({ breaker }) => breaker !== 'closed'));
     await page.reload();
-    await page.getByRole('banner').getByText('Salesforce is not responding').waitFor();
+    await page.getByRole('banner').getByText('Simulated ERP is not responding').waitFor();
     await inspect(page, 'banner');
   },
-});
+}, { adapt: (office) => office.edit('company.yaml', /$/, 'connectors: {accounts: {retry: {attempts_max: 3}}}\n') });
