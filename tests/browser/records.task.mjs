@@ -1,25 +1,18 @@
 // Tasks on the pages of orders, invoices and payments.
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { inspect, play } from './sample.mjs';
+import { choose, click, confirm, see } from './driver.mjs';
+import { inspect, play } from './office.mjs';
 
-const click = (page, role, name) => page.getByRole(role, { name }).first().click();
-const see = (page, text) => page.getByText(text).filter({ visible: true }).first().waitFor();
-const visit = (office, page, id) => page.goto(`${office.home}/entities/${id}`);
-const readOpen = async (office, number) => (await office.api(`entities/invoice/${number}`)).fields.open;
+const RULE = { name: 'viewers see no payments', processes: ['payment'], actions: ['see'], only: "who.role != 'viewer'" };
+
 const findRow = (page, ...texts) => texts.reduce((rows, hasText) => rows.filter({ hasText }), page.locator('.lines tr'));
 
-// Returns the invoices of which the ERP itself has this amount open: it suggests them for a payment that names none.
-async function findOpenInErp(office, amount) {
-  return (await office.waitFor(await office.transfer('Somebody Else', 'thank you', amount), 'unapplied')).fields.suggested;
-}
-
-async function confirm(page, sentence) {
-  await page.locator('.sentence').getByText(sentence).waitFor();
-  await page.locator('.confirm').getByRole('button').first().click();
-  await page.getByRole('status').first().waitFor();
+// Asserts what is open of each invoice, both on its record and in the ERP itself.
+async function assertOpen(office, amounts) {
+  for (const [id, amount] of Object.entries(amounts)) {
+    await office.waitFor(`invoice/${id}`, ({ fields }) => fields.open.amount === amount);
+    assert.equal((await office.act('POST', 'accounts/v1/read_invoice', { id })).result.open, `${amount.toFixed(2)} EUR`);
+  }
 }
 
 async function act(page, name, reason, sentence) {
@@ -28,47 +21,41 @@ async function act(page, name, reason, sentence) {
   await confirm(page, sentence);
 }
 
-const config = mkdtempSync(join(tmpdir(), 'records-'));
-cpSync(join(process.env.ROOT, 'config'), config, { recursive: true });
-const rule = { name: 'viewers see no payments', processes: ['payment'], actions: ['see'], only: "who.role != 'viewer'" };
-writeFileSync(join(config, 'rights/payments.yaml'), JSON.stringify({ rights: [rule] }));
-
 await play({
   async 'an invoice says why it is unpaid'({ office, page, money, openAs }) {
-    const { number } = await office.invoice({ net: '2500.00' });
-    const foreign = await office.transfer('<b>Dollar</b> Inc', number, '2975.00', 'USD');
-    const nameless = await office.transfer('Parent Holding', 'thank you', '2975.00');
-    for (const payment of [foreign, nameless]) await office.waitFor(payment, 'unapplied');
-    await visit(office, page, `invoice/${number}`);
+    const { number } = await office.invoice({ lamps: 25, customer: '<b>Dollar</b> GmbH' });
+    const foreign = office.transfer('<b>Dollar</b> Inc', number, '2975.00', 'USD');
+    const doubted = office.transfer('Parent Holding', number, '2975.00');
+    for (const payment of [foreign, doubted]) await office.waitFor(payment, 'unapplied');
+    await office.visit(page, `invoice/${number}`);
     await see(page, `${money(2975)} is open, and is due on`);
-    await see(page, `<b>Dollar</b> Inc paid ${money(2975, 'USD')}`);
+    await see(page, `The bank reported ${money(2975, 'USD')} from <b>Dollar</b> Inc`);
     await see(page, `was declined: invoice ${number} is in EUR`);
     await see(page, `needs a decision: ${money(2975)} of a payment by Parent Holding`);
     assert.doesNotMatch(await page.locator('main').innerText(), /decimals|asked for by entity|Recorded:/i);
     await inspect(page, 'unpaid');
-    await visit(office, page, (await office.waitFor(await office.transfer('COMPANY U. CO', 'rest', '7.00'), 'unapplied')).id);
+    await office.visit(page, (await office.waitFor(office.transfer('DOLLAR U. CO', 'rest', '7.00'), 'unapplied')).id);
     await click(page, 'link', 'Apply to invoices');
     await page.getByLabel(`Amount for ${number}`).waitFor();
     const viewer = await openAs('viewer');
-    await visit(office, viewer, `invoice/${number}`);
+    await office.visit(viewer, `invoice/${number}`);
     await see(viewer, 'issued invoice');
-    assert.doesNotMatch(await viewer.content(), /Dollar|Parent Holding|href="\/actions/);
+    assert.doesNotMatch(await viewer.content(), /Dollar\S* Inc|Parent Holding|href="\/actions/);
   },
 
-  async 'one payment pays two invoices, and is unapplied, without scripts'({ office, page: scripted, locale, money, openAs }) {
+  async 'one payment pays two invoices, and stays applied while the ERP has it, without scripts'({ office, page: scripted, locale, money, openAs }) {
     const numbers = [];
-    for (const account of ['ACC-7001', 'ACC-7001', 'ACC-7002']) numbers.push((await office.invoice({ net: '2000.00', account })).number);
+    for (const customer of ['Tessmer Logistik', 'Tessmer Logistik', 'Quillon Labs']) numbers.push((await office.invoice({ lamps: 20, customer })).number);
     const [first, second, strange] = numbers;
-    const { customer } = (await office.api(`entities/invoice/${first}`)).fields;
-    const payment = await office.transfer(customer.toUpperCase(), `SEPA ${first.slice(3)} and a part`, '3580.50');
+    const payment = office.transfer('TESSMER LOGISTIK', `SEPA ${first.slice(4)} and a part`, '3580.50');
     const { exceptions } = await office.waitFor(payment, 'unapplied');
 
-    await visit(office, scripted, `invoice/${second}`);
+    await office.visit(scripted, `invoice/${second}`);
     await see(scripted, `needs a decision: ${money(3580.5)}`);
     await scripted.goto(`${office.home}/exceptions?open=${encodeURIComponent(exceptions[0].id)}`);
-    await scripted.locator('details[open]').getByLabel('Number of the invoice').fill(strange.toLowerCase());
+    await scripted.locator('details[open]').getByLabel('Number of the invoice').fill(strange);
     await click(scripted, 'button', 'Apply by number');
-    await see(scripted, `${strange} belongs to`);
+    await see(scripted, `will be booked on ${strange}`);
     await click(scripted, 'button', 'Go back');
     await click(scripted, 'link', 'Apply to invoices');
     await scripted.getByLabel(`All that fits for ${first}`).check();
@@ -80,74 +67,90 @@ await play({
     await inspect(scripted, 'apply');
 
     const page = await openAs('anna', { javaScriptEnabled: false });
-    await visit(office, page, payment);
+    await office.visit(page, payment);
     await click(page, 'link', 'Apply to invoices');
-    await page.locator('pre mark').getByText(first.slice(3)).waitFor();
+    await page.locator('pre mark').getByText(first.slice(4)).waitFor();
     await page.getByLabel(`All that fits for ${first}`).check();
     await page.getByLabel(`Amount for ${second}`).fill((1200.5).toLocaleString(locale));
     await click(page, 'button', 'Apply to invoices');
-    await confirm(page, `NetSuite will apply ${money(3580.5)}`);
+    await confirm(page, `Simulated ERP will apply ${money(3580.5)}`);
     await office.waitFor(payment, 'applied');
-    assert.deepEqual([await readOpen(office, first), await readOpen(office, second)], [0, 1179.5]);
-    assert.deepEqual([await findOpenInErp(office, '2380.00'), await findOpenInErp(office, '1179.50')], [[strange], [second]]);
+    await assertOpen(office, { [first]: 0, [second]: 1179.5, [strange]: 2380 });
 
-    await office.api('connectors/erp/pause', { reason: 'upgrade' });
+    // The simulated ERP cannot reverse a payment, so a person is asked to, and their word is checked.
     await page.reload();
     await click(page, 'link', 'Undo');
-    await page.getByRole('combobox').selectOption('all');
-    await act(page, 'Unapply', 'meant for next month', `NetSuite will take ${money(3580.5)}`);
-    await office.waitFor(payment, 'booking');
-    await visit(office, scripted, payment);
-    await findRow(scripted, 'NetSuite', money(3580.5), 'Differs').waitFor();
+    await page.getByRole('combobox').selectOption(first);
+    await act(page, 'Unapply', 'meant for next month', `You will be asked to reverse in Simulated ERP ${money(2380)}`);
+    const decide = async (choice, waits) => {
+      await office.waitFor(`invoice/${first}`, ({ exceptions }) => exceptions[0]?.summary.includes(waits));
+      await office.visit(page, `invoice/${first}`);
+      await choose(page, choice, { Reason: 'asked the accountant' });
+    };
+    await decide('It is reversed in the ERP', 'its connector cannot do that');
+    await decide('Leave it applied', 'has only 0.00 EUR open there');
+    await office.waitFor(payment, ({ status }) => status !== 'releasing');
+    await assertOpen(office, { [first]: 0, [second]: 1179.5 });
+    await office.visit(scripted, payment);
+    await see(scripted, 'meant for next month');
     await inspect(scripted, 'payment');
-    await office.api('connectors/erp/resume', { reason: 'done' });
-    assert.equal((await office.waitFor(payment, 'unapplied')).fields.rest, 3580.5);
-    assert.deepEqual([await readOpen(office, first), await readOpen(office, second)], [2380, 2380]);
-    assert.deepEqual(await findOpenInErp(office, '2380.00'), numbers);
-    await visit(office, page, `invoice/${first}`);
-    await see(page, `was unapplied, leaving ${money(2380)} open`);
-    await see(page, 'meant for next month');
+  },
+
+  async 'an order differs from the ERP until its edit is booked'({ office, page, money }) {
+    const id = await office.order({ number: 7, lamps: 3, shipped: false });
+    await office.waitFor(id, 'awaiting_shipment');
+    await office.api('connectors/accounts/pause', { reason: 'upgrade' });
+    await office.waitFor(await office.order({ number: 7, lamps: 4, shipped: false }), 'posting');
+    await office.visit(page, id);
+    await findRow(page, 'Simulated ERP', money(357), 'Differs').waitFor();
+    await inspect(page, 'differs');
+    await office.api('connectors/accounts/resume', { reason: 'done' });
+    await office.waitFor(id, 'awaiting_shipment');
+    await page.reload();
+    await findRow(page, 'Simulated ERP', money(476), 'Agrees').waitFor();
   },
 
   async 'half an order is refunded'({ office, page, locale, money }) {
-    const { order, number } = await office.invoice({ net: '2000.00' });
-    const payment = await office.payByCard(number, '2380.00');
-    await office.waitFor(payment, 'applied');
-    await visit(office, page, order);
-    await findRow(page, 'Goods', 'Shipped').waitFor();
-    assert.doesNotMatch(await page.locator('main').innerText(), /(reserved|requested)$/im);
+    const { order, number } = await office.invoice({ lamps: 20, customer: 'Halden Bau' });
+    await office.waitFor(office.transfer('Halden Bau', number, '2380.00'), 'applied');
+    await office.visit(page, order);
+    await see(page, 'took the goods out of stock');
     await click(page, 'link', `Invoice ${number}`);
     await click(page, 'link', 'Credit or refund');
     await page.getByLabel('Amount in').fill((1190).toLocaleString(locale));
-    await act(page, 'Credit or refund', 'half was broken', `${money(1190)} will be paid back`);
-    await office.waitFor(`invoice/${number}`, ({ fields, pending }) => fields.paid === 1190 && pending.length === 0);
+    await act(page, 'Credit or refund', 'half was broken', money(1190));
+    await office.waitFor(`invoice/${number}`, 'refund_due');
     await page.reload();
-    await page.getByRole('status').getByText(`Stripe refunded ${money(1190)}`).waitFor();
+    await page.getByRole('status').getByText(/Simulated ERP booked credit note CN-\d+/).waitFor();
     await inspect(page, 'invoice');
-    await visit(office, page, order);
-    await see(page, `Stripe refunded ${money(1190)}`);
+    await choose(page, 'It is transferred');
+    await confirm(page, `you have transferred ${money(1190)} to Halden Bau`);
+    await office.waitFor(`invoice/${number}`, ({ status, pending }) => status === 'settled' && pending.length === 0);
+    await office.visit(page, order);
+    await see(page, `Simulated ERP booked that ${money(1190)} went back`);
     await page.getByText(/^\d+ more$/).click();
-    await findRow(page, 'Stripe', 'Refund', money(1190), 'Agrees').waitFor();
+    await findRow(page, 'Credit note', money(1190), 'Agrees').waitFor();
+    await findRow(page, 'Refund', money(1190)).waitFor();
     assert.doesNotMatch(await page.locator('main').innerText(), /Recorded:|Differs/);
   },
 
-  async 'a refund is confirmed first, and money is taken off the account again'({ office, page, money }) {
-    const payment = await office.payByCard('INV99999', '4900.00');
-    await office.waitFor(payment, 'unapplied');
-    const choose = async (name) => {
-      await visit(office, page, payment);
-      await page.locator('.choice > summary', { hasText: name }).click();
-      await click(page, 'button', name);
+  async 'a booking is confirmed first, and one by hand is undone'({ office, page, money }) {
+    const { number } = await office.invoice({ customer: 'A. Buyer' });
+    const payment = office.transfer('A. Buyer', number, '5019.00');
+    const decide = async (...choice) => {
+      await office.waitFor(payment, 'unapplied');
+      await office.visit(page, payment);
+      await choose(page, ...choice);
     };
-    await choose('Refund');
-    await see(page, `Stripe will refund ${money(4900)} to A. Buyer`);
-    await choose("Leave it on the customer's account");
+    await decide("Leave it on the customer's account");
+    await see(page, `Simulated ERP will book ${money(4900)} from A. Buyer`);
+    await decide('It is booked by hand', { Reason: 'a deposit' });
     await office.waitFor(payment, 'applied');
-    await visit(office, page, payment);
+    await office.visit(page, payment);
     await click(page, 'link', 'Undo');
-    await click(page, 'button', 'Take it off the account');
+    await page.getByLabel('Reason').fill('it was not');
+    await click(page, 'button', 'Reopen');
     const { fields } = await office.waitFor(payment, 'unapplied');
-    assert.deepEqual([fields.rest, fields.paid_back], [4900, 0]);
+    assert.deepEqual([fields.rest, fields.on_account, fields.by_hand].map(({ amount }) => amount), [4900, 0, 0]);
   },
-}, { settings: [`node.config_dir=${config}`] });
-rmSync(config, { recursive: true });
+}, { adapt: (office) => office.write('rights/payments.yaml', JSON.stringify({ rights: [RULE] })) });
