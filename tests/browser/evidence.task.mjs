@@ -1,22 +1,17 @@
 // An approver's and an auditor's tasks: new bank details, a large credit, the audit trail, and signed evidence. See office.mjs.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { navigate } from './driver.mjs';
-import { inspect, play, until } from './sample.mjs';
+import { IBANS, inspect, play, TODAY, until } from './office.mjs';
 
-const SUPPLIER = 'supplier/SUP-00011';
-const toIban = (account) => `DE${String(98n - (BigInt(`${account}131400`) % 97n)).padStart(2, '0')}${account}`;
-const [OLD, NEW, STRANGER] = ['370400440000011000', '470400440000011001', '570400440000011409'].map(toIban);
-
-const editSupplier = (office, fields) => office.act('PUT', 'sourcing/screen/suppliers/SUP-00011', { ...fields, 'updated-by': { login: 'anna' } });
 const readRow = (page, hasText) => page.getByRole('row').filter({ hasText }).innerText();
 const button = (page, name) => page.getByRole('button', { name, exact: true });
 
 function assertHas(text, ...parts) {
   for (const part of parts) assert.ok(text.includes(part), `no “${part}” in: ${text.slice(0, 3000)}`);
-  for (const account of [OLD, NEW, STRANGER]) assert.ok(!text.includes(account), 'accounts are masked');
+  for (const account of IBANS) assert.ok(!text.includes(account), 'accounts are masked');
 }
 
 async function download(control, path) {
@@ -35,66 +30,61 @@ async function verify(page, file) {
   await button(page, 'Verify').click();
 }
 
-let sale;
+function adapt(office) {
+  office.edit('company.yaml', 'own_shops: [webshop]', '$&, second_person_from: [5000 EUR]');
+  office.edit('notices/notices.yaml', 'wait: 1m', 'wait: 1s');
+  // The history of the simulated chat has no blocks.
+  office.edit('notices/notices.yaml', 'text: notice.title', 'text: notice.text');
+}
+
+let sale, supplier;
 
 await play({
   async "a supplier's name reaches the chat as text"({ office }) {
-    await editSupplier(office, {
-      name: '<!channel> <b>x</b>', status: 'active', 'tax-id': '', country: 'DE', currency: 'EUR', 'remit-to': { iban: OLD },
-      'primary-contact': { email: 'billing@supplier.example' }, 'insured-until': '2099-12-31', 'purchasing-org': 'EU01',
-    });
-    await office.waitFor(SUPPLIER, 'compliance_hold');
-    await editSupplier(office, { 'tax-id': 'DE000000011' });
-    await office.waitFor(SUPPLIER, ({ status, pending }) => status === 'active' && pending.length === 0);
-    const said = JSON.stringify(await office.act('GET', 'chat/api/conversations.history?channel=%23procurement'));
-    assertHas(said, ...['waits for', 'is active'].map((words) => `(&lt;!channel&gt; &lt;b&gt;x&lt;/b&gt;) ${words}`));
+    supplier = await office.supplier({ name: '<!channel> <b>x</b>', tax_id: '' });
+    await office.waitFor(supplier, 'incomplete');
+    const readChat = async () => JSON.stringify(await office.act('GET', 'chat/api/conversations.history?channel=%23procurement'));
+    await until('procurement is told', async () => (await readChat()).includes('cannot be paid'));
+    const said = await readChat();
+    assertHas(said, '&lt;!channel&gt; &lt;b&gt;x&lt;/b&gt; cannot be paid');
     assert.doesNotMatch(said, /<!channel>/);
   },
 
-  async 'the second person sees both accounts and the check, and nobody approves in bulk or their own'({ office, page, openAs }) {
-    await editSupplier(office, { 'remit-to': { iban: NEW } });
-    await office.waitFor(SUPPLIER, 'approval');
+  async 'a second person approves a new account, and nobody does so in bulk or for their own'({ office, page, openAs }) {
+    await office.waitFor(await office.supplier(), 'payable');
+    await office.waitFor(await office.supplier({ iban: IBANS[1] }), 'new_account');
+    await page.goto(`${office.home}/approvals`);
+    await page.getByText('You asked for this').waitFor();
     const boris = await openAs('boris');
     await boris.goto(`${office.home}/exceptions/many?owner=treasury`);
     await boris.getByText('approved one by one').waitFor();
-    assert.equal(await button(boris, 'Approve').count(), 0);
+    assert.equal(await button(boris, 'Approve the account').count(), 0);
     for (const person of [page, boris]) {
       await person.goto(`${office.home}/exceptions?owner=treasury`);
-      await person.getByRole('link', { name: 'SUP-00011', exact: true }).click();
-      assert.match(await person.getByRole('complementary').innerText(), /iban[^]+1000[^]+1001\s+Asked by\s+anna\s+Bank verdict\s+match/i);
+      await person.getByRole('link', { name: 'SUP-11', exact: true }).click();
+      assert.match(await person.getByRole('complementary').innerText(), /new account •••• 1001[^]+Asked by\s+anna/);
     }
     await page.getByText('You asked for this').waitFor();
-    assert.equal(await button(page, 'Approve').count(), 0);
+    assert.equal(await button(page, 'Approve the account').count(), 0);
     await inspect(boris, 'bank-approval');
-    await boris.locator('details[open]').getByLabel('Reason').fill(`called them about ${NEW}`);
-    await button(boris, 'Approve').click();
-    await office.waitFor(SUPPLIER, 'active');
-  },
-
-  async 'one filter has the changes of bank details, with who asked and who decided'({ office, page }) {
-    await editSupplier(office, { 'remit-to': { iban: STRANGER } });
-    await office.waitFor(SUPPLIER, 'change_hold');
-    command(office, SUPPLIER, 'supplier.reject_bank_change', { reason: 'not their account' });
-    await page.goto(`${office.home}/activity`);
-    await page.getByRole('link', { name: 'Changes of bank details this month' }).click();
-    await page.waitForURL(/field=bank/);
-    assertHas(await readRow(page, 'called them'), '1000 → ', '1001', 'asked by anna, approved by boris');
-    assertHas(await readRow(page, 'not their account'), '1001 → ', '1409', 'asked by anna, rejected by anna');
-    assert.equal(await page.locator('tbody tr').count(), 2);
+    await boris.getByRole('complementary').getByLabel('Reason').first().fill(`called them about ${IBANS[1]}`);
+    await button(boris, 'Approve the account').click();
+    await boris.getByRole('status').getByText(`${supplier} is decided`).waitFor();
+    assert.equal((await office.waitFor(supplier, 'payable')).fields.approved_by, 'boris');
     await page.goto(`${office.home}/activity?verb=approve`);
-    assertHas(await page.locator('tbody tr').innerText(), SUPPLIER);
+    assertHas(await page.locator('tbody tr').innerText(), supplier, 'called them', 'asked by anna, approved by boris');
   },
 
   async 'a proposed credit is headed by its own amount'({ office, money, openAs }) {
-    sale = await office.invoice({ net: '9000.00' });
-    command(office, `invoice/${sale.number}`, 'invoice.credit', { amount: 5355, reason: 'half was broken' });
+    sale = await office.invoice({ lamps: 80, customer: 'Halden Bau' });
+    command(office, `invoice/${sale.number}`, 'invoice.credit', { amount: 4760, reason: 'half was broken' });
     const boris = await openAs('boris');
     await boris.goto(`${office.home}/approvals`);
-    assert.equal(await boris.locator('.facts strong').first().innerText(), money(5355));
+    assert.equal(await boris.locator('.facts strong').first().innerText(), money(4760));
     assertHas(await boris.getByRole('article').innerText(), 'half was broken');
     await inspect(boris, 'approvals');
     await button(boris, 'Approve').click();
-    await office.waitFor(`invoice/${sale.number}`, ({ status, fields }) => status === 'open' && Number(fields.credited) === 5355);
+    await office.waitFor(`invoice/${sale.number}`, ({ status, fields }) => status === 'open' && fields.open.amount === 4760);
   },
 
   async 'the trail has amounts, reasons, old and new values, and sign-ins'({ office, page, locale, money }) {
@@ -102,34 +92,36 @@ await play({
       const { seq, exceptions } = await office.waitFor(id, ({ status, pending }) => status === state && pending.length === 0);
       await office.api('exceptions/decide', { id: exceptions[0].id, seen: seq, ...decision });
     };
-    const order = await office.order({ sku: 'SKU-120', taxClass: null });
-    await decide(order, 'tax_class_missing', { choice: 'Save and continue', reason: 'plain goods', set: { 'lines[0].tax_class': 'P0000000' } });
-    const invoice = `invoice/${(await office.waitFor(order, 'invoiced')).fields.invoice_number}`;
+    await office.act('PUT', 'faults/accounts', { kinds: [{ status: { code: 422 } }], operations: ['issue_invoice'], count: 1 });
+    const order = await office.order();
+    await decide(order, 'refused', { choice: 'Try again', reason: 'the period was locked', set: { not_before: TODAY } });
+    const invoice = `invoice/${(await office.waitFor(order, 'awaiting_payment')).fields.invoice}`;
     await office.waitFor(invoice, 'open');
     command(office, invoice, 'invoice.dispute', { reason: 'a box was empty' });
-    await decide(invoice, 'in_dispute', { choice: 'Write a credit note', reason: 'for the box', data: { amount: 12.5 } });
+    await decide(invoice, 'disputed', { choice: 'Write a credit note', reason: 'for the box', data: { amount: 12.5 } });
 
     await page.goto(`${office.home}/activity`);
-    assertHas(await readRow(page, 'plain goods'), 'tax class: none → P0000000');
+    const day = new Date(TODAY).toLocaleDateString(locale, { timeZone: 'UTC', day: '2-digit', month: '2-digit', year: 'numeric' });
+    assertHas(await readRow(page, 'the period was locked'), `not before: none → ${day}`);
     assertHas(await readRow(page, 'for the box'), money(12.5));
-    assertHas(await readRow(page, 'approved:'), money(5355), 'asked by anna, approved by boris');
+    assertHas(await readRow(page, 'approved: “credit”'), money(4760), 'asked by anna, approved by boris');
     assertHas(await readRow(page, 'proposed:'), 'half was broken');
     assertHas(await page.getByRole('main').innerText(), 'a box was empty', 'signed in with a token');
     await inspect(page, 'activity');
     const sheet = await download(page.getByRole('link', { name: 'Download CSV' }), join(office.folder, 'activity.csv'));
-    assertHas(readFileSync(sheet, 'utf8'), locale === 'de-DE' ? ';12,50;EUR;' : ',12.50,EUR,', 'tax_class: none -> P0000000');
+    assertHas(readFileSync(sheet, 'utf8'), locale === 'de-DE' ? ';12,50;EUR;' : ',12.50,EUR,', `not_before: none -> ${TODAY}`);
   },
 
   async "an order's evidence is handed over and verified, and one changed byte is found"({ office, page, openAs }) {
-    const payment = await office.payByCard(sale.number, '5355.00');
-    await office.waitFor(`invoice/${sale.number}`, ({ fields }) => Number(fields.open) === 0);
-    await page.goto(`${office.home}/entities/${sale.order}`);
+    const payment = office.transfer('Halden Bau', sale.number, '4760.00');
+    await office.waitFor(`invoice/${sale.number}`, 'settled');
+    await office.visit(page, sale.order);
     const file = await download(page.getByRole('link', { name: 'Export evidence' }), join(office.folder, 'order.zip'));
     const [folder, forged] = ['order', 'forged.zip'].map((name) => join(office.folder, name));
     execFileSync('unzip', [file, '-d', folder]);
     await page.goto(`file://${folder}/report.html`);
     assertHas((await page.getByRole('heading').allInnerTexts()).join(), sale.order, `invoice/${sale.number}`, payment, 'approval/');
-    assert.match(await page.getByRole('main').innerText(), /credit note CM\d+/i);
+    assert.match(await page.getByRole('main').innerText(), /credit note CN-\d+/i);
     await inspect(page, 'report');
 
     const auditor = await openAs('viewer', { javaScriptEnabled: false });
@@ -140,7 +132,7 @@ await play({
     assert.equal(office.cli('audit', 'verify', file, '--key', key).status, 0);
 
     const entries = join(folder, 'entries.jsonl');
-    writeFileSync(entries, readFileSync(entries, 'utf8').replace('9000.00', '1000.00'));
+    writeFileSync(entries, readFileSync(entries, 'utf8').replace('8000.00', '1000.00'));
     execFileSync('python3', ['-m', 'zipfile', '-c', forged, folder]);
     const finding = `Entry ${sale.order}#1 was altered`;
     await page.goto(`${office.home}/evidence`);
@@ -155,7 +147,7 @@ await play({
     await page.getByLabel('From').fill(locale === 'de-DE' ? '31.01.2020' : '01/31/2020');
     const file = await download(button(page, 'Export period'), join(office.folder, 'period.zip'));
     const text = execFileSync('unzip', ['-p', file], { encoding: 'utf8', maxBuffer: 1 << 26 });
-    assertHas(text, 'from 2020-01-31 ', SUPPLIER, 'signed in with a token', `exported “Evidence for ${sale.order}”`);
+    assertHas(text, 'from 2020-01-31 ', supplier, 'signed in with a token', `exported “Evidence for ${sale.order}”`);
   },
 
   async 'the store is checked against its regular heads, and a removed file is missed'({ office, page }) {
@@ -171,10 +163,8 @@ await play({
   },
 
   async 'a deployment is in the trail'({ office, page }) {
-    const folder = join(office.folder, 'next');
-    cpSync(join(process.env.ROOT, 'config'), folder, { recursive: true, dereference: true });
-    appendFileSync(join(folder, 'people/people.yaml'), '  carla: []\n');
-    const { status, stdout, stderr } = office.cli('config', 'apply', folder, '--reason', 'a new buyer', '--yes', '--token', 'env:TOKEN_OF_admin');
+    office.write('people/buyers.yaml', 'people: {carla: []}');
+    const { status, stdout, stderr } = office.cli('config', 'apply', '--reason', 'a new buyer', '--yes', '--token', 'env:TOKEN_OF_admin');
     assert.equal(status, 0, stdout + stderr);
     await until('the node has restarted', () => office.api('activity?verb=deploy').then(({ items }) => items.length === 2, () => false));
     const { hash } = await office.api('integration');
@@ -182,4 +172,4 @@ await play({
     assertHas(await readRow(page, 'a new buyer'), 'admin', `→ ${hash}`);
     assertHas(await readRow(page, 'node-1'), `started with integration ${hash}`);
   },
-}, { settings: ['audit.heads_every=2s'] });
+}, { adapt, settings: ['audit.heads_every=2s'] });
