@@ -140,7 +140,7 @@ impl Office {
 async fn run(script: &str, place: &Path, browser: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new("node");
     command.arg(script).args(arguments).current_dir(place).env("CHROMIUM", browser).stdin(Stdio::null());
-    command.env("SYNCLINE", env!("CARGO_BIN_EXE_syncline")).env("ROOT", env!("CARGO_MANIFEST_DIR"));
+    command.env("SYNCLINE", env!("CARGO_BIN_EXE_syncline"));
     let ran = tokio::time::timeout(SCRIPT_MAX, command.kill_on_drop(true).output())
         .await
         .expect("it ends")
