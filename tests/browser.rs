@@ -166,7 +166,6 @@ async fn finance_works_a_day_in_the_browser_and_every_page_is_accessible() {
     let address = format!("http://{}", office.node.listen);
     // Check the pages first, because the day's work empties the inbox.
     eprintln!("{}", run("pages.mjs", &place, &browser, &[&address, PEOPLE[0].1]).await);
-    eprintln!("{}", run("money.mjs", &place, &browser, &[&address, &day.to_string()]).await);
     eprintln!("{}", run("day.mjs", &place, &browser, &[&address, &day.to_string()]).await);
     assert_eq!(office.node.terminate().await, Some(0));
 }

@@ -1,7 +1,7 @@
 // The pages and questions of the package for order to cash, between the simulated shop and ERP.
 import assert from 'node:assert/strict';
-import { choose, click, confirm, see } from './driver.mjs';
-import { inspect, play, TODAY } from './office.mjs';
+import { choose, click, confirm, see, signIn } from './driver.mjs';
+import { inspect, play, TODAY, until } from './office.mjs';
 
 await play({
   async 'a refund asks only whether its goods come back'({ office, page, money }) {
@@ -31,18 +31,49 @@ await play({
     const number = (await office.waitFor(id, 'awaiting_payment')).fields.invoice;
     const invoice = `invoice/${number}`;
     await office.waitFor(invoice, 'open');
-    await office.visit(page, invoice);
+    const readOpen = async () => (await office.api(`entities/${invoice}`)).fields.open.amount;
+    await office.visit(page, id);
+    await page.locator('.chain').getByRole('link', { name: /^Invoice/ }).click();
+    await page.getByRole('heading', { name: /^Invoice/ }).waitFor();
+    await page.locator('.head').getByText(money(11900)).first().waitFor();
     await click(page, 'link', 'Record a dispute');
     await page.getByLabel('Reason').fill('ten were broken');
     await click(page, 'button', 'Record a dispute');
-    await office.waitFor(invoice, 'disputed');
-    await office.visit(page, invoice);
+    await page.getByRole('status').getByRole('link', { name: 'Decide' }).click();
+
+    // Enter belongs to the choice whose input it is pressed in, although "The invoice stands" is the first.
+    const enter = async (amount) => {
+      await page.getByLabel('Amount in').fill(amount.toLocaleString(locale));
+      await page.keyboard.press('Enter');
+    };
+    await page.locator('summary', { hasText: 'Write a credit note' }).click();
+    await page.locator('details[open]').getByLabel('Reason').fill('as agreed');
+    await enter(locale === 'de-DE' ? '1,200' : '1.200');
+    await page.getByRole('alert').getByText('EUR has 2 decimals').waitFor();
     await inspect(page, 'dispute');
-    await choose(page, 'Write a credit note', { 'Amount in': (1190).toLocaleString(locale), Reason: 'as agreed' });
-    await confirm(page, money(1190));
-    await office.waitFor(invoice, ({ status, fields }) => status === 'open' && Number(fields.open.amount) === 10710);
+    await enter(12000);
+    await page.getByRole('alert').getByText(`Enter at most ${money(11900)}`).waitFor();
+    await enter(1190.5);
+    await see(page, `Simulated ERP will write a credit note of ${money(1190.5)} to`);
+    await inspect(page, 'confirm');
+    await page.keyboard.press('Enter');
+    assert.equal(await readOpen(), 11900, 'nothing is booked before the confirmation');
+
+    // The session ends while the question is open.
+    await page.context().clearCookies();
+    await click(page, 'button', money(1190.5));
+    await page.getByRole('alert').getByText('Nothing was saved').waitFor();
+    const beside = await page.context().newPage();
+    await signIn(beside, office.home, office.tokens.anna);
+    await beside.close();
+    await click(page, 'button', 'Send again');
+    await click(page, 'button', money(1190.5));
+    await page.getByRole('status').waitFor();
+    await until('the credit note is booked', async () => (await readOpen()) === 10709.5);
+    await page.reload();
+    await page.getByRole('status').filter({ hasText: /Simulated ERP has booked credit note CN-\d+/ }).getByText(money(1190.5)).waitFor();
     await office.visit(page, invoice);
-    await see(page, `${money(10710)} is open`);
+    await see(page, `${money(10709.5)} is open`);
   },
 
   async 'an order says which system it waits for, and is cancelled on its page'({ office, page, money }) {
