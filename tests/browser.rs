@@ -1,6 +1,6 @@
-//! Drives the console in a real browser: a day in finance, then every page at every width, light and dark,
-//! and without JavaScript. [axe](https://github.com/dequelabs/axe-core) checks accessibility. The scripts are
-//! in `tests/browser/`. To add one, name it `*.task.mjs`: see `office.mjs`.
+//! Drives the console in a real browser: the tasks of finance on the packages, and every page at every width,
+//! light and dark, and without JavaScript. [axe](https://github.com/dequelabs/axe-core) checks accessibility.
+//! The scripts are in `tests/browser/`. To add one, name it `*.task.mjs`: see `office.mjs`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -105,12 +105,11 @@ impl Office {
         reached.unwrap_or_else(|_| panic!("{entity} is never {state}: {}", self.node.log()));
     }
 
-    /// Sets up the day's data and returns the facts that the script needs.
-    async fn prepare(&self) -> Value {
+    /// Sets up the data that the pages show.
+    async fn prepare(&self) {
         let supplier = Supplier { number: 11, variant: supplier::SupplierVariant::Normal };
         self.edit(&supplier, &supplier.approval_input());
         let order = self.confirm(1, "SKU-7", Some("P0000000")).await;
-        let orders = [order.clone(), self.confirm(3, "SKU-7", Some("P0000000")).await];
         let backorder = self.confirm(2, "BACK-SKU-7", Some("P0000000")).await;
         let mut lacking = Vec::new();
         for number in LACKING {
@@ -122,17 +121,11 @@ impl Office {
         self.wait_for(&id, "active").await;
         self.edit(&supplier, &supplier.bank_change_input());
         self.wait_for(&id, "approval").await;
-        for order in &orders {
-            self.wait_for(&format!("order/{order}"), "invoiced").await;
-        }
+        self.wait_for(&format!("order/{order}"), "invoiced").await;
         for key in &lacking {
             self.wait_for(&format!("order/{key}"), "tax_class_missing").await;
         }
         self.wait_for(&format!("order/{backorder}"), "backorder").await;
-        json!({
-            "anna": PEOPLE[0].1, "boris": PEOPLE[1].1, "order": order, "orders": orders, "lacking": lacking, "backorder": backorder,
-            "supplier": supplier.key(),
-        })
     }
 }
 
@@ -159,14 +152,12 @@ async fn find_tools() -> (PathBuf, PathBuf) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full: browser"]
-async fn finance_works_a_day_in_the_browser_and_every_page_is_accessible() {
+async fn every_page_is_accessible() {
     let (browser, place) = find_tools().await;
     let office = Office::open().await;
-    let day = office.prepare().await;
+    office.prepare().await;
     let address = format!("http://{}", office.node.listen);
-    // Check the pages first, because the day's work empties the inbox.
     eprintln!("{}", run("pages.mjs", &place, &browser, &[&address, PEOPLE[0].1]).await);
-    eprintln!("{}", run("day.mjs", &place, &browser, &[&address, &day.to_string()]).await);
     assert_eq!(office.node.terminate().await, Some(0));
 }
 
