@@ -18,6 +18,9 @@ impl Draft<'_> {
     /// [`Rejection::NotOwner`] if only the owner may write the field and the message has a caller to reject. [`Rejection::Expression`] if
     /// the value does not have the field's declared type.
     pub(super) fn write(&mut self, field: &Arc<str>, value: Value) -> Result<(), Rejection> {
+        if self.is_unchanged(field, &value) {
+            return Ok(());
+        }
         let process = self.process;
         let value = self.fit(field, value)?;
         if process.is_master_data {

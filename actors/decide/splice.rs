@@ -1,4 +1,4 @@
-//! Records a new value of a `large` list as its differences from the old one.
+//! Records only what changes: nothing for a value that stays, and of a `large` list its differences from the old one.
 //!
 //! The list is still computed whole, so that expressions need no second form. A process must declare the list as `large`, because nodes of
 //! earlier releases cannot read such a change.
@@ -9,6 +9,7 @@ use syncline_model::decision::Change;
 use syncline_model::value::Value;
 
 use super::Draft;
+use crate::process::Process;
 
 /// A shorter list is recorded whole, which is easier to read in a timeline.
 const LENGTH_MIN: usize = 16;
@@ -17,6 +18,14 @@ const LENGTH_MIN: usize = 16;
 const LOOK_AHEAD: usize = 8;
 
 impl Draft<'_> {
+    /// Returns true if assigning would leave a field as it is, and no subscriber or owner counts the assignment itself.
+    pub(super) fn is_unchanged(&self, field: &str, value: &Value) -> bool {
+        let Process { is_master_data, has_owners, subscribers, .. } = self.process;
+        !(*is_master_data || *has_owners)
+            && subscribers.is_empty()
+            && self.state.field(field).is_some_and(|old| is_identical(old, value))
+    }
+
     /// Assigns a field that no system owns.
     pub(super) fn assign_unowned(&mut self, field: &Arc<str>, value: Value) {
         let process = self.process;
@@ -69,7 +78,8 @@ fn is_identical(one: &Value, other: &Value) -> bool {
                     && a.iter().zip(b.iter()).all(|(a, b)| a.0 == b.0 && is_identical(a.1, b.1)))
         }
         (Value::List(a), Value::List(b)) => {
-            a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| is_identical(a, b))
+            Arc::ptr_eq(a, b)
+                || (a.len() == b.len() && a.iter().zip(b.iter()).all(|(a, b)| is_identical(a, b)))
         }
         (Value::Decimal(a), Value::Decimal(b)) => a.serialize() == b.serialize(),
         (Value::Digits(a), Value::Digits(b)) => a == b,
@@ -85,7 +95,7 @@ mod tests {
     use syncline_model::time::Timestamp;
 
     use super::*;
-    use crate::testing::{json, problems};
+    use crate::testing::{TestEntity, json, problems, process};
 
     fn build_numbers(numbers: impl IntoIterator<Item = i64>) -> Vec<Value> {
         numbers.into_iter().map(Value::Int).collect()
@@ -108,6 +118,21 @@ mod tests {
         ] {
             assert_eq!(list_splices(&field, &build_numbers(0..1000), &new), expected);
         }
+    }
+
+    #[test]
+    fn a_value_that_stays_as_it_is_written_is_not_recorded_again() {
+        let process = process(
+            "{process: p, version: 1, owner: {team: t}, initial: a, fields: {price: number}, effects: {}, \
+             messages: {p.seen: {is: event, starts: true}}, states: {a: {on: {p.seen: {set: {price: data.price}}}, after: {1d: {to: b}}}, b: {end: completed}}}",
+        );
+        let mut entity = TestEntity::new(&process, "1");
+        let is_recorded = ["1.0", "1.0", "1.00"].map(|price| {
+            entity.event(&process, "p.seen", &format!(r#"{{"price": {price}}}"#));
+            let changes = &entity.journal.last().expect("it has a record").changes;
+            changes.iter().any(|change| matches!(change, Change::Assigned { .. }))
+        });
+        assert_eq!(is_recorded, [true, false, true]);
     }
 
     #[test]

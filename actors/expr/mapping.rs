@@ -17,8 +17,8 @@ pub struct Mapping(MappingKind);
 enum MappingKind {
     Expr(Expr),
     Literal(Value),
-    /// With true, a source that is null gives null instead of nothing.
-    Optional(Box<Mapping>, bool),
+    /// With true, a source that is null gives null instead of nothing. The last part has the paths of its sources.
+    Optional(Box<Mapping>, bool, Vec<Vec<String>>),
     List(Vec<Mapping>),
     Map(Vec<(SmolStr, Mapping)>),
     Each(Box<MappedList>),
@@ -60,13 +60,13 @@ impl Mapping {
     /// Creates a map entry that is omitted if its source is absent or null.
     #[must_use]
     pub fn optional(inner: Self) -> Self {
-        Self(MappingKind::Optional(Box::new(inner), false))
+        inner.into_optional(false)
     }
 
     /// Returns the name in `key` and its entry. `name?` is left out if a source is absent or null, `name??` only if it is absent.
     pub fn for_key(key: &str, inner: Self) -> (&str, Self) {
         match (key.strip_suffix("??"), key.strip_suffix('?')) {
-            (Some(name), _) => (name, Self(MappingKind::Optional(Box::new(inner), true))),
+            (Some(name), _) => (name, inner.into_optional(true)),
             (None, Some(name)) => (name, Self::optional(inner)),
             (None, None) => (key, inner),
         }
@@ -95,7 +95,7 @@ impl Mapping {
             MappingKind::Literal(value) => Some(value.kind_name()),
             MappingKind::List(_) | MappingKind::Each(_) => Some("list"),
             MappingKind::Map(_) => Some("map"),
-            MappingKind::Optional(inner, _) => inner.kind_name(),
+            MappingKind::Optional(inner, ..) => inner.kind_name(),
             MappingKind::Expr(_) => None,
         }
     }
@@ -105,7 +105,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => ValueOutline::Of(expr.data_type()),
             MappingKind::Literal(value) => ValueOutline::Of(DataType::of(value).unwrap_or_default()),
-            MappingKind::Optional(inner, _) => inner.outline(),
+            MappingKind::Optional(inner, ..) => inner.outline(),
             MappingKind::List(items) => ValueOutline::List(items.iter().map(Self::outline).collect()),
             MappingKind::Map(entries) => ValueOutline::Map(
                 entries
@@ -126,7 +126,7 @@ impl Mapping {
     pub fn as_expr(&self) -> Option<&Expr> {
         match &self.0 {
             MappingKind::Expr(expr) => Some(expr),
-            MappingKind::Optional(inner, _) => inner.as_expr(),
+            MappingKind::Optional(inner, ..) => inner.as_expr(),
             _ => None,
         }
     }
@@ -140,7 +140,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => expr.eval(scope).map_err(|error| error_at("", &error)),
             MappingKind::Literal(value) => Ok(value.clone()),
-            MappingKind::Optional(inner, _) => inner.eval(scope),
+            MappingKind::Optional(inner, ..) => inner.eval(scope),
             MappingKind::List(items) => {
                 let item = |(index, item): (usize, &Self)| {
                     item.eval(scope).map_err(|e| e.prefix_with(&format!("[{index}]")))
@@ -170,13 +170,19 @@ impl Mapping {
 
     /// Evaluates an entry; `None` if it is optional and a source is absent or null. Other errors are returned.
     fn eval_entry(&self, scope: &Scope<'_>) -> Result<Option<Value>, MappingError> {
-        let MappingKind::Optional(inner, keeps_null) = &self.0 else { return self.eval(scope).map(Some) };
-        let sources = inner.sources();
+        let MappingKind::Optional(inner, keeps_null, sources) = &self.0 else {
+            return self.eval(scope).map(Some);
+        };
         if sources.iter().any(|path| scope.lacks(path)) {
             let is_cleared = *keeps_null && sources.iter().all(|path| scope.mentions(path));
             return Ok(is_cleared.then_some(Value::Null));
         }
         inner.eval(scope).map(|value| (*keeps_null || !value.is_null()).then_some(value))
+    }
+
+    fn into_optional(self, keeps_null: bool) -> Self {
+        let sources = self.sources();
+        Self(MappingKind::Optional(Box::new(self), keeps_null, sources))
     }
 
     /// Returns the references that must be present for a result. A loop needs only its list, a map those of all its entries.
@@ -194,7 +200,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => vec![(name, expr)],
             MappingKind::Literal(_) => Vec::new(),
-            MappingKind::Optional(inner, _) => inner.leaves(name),
+            MappingKind::Optional(inner, ..) => inner.leaves(name),
             MappingKind::List(items) => items.iter().flat_map(|item| item.leaves(name)).collect(),
             MappingKind::Map(entries) => {
                 entries.iter().flat_map(|(key, mapping)| mapping.leaves(key)).collect()
@@ -214,7 +220,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => see(expr, is_optional),
             MappingKind::Literal(_) => {}
-            MappingKind::Optional(inner, _) => inner.visit_exprs_below(true, see),
+            MappingKind::Optional(inner, ..) => inner.visit_exprs_below(true, see),
             MappingKind::List(items) => {
                 for item in items {
                     item.visit_exprs_below(is_optional, see);
@@ -238,7 +244,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => expr.loops_over().to_vec(),
             MappingKind::Literal(_) => Vec::new(),
-            MappingKind::Optional(inner, _) => inner.loops_over(),
+            MappingKind::Optional(inner, ..) => inner.loops_over(),
             MappingKind::List(items) => items.iter().flat_map(Self::loops_over).collect(),
             MappingKind::Map(entries) => entries.iter().flat_map(|(_, inner)| inner.loops_over()).collect(),
             MappingKind::Each(each) => {
@@ -264,7 +270,7 @@ impl Mapping {
         match &self.0 {
             MappingKind::Expr(expr) => expr.references(),
             MappingKind::Literal(_) => Vec::new(),
-            MappingKind::Optional(inner, _) => inner.references(),
+            MappingKind::Optional(inner, ..) => inner.references(),
             MappingKind::List(items) => items.iter().flat_map(Self::references).collect(),
             MappingKind::Map(entries) => {
                 entries.iter().flat_map(|(_, mapping)| mapping.references()).collect()

@@ -79,6 +79,15 @@ impl MoneyAmount {
         Some(Self { amount, currency: currency.into(), decimals: find_decimals(currency)? })
     }
 
+    /// Returns true if a value is money with just its currency's decimals, so that converting it would change nothing.
+    pub(crate) fn is_written_exactly(value: &Value) -> bool {
+        let (Some(Value::Decimal(amount)), Some(money)) = (value.get("amount"), Self::from_value(value))
+        else {
+            return false;
+        };
+        amount.scale() == money.decimals && amount.serialize() == money.to_written().serialize()
+    }
+
     /// Parses the form in which it is displayed: `119.00 EUR`.
     pub fn parse(text: &str) -> Option<Self> {
         let (amount, currency) = text.trim().split_once(' ')?;

@@ -31,6 +31,9 @@ pub const DEPTH_MAX: usize = 64;
 /// Maximum length of a text that is converted to a number, in bytes.
 const NUMBER_BYTES: usize = 64;
 
+/// Up to this many entries are inserted into a new map one by one. Collecting them would first sort them in a list.
+const FEW_ENTRIES: usize = 11;
+
 /// Business data. Its encoded form is not self-describing: decode it as a [`Value`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub enum Value {
@@ -116,7 +119,13 @@ impl Value {
 
     /// Creates a map.
     pub fn map<K: Into<SmolStr>>(entries: impl IntoIterator<Item = (K, Self)>) -> Self {
-        Self::Map(Arc::new(entries.into_iter().map(|(key, value)| (key.into(), value)).collect()))
+        let entries = entries.into_iter().map(|(key, value)| (key.into(), value));
+        if entries.size_hint().0 > FEW_ENTRIES {
+            return Self::Map(Arc::new(entries.collect()));
+        }
+        let mut map = Entries::new();
+        map.extend(entries);
+        Self::Map(Arc::new(map))
     }
 
     /// Creates a list.

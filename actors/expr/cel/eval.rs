@@ -3,16 +3,16 @@
 //! Data is borrowed from the scope. Each turn of a loop charges the budget for the steps of its body. An exhausted budget ends the
 //! evaluation wherever it is.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use syncline_model::document::table::RowLookup;
 use syncline_model::value::{SmolStr, Value};
 
 use super::fault::{EvalFault, spend, spend_reading};
+use super::functions::Function;
 use super::node::{ExprNode, Loop, LoopKind, TableLookup};
 use super::operators::{Arithmetic, contains, equal, read_time};
-use super::val::{Elements, EvalResult, ListBuilder, MapKey, Val, build_map, charge_item, reserve};
+use super::val::{Elements, EvalResult, ListBuilder, MapBuilder, MapKey, Val, reserve};
 use super::{ITEMS_MAX, Scope};
 
 mod figures;
@@ -81,10 +81,7 @@ impl<'a> Evaluator<'a> {
                 let (value, container) = self.eval_both(sides)?;
                 contains(&container, &value).map(bool_value)
             }
-            ExprNode::Call(function, args) => {
-                let args = args.iter().map(|arg| self.eval(arg)).collect::<Result<Vec<_>, _>>()?;
-                function.call(&args)
-            }
+            ExprNode::Call(function, args) => self.call(function, args),
             ExprNode::Matches(text, pattern) => {
                 let text = self.eval(text)?;
                 let wanted =
@@ -125,6 +122,15 @@ impl<'a> Evaluator<'a> {
             }
             ExprNode::Within(body, lead) => self.eval(body).map_err(|fault| fault.put_within(lead)),
             ExprNode::Broken(problem) => Err(EvalFault::wrong(problem.clone())),
+        }
+    }
+
+    /// Calls a function. Most have one or two arguments, which need no allocation.
+    fn call(&mut self, function: &Function, args: &'a [ExprNode]) -> EvalResult<'a> {
+        match args {
+            [only] => function.call(&[self.eval(only)?]),
+            [first, second] => function.call(&[self.eval(first)?, self.eval(second)?]),
+            _ => function.call(&args.iter().map(|arg| self.eval(arg)).collect::<Result<Vec<_>, _>>()?),
         }
     }
 
@@ -196,7 +202,7 @@ impl<'a> Evaluator<'a> {
     }
 
     fn eval_map(&mut self, entries: &'a [(ExprNode, ExprNode, bool)]) -> EvalResult<'a> {
-        let mut map = BTreeMap::new();
+        let mut map = MapBuilder::default();
         for (key, value, is_optional) in entries {
             let key = self.eval(key)?;
             let value = self.eval(value)?;
@@ -207,12 +213,11 @@ impl<'a> Evaluator<'a> {
                 ))
             })?;
             let Some(value) = unwrap_optional(value, *is_optional) else { continue };
-            charge_item(&value)?;
-            if map.insert(key, value).is_some() {
+            if !map.insert(key, value)? {
                 return Err(EvalFault::wrong("the map has a key twice"));
             }
         }
-        Ok(build_map(map))
+        Ok(map.finish())
     }
 
     /// Returns the first value that is there and not null. The last may be null.
@@ -370,17 +375,15 @@ impl<'a> Evaluator<'a> {
     }
 
     fn transform_map(&mut self, turns: &LoopIterations<'_, 'a>) -> EvalResult<'a> {
-        let mut map = BTreeMap::new();
+        let mut map = MapBuilder::default();
         for index in 0..turns.elements.len() {
             if self.begin_iteration(turns, index)? {
                 let key = MapKey::of(&self.locals[turns.it.slot])
                     .ok_or_else(|| EvalFault::wrong("it is no key of a map"))?;
-                let value = self.eval(&turns.it.body)?;
-                charge_item(&value)?;
-                map.insert(key, value);
+                map.insert(key, self.eval(&turns.it.body)?)?;
             }
         }
-        Ok(build_map(map))
+        Ok(map.finish())
     }
 }
 

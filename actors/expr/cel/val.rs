@@ -296,19 +296,43 @@ impl<'a> ListBuilder<'a> {
     }
 }
 
-/// Creates a map: data if all keys are text and all values data.
-pub(super) fn build_map(entries: BTreeMap<MapKey, Val<'_>>) -> Val<'_> {
-    let is_data =
-        |(key, value): (&MapKey, &Val<'_>)| matches!(key, MapKey::Text(_)) && value.data().is_some();
-    if !entries.iter().all(is_data) {
-        return Val::Map(Arc::new(entries));
+/// A map under construction: data as long as all keys are text and all values data.
+#[derive(Default)]
+pub(super) struct MapBuilder<'a> {
+    data: Entries,
+    mixed: BTreeMap<MapKey, Val<'a>>,
+}
+
+impl<'a> MapBuilder<'a> {
+    /// Adds an entry and charges the budget for it. Returns false if the map had that key.
+    pub(super) fn insert(&mut self, key: MapKey, value: Val<'a>) -> Result<bool, EvalFault> {
+        charge_item(&value)?;
+        Ok(match (key, value) {
+            (MapKey::Text(key), Val::Lent(value)) if self.mixed.is_empty() => {
+                self.data.insert(key, value.clone()).is_none()
+            }
+            (MapKey::Text(key), Val::Made(value)) if self.mixed.is_empty() => {
+                self.data.insert(key, value).is_none()
+            }
+            (key, value) => {
+                let data = std::mem::take(&mut self.data).into_iter();
+                self.mixed.extend(data.map(|(key, value)| (MapKey::Text(key), Val::Made(value))));
+                self.mixed.insert(key, value).is_none()
+            }
+        })
     }
-    let entry = |(key, value): (MapKey, Val<'_>)| (key.into_text(), value.into_value().unwrap_or_default());
-    Val::Made(Value::Map(Arc::new(entries.into_iter().map(entry).collect())))
+
+    pub(super) fn finish(self) -> Val<'a> {
+        if self.mixed.is_empty() {
+            Val::Made(Value::Map(Arc::new(self.data)))
+        } else {
+            Val::Map(Arc::new(self.mixed))
+        }
+    }
 }
 
 /// Charges the budget for an item that is put into a list or map. Its text counts although it is shared: the result may be written out.
-pub(super) fn charge_item(item: &Val<'_>) -> Result<(), EvalFault> {
+fn charge_item(item: &Val<'_>) -> Result<(), EvalFault> {
     reserve(ITEM + item.as_text().map_or(0, str::len))
 }
 

@@ -80,42 +80,40 @@ impl fmt::Display for Misfit {
 
 impl DataType {
     /// Converts a value to this type, if that loses nothing: a number becomes text, text that is a JSON number or money (`119.00 EUR`)
-    /// becomes that, and optional members that are null are dropped. O(size).
+    /// becomes that, and optional members that are null are dropped. Parts that fit as they are stay shared with `value`. O(size).
     ///
     /// # Errors
     /// The first part that does not fit.
     pub fn fit(&self, value: &Value) -> Result<Value, Misfit> {
+        Ok(self.convert(value)?.unwrap_or_else(|| value.clone()))
+    }
+
+    /// Returns `None` if the value fits as it is.
+    fn convert(&self, value: &Value) -> Result<Option<Value>, Misfit> {
         match (self, value) {
             (Self::Any, _)
             | (Self::Text, Value::Text(_))
             | (Self::Bool, Value::Bool(_))
-            | (Self::Map, Value::Map(_)) => Ok(value.clone()),
-            (Self::Number, _) if value.is_number() => Ok(value.clone()),
-            (Self::Text, _) if value.is_number() => Ok(Value::from(value.to_plain_text())),
-            (Self::Number, Value::Text(text)) => {
-                Value::parse_number(text).ok_or_else(|| Misfit::new("the text is not a number such as 12.50"))
-            }
+            | (Self::Map, Value::Map(_)) => Ok(None),
+            (Self::Number, _) if value.is_number() => Ok(None),
+            (Self::Text, _) if value.is_number() => Ok(Some(Value::from(value.to_plain_text()))),
+            (Self::Number, Value::Text(text)) => Value::parse_number(text)
+                .map(Some)
+                .ok_or_else(|| Misfit::new("the text is not a number such as 12.50")),
             (Self::Date, Value::Text(text)) => {
                 let is_date = text.len() == 10 && text.parse::<jiff::civil::Date>().is_ok();
-                if is_date {
-                    Ok(value.clone())
-                } else {
-                    Err(Misfit::new("the text is not a date such as 2026-12-31"))
-                }
+                if is_date { Ok(None) } else { Err(Misfit::new("the text is not a date such as 2026-12-31")) }
             }
+            (Self::Money | Self::Price, Value::Map(_)) if MoneyAmount::is_written_exactly(value) => Ok(None),
             (Self::Money, Value::Map(_) | Value::Text(_)) => {
-                read_money(value)?.exact().map(Value::from).map_err(|error| Misfit::new(error.to_string()))
+                let exact = read_money(value)?.exact().map_err(|error| Misfit::new(error.to_string()))?;
+                Ok(Some(exact.into()))
             }
-            (Self::Price, Value::Map(_) | Value::Text(_)) => read_money(value).map(Value::from),
-            (Self::List(kind), Value::List(_)) if **kind == Self::Any => Ok(value.clone()),
-            (Self::List(kind), Value::List(items)) => {
-                let fit = |(index, item)| {
-                    kind.fit(item).map_err(|misfit: Misfit| misfit.below(&format!("[{index}]")))
-                };
-                items.iter().enumerate().map(fit).collect::<Result<Vec<_>, _>>().map(Value::from)
-            }
-            (Self::Shape(shape), Value::Map(entries)) => fit_shape(shape, entries),
-            (Self::Shape(shape), Value::Null) => fit_shape(shape, &Entries::new()),
+            (Self::Price, Value::Map(_) | Value::Text(_)) => Ok(Some(read_money(value)?.into())),
+            (Self::List(kind), Value::List(_)) if **kind == Self::Any => Ok(None),
+            (Self::List(kind), Value::List(items)) => convert_list(kind, items),
+            (Self::Shape(shape), Value::Map(entries)) => convert_shape(shape, entries),
+            (Self::Shape(_), Value::Null) => self.fit(&Value::Map(Arc::default())).map(Some),
             _ => Err(self.report_other(Self::of(value).as_ref())),
         }
     }
@@ -208,21 +206,41 @@ fn read_money(value: &Value) -> Result<MoneyAmount, Misfit> {
     }
 }
 
-fn fit_shape(shape: &ShapeMembers, entries: &Entries) -> Result<Value, Misfit> {
-    if let Some(name) = entries.keys().find(|name| !shape.contains_key(*name)) {
-        return Err(report_unknown(shape, name));
-    }
-    let mut fitted = Entries::new();
-    for (name, member) in shape {
-        match entries.get(name).filter(|value| !value.is_null()) {
-            Some(value) => drop(
-                fitted.insert(name.clone(), member.kind.fit(value).map_err(|misfit| misfit.below(name))?),
-            ),
-            None if member.is_optional => {}
-            None => return Err(Misfit::new("it is missing").below(name)),
+fn convert_list(kind: &DataType, items: &[Value]) -> Result<Option<Value>, Misfit> {
+    let mut changed: Option<Vec<Value>> = None;
+    for (index, item) in items.iter().enumerate() {
+        if let Some(item) = kind.convert(item).map_err(|misfit| misfit.below(&format!("[{index}]")))? {
+            changed.get_or_insert_with(|| items.to_vec())[index] = item;
         }
     }
-    Ok(Value::Map(Arc::new(fitted)))
+    Ok(changed.map(Value::from))
+}
+
+fn convert_shape(shape: &ShapeMembers, entries: &Entries) -> Result<Option<Value>, Misfit> {
+    // A misspelt member also leaves the right one missing, and is the better thing to report.
+    let find_unknown =
+        || entries.keys().find(|name| !shape.contains_key(*name)).map(|name| report_unknown(shape, name));
+    let refuse = |misfit: Misfit, name: &str| find_unknown().unwrap_or_else(|| misfit.below(name));
+    // Both are sorted by name, so one pass pairs them.
+    let (mut given, mut changed) = (entries.iter().peekable(), None::<Entries>);
+    for (name, member) in shape {
+        match given.next_if(|(key, _)| *key == name).map(|(_, value)| value) {
+            None if member.is_optional => {}
+            Some(Value::Null) if member.is_optional => {
+                changed.get_or_insert_with(|| entries.clone()).remove(name);
+            }
+            None | Some(Value::Null) => return Err(refuse(Misfit::new("it is missing"), name)),
+            Some(value) => {
+                if let Some(value) = member.kind.convert(value).map_err(|misfit| refuse(misfit, name))? {
+                    changed.get_or_insert_with(|| entries.clone()).insert(name.clone(), value);
+                }
+            }
+        }
+    }
+    match given.next() {
+        Some((name, _)) => Err(report_unknown(shape, name)),
+        None => Ok(changed.map(|entries| Value::Map(Arc::new(entries)))),
+    }
 }
 
 pub(super) fn report_unknown(shape: &ShapeMembers, name: &str) -> Misfit {

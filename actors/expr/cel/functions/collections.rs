@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncline_model::value::{SmolStr, Value};
+use syncline_model::value::{Entries, SmolStr, Value};
 
 use super::super::fault::{EvalFault, spend};
 use super::super::types::ParameterType::{Anything, List, Text};
@@ -52,12 +52,16 @@ fn flatten<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
 }
 
 fn merge<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
-    let mut all = BTreeMap::new();
+    let mut all = Entries::new();
     for (at, given) in args.given.iter().enumerate() {
         let value = given.clone().into_value()?;
         let entries = value.as_map().ok_or_else(|| args.type_fault(at, "two maps"))?;
         reserve(entries.len() * ITEM)?;
-        all.extend(entries.iter().map(|(key, value)| (key.clone(), value.clone())));
+        if all.is_empty() {
+            all.clone_from(entries);
+        } else {
+            all.extend(entries.iter().map(|(key, value)| (key.clone(), value.clone())));
+        }
     }
     Ok(Val::Made(Value::Map(all.into())))
 }
