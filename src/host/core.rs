@@ -221,6 +221,11 @@ impl Core {
         self.resting_bytes.load(Ordering::Acquire) > self.config.resident_bytes_max
     }
 
+    /// Returns true if the entities at rest take most of the memory that they may.
+    pub(super) fn is_memory_tight(&self) -> bool {
+        self.resting_bytes.load(Ordering::Acquire) > self.config.resident_bytes_max / 4 * 3
+    }
+
     pub(super) fn set_in_memory(&self, shard: ShardId, hot: usize) {
         self.hot[usize::from(shard.0)].store(hot, Ordering::Relaxed);
     }

@@ -30,6 +30,9 @@ pub(super) struct ShardActor;
 /// Maximum number of sweeps within the time after which an unused entity rests.
 const SWEEPS: u32 = 16;
 
+/// Entities come to rest this much sooner while memory is tight, because only those at rest are counted and evicted.
+const HASTE: u32 = 8;
+
 /// With more actors than this in a shard, an entity that was just loaded rests as soon as it has answered. Most of those get no second
 /// message soon, and their idle actors would take more memory than all states together.
 const MANY_ACTORS: usize = 4;
@@ -214,7 +217,8 @@ impl ShardState {
             table.deactivate(&id);
         }
         drop(table);
-        self.schedule_sweep(myself, self.core.config.rest_after.min(self.core.config.idle));
+        let rest_after = self.core.config.rest_after.min(self.core.config.idle);
+        self.schedule_sweep(myself, self.shorten(rest_after));
         Ok(())
     }
 
@@ -282,7 +286,8 @@ impl ShardState {
         let entity_table = self.entity_table.clone();
         let mut table = entity_table.lock();
         let (leaving, leaves_in) = table.find_idle_at_rest(idle);
-        let (resting, rests_in) = table.find_idle_hot(rest_after);
+        let patience = self.shorten(rest_after);
+        let (resting, rests_in) = table.find_idle_hot(patience);
         for id in &leaving {
             self.evict(&mut table, id);
         }
@@ -291,8 +296,12 @@ impl ShardState {
         }
         if table.count_in_memory() > 0 {
             // Handle several entities in one sweep, but run soon enough for those that become hot meanwhile.
-            self.schedule_sweep(myself, leaves_in.min(rests_in).clamp(rest_after / SWEEPS, rest_after));
+            self.schedule_sweep(myself, leaves_in.min(rests_in).clamp(rest_after / SWEEPS, patience));
         }
+    }
+
+    fn shorten(&self, rest_after: Duration) -> Duration {
+        if self.core.is_memory_tight() { rest_after / HASTE } else { rest_after }
     }
 
     fn schedule_sweep(&mut self, myself: &ActorRef<ShardMessage>, after: Duration) {

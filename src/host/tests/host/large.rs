@@ -71,6 +71,21 @@ async fn large_states_at_rest_stay_within_their_memory_and_small_ones_do_not_cou
 }
 
 #[tokio::test(start_paused = true)]
+async fn large_states_come_to_rest_sooner_while_memory_is_tight() {
+    let mut world = World::new();
+    world.config.resident_bytes_max = 1 << 20;
+    let host = start_host(&world, PROCESS).await;
+    for (keys, wait) in [(0..20, world.config.rest_after * 2), (20..40, world.config.rest_after / 2)] {
+        for key in keys {
+            let event = world.event(&key.to_string(), "1", "parcel.seen", "x".repeat(100_000).into());
+            host.deliver(event, Priority::OUTSIDE).await.unwrap();
+        }
+        tokio::time::sleep(wait).await;
+        assert_eq!(host.stats().resident, 5);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_command_of_another_entity_waits_for_room_instead_of_being_rejected() {
     let world = World::new();
     let host = start_host(&world, PROCESS).await;
