@@ -244,6 +244,7 @@ impl PageRecord<'_> {
             gift_cards: read_share("gift_cards")?,
             tips: read_share("tips")?,
             parts: self.read_all("parts", to_part)?.into(),
+            additions: self.read_all("additions", to_part)?.into(),
             credits: self.read_all("credits", to_credit)?,
             payments: self.read_all("payments", Self::to_payment)?,
             amount: self.to_taxed(total)?,

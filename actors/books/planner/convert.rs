@@ -8,7 +8,8 @@ use syncline_model::value::{SmolStr, Value};
 use super::books::{PostingKind, SaleBooks, SalePosting};
 use super::lines::{LineGroup, LineKind, NetAndTax, SaleLine, add_up};
 use super::sale::{
-    ErpView, FoundDocument, GoodsFate, GoodsWithdrawal, SaleFacts, SalePayment, SaleRefund, SaleShipment,
+    ErpView, FirstOrder, FoundDocument, GoodsFate, GoodsWithdrawal, SaleFacts, SalePayment, SaleRefund,
+    SaleShipment,
 };
 use super::{QuestionTopic, SalePlan};
 use crate::record::PageRecord;
@@ -127,6 +128,13 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
     let read_shipment = |one: &PageRecord<'_>| {
         Ok(SaleShipment { day: one.read_day("date")?, goods: read_lines(one, "goods", &total)? })
     };
+    let read_first = |first: &Value| {
+        let (first, places) = (to_record(first), lines.len()..);
+        let own = read_lines(&first, "lines", &total)?.into_iter().zip(places);
+        let lines = own.map(|(line, place)| SaleLine { place: Some(place), ..line }).collect();
+        Ok::<_, String>(FirstOrder { day: first.read_day("date")?, lines })
+    };
+    let (first, changed) = (facts.get("first").map(read_first).transpose()?, facts.read_day("changed_on")?);
     let is_unnamed = facts.is_set("incomplete") && facts.get("withdrawn").is_none();
     Ok(SaleFacts {
         reference: facts.read_text("reference"),
@@ -134,7 +142,9 @@ pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
         is_taxed: order.get("tax").is_some(),
         lines,
         placed,
-        changed: facts.read_day("changed_on")?,
+        changed,
+        edited: facts.read_optional("edited_on", PageRecord::read_day)?.unwrap_or(changed),
+        first,
         shipped: facts.read_optional("shipped_on", PageRecord::read_day)?,
         shipments: facts.read_all("shipments", read_shipment)?,
         prepaid: facts.read_optional("prepaid_on", PageRecord::read_day)?,
@@ -236,10 +246,12 @@ fn write_posting(posting: &SalePosting) -> Value {
 }
 
 /// Returns a line as an ERP gets it, with the text and the extra fields of the order's line that it stands for.
-fn write_order_line(line: &SaleLine, sale: &SaleFacts, order: &Value) -> Value {
-    let original = line.place.and_then(|place| order.get("lines")?.as_list()?.get(place)?.as_map());
+fn write_order_line(line: &SaleLine, sale: &SaleFacts, facts: &Value) -> Value {
+    let list_lines = |path| facts.path(path).and_then(Value::as_list).unwrap_or_default();
+    let mut stated = list_lines("order.lines").iter().chain(list_lines("first.lines"));
+    let original = line.place.and_then(|place| stated.nth(place)?.as_map());
     let mut members = original.cloned().unwrap_or_default();
-    let number = order.get("number").map(Value::to_plain_text).unwrap_or_default();
+    let number = facts.path("order.number").map(Value::to_plain_text).unwrap_or_default();
     members.entry("description".into()).or_insert_with(|| format!("Change of order {number}").into());
     members.remove("discount");
     members.extend(write_line(line).as_map().cloned().unwrap_or_default());
@@ -253,7 +265,7 @@ fn write_order_line(line: &SaleLine, sale: &SaleFacts, order: &Value) -> Value {
 }
 
 /// Returns the members in which the order of a document differs from the whole order; `None` for the first one, which has all of it.
-fn write_order(posting: &SalePosting, sale: &SaleFacts, order: &Value) -> Option<Value> {
+fn write_order(posting: &SalePosting, sale: &SaleFacts, facts: &Value) -> Option<Value> {
     let is_whole = posting.lines.len() == sale.lines.len()
         && (posting.lines.iter().zip(&sale.lines)).all(|(one, line)| {
             (one.place, one.quantity, one.amount) == (line.place, line.quantity, line.amount)
@@ -264,7 +276,7 @@ fn write_order(posting: &SalePosting, sale: &SaleFacts, order: &Value) -> Option
             ("date", Some(posting.day.to_string().into())),
             (
                 "lines",
-                Some(Value::list(posting.lines.iter().map(|line| write_order_line(line, sale, order)))),
+                Some(Value::list(posting.lines.iter().map(|line| write_order_line(line, sale, facts)))),
             ),
             ("tax", sale.is_taxed.then(|| sale.to_money(sum.tax).into())),
             ("total", Some(sale.to_money(sum.gross()).into())),
@@ -288,7 +300,7 @@ pub(super) fn write_plan(plan: &SalePlan, sale: &SaleFacts, facts: &Value) -> Va
     to_map([
         ("next", to_text(next)),
         ("postings", Some(Value::list(postings.iter().map(write_posting)))),
-        ("order", order.and_then(|posting| write_order(posting, sale, facts.get("order")?))),
+        ("order", order.and_then(|posting| write_order(posting, sale, facts))),
         ("topic", question.and_then(|one| to_text(to_word(&TOPICS, &one.topic)))),
         ("cause", question.and_then(|one| to_text(one.cause))),
         ("reason", question.and_then(|one| to_text(&one.reason))),

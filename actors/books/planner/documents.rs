@@ -109,7 +109,7 @@ impl SalePlanner<'_> {
 
     fn plan_edit(self, due: &DueLines) -> Option<SalePlan> {
         let Self { sale, books, .. } = self;
-        let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(due.day.unwrap_or(sale.changed)));
+        let (invoiced, day) = (books.list_invoiced(), self.follow_invoices(due.day.unwrap_or(sale.edited)));
         let by_hand = |why: &str| {
             let lines = due.lines.iter().cloned().chain(invoiced.iter().map(SaleLine::negate)).collect();
             let reason =

@@ -19,6 +19,9 @@ pub(super) struct SaleFacts {
     pub(super) lines: Vec<SaleLine>,
     pub(super) placed: Date,
     pub(super) changed: Date,
+    /// The day of its last edit.
+    pub(super) edited: Date,
+    pub(super) first: Option<FirstOrder>,
     /// The day from which nothing is left to ship.
     pub(super) shipped: Option<Date>,
     /// Empty if the source does not name their goods.
@@ -32,6 +35,14 @@ pub(super) struct SaleFacts {
     pub(super) withdrawals: Option<Vec<GoodsWithdrawal>>,
     /// The go-live, if the sale was placed before it.
     pub(super) since: Option<Date>,
+}
+
+/// An order as it was when it was first paid or wholly shipped, if it was edited since.
+#[derive(Debug)]
+pub(super) struct FirstOrder {
+    pub(super) day: Date,
+    /// Their places follow those of the present lines.
+    pub(super) lines: Vec<SaleLine>,
 }
 
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use rust_decimal::Decimal;
 use syncline_model::value::SmolStr;
 
 use super::books::{PostingKind, SalePosting};
-use super::difference::take_goods;
+use super::difference::{find_difference, take_goods};
 use super::goods::STOCK;
 use super::lines::{
     GoodsCount, SaleLine, count_goods, describe_goods, intersect, subtract, sum_groups, unite,
@@ -71,8 +71,24 @@ impl SalePlanner<'_> {
         self.reduce(order, subtract(&ordered, &unite(&wanted, &shipped)))
     }
 
+    /// Returns the order as it was before its edits, if that has no invoice yet. So reading it late gives the same documents and days.
+    fn find_first(self) -> Option<DueLines> {
+        let Self { sale, books, erp } = self;
+        let first = sale.first.as_ref().filter(|_| sale.is_taxed && !erp.ships && !books.is_invoiced())?;
+        find_difference(&sale.lines, &first.lines, &sale.total)?;
+        (sale.find_billing_day() == Some(first.day)).then(|| DueLines {
+            lines: first.lines.clone(),
+            edition: "first".into(),
+            day: Some(first.day),
+            is_part: true,
+        })
+    }
+
     pub(super) fn find_due(self) -> DueLines {
         let Self { sale, books, .. } = self;
+        if let Some(first) = self.find_first() {
+            return first;
+        }
         let whole =
             |day| DueLines { lines: sale.lines.clone(), edition: sale.edition.clone(), day, is_part: false };
         let whole_day = sale.find_whole_day();

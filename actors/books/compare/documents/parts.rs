@@ -1,4 +1,4 @@
-//! The invoices of a sale that are due before its last shipment: those of partial shipments, and that of a prepayment.
+//! The invoices of a sale that have days of their own: those of partial shipments, of a prepayment, and of later edits.
 
 use std::collections::BTreeMap;
 
@@ -34,22 +34,20 @@ impl SaleDocuments<'_> {
         self.inputs.find_billing(self.sale).into_iter().chain(prepaid).min_by_key(|time| time.day)
     }
 
-    /// Takes out the invoices for the shipments before `billed`. Returns their groups, and what they leave of the sale.
+    /// Takes out the invoices for the shipments before `billed`, and for the edits after it. Returns their groups, and what they leave of the sale.
     pub(super) fn take_parts(
         &self,
         documents: &mut Vec<usize>,
         billed: Option<FactTime>,
     ) -> (Vec<RecordGroup>, TaxedAmount) {
         let (sale, mut groups, mut rest) = (self.sale, Vec::new(), self.sale.amount.clone());
-        if sale.cancelled.is_some()
-            || documents.iter().any(|place| self.measure(&[*place]) == rest.total.amount)
-        {
-            return (groups, rest);
-        }
+        let is_whole = sale.cancelled.is_some()
+            || documents.iter().any(|place| self.measure(&[*place]) == rest.total.amount);
+        let is_edit = |day: Date| billed.is_some_and(|billed| day > billed.day);
+        let shipped =
+            sale.parts.iter().filter(|(time, _)| !is_whole && billed.is_none_or(|end| time.day < end.day));
         let mut days: BTreeMap<Date, (FactTime, Decimal)> = BTreeMap::new();
-        for (time, amount) in
-            sale.parts.iter().filter(|(time, _)| billed.is_none_or(|end| time.day < end.day))
-        {
+        for (time, amount) in shipped.chain(sale.additions.iter().filter(|(time, _)| is_edit(time.day))) {
             days.entry(time.day).or_insert((*time, Decimal::ZERO)).1 += amount;
         }
         // A part of a line is rounded once more.
@@ -66,6 +64,10 @@ impl SaleDocuments<'_> {
                 .extract_if(.., |place| counts(*place) && self.get_entry(*place).day == day)
                 .collect();
             let is_read = self.inputs.is_read(day);
+            // An order that is read after its edit may have it in its one invoice.
+            if found.is_empty() && is_edit(day) {
+                continue;
+            }
             if found.is_empty() && is_read {
                 let is_spare =
                     |place: usize| sale.parts.iter().all(|(time, _)| time.day != self.get_entry(place).day);
@@ -84,13 +86,17 @@ impl SaleDocuments<'_> {
                 lines.map(|line| (line.tax.as_ref().and_then(|tax| tax.rate), -line.amount.amount)).collect();
             let booked = TaxedAmount { taxes: fits(&found).then_some(taxes), ..amount.clone() };
             rest = add_up(&rest, [(&booked, Decimal::NEGATIVE_ONE)].into_iter());
+            // An exchange moves tax between rates, which its total does not show.
+            let amount = if is_edit(day) { booked } else { amount };
             if is_read {
                 let due = DueDocument { record: RecordKey::Sale(self.place), time, amount };
                 let group = self.build_group(FindingSubject::Order, &[&due], &found);
-                groups.push(RecordGroup {
-                    hint: Some("A part of the order was shipped on that day."),
-                    ..group
-                });
+                let hint = if is_edit(day) {
+                    "The order was edited on that day."
+                } else {
+                    "A part of the order was shipped on that day."
+                };
+                groups.push(RecordGroup { hint: Some(hint), ..group });
             }
         }
         (groups, rest)

@@ -650,3 +650,19 @@ fn a_documents_link_is_kept_whatever_it_ends_with() {
         assert_eq!(Company::new(&[], &[stray]).tie_out("2026-11").findings[0].documents[0].link, link);
     }
 }
+
+#[test]
+fn goods_that_an_edit_adds_count_in_the_month_of_that_edit() {
+    let additions = [json!({"at": "2026-12-02", "amount": euros(5_950)})];
+    let sale = [with(order("7", DAY, 15_000), &json!({"additions": additions}))];
+    let build = |day| {
+        Company::new(
+            &sale,
+            &[invoice("INV-7", "shop-7", DAY, 10_000), invoice("INV-8", "shop-7/2", day, 5_000)],
+        )
+    };
+    let right = build("2026-12-02");
+    assert_eq!((right.list_findings().len(), right.tie_out("2026-12").findings.len()), (0, 0));
+    assert_eq!(show_row(&right.tie_out("2026-12"), "revenue:EUR"), "50.00 50.00 equal");
+    assert_eq!(build("2026-12-09").list_findings().len(), 1);
+}

@@ -53,6 +53,8 @@ types:
     order: order
     changed_at: text           # sorts by time; an older report is ignored
     deal?: bool                # its system takes no money and moves no goods, as a CRM
+    edited_on?: moment         # of its last edit; without it, the day of `changed_at`
+    first?: first_order
     cancelled?: bool
     cancelled_on?: moment      # without it, the day of the first report that says so; likewise `shipped_on`
     shipped?: bool             # true once nothing is left to ship; absent if the system does not track shipping
@@ -65,6 +67,9 @@ types:
     since?: text               # the time of the go-live, if it was placed before it
     payments?: [payment]       # what the shop has taken itself, without what arrives on the bank statement
     refunds?: [refund]         # what it has paid back of that
+
+  # The lines that an order had when it was first paid or wholly shipped, if it was edited since, and the moment of that payment or shipment.
+  first_order: {date: date, at?: text, lines: [line]}
 
   # `date` is the day in the system's own zone. If the company has a zone, the day is that of the time `at` there.
   moment: {date: date, at?: text}

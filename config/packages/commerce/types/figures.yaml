@@ -45,6 +45,7 @@ types:
     tips?: money                       # and the part that is tips
     parts?: [{at: text, amount: money}]    # if it leaves in parts: the worth of each shipment, the first with all that is no goods.
                                            # Goods that come back unpaid and so lower the total are a negative part
+    additions?: [{at: text, amount: money}]    # what each edit has added to the total; zero for one that has not raised it
     credits?: [{id: text, at: text, amount: money, taxes?: [stated_tax], rates?: [number]}]    # what refunds take off the sale; positive
     payments?: [stated_payment]
     goods?: [{sku: text, quantity: number, at: text}]     # shipped; negative if they came back. Absent if the system does not know

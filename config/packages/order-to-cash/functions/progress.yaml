@@ -108,6 +108,8 @@ functions:
       edition: order.edition
       order: order.sale
       changed_on: "change_day(order.report, today)"
+      edited_on?: fact_day(order.report.edited_on)
+      first?: "with_days([order.report.first], since)[0]"
       shipped_on: "!has_left(order, has_role('warehouse')) ? null : has(order.report.shipped_on) ? planned_day(order.report.shipped_on, since) : shipping_day(order, today)"
       shipments: "has(order.report.shipments) && (has(order.report.order.tax) || is_billed_in_parts(order)) ? with_days(order.report.shipments, since) : null"
       prepaid_on?: order.prepaid_on

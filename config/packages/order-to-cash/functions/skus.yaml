@@ -6,14 +6,24 @@ functions:
     returns: order_report
     let:
       booked: "size(table('skus')) == 0 ? [] : flatten(books.map(one, default(one.lines, []).map(line, has(line.sku), line.sku)))"
-      skus: "size(table('skus')) == 0 ? [] : report.order.lines.map(line, has(line.sku) && !has(line.shop_sku) && !(line.sku in booked), line.sku)"
+      skus: "size(table('skus')) == 0 ? [] : (report.order.lines + default(report.first.lines, [])).map(line, is_shops(line, booked), line.sku)"
       known: "skus.filter(sku, lookup('skus', sku, 'erp_sku') != null)"
-      lines: "size(known) == 0 ? [] : report.order.lines.map(line, default(line.sku, '') in known ? merge(rename_goods([line], known)[0], {'shop_sku': line.sku}) : line)"
       changed:
+        first?: "size(known) == 0 || !has(report.first) ? null : merge(report.first, {'lines': rename_lines(report.first.lines, known)})"
         shipments?: "size(known) == 0 || !has(report.shipments) ? null : report.shipments.map(one, merge(one, {'goods': rename_goods(one.goods, known)}))"
         refunds?: "size(known) == 0 || !has(report.refunds) ? null : report.refunds.map(one, has(one.goods) ? merge(one, {'goods': rename_goods(one.goods, known)}) : one)"
         withdrawn?: "size(known) == 0 || !has(report.withdrawn) ? null : rename_goods(report.withdrawn, known)"
-    is: "size(known) == 0 ? report : merge(merge(report, changed), {'order': merge(report.order, {'lines': lines})})"
+    is: "size(known) == 0 ? report : merge(merge(report, changed), {'order': merge(report.order, {'lines': rename_lines(report.order.lines, known)})})"
+
+  is_shops:
+    takes: {line: line, booked: list}
+    returns: bool
+    is: "has(line.sku) && !has(line.shop_sku) && !(line.sku in booked)"
+
+  rename_lines:
+    takes: {lines: [line], skus: [text]}
+    returns: list
+    is: "lines.map(line, default(line.sku, '') in skus ? merge(rename_goods([line], skus)[0], {'shop_sku': line.sku}) : line)"
 
   rename_goods:
     takes: {goods: list, skus: [text]}

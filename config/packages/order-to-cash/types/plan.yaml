@@ -7,6 +7,8 @@ types:
     edition: text              # differs after each edit
     order: order
     changed_on: date
+    edited_on?: date
+    first?: first_order
     shipped_on?: date
     shipments?: [shipment]
     prepaid_on?: date          # of a transfer that has named it before it had an invoice

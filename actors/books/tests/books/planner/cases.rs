@@ -390,3 +390,27 @@ fn the_rest_of_a_deal_is_taken_off_or_added_by_a_person() {
     let question = "ask: was enlarged after a part had left: add 1 × MUG to sales order shop-7 in the ERP";
     assert_eq!(sale.edit(&[("MUG", 9, 90_000)]).report(&json!({})), [question]);
 }
+
+#[test]
+fn an_order_that_is_read_after_its_edit_gets_the_documents_and_days_of_one_that_is_read_at_once() {
+    let news = json!({"changed_on": "2026-12-30", "edited_on": LATER, "first": {"date": DAY, "lines": [line("MUG", 2, 10_000)]},
+        "payments": [pay("pi_1", 11_900)]});
+    let lines = [("CUP", 1, 5_000), ("MUG", 2, 10_000)];
+    let steps = Sale::new().edit(&lines).report(&news);
+    assert_eq!(
+        steps,
+        [
+            "invoice shop-7 2026-11-30 119.00",
+            "invoice shop-7/2 2026-12-02 59.50",
+            "payment 2026-11-30 119.00"
+        ]
+    );
+
+    let found = [find("invoice", "shop-7", "1", 10_000), find("invoice", "shop-7/2", "1", 5_000)];
+    let steps =
+        Sale::new().with_erp(&json!({"find_documents": true, "found": found})).edit(&lines).report(&news);
+    assert_eq!(
+        steps[..2],
+        ["known invoice shop-7 2026-11-30 119.00", "known invoice shop-7/2 2026-11-30 59.50"]
+    );
+}
