@@ -226,6 +226,16 @@ def test_goods_that_are_refunded_stay_in_stock_or_return_to_it(site):
         assert [line["product."]["code"] for line in notes] == ["MUG", "MUG", "BOOK"]
 
 
+@pytest.mark.parametrize("site", [odoo], ids=["odoo"], indirect=True)
+def test_goods_that_are_taken_off_an_older_order_neither_leave_nor_come_back(site):
+    sale = Sale(site, LAST_MONTH, MUG=3).pay()
+    sale.report("awaiting_shipment")
+    sale.refund("MUG", 1, "unsent").ship(TODAY).report("paid")
+    domain = [["sale_line_id.order_id.origin", "=", f"shop-{sale.number}"], ["state", "!=", "cancel"]]
+    moves = site.search("stock.move", domain, "picking_code", "state", "product_qty")
+    assert [(move["picking_code"], move["state"], move["product_qty"]) for move in moves] == [("outgoing", "done", 2)]
+
+
 def test_after_a_restore_nothing_is_booked_twice(site, tmp_path):
     site.node.run_program("store", "backup", tmp_path / "backup")
     sale = Sale(site, MUG=3)

@@ -314,11 +314,18 @@ functions:
     let:
       lines: "rows.filter(row, size(wanted.taxes) == 1 && row.tax_ids == wanted.taxes && odoo_id(row.tax_line_id) == null)"
       nets: "lines.map(row, row.amount_currency)"
-    is: >-
-      sum(nets) == 0 ? []
-      : cel.bind(shares, allocate(wanted.tax, nets.map(net, sum(nets) < 0 ? -net : net)), lines.transformList(i, row, [1, row.id, {'extra_tax_data': {
-        'currency_id': row.currency_id[0], 'price_unit': row.price_unit, 'quantity': row.quantity, 'discount': row.discount,
-        'manual_tax_amounts': {string(wanted.taxes[0]): {'tax_amount_currency': shares[i].amount}}}}]))
+      shares: "sum(nets) == 0 ? [] : allocate(wanted.tax, nets.map(net, sum(nets) < 0 ? -net : net))"
+    is: "shares.transformList(i, share, [1, lines[i].id, {'extra_tax_data': odoo_manual_tax(lines[i], wanted.taxes[0], share)}])"
+
+  odoo_manual_tax:
+    takes: {row: map, tax: number, amount: money}
+    returns: map
+    is:
+      currency_id: "row.currency_id[0]"
+      price_unit: row.price_unit
+      quantity: row.quantity
+      discount: row.discount
+      manual_tax_amounts: "{string(tax): {'tax_amount_currency': amount.amount}}"
 
   # The lines that credit a part, on the accounts that the invoice has it on.
   odoo_credit_lines:
@@ -453,9 +460,9 @@ functions:
       returns: >-
         index_by(moves.filter(move, odoo_id(move.origin_returned_move_id) != null)
         .map(move, {'of': move.origin_returned_move_id[0], 'quantity': move.state == 'done' ? move[moved] : move.product_uom_qty}), 'of')
+      sent: "moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"
     is: >-
-      moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing').map(move, {
-      'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
+      sent.map(move, {'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
       'quantity': round(move[moved] - sum(default(returns[string(move.id)], []).map(one, one.quantity)), 6)}).filter(one, one.quantity > 0)
 
   # The same, as far as it is needed for `wanted` of each product to be back.
@@ -493,3 +500,47 @@ functions:
       carrier: "odoo_id(default(transfer.carrier_id, false)) == null ? null : transfer.carrier_id[1]"
       tracking: "or_null(default(transfer.carrier_tracking_ref, null))"
       goods: "moves.map(move, skus[string(move.product_id[0])] != null, {'sku': skus[string(move.product_id[0])], 'quantity': move[odoo_names().moved]})"
+
+  odoo_receivable:
+    takes: {row: map}
+    returns: map
+    is:
+      id: row.id
+      move: "row.move_id[0]"
+      account: "row.account_id[0]"
+      partner: "row.partner_id[0]"
+      currency_id: "row.currency_id[0]"
+      balance: row.balance
+      matches: "row.matched_debit_ids + row.matched_credit_ids"
+      amount: "odoo_money(row.amount_currency, row.currency_id[1])"
+      open: "odoo_money(row.amount_residual_currency, row.currency_id[1])"
+
+  odoo_rate_values:
+    takes: {rate: map, tax_ids: any, accounts: any}
+    returns: map
+    is:
+      rate: rate.rate
+      tax_ids: tax_ids
+      any_rate: "rate.row.rate == '*' || rate.rate.contains(' ')"
+      account_id: "has(rate.row.account) ? accounts[rate.row.account][0].id : null"
+
+  # `whole` has the lines of the sales order of which a part is invoiced, by product.
+  odoo_line_of_product:
+    takes: {id: number, whole: any}
+    returns: map
+    is:
+      product_id: id
+      sale_line: "default(whole[string(id)][0].id, null)"
+
+  odoo_line_of_sale:
+    takes: {row: map}
+    returns: map
+    is:
+      product_id: "row.product_id[0]"
+      tax_ids: "row[odoo_names().sale_taxes]"
+      sale_line: row.id
+
+  odoo_open_invoices:
+    takes: {currency: text}
+    returns: list
+    is: "[['move_type', '=', 'out_invoice'], ['state', '=', 'posted'], ['currency_id.name', '=', currency], ['amount_residual', '>', 0]]"

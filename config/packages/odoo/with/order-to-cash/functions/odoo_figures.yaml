@@ -205,10 +205,13 @@ functions:
         move.move_type in ['out_invoice', 'out_receipt'] ? 'invoice' : move.move_type == 'out_refund' ? 'credit_note'
         : move.journal_id[0] == books.exchange_journal && items.exists(item, item.is_exchange) ? 'exchange' : 'other'
       lines: "flatten(items.map(item, size(item.matches) == 0 ? [item.line] : odoo_split_item(item, kind, matches)))"
-    is: >-
-      merge(odoo_heading(move, items, details, labels), {'kind': kind, 'void': move.state == 'posted' ? null : true,
-      'corrects': move.reversed_entry_id == false ? null : string(move.reversed_entry_id[0]), 'turnover': sum(items.map(item, item.turnover)),
-      'lines': move.statement_line_id == false ? lines : odoo_net_statement(lines)})
+      content:
+        kind: kind
+        void: "move.state == 'posted' ? null : true"
+        corrects: "move.reversed_entry_id == false ? null : string(move.reversed_entry_id[0])"
+        turnover: "sum(items.map(item, item.turnover))"
+        lines: "move.statement_line_id == false ? lines : odoo_net_statement(lines)"
+    is: "merge(odoo_heading(move, items, details, labels), content)"
 
   # An entry is one open item. If it is open in further currencies, each of these has an id of its own.
   odoo_open_items:
@@ -232,3 +235,11 @@ functions:
       references: "odoo_texts(texts + [row.origin])"
       sku: "default(or_null(product.default_code), row.product_id[1])"
       quantity: "round(row.location_dest_usage == 'customer' ? quantity : -quantity, 6)"
+
+  # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
+  odoo_entry_domain:
+    takes: {books: map}
+    returns: list
+    is: >-
+      ['|', ['move_type', 'in', odoo_sales_types()], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
+      '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']], ['line_ids.account_id', 'in', keys(books.accounts).map(id, int(id))]]

@@ -13,17 +13,18 @@ functions:
   odoo_check_invoice_hooks:
     takes: {order: order}
     returns: text
-    is: >-
-      odoo_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
-      ['invoice_origin', 'move_type', 'partner_id', 'commercial_partner_id', 'company_id', 'currency_id', 'invoice_currency_rate',
-       'invoice_line_ids', 'line_ids', 'tax_totals', 'invoice_cash_rounding_id', 'state', 'posted_before', 'invoice_date', 'date',
-       'amount_untaxed', 'amount_tax', 'amount_total'])
+    let:
+      heading: "['invoice_origin', 'move_type', 'partner_id', 'commercial_partner_id', 'company_id', 'state', 'posted_before', 'invoice_date', 'date']"
+      amounts: >-
+        ['currency_id', 'invoice_currency_rate', 'invoice_line_ids', 'line_ids', 'tax_totals', 'invoice_cash_rounding_id', 'amount_untaxed', 'amount_tax',
+        'amount_total']
+    is: "odoo_check_line_hook(order) + check_hook('invoice_values', invoice_values(order), heading + amounts)"
 
   odoo_check_line_hook:
     takes: {order: order}
     returns: text
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order),
-      ['product_id', 'quantity', 'product_uom_qty', 'product_uom', 'product_uom_id', 'price_unit', 'discount', 'tax_id', 'tax_ids',
-       'price_subtotal', 'price_total', 'balance', 'debit', 'credit', 'amount_currency', 'currency_id', 'partner_id', 'company_id',
-       'display_type', 'order_id', 'move_id', 'sale_line_ids']))).join('')
+    let:
+      goods: "['product_id', 'quantity', 'product_uom_qty', 'product_uom', 'product_uom_id', 'display_type']"
+      amounts: "['price_unit', 'discount', 'tax_id', 'tax_ids', 'price_subtotal', 'price_total', 'balance', 'debit', 'credit', 'amount_currency']"
+      links: "['currency_id', 'partner_id', 'company_id', 'order_id', 'move_id', 'sale_line_ids']"
+    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), goods + amounts + links))).join('')"

@@ -146,13 +146,8 @@ operations:
   read_entry_figures:
     steps:
       books: {result: input.cursor.books}
-      # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
       wanted:
-        result: >-
-          [['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until],
-           '|', ['move_type', 'in', odoo_sales_types()], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
-           '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']],
-           ['line_ids.account_id', 'in', keys(steps.books.accounts).map(id, int(id))]]
+        result: "[['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until]] + odoo_entry_domain(steps.books)"
       ids:
         when: has(input.since)
         call: search

@@ -49,14 +49,15 @@ operations:
         call: confirm_customer
         with: {kind: "input.type == 'out_invoice' ? 'invoice' : 'credit note'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
       is_posted: {result: "default(steps.found.row.posted_before, false)"}
+      is_part: {result: "default(input.is_part, false)"}
       period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
       resolved:
         when: "!steps.is_posted"
         call: resolve_lines
         with:
           order: input.order
-          sales_order_id?: "default(input.is_part, false) ? null : input.sales_order_id"
-          part_of?: "default(input.is_part, false) ? input.sales_order_id : null"
+          sales_order_id?: "steps.is_part ? null : input.sales_order_id"
+          part_of?: "steps.is_part ? input.sales_order_id : null"
           hint?: input.hint
       terms: {when: "steps.found.row == null && has(input.order.terms)", call: find_terms, with: {name: input.order.terms}}
       currency:
@@ -194,10 +195,7 @@ operations:
              'matched_debit_ids', 'matched_credit_ids']
           order: "'date_maturity, id'"
     result:
-      items: >-
-        steps.found.rows.map(row, {'id': row.id, 'move': row.move_id[0], 'account': row.account_id[0], 'partner': row.partner_id[0],
-        'currency_id': row.currency_id[0], 'balance': row.balance, 'matches': row.matched_debit_ids + row.matched_credit_ids,
-        'amount': odoo_money(row.amount_currency, row.currency_id[1]), 'open': odoo_money(row.amount_residual_currency, row.currency_id[1])})
+      items: "steps.found.rows.map(row, odoo_receivable(row))"
 
   # Posts a payment, which goes out if `amount` is negative, and reconciles it with what is open of `document_id`.
   # The rest stays on the customer's account.

@@ -176,14 +176,12 @@ operations:
         result: "index_by(result.rows.map(row, {'id': row.id, 'product': row.product_id[0]}), 'product')"
       by_rate:
         result: >-
-          index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, {
-            'rate': one.rate, 'tax_ids': steps.taxes == null ? null : steps.taxes.ids[i], 'any_rate': one.row.rate == '*' || one.rate.contains(' '),
-            'account_id': has(one.row.account) ? steps.accounts[one.row.account][0].id : null}), 'rate')
+          index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, odoo_rate_values(one,
+          steps.taxes == null ? null : steps.taxes.ids[i], steps.accounts)), 'rate')
     result:
       lines: >-
-        cel.bind(taxes, odoo_names().sale_taxes, steps.lines.transformList(i, line, merge(merge(line, steps.by_rate[line.rate][0]),
-        steps.sold == null ? {'product_id': steps.products[line.code][0].id, 'sale_line': default(steps.whole[string(steps.products[line.code][0].id)][0].id, null)}
-        : {'product_id': steps.sold.rows[i].product_id[0], 'tax_ids': steps.sold.rows[i][taxes], 'sale_line': steps.sold.rows[i].id})))
+        steps.lines.transformList(i, line, merge(merge(line, steps.by_rate[line.rate][0]), steps.sold == null
+        ? odoo_line_of_product(steps.products[line.code][0].id, steps.whole) : odoo_line_of_sale(steps.sold.rows[i])))
 
   # Returns a list of taxes for each row of odoo_taxes.csv. It is empty if the row has no code.
   find_taxes:

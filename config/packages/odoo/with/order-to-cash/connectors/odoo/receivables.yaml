@@ -224,7 +224,7 @@ operations:
       documents: >-
         (default(steps.sales, []) + steps.invoices.rows.filter(row, row.posted_before)).map(row, odoo_found(row))
         .filter(one, !is_other_source(one.reference, input.reference, input.number))
-      customer_id?: "size(default(steps.buyer.best, [])) == 1 ? string(steps.buyer.best[0][0]) : null"
+      customer_id?: "size(steps.buyer.best) == 1 ? string(steps.buyer.best[0][0]) : null"
       hint: {is_new: "size(default(steps.sales, []) + steps.invoices.rows) == 0", customer?: steps.buyer.customer}
 
   find_invoices:
@@ -247,8 +247,7 @@ operations:
         with:
           model: "'account.move'"
           domain: >-
-            [['move_type', '=', 'out_invoice'], ['state', '=', 'posted'], ['currency_id.name', '=', input.amount.currency], ['amount_residual', '>', 0]]
-            + flatten(default(input.endings, []).map(end, ['|', ['name', '=like', '%' + end]]))
+            odoo_open_invoices(input.amount.currency) + flatten(default(input.endings, []).map(end, ['|', ['name', '=like', '%' + end]]))
             + ['&', ['amount_residual', '>', input.amount.amount - 0.0001], ['amount_residual', '<', input.amount.amount + 0.0001]]
           fields: "['name', 'invoice_partner_display_name', 'amount_residual', 'currency_id']"
           limit: 200
@@ -285,7 +284,7 @@ operations:
       booked:
         call: book_money
         with: "merge(input, has(input.invoice_id) ? {'document_id': input.invoice_id} : {})"
-    result: {id: steps.booked.id, hint?: "default(input.hint.is_new, false) ? {'is_new': true} : null"}
+    result: {id: steps.booked.id, hint?: "input.hint.is_new ? {'is_new': true} : null"}
 
   # Cancels the payment. Before version 18, only its reset to draft takes it off the invoice.
   reverse_payment:

@@ -140,10 +140,16 @@ operations:
         expect:
           - that: "steps.cuts.all(cut, cut.keeps >= cut.line.qty_delivered)"
             else: "'the goods of ' + steps.order.number + ' are delivered in Odoo'"
+      promised: {when: "size(steps.cuts) > 0", call: search, with: {model: "'sale.order'", domain: "[['id', '=', int(input.id)]]", fields: "['commitment_date']"}}
+      # Odoo lowers only a move with the deadline that the order has now, and else adds a return (`_prepare_merge_moves_distinct_fields` in
+      # stock_move.py). They differ once the order has been given its own day. Writing the promised date, even as it is, renews them.
       unlocked:
-        when: "size(steps.cuts) > 0 && odoo_version() >= 17"
+        when: "size(steps.cuts) > 0"
         call: write
-        with: {model: "'sale.order'", ids: "[int(input.id)]", values: {locked: false}}
+        with:
+          model: "'sale.order'"
+          ids: "[int(input.id)]"
+          values: "merge({'commitment_date': steps.promised.rows[0].commitment_date}, odoo_version() >= 17 ? {'locked': false} : {})"
       lowered:
         when: "size(steps.cuts) > 0"
         call: write
