@@ -31,6 +31,12 @@ hooks:
     takes: {raw: vendure_raw_order}
     returns?: order_extra
     default: "null"
+  vat_number:
+    about: The buyer's VAT number, from one of the `customFields` that `order_fields` names. Reverse charge needs it.
+    with: order-to-cash
+    takes: {raw: vendure_raw_order}
+    returns?: text
+    default: "null"
   line_extra:
     about: The extra fields of a line with a product. `raw` has its `sku`, and the `customFields` that `line_fields` names.
     with: order-to-cash
@@ -49,3 +55,8 @@ changes:
       modification is booked, and a negative surcharge is credited at its own tax rate.
   - version: 2
     note: It can be sent shipments and stock.
+  - version: 2
+    fixes: money
+    note: >-
+      A bare refund after cancelled goods has their tax, and an edit has its own day also if it is read late. Payment methods can be marked
+      `carrier`, for cash on delivery.

@@ -36,9 +36,24 @@ functions:
   vendure_changed_at:
     takes: {order: vendure_order}
     returns: time
+    let:
+      records: "[order] + order.payments + order.fulfillments + flatten(order.payments.map(payment, payment.refunds))"
     is: >-
-      parse_time(math.greatest(([order] + order.payments + order.fulfillments + flatten(order.payments.map(payment, payment.refunds)))
-      .map(record, format_time(timestamp(record.updatedAt), 'epoch_ms'))), 'epoch_ms')
+      parse_time(math.greatest((records.map(one, one.updatedAt) + vendure_modified_at(order)).map(time, format_time(timestamp(time), 'epoch_ms'))),
+      'epoch_ms')
+
+  vendure_modified_at:
+    takes: {order: map}
+    returns: [text]
+    is: "default(order.modifications, []).map(one, has(one.createdAt), one.createdAt)"
+
+  # The times at which goods were cancelled or taken off, all or those of one line.
+  vendure_cancelled_at:
+    takes: {order: vendure_order, line?: text}
+    returns: [text]
+    is: >-
+      default(order.history.items, []).map(entry, has(entry.createdAt) && (line == null || entry.data.lines.exists(part, string(part.orderLineId) == line)),
+      entry.createdAt)
 
   vendure_is_old:
     takes: {time: text}
@@ -51,7 +66,7 @@ functions:
     returns: bool
     let:
       records: "order.payments + flatten(order.payments.map(payment, payment.refunds)) + order.lines.filter(line, line.quantity < line.orderPlacedQuantity)"
-    is: "([order.orderPlacedAt] + records.map(one, one.updatedAt) + order.fulfillments.map(one, one.createdAt)).exists(time, !vendure_is_old(time))"
+    is: "([order.orderPlacedAt] + records.map(one, one.updatedAt) + order.fulfillments.map(one, one.createdAt) + vendure_modified_at(order)).exists(time, !vendure_is_old(time))"
 
   # Where a pass over the orders goes on after a page.
   vendure_next_place:
@@ -68,10 +83,19 @@ functions:
   vendure_address:
     takes: {address?: vendure_address}
     returns?: address
-    is: >-
-      or_null(default(address.streetLine1, null)) == null ? null : {'name': coalesce(or_null(address.company), or_null(address.fullName), null),
-      'street': address.streetLine1, 'street2': or_null(address.streetLine2), 'city': or_null(address.city), 'region': or_null(address.province),
-      'postal_code': or_null(address.postalCode), 'country': or_null(address.countryCode)}
+    is: "or_null(default(address.streetLine1, null)) == null ? null : vendure_filled_address(address)"
+
+  vendure_filled_address:
+    takes: {address: vendure_address}
+    returns: address
+    is:
+      name: "coalesce(or_null(address.company), or_null(address.fullName), null)"
+      street: address.streetLine1
+      street2: or_null(address.streetLine2)
+      city: or_null(address.city)
+      region: or_null(address.province)
+      postal_code: or_null(address.postalCode)
+      country: or_null(address.countryCode)
 
   # Vendure keeps a customer for a guest too, without a user. Its id counts only for the customer sync. A deleted customer is null.
   vendure_customer:
@@ -87,6 +111,7 @@ functions:
       id: "has_account && !is_firm ? default(order.customer.id, null) : null"
       company?: "is_firm ? true : null"
       email: "default(order.customer.emailAddress, null)"
+      tax_id?: or_null(vat_number(vendure_raw_order(order)))
       address: address
       name: >-
         coalesce(firm,
@@ -121,8 +146,18 @@ functions:
       gone: "flatten(default(order.history.items, []).map(entry, entry.data.lines))"
       by_line: "index_by(gone.map(part, {'id': string(part.orderLineId), 'quantity': part.quantity}), 'id')"
     is: >-
-      size(gone) == 0 ? order : merge(order, {'lines': order.lines.map(line, merge(line, {'orderPlacedQuantity':
+      size(gone) == 0 ? order : merge(order, {'lines': order.lines.map(line, merge(line, {'first': line.orderPlacedQuantity, 'orderPlacedQuantity':
       math.greatest(line.orderPlacedQuantity, line.quantity + sum(default(by_line[line.id], []).map(part, part.quantity)))}))})
+
+  # A modification that lowers the price has a refund even if the payment is only authorized, and so no money has moved.
+  vendure_without_idle_refunds:
+    takes: {order: map}
+    returns: map
+    let:
+      ids: "order.modifications.map(change, default(change.refund, null) != null, change.refund.id)"
+    is: >-
+      size(ids) == 0 ? order : merge(order, {'payments': order.payments.map(one, one.state != 'Authorized' ? one
+      : merge(one, {'refunds': one.refunds.filter(refund, !(refund.id in ids))}))})
 
   vendure_ordered:
     takes: {line: vendure_order_line}
@@ -144,9 +179,13 @@ functions:
     takes: {order: vendure_order}
     returns: vendure_order
     is: >-
-      order.state == 'Cancelled' || !vendure_is_reduced(order) || order.payments.exists(payment,
-        payment.state == 'Settled' && !vendure_is_by_bank(payment) || payment.refunds.exists(refund, refund.state == 'Settled')) ? order
+      order.state == 'Cancelled' || !vendure_is_reduced(order) || order.payments.exists(payment, vendure_has_moved_money(payment)) ? order
       : merge(order, {'lines': order.lines.map(line, merge(line, {'orderPlacedQuantity': line.quantity})), 'modifications': []})
+
+  vendure_has_moved_money:
+    takes: {payment: vendure_payment}
+    returns: bool
+    is: "payment.state == 'Settled' && !vendure_is_by_bank(payment) || payment.refunds.exists(refund, refund.state == 'Settled')"
 
   # A product's line as it was ordered. `open` marks one whose discount is not known exactly.
   vendure_item:
@@ -191,10 +230,11 @@ functions:
       any_gone: "items.exists(item, item.open && item.gone)"
       weights: "items.map(item, item.open && item.gone == any_gone ? item.gross : 0)"
       rounding: "sum(items.map(item, item.open ? item.quantity : 0))"
+      stays: "missing == 0 || sum(weights) == 0 || missing > rounding || -missing > (any_gone ? sum(weights) : rounding)"
+      shares: "stays ? items.map(item, 0) : vendure_split(missing, weights)"
     is: >-
-      missing == 0 || sum(weights) == 0 || missing > rounding || -missing > (any_gone ? sum(weights) : rounding) ? items
-      : cel.bind(shares, vendure_split(missing, weights), items.transformList(i, item, shares[i] == 0 ? item
-        : merge(item, {'gross': item.gross + shares[i], 'net': vendure_net(item.gross + shares[i], item.rate)})))
+      shares.transformList(i, share, share == 0 ? items[i] : merge(items[i], {'gross': items[i].gross + share, 'net': vendure_net(items[i].gross
+      + share, items[i].rate)}))
 
   # Splits a whole number; any currency without decimals would do.
   vendure_split:
@@ -232,7 +272,24 @@ functions:
     returns: [vendure_share]
     let:
       parts: "vendure_split(gross, shares.map(share, share.gross))"
-    is: "shares.transformList(i, share, parts[i] != 0, {'rate': share.rate, 'quantity': 1, 'gross': parts[i], 'net': vendure_net(parts[i], share.rate)})"
+    is: "shares.transformList(i, share, parts[i] != 0, {'rate': share.rate, 'quantity': 1, 'gross': parts[i], 'net': vendure_part_net(share, parts[i])})"
+
+  vendure_part_net:
+    takes: {share: vendure_share, gross: number}
+    returns: number
+    is: "gross == share.gross ? round(share.net, 0) : vendure_net(gross, share.rate)"
+
+  # What a modification has taken off, less its refund. The tax of the two adds up to that of the goods.
+  vendure_unrefunded:
+    takes: {change: vendure_modification, order: vendure_order}
+    returns: [vendure_share]
+    let:
+      off: vendure_taken_off(change, order)
+      refunded: "-math.least(change.priceChange, 0)"
+      parts: "round(sum(off.map(share, share.gross)), 0) <= refunded ? [] : vendure_split(refunded, off.map(share, share.gross))"
+    is: >-
+      parts.transformList(i, part, part != off[i].gross,
+      {'rate': off[i].rate, 'quantity': 1, 'gross': off[i].gross - part, 'net': off[i].net - vendure_part_net(off[i], part)})
 
   # What a modification takes off and does not refund has paid for what it adds. Empty unless that explains the total.
   vendure_set_off:
@@ -240,9 +297,7 @@ functions:
     returns: [vendure_item]
     let:
       excess: "sum(items.map(item, item.gross)) - vendure_total(order)"
-      shares: >-
-        excess <= 0 ? [] : flatten(order.modifications.map(change, cel.bind(off, vendure_taken_off(change, order),
-        cel.bind(kept, round(sum(off.map(share, share.gross)), 0) + math.least(change.priceChange, 0), kept <= 0 ? [] : vendure_scale(off, kept)))))
+      shares: "excess <= 0 ? [] : flatten(order.modifications.map(change, vendure_unrefunded(change, order)))"
     is: >-
       size(shares) == 0 || abs(sum(shares.map(share, share.gross)) - excess) > sum(items.map(item, item.quantity)) ? []
       : vendure_scale(shares, excess).map(share,
@@ -294,11 +349,12 @@ functions:
     returns: number
     let:
       valid: "order.payments.filter(payment, payment.state in ['Authorized', 'Settled'])"
+      arranged: >-
+        order.state != 'ArrangingAdditionalPayment' ? 0 : order.totalWithTax + sum(flatten(valid.map(payment, payment.refunds)).map(refund,
+        refund.state == 'Settled', refund.total))
     is: >-
-      !vendure_is_reduced(order) ? order.totalWithTax
-      : size(valid) == 0 ? last(order.payments.filter(payment, payment.state == 'Cancelled')).amount
-      : math.greatest(sum(valid.map(payment, payment.amount)), order.state != 'ArrangingAdditionalPayment' ? 0
-        : order.totalWithTax + sum(flatten(valid.map(payment, payment.refunds)).map(refund, refund.state == 'Settled', refund.total)))
+      !vendure_is_reduced(order) ? order.totalWithTax : size(valid) == 0 ? last(order.payments.filter(payment, payment.state == 'Cancelled')).amount
+      : math.greatest(sum(valid.map(payment, payment.amount)), arranged)
 
   vendure_line:
     takes: {item: vendure_item, order: vendure_order}
@@ -357,7 +413,7 @@ functions:
     let:
       sent: "math.least(vendure_ordered(line), sum(default(vendure_sent(order)[line.id], []).map(part, part.quantity)))"
       counts: "{'unsent': vendure_ordered(line) - math.greatest(sent, line.quantity), 'returned': order.state == 'Cancelled' ? 0 : sent - line.quantity}"
-      when: "vendure_latest([default(line.updatedAt, order.updatedAt)])"
+      when: "default(vendure_latest(vendure_cancelled_at(order, line.id)), vendure_latest([default(line.updatedAt, order.updatedAt)]))"
     is: "keys(counts).map(fate, counts[fate] > 0, merge(when, {'sku': line.productVariant.sku.trim(), 'quantity': counts[fate], 'fate': fate}))"
 
   vendure_is_incomplete:
@@ -369,13 +425,31 @@ functions:
   vendure_is_by_bank:
     takes: {payment: vendure_payment}
     returns: bool
-    is: "{'bank': true, 'shop': false}[lookup('vendure_payment_methods', payment.method, 'arrives')]"
+    is: "{'bank': true, 'carrier': true, 'shop': false}[lookup('vendure_payment_methods', payment.method, 'arrives')]"
 
   # Stripe's id where the record has it, so that Stripe's own report is the same payment or refund.
   vendure_id:
     takes: {record: {id: text, transactionId?: text}, prefix: text}
     returns: text
     is: "default(record.transactionId, '').startsWith(prefix) ? record.transactionId : system_name() + '-' + record.id"
+
+  # True if the shop or a carrier gets this money from the customer, and we do not have it yet.
+  vendure_is_collected:
+    takes: {payment: vendure_payment}
+    returns: bool
+    is: "payment.state in default({'shop': ['Authorized'], 'carrier': ['Authorized', 'Settled']}[vendure_route(payment.method)], [])"
+
+  vendure_taken:
+    takes: {payment: vendure_payment, order: vendure_order}
+    returns: payment
+    let:
+      id: "vendure_id(payment, 'pi_')"
+    is:
+      id: id
+      date: vendure_date(payment.updatedAt)
+      at: payment.updatedAt
+      amount: "vendure_money(payment.amount, order)"
+      provider: "id.startsWith('pi_') ? 'stripe' : payment.method.lower()"
 
   vendure_refund:
     takes: {refund: vendure_refund, payment: vendure_payment, order: vendure_order}
@@ -385,7 +459,8 @@ functions:
       guesses: >-
         (size(off) == 0 || sum(off.map(share, share.gross)) < refund.total || refund.shipping != 0 ? [] : [vendure_scale(off, refund.total)])
         + vendure_refund_lines(refund, order).map(lines, vendure_refunded(merge(refund, {'lines': lines}), order))
-      items: "last([null] + guesses.filter(items, vendure_refund_parts(refund, order, items) != null))"
+      exact: "guesses.filter(items, vendure_refund_parts(refund, order, items) != null)"
+      items: "size(exact) > 0 ? last(exact) : size(refund.lines) > 0 || refund.shipping != 0 || order.state == 'Cancelled' ? null : vendure_awaited(refund, order)"
     is:
       id: "vendure_id(refund, 're_')"
       date: vendure_date(refund.updatedAt)
@@ -403,11 +478,51 @@ functions:
   vendure_refund_lines:
     takes: {refund: vendure_refund, order: vendure_order}
     returns: [[vendure_quantity]]
+    let:
+      gone: "order.lines.map(line, line.quantity < line.orderPlacedQuantity, {'orderLineId': line.id, 'quantity': line.orderPlacedQuantity - line.quantity})"
     is: >-
-      size(refund.lines) > 0 || refund.shipping != 0 ? [refund.lines]
-      : cel.bind(gone, order.lines.map(line, line.quantity < line.orderPlacedQuantity,
-        {'orderLineId': line.id, 'quantity': line.orderPlacedQuantity - line.quantity}),
-      order.state == 'Cancelled' || size(gone) == 0 ? [] : gone.transformList(i, line, i < 10, [line]) + [gone])
+      size(refund.lines) > 0 || refund.shipping != 0 ? [refund.lines] : order.state == 'Cancelled' || size(gone) == 0 ? []
+      : gone.transformList(i, line, i < 10, [line]) + [gone]
+
+  # A refund of a bare amount is for the goods that were cancelled until an hour after it, as far as earlier refunds have left any: the
+  # newest first, and then for shipping. Null if there are none, or if it is more than that.
+  vendure_awaited:
+    takes: {refund: vendure_refund, order: vendure_order}
+    returns?: [vendure_share]
+    let:
+      entries: "default(order.history.items, []).filter(one, has(one.createdAt) && timestamp(one.createdAt) <= timestamp(refund.updatedAt) + duration('1h'))"
+      goods: >-
+        size(entries) == 0 ? [] : vendure_shares(flatten(entries.map(one, one.data.lines)).map(part, merge(part, {'orderLineId': string(part.orderLineId)})),
+        order).reverse()
+      since: "size(entries) == 0 ? timestamp(refund.updatedAt) : timestamp(entries[0].createdAt) - duration('1h')"
+      earlier: >-
+        flatten(order.payments.map(one, one.refunds)).filter(one, one.state == 'Settled' && timestamp(one.updatedAt) >= since
+        && vendure_is_before(one, refund))
+      left: "sum(goods.map(share, round(share.gross, 0))) - sum(earlier.map(one, one.total))"
+      taken: "take_quantities(goods.map(share, round(share.gross, 0)), math.greatest(0, math.least(left, refund.total)))"
+      rest: "refund.total - sum(taken)"
+      shipping: vendure_shipping(order)
+    is: >-
+      left <= 0 || rest > sum(shipping.map(item, item.gross)) ? null : goods.transformList(i, share, taken[i] > 0, vendure_portion(share, taken[i]))
+      + (rest == 0 ? [] : vendure_refunded(merge(refund, {'shipping': rest}), order))
+
+  vendure_is_before:
+    takes: {one: vendure_refund, other: vendure_refund}
+    returns: bool
+    is: "timestamp(one.updatedAt) < timestamp(other.updatedAt) || one.updatedAt == other.updatedAt && pad(one.id, 40, '0') < pad(other.id, 40, '0')"
+
+  # It names the goods if it comes nearer to the price of some than to that of none.
+  vendure_portion:
+    takes: {share: vendure_share, gross: number}
+    returns: vendure_share
+    let:
+      pieces: "round(share.quantity * gross / share.gross, 0)"
+    is:
+      sku: "pieces > 0 ? default(share.sku, null) : null"
+      rate: share.rate
+      quantity: "math.greatest(pieces, 1)"
+      gross: gross
+      net: "vendure_part_net(share, gross)"
 
   # Goods at what was paid for them.
   vendure_shares:
@@ -445,3 +560,47 @@ functions:
     is: >-
       size(shares) == 0 ? null : groups.transformList(i, group, cel.bind(net, round(shares[i] * group.net / group.gross, 0),
         {'tax_rate': group.rate, 'shipping': group.shipping, 'net': vendure_money(net, order), 'tax': vendure_money(shares[i] - net, order)}))
+
+  # The times of its edits. Goods that are cancelled count as one only if no money has moved.
+  vendure_edits:
+    takes: {order: vendure_order}
+    returns: [text]
+    is: "vendure_modified_at(order) + (vendure_is_reduced(order) && !vendure_is_reduced(vendure_edited(order)) ? vendure_cancelled_at(order, null) : [])"
+
+  # Null unless it was paid, or shipped in one piece, before its first edit, and its lines add up to what its first payment is made out for.
+  vendure_first:
+    takes: {order: vendure_order}
+    returns?: first_order
+    let:
+      edits: "vendure_edits(order).map(time, timestamp(time))"
+      placed: "sum(order.lines.map(line, default(line.first, line.orderPlacedQuantity)))"
+      paid: "order.payments.map(one, one.state == 'Settled' && !vendure_is_by_bank(one), one.updatedAt)"
+      shipped: >-
+        order.fulfillments.map(one, one.state in ['Shipped', 'Delivered'] && sum(one.lines.map(part, part.quantity)) == placed, default(one.createdAt,
+        one.updatedAt))
+      early: "size(edits) == 0 ? [] : (paid + shipped).filter(time, timestamp(time) <= math.least(edits))"
+      due: "early.filter(time, timestamp(time) == math.least(early.map(other, timestamp(other))))"
+      items: "size(due) == 0 ? [] : vendure_placed_items(order)"
+    is: >-
+      size(items) == 0 || sum(items.map(item, item.gross)) != order.payments[0].amount ? null : merge(vendure_latest([due[0]]), {'lines': items.map(item,
+      vendure_line(item, order))})
+
+  vendure_placed_items:
+    takes: {order: vendure_order}
+    returns: [vendure_item]
+    let:
+      placed: "index_by(order.lines, 'id').transformMap(id, same, default(same[0].first, same[0].orderPlacedQuantity))"
+      added: "flatten(order.modifications.map(change, default(change.surcharges, []))).map(fee, fee.id)"
+    is: >-
+      vendure_goods(order).map(item, placed[item.id] > 0, vendure_resize(item, placed[item.id])) + vendure_surcharges(merge(order,
+      {'surcharges': order.surcharges.filter(fee, !(fee.id in added))})) + vendure_shipping(order)
+
+  vendure_resize:
+    takes: {item: vendure_item, quantity: number}
+    returns: vendure_item
+    let:
+      net: "round(item.net * quantity / item.quantity, 0)"
+      gross: "item.with_tax ? round(item.gross * quantity / item.quantity, 0) : round(net * (100 + item.rate) / 100, 0)"
+    is: >-
+      quantity == item.quantity ? item : merge(item, {'quantity': quantity, 'gross': gross, 'net': item.with_tax ? vendure_net(gross, item.rate)
+      : net, 'listed': null})

@@ -16,7 +16,7 @@ functions:
       id: "is_of_stripe ? record.transactionId : system_name() + (amount < 0 ? '-refund-' : '-') + record.id"
       at: record.updatedAt
       amount: "vendure_stated_money(amount, order)"
-      via: "lookup('vendure_payment_methods', method, 'arrives') == 'bank' ? 'bank' : 'provider'"
+      via: "lookup('vendure_payment_methods', method, 'arrives') == 'shop' ? 'provider' : 'bank'"
       provider: "is_of_stripe ? 'stripe' : null"
 
   # A cancellation lowers an order's totals. If the shop had money for it, or all is cancelled, it was sold for what its payments are made out for.
@@ -42,9 +42,12 @@ functions:
       parts: >-
         index_by(flatten(order.fulfillments.map(one, one.state in ['Shipped', 'Delivered'],
         one.lines.map(part, {'line': part.orderLineId, 'quantity': part.quantity, 'at': one.createdAt}))), 'line')
+      cancelled: >-
+        index_by(flatten(default(order.history.items, []).map(entry, entry.data.lines.map(part, {'line': string(part.orderLineId),
+        'at': entry.createdAt}))), 'line')
     is: >-
       order.lines.map(line, cel.bind(own, default(parts[line.id], []),
-      {'line': line, 'parts': own, 'sent': sum(own.map(part, part.quantity))}))
+      {'line': line, 'parts': own, 'sent': sum(own.map(part, part.quantity)), 'lowered_at': last([line.updatedAt] + default(cancelled[line.id], []).map(one, one.at))}))
 
   vendure_stated_parts:
     takes: {order: map, lines: list, is_lowered: bool}
@@ -55,7 +58,7 @@ functions:
       first: "string(math.least(worth.map(part, timestamp(part.at))))"
       back: >-
         lines.map(one, is_lowered && one.sent > one.line.quantity,
-        {'at': one.line.updatedAt, 'amount': (one.line.quantity - one.sent) * one.line.proratedUnitPriceWithTax})
+        {'at': one.lowered_at, 'amount': (one.line.quantity - one.sent) * one.line.proratedUnitPriceWithTax})
     is: "(worth + back + [{'at': first, 'amount': others}]).map(part, {'at': part.at, 'amount': vendure_stated_money(part.amount, order)})"
 
   vendure_stated_sale:
@@ -63,14 +66,20 @@ functions:
     returns: stated_sale
     let:
       settled: "order.payments.filter(one, one.state == 'Settled')"
-      refunds: "flatten(order.payments.map(one, one.refunds.map(refund, refund.state == 'Settled', merge(refund, {'method': one.method}))))"
+      # Nothing goes back of a payment that is only authorized, although a modification has a refund for it.
+      of_edits: "order.modifications.map(one, default(one.refund.id, ''))"
+      refunds: >-
+        flatten(order.payments.map(one, one.refunds.map(refund, refund.state == 'Settled' && !(one.state == 'Authorized' && refund.id in of_edits),
+        merge(refund, {'method': one.method}))))
       payments: >-
         settled.map(one, vendure_stated_payment(one, one.amount, 'pi_', one.method, order))
         + refunds.map(one, vendure_stated_payment(one, -one.total, 're_', one.method, order))
       before: "vendure_total_before(order, size(refunds) > 0 || payments.exists(one, one.via == 'provider'))"
       is_cancelled: "order.state == 'Cancelled'"
       lowered_at: "before == null ? null : parse_time(math.greatest(order.lines.map(line, format_time(timestamp(line.updatedAt), 'epoch_ms'))), 'epoch_ms')"
-      unrefunded: "before == null || is_cancelled ? 0 : before - sum(refunds.map(one, one.total)) - order.totalWithTax"
+      # What a refund for cancelled goods leaves of their price is a fee that the shop keeps.
+      is_refunded: "before != null && refunds.exists(one, timestamp(one.updatedAt) + duration('1h') >= lowered_at)"
+      unrefunded: "before == null || is_cancelled || is_refunded ? 0 : before - sum(refunds.map(one, one.total)) - order.totalWithTax"
       # The shop rounds the price of each piece, and the total of each line anew.
       rounding: "sum(order.lines.map(line, math.greatest(0, line.orderPlacedQuantity - line.quantity)))"
       lines: vendure_stated_goods(order)
@@ -97,10 +106,11 @@ functions:
       parts: >-
         size(times) > 0 && (size(order.fulfillments) > 1 || lines.exists(one, one.sent < one.line.quantity))
         ? vendure_stated_parts(order, lines, before == null) : null
+      additions: "order.modifications.map(one, has(one.createdAt), {'at': one.createdAt, 'amount': vendure_stated_money(math.greatest(one.priceChange, 0), order)})"
       credits: >-
         refunds.map(one, {'id': one.id, 'at': one.updatedAt, 'amount': vendure_stated_money(one.total, order)})
         + (unrefunded > (size(refunds) > 0 ? rounding : 0) ? [{'id': 'cancelled', 'at': string(lowered_at), 'amount': vendure_stated_money(unrefunded, order)}] : [])
       payments: payments
       goods: >-
         flatten(lines.map(one, one.parts.map(part, {'sku': one.line.productVariant.sku, 'quantity': part.quantity, 'at': part.at})
-        + (one.sent > one.line.quantity ? [{'sku': one.line.productVariant.sku, 'quantity': one.line.quantity - one.sent, 'at': one.line.updatedAt}] : [])))
+        + (one.sent > one.line.quantity ? [{'sku': one.line.productVariant.sku, 'quantity': one.line.quantity - one.sent, 'at': one.lowered_at}] : [])))

@@ -126,6 +126,78 @@ cases:
       - event: order.reported
         data: {order: {total: 164.79 EUR}, refunds: [{amount: 57.75 EUR, parts: [{tax_rate: 7, net: 53.97 EUR, tax: 3.78 EUR}]}]}
 
+  - name: what an exchange sets off and what it refunds have the tax of the old goods (written by hand)
+    type: order.changed
+    body: {id: "9", code: EXCHANGE, state: PaymentSettled, orderPlacedAt: "2026-12-16T00:13:01Z", updatedAt: "2026-12-16T00:14:01Z", currencyCode: EUR,
+      total: 435, totalWithTax: 465, channels: [{code: __default_channel__, pricesIncludeTax: false}], taxSummary: [{taxRate: 7}],
+      customer: {id: "2", firstName: Anna, lastName: Berg, emailAddress: "anna@example.com", user: null}, billingAddress: null, shippingAddress: null,
+      lines: [{id: "1", productVariant: {sku: SHIRT, name: Shirt}, quantity: 0, orderPlacedQuantity: 1, taxRate: 19, unitPrice: 2450,
+      unitPriceWithTax: 2916, proratedLinePrice: 0, proratedLinePriceWithTax: 0, discounts: []}, {id: "2", productVariant: {sku: TEA, name: Tea},
+      quantity: 1, orderPlacedQuantity: 0, taxRate: 7, unitPrice: 435, unitPriceWithTax: 465, proratedLinePrice: 435, proratedLinePriceWithTax: 465,
+      discounts: []}], surcharges: [], shippingLines: [], fulfillments: [], history: {items: [{data: {lines: [{orderLineId: 1, quantity: 1}]}}]},
+      modifications: [{priceChange: -2451, refund: {id: "1"}, lines: [{orderLineId: "1", quantity: -1}, {orderLineId: "2", quantity: 1}]}],
+      payments: [{id: "1", updatedAt: "2026-12-16T00:13:01Z", state: Settled, method: standard-payment, amount: 2916, transactionId: a,
+      refunds: [{id: "1", updatedAt: "2026-12-16T00:14:01Z", state: Settled, total: 2451, shipping: 0, reason: null, transactionId: b, lines: []}]}]}
+    then:
+      - event: order.reported
+        data:
+          order: {lines: [{net: 24.50 EUR, tax: 4.66 EUR}, {net: 4.35 EUR}, {net: -3.90 EUR, tax: -0.75 EUR}]}
+          refunds: [{parts: [{net: 20.60 EUR, tax: 3.91 EUR}]}]
+
+  - name: cash on delivery is the carrier's to collect, also once it is settled (written by hand)
+    type: order.changed
+    body: {id: "9", code: COD, state: PaymentSettled, orderPlacedAt: "2026-12-16T00:13:01Z", updatedAt: "2026-12-16T00:14:01Z", currencyCode: EUR,
+      total: 435, totalWithTax: 465, channels: [{code: __default_channel__, pricesIncludeTax: false}], taxSummary: [{taxRate: 7}],
+      customer: {id: "2", firstName: Anna, lastName: Berg, emailAddress: "anna@example.com", user: null}, billingAddress: null, shippingAddress: null,
+      lines: [{id: "2", productVariant: {sku: TEA, name: Tea}, quantity: 1, orderPlacedQuantity: 1, taxRate: 7, unitPrice: 435, unitPriceWithTax: 465,
+      proratedLinePrice: 435, proratedLinePriceWithTax: 465, discounts: []}], surcharges: [], shippingLines: [], fulfillments: [], modifications: [],
+      payments: [{id: "1", updatedAt: "2026-12-16T00:13:01Z", state: Settled, method: cash-on-delivery, amount: 465, transactionId: a, refunds: []}]}
+    then:
+      - event: order.reported
+        data: {collect: false, payments: []}
+
+  - name: bare refunds after cancelled goods have their tax, and then that of the shipping (written by hand)
+    type: order.changed
+    body: {id: "9", code: BARE, state: Shipped, orderPlacedAt: "2026-12-02T10:00:00Z", updatedAt: "2026-12-02T10:00:00Z", currencyCode: EUR,
+      channels: [{code: __default_channel__, pricesIncludeTax: true}], taxSummary: [{taxRate: 19}, {taxRate: 7}], surcharges: [],
+      customer: {id: "2", firstName: Anna, lastName: Berg, emailAddress: "anna@example.com", user: null}, billingAddress: null, shippingAddress: null,
+      lines: [{id: "1", productVariant: {sku: LAMP, name: Lamp}, quantity: 1, orderPlacedQuantity: 1, taxRate: 19, unitPrice: 10000,
+      unitPriceWithTax: 11900, proratedLinePrice: 10000, proratedLinePriceWithTax: 11900, discounts: []},
+      {id: "2", productVariant: {sku: BOOK, name: Book}, quantity: 0, orderPlacedQuantity: 2, taxRate: 7, unitPrice: 2000, unitPriceWithTax: 2140,
+      proratedLinePrice: 0, proratedLinePriceWithTax: 0, discounts: []}], total: 10500, totalWithTax: 12495, fulfillments: [], modifications: [],
+      shippingLines: [{shippingMethod: {name: Parcel}, discountedPrice: 500, discountedPriceWithTax: 595, discounts: []}],
+      history: {items: [{createdAt: "2026-12-07T10:00:00Z", data: {lines: [{orderLineId: 2, quantity: 2}]}}]},
+      payments: [{id: "1", updatedAt: "2026-12-02T10:00:00Z", state: Settled, method: standard-payment, amount: 16775, transactionId: a, refunds: [
+      {id: "1", updatedAt: "2026-12-03T10:00:00Z", state: Settled, total: 500, shipping: 0, reason: Late, transactionId: b, lines: []},
+      {id: "2", updatedAt: "2026-12-07T10:01:00Z", state: Settled, total: 2140, shipping: 0, reason: null, transactionId: c, lines: []},
+      {id: "3", updatedAt: "2026-12-08T10:00:00Z", state: Settled, total: 2735, shipping: 0, reason: null, transactionId: d, lines: []}]}]}
+    then:
+      - event: order.reported
+        data:
+          withdrawn: [{sku: BOOK, date: "2026-12-07"}]
+          refunds:
+            - {parts: null}
+            - {parts: [{tax_rate: 7, tax: 1.40 EUR}], goods: [{sku: BOOK, quantity: 1}]}
+            - {parts: [{tax_rate: 7, tax: 1.40 EUR}, {tax_rate: 19, tax: 0.95 EUR, shipping: true}]}
+
+  - name: an order that is edited after its payment says when, and what was paid for (written by hand)
+    type: order.changed
+    body: {id: "9", code: ADDED, state: PaymentSettled, orderPlacedAt: "2026-12-02T10:00:00Z", updatedAt: "2026-12-02T10:00:00Z", currencyCode: EUR,
+      channels: [{code: __default_channel__, pricesIncludeTax: true}], taxSummary: [{taxRate: 19}, {taxRate: 7}], surcharges: [],
+      customer: {id: "2", firstName: Anna, lastName: Berg, emailAddress: "anna@example.com", user: null}, billingAddress: null, shippingAddress: null,
+      lines: [{id: "1", productVariant: {sku: LAMP, name: Lamp}, quantity: 1, orderPlacedQuantity: 1, taxRate: 19, unitPrice: 10000,
+      unitPriceWithTax: 11900, proratedLinePrice: 10000, proratedLinePriceWithTax: 11900, discounts: []},
+      {id: "2", productVariant: {sku: BOOK, name: Book}, quantity: 1, orderPlacedQuantity: 0, taxRate: 7, unitPrice: 2000, unitPriceWithTax: 2140,
+      proratedLinePrice: 2000, proratedLinePriceWithTax: 2140, discounts: []}], total: 12000, totalWithTax: 14040, fulfillments: [], shippingLines: [],
+      modifications: [{createdAt: "2027-01-04T10:00:00Z", priceChange: 2140, lines: [{orderLineId: "2", quantity: 1}]}],
+      payments: [{id: "1", updatedAt: "2026-12-02T10:00:00Z", state: Settled, method: standard-payment, amount: 11900, transactionId: a, refunds: []}]}
+    then:
+      - event: order.reported
+        data:
+          changed_at: "2027-01-04T10:00:00.000Z"
+          edited_on: {date: "2027-01-04"}
+          first: {date: "2026-12-02", lines: [{sku: LAMP, quantity: 1, net: 100 EUR}]}
+
   - name: a surcharge is a line without a product
     type: order.changed
     body: {id: "4", code: "J6EKMDT78R8JFS12", state: PaymentSettled, orderPlacedAt: "2026-12-16T00:13:02.769Z",

@@ -4,8 +4,8 @@
 # is (connectors/vendure/orders.yaml). In a larger shop these arrive some runs later.
 #
 # An order that is modified in the shop is reported with its new lines and total. Payments by the methods that
-# tables/vendure_payment_methods.csv marks `bank` are left out, as the bank statement has them. An order of the 180 days before `since` in
-# company.yaml is reported once it is paid, shipped, refunded or cancelled after that.
+# tables/vendure_payment_methods.csv marks `bank` or `carrier` are left out, as the bank statement has them. An order of the 180 days before
+# `since` in company.yaml is reported once it is paid, shipped, refunded or cancelled after that.
 
 source: vendure
 title: Vendure
@@ -39,19 +39,18 @@ messages:
             total: "vendure_money(vendure_total(vendure_edited(body)), body)"
             extra?: order_extra(vendure_raw_order(body))
           changed_at: vendure_changed_at(body)
+          edited_on: vendure_latest(vendure_edits(body))
+          first: vendure_first(body)
           cancelled: "body.state == 'Cancelled'"
           cancelled_on: "body.state == 'Cancelled' ? vendure_latest(body.lines.map(line, default(line.updatedAt, body.updatedAt))) : null"
           shipped: vendure_is_shipped(body)
           shipped_on: "vendure_latest(body.fulfillments.map(one, one.state in ['Shipped', 'Delivered'], default(one.createdAt, one.updatedAt)))"
           shipments: vendure_shipments(body)
           withdrawn: "flatten(vendure_edited(body).lines.map(line, or_null(line.productVariant.sku) != null, vendure_withdrawals(line, body)))"
-          collect: "body.payments.exists(payment, payment.state == 'Authorized' && vendure_route(payment.method) == 'shop') ? false : null"
+          collect: "body.payments.exists(payment, vendure_is_collected(payment)) ? false : null"
           since: "vendure_is_old(body.orderPlacedAt) ? '1999-12-31T00:00:00Z' : null"
           incomplete: vendure_is_incomplete(vendure_edited(body))
-          payments: >-
-            body.payments.filter(payment, payment.state == 'Settled' && !vendure_is_by_bank(payment)).map(payment,
-            {'id': vendure_id(payment, 'pi_'), 'date': vendure_date(payment.updatedAt), 'at': payment.updatedAt,
-            'amount': vendure_money(payment.amount, body), 'provider': vendure_id(payment, 'pi_').startsWith('pi_') ? 'stripe' : payment.method.lower()})
+          payments: "body.payments.map(payment, payment.state == 'Settled' && !vendure_is_by_bank(payment), vendure_taken(payment, body))"
           refunds: >-
             flatten(body.payments.map(payment,
             payment.refunds.filter(refund, refund.state == 'Settled').map(refund, vendure_refund(refund, payment, body))))

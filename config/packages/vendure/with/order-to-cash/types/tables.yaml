@@ -1,3 +1,3 @@
 tables:
   vendure: {name: text, value?: code, meaning?: text}
-  vendure_payment_methods: {code: code, arrives: [bank, shop], meaning?: text}
+  vendure_payment_methods: {code: code, arrives: [bank, carrier, shop], meaning?: text}

@@ -33,7 +33,7 @@ types:
     lines: [vendure_order_line]
     surcharges: [{id: text, description: text, price: number, priceWithTax: number, taxRate: number}]
     modifications: [vendure_modification]
-    history?: {items: [{data: {lines: [{orderLineId: any, quantity: number}], reason?: text}}]}      # its cancellations
+    history?: {items: [{createdAt?: text, data: {lines: [{orderLineId: any, quantity: number}], reason?: text}}]}      # its cancellations
     shippingLines: [vendure_shipping_line]
     payments: [vendure_payment]
     fulfillments: [{createdAt?: text, updatedAt: text, state: text, lines: [vendure_quantity]}]
@@ -45,6 +45,7 @@ types:
     productVariant: {sku: text, name: text}
     quantity: number
     orderPlacedQuantity: number
+    first?: number             # its quantity when the order was placed, if the one above counts what was added later
     taxRate: number
     unitPrice: number
     unitPriceWithTax: number
@@ -53,7 +54,7 @@ types:
     discounts: list
     customFields?: map
 
-  vendure_modification: {priceChange: number, surcharges?: [{id: text}], lines?: [vendure_quantity], refund?: {id: text}}
+  vendure_modification: {createdAt?: text, priceChange: number, surcharges?: [{id: text}], lines?: [vendure_quantity], refund?: {id: text}}
 
   vendure_shipping_line:
     shippingMethod: {name: text}

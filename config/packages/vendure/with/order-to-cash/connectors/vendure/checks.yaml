@@ -23,8 +23,8 @@ checks:
   payment methods:
     call: list_payment_methods
     expect:
-      - that: "result.codes.all(code, vendure_route(code) in ['bank', 'shop'])"
-        else: "'it is not known how the money arrives for ' + result.codes.filter(code, !(vendure_route(code) in ['bank', 'shop'])).join(', ')"
+      - that: "result.codes.all(code, vendure_route(code) != 'unknown')"
+        else: "'it is not known how the money arrives for ' + result.codes.filter(code, vendure_route(code) == 'unknown').join(', ')"
     fix: >-
-      Add each to tables/vendure_payment_methods.csv: with `bank` if every payment is a line of the bank statement, with `shop` if a payment
-      provider collects it.
+      Add each to tables/vendure_payment_methods.csv: with `bank` if every payment is a line of the bank statement, with `carrier` for cash
+      on delivery, and with `shop` if a payment provider collects it.

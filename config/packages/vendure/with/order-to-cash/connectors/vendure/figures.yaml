@@ -33,7 +33,8 @@ operations:
     body:
       query: >-
         'query($filter: OrderFilterParameter, $skip: Int) { orders(options: {filter: $filter, take: 100, skip: $skip, sort: {id: ASC}}) { items {
-        id code state orderPlacedAt currencyCode total totalWithTax taxSummary { taxRate taxTotal } modifications { priceChange }
+        id code state orderPlacedAt currencyCode total totalWithTax taxSummary { taxRate taxTotal }
+        modifications { createdAt priceChange refund { id } } history(options: {filter: {type: {eq: "ORDER_CANCELLATION"}}}) { items { createdAt data } }
         customer { firstName lastName emailAddress } billingAddress { company countryCode } shippingAddress { countryCode }
         lines { id updatedAt quantity orderPlacedQuantity taxRate proratedUnitPriceWithTax proratedLinePriceWithTax productVariant { sku } }
         fulfillments { createdAt state lines { orderLineId quantity } }

@@ -1,6 +1,6 @@
 # Finds the orders that have changed.
 #
-# A refund, a later payment and the shipping of an unpaid order leave the order's `updatedAt` as it is, and the Admin API has no list of
+# A modification, a refund, a later payment and the shipping of an unpaid order leave the order's `updatedAt` as it is, and the Admin API has no list of
 # them. So there are two passes over the orders. Each run begins with `recent`, over those with a new `updatedAt`. Then `sweep` goes on
 # through all that were placed since half a year before `from`, 500 at a time, and reads only the times of their payments, refunds and fulfilments.
 #
@@ -67,7 +67,8 @@ operations:
     body:
       query: >-
         'query($filter: OrderFilterParameter, $take: Int) { orders(options: {filter: $filter, take: $take, sort: {orderPlacedAt: ASC}}) {
-        totalItems items { id orderPlacedAt updatedAt payments { updatedAt refunds { updatedAt } } fulfillments { updatedAt } } } }'
+        totalItems items { id orderPlacedAt updatedAt payments { updatedAt refunds { updatedAt } } fulfillments { updatedAt }
+        modifications { createdAt } } } }'
       variables: {filter: input.filter, take: input.take}
     result:
       orders: body.data.orders.items
@@ -85,12 +86,13 @@ operations:
         customer { id firstName lastName emailAddress user { id } } billingAddress { ...address } shippingAddress { ...address }
         lines { id updatedAt productVariant { sku name } quantity orderPlacedQuantity taxRate unitPrice unitPriceWithTax
         proratedLinePrice proratedLinePriceWithTax discounts { type }' + vendure_select_custom(line_fields()) + ' }
-        surcharges { id description price priceWithTax taxRate } modifications { priceChange surcharges { id } lines { orderLineId quantity } refund { id } }
-        history(options: {filter: {type: {eq: "ORDER_CANCELLATION"}}}) { items { data } }
+        surcharges { id description price priceWithTax taxRate }
+        modifications { createdAt priceChange surcharges { id } lines { orderLineId quantity } refund { id } }
+        history(options: {filter: {type: {eq: "ORDER_CANCELLATION"}}}) { items { createdAt data } }
         shippingLines { shippingMethod { name } discountedPrice discountedPriceWithTax discounts { adjustmentSource amount amountWithTax } }
         payments { id updatedAt state method amount transactionId
         refunds { id updatedAt state total shipping reason transactionId lines { orderLineId quantity } } }
         fulfillments { createdAt updatedAt state lines { orderLineId quantity } }' + vendure_select_custom(order_fields()) + ' } } }
         fragment address on OrderAddress { fullName company streetLine1 streetLine2 city province postalCode countryCode }'
       variables: {ids: input.ids, take: "size(input.ids)"}
-    result: {orders: "body.data.orders.items.map(order, vendure_with_history(order))"}
+    result: {orders: "body.data.orders.items.map(order, vendure_without_idle_refunds(vendure_with_history(order)))"}
