@@ -107,14 +107,17 @@ functions:
       shares: "allocate(amount, left.map(part, part.net + part.tax))"
     is: "left.transformList(i, part, share_part(part, shares[i]))"
 
+  # A cent of tax on so little that its rate gives none is left out, since an ERP has no line for it.
   share_part:
     takes: {part: part, amount: money}
     returns: part
     let:
       tax: "amount == 0 ? amount : round(part.tax * amount.amount / (part.net + part.tax).amount)"
-    is: "merge(part, {'net': amount - tax, 'tax': tax})"
+      kept: "part.net == 0 || round(part.tax * (amount - tax).amount / part.net.amount) != 0 ? tax : tax * 0"
+    is: "merge(part, {'net': amount - kept, 'tax': kept})"
     examples:
       - {part: {tax_rate: 19, net: 100 EUR, tax: 19 EUR}, amount: 59.50 EUR, is: {tax_rate: 19, net: 50 EUR, tax: 9.50 EUR}}
+      - {part: {tax_rate: 7, net: 40 EUR, tax: 2.80 EUR}, amount: 0.08 EUR, is: {tax_rate: 7, net: 0.08 EUR, tax: 0 EUR}}
 
   # What is left to credit of an invoice, after our credit notes and what somebody has credited or written off in the ERP.
   creditable:
@@ -153,9 +156,9 @@ functions:
     returns: text
     let:
       discount: "is_paid_short(invoice) ? find_discount(invoice) : null"
-    is: >-
-      discount != null && last(invoice.payments).date <= discount.until && to_minor(invoice.open) <= to_minor(discount.amount) + 1 ? 'Cash discount'
-      : is_paid_short(invoice) && tolerance().exists(most, most.currency == invoice.open.currency && invoice.open <= most) ? 'Small difference' : ''
+      is_discount: "discount != null && last(invoice.payments).date <= discount.until && to_minor(invoice.open) <= to_minor(discount.amount) + 1"
+      is_small: "is_paid_short(invoice) && tolerance().exists(most, most.currency == invoice.open.currency && invoice.open <= most)"
+    is: "is_small && !(is_discount && to_minor(invoice.open) + 1 >= to_minor(discount.amount)) ? 'Small difference' : is_discount ? 'Cash discount' : ''"
 
   # The question before a credit note. What exceeds the open amount was paid, and is paid back.
   describe_credit:

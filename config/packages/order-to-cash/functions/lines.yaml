@@ -12,10 +12,11 @@ functions:
   list_creditable_lines:
     takes: {invoice: invoice_progress}
     returns: [{value: text, label: text}]
+    let:
+      credited: "default(invoice.lines, []).transformList(i, line, default(invoice.lines_credited[string(i + 1)], 0))"
     is: >-
       default(invoice.lines, []).transformList(i, line, has(line.tax) && line.net > 0 && !has(line.liability)
-      && default(invoice.lines_credited[string(i + 1)], 0) < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency)
-      + describe_credited(default(invoice.lines_credited[string(i + 1)], 0))})
+      && credited[i] < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency) + describe_credited(credited[i])})
 
   describe_credited:
     takes: {quantity: number}

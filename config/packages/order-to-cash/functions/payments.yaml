@@ -197,3 +197,8 @@ functions:
     returns: bool
     is: >-
       state in ['expecting', 'unapplied', 'applied', 'contested', 'awaiting_credit', 'uncovered', 'awaiting_refund', 'not_paid_back', 'paid_out']
+
+  name_reverser:
+    takes: {system: text}
+    returns: text
+    is: "has_role('receivables.reverse_payment') ? system + ' will reverse ' : 'You will be asked to reverse in ' + system + ' '"

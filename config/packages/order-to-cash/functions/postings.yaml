@@ -90,7 +90,16 @@ functions:
       paid: "default(order.report.payments, []).filter(one, planned_day(one, find_go_live(order)) < since)"
       back: "sum(default(order.report.refunds, []).map(one, planned_day(one, find_go_live(order)) < since, one.amount.amount))"
       taken: "take_quantities(paid.map(one, one.amount.amount), back)"
-    is: >-
-      paid.transformList(i, one, one.amount.amount > taken[i], {'payment': 'payment/' + to_key(one.id), 'channel': 'earlier', 'reference': '',
-      'date': fact_day(one), 'amount': one.amount - money(taken[i], one.amount.currency), 'account': default(one.gift_card, false) ? 'gift_card' : null,
-      'provider': default(one.provider, null)})
+    is: "paid.transformList(i, one, one.amount.amount > taken[i], to_earlier_payment(one, taken[i]))"
+
+  to_earlier_payment:
+    takes: {payment: payment, paid_back: number}
+    returns: booked_payment
+    is:
+      payment: "'payment/' + to_key(payment.id)"
+      channel: "'earlier'"
+      reference: "''"
+      date: fact_day(payment)
+      amount: "payment.amount - money(paid_back, payment.amount.currency)"
+      account?: "default(payment.gift_card, false) ? 'gift_card' : null"
+      provider?: payment.provider

@@ -133,6 +133,18 @@ functions:
         part_delivery: "'the ERP has refused the delivery'"
     is: "default(steps[step], 'the ERP has refused the return')"
 
+  # A connector says in which of its steps it has stopped, which only an engineer can use.
+  without_step:
+    takes: {refusal: text}
+    returns: text
+    is: "regex.replace(refusal, 'step `[^`]*`: ', '')"
+
+  # No system has refused an order for which one of our tables lacks a row.
+  describe_refusal:
+    takes: {step: text, refusal: text}
+    returns: text
+    is: "refusal.startsWith('tables/') ? refusal : describe_step(step) + ': ' + refusal"
+
   describe_wait:
     takes: {state: text, step: text, is_summarized: bool}
     returns: text

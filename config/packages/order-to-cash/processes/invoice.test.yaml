@@ -278,7 +278,7 @@ cases:
       - {when: write_credit.ok, then: {calls: {pay_back: {reference: INV9-R18f9b1bb1}}}}
       - {when: pay_back.failed, detail: it is too old}
       - {run: true, then: {exceptions: [{owner: treasury, summary: "the payment provider has refused: it is too old"}]}}
-      - {decide: It is transferred, then: {calls: {book_refund: {account: bank, amount: 119 EUR}}}}
+      - {decide: It is transferred, set: {transferred_on: "2025-11-21"}, then: {calls: {book_refund: {account: bank, amount: 119 EUR, date: "2025-11-21"}}}}
       - {run: true, then: {state: settled, calls: {explain_refund: {data: {by_bank: true}}, read: {}}}}
 
   - name: a shop's refund after a person's credit note needs no second one
@@ -513,3 +513,13 @@ cases:
       - run: true
       - when: invoice.credit_due
       - {run: true, then: {calls: {read: {}, write_credit: {}, book_refund: {}, explain_refund: {to: payment/pi_1}}}}
+
+  - name: a line cannot be credited more often than it was sold
+    steps:
+      - {when: invoice.issued, data: {lines: [{sku: MUG, quantity: 1, net: 100, tax: 19, tax_rate: 19}, {sku: LAMP, quantity: 1, net: 700, tax: 133, tax_rate: 19}]}}
+      - run: true
+      - {when: invoice.credit, data: {amount: null, line: "1", quantity: 1}}
+      - run: true
+      - decide: Leave it on the customer's account
+      - {run: true, then: {state: settled}}
+      - {when: invoice.credit, data: {amount: null, line: "1", quantity: 1}, then: {verdict: rejected}}

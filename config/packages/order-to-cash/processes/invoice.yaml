@@ -53,6 +53,7 @@ fields:
   back: money                  # what the customer is still owed of the credit note
   refund: refund_booking
   refunded_on: date
+  transferred_on: date         # as a person has entered it
   on_account: money            # of credit notes, left on the customer's account
   losses: [payment_loss]       # what each payment loses by it
   foreseen: money              # refunds that were booked on the provider's word, and that the shop may still report
@@ -492,7 +493,9 @@ states:
   credit_refused:
     hold:
       cause: "'Credit note not written'"
-      reason: "invoice.credit + ' (' + invoice.wanted.reason + ') are not credited on invoice ' + invoice.number + ': ' + invoice.trouble"
+      reason: >-
+        invoice.credit + ' (' + invoice.wanted.reason + ') are not credited on invoice ' + invoice.number + ': ' + without_step(invoice.trouble)
+        + (invoice.wanted.refunded ? '. That the money has gone back is not booked either' : '')
       fix: {wanted.date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Try again: {retry: true}
@@ -561,6 +564,7 @@ states:
       cause: "'Manual refund due'"
       reason: "invoice.back + ' of invoice ' + invoice.number + ' must be paid back: ' + describe_refund(invoice.back, invoice.payments, invoice.refusal)"
       owner: treasury
+      fix: {transferred_on: {label: Day of the transfer, help: As on the bank statement; empty for today.}}
       choices:
         It is transferred:
           to: transferred
@@ -576,10 +580,12 @@ states:
 
   left_on_account:
     always:
-      - {set: {on_account: "default(invoice.on_account, invoice.back * 0) + invoice.back", back: "invoice.back * 0"}, to: reading}
+      - {set: {on_account: "default(invoice.on_account, invoice.back * 0) + invoice.back", back: "invoice.back * 0", transferred_on: null}, to: reading}
 
   booking_refund:
-    set: {refunded_on: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : date(now, company_zone())"}
+    set:
+      refunded_on: "default(invoice.wanted.refunded, false) ? invoice.wanted.date : default(invoice.transferred_on, date(now, company_zone()))"
+      transferred_on: null
     call: [book_refund]
     on:
       book_refund.ok:
@@ -750,7 +756,7 @@ anywhere:
   invoice.credit:
     when: "invoice_rests(entity.status) && invoice.back == 0 && can_credit(invoice, data)"
     set:
-      lines_credited?: "has(data.line) ? merge(default(invoice.lines_credited, {}), {data.line: default(invoice.lines_credited[data.line], 0) + data.quantity}) : null"
+      lines_credited: "merge(default(invoice.lines_credited, {}), has(data.line) ? {data.line: default(invoice.lines_credited[data.line], 0) + data.quantity} : {})"
       wanted:
         amount: "has(data.line) ? credit_line(invoice, data.line, data.quantity).amount : money(default(data.amount, creditable(invoice.erp, invoice.credited)), invoice.open.currency)"
         parts?: "has(data.line) ? credit_line(invoice, data.line, data.quantity).parts : null"

@@ -291,6 +291,13 @@ cases:
       - {decide: The goods are back, then: {calls: {return_order: {id: "7", reference: shop-1-return}}}}
       - {run: true, then: {state: reversed}}
 
+  - name: goods can come back on an earlier day than the one on which a person says so
+    steps:
+      - {when: order.reported, data: {shipped: true, cancelled: true}}
+      - {run: true, then: {state: asking}}
+      - wait: 30d
+      - {decide: They came back earlier, data: {date: "2025-11-25"}, then: {calls: {return_order: {date: "2025-11-25"}}}}
+
   - name: a refund does not wait for the goods
     steps:
       - {when: order.reported, data: {shipped: true, cancelled: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}

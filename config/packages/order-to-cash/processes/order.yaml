@@ -68,12 +68,13 @@ personal:
   of: "'debtor/' + debtor_key(shop_of(entity.key), order.sale.customer)"
   fields: [customer, sale.customer.name, sale.customer.email, sale.customer.tax_id, sale.customer.address, sale.ship_to]
   also: [report.order.customer, report.order.ship_to, report.refunds.reason, cancel_reason, trouble, hook_reason,
-         sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra, plan.order]
+         sale.extra, sale.lines.extra, report.order.extra, report.order.lines.extra, report.first.lines.extra, plan.order]
   erase_in: [paid, reversed, withdrawn, skipped]
 
 messages:
   order.reported: {is: event, starts: true, data: order_report, revision: data.changed_at, out_of_turn: hold}
   order.cancel: {is: command, data: {reason: text}}
+  order.take_back: {is: command, data: {date: date}}          # the goods that it asks about came back on that day
   order.recheck: {is: command, data: {reason?: text}}
   order.claim: {is: command, data: {amount: money, payer: text, date: date}, out_of_turn: ignore}      # from a transfer that names it
   order.shipped: {is: event, out_of_turn: ignore}
@@ -537,7 +538,9 @@ states:
   refused:
     hold:
       cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: |.*, and )*(tables/.*)').join('')), describe_step(order.step))"
-      reason: "'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because ' + describe_step(order.step) + ': ' + default(order.trouble, 'see its history')"
+      reason: >-
+        'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because '
+        + describe_refusal(order.step, without_step(default(order.trouble, 'see its history')))
       owner_by: "is_about_stock(order.step) || order.step in ['read_deliveries', 'tell_shop'] ? 'logistics' : 'order-management'"
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
       choices:
@@ -561,6 +564,7 @@ states:
         They are for something else: {when: "order.plan.topic == 'documents'", to: answered, ask: reason}
         Book all of it: {when: "order.plan.topic == 'go_live'", to: recording, ask: reason}
         The goods are back: {when: "order.plan.topic == 'return'", to: answered}
+        They came back earlier: {when: "order.plan.topic == 'return'", command: order.take_back, ask: {date: {label: Day, help: "Such as 2027-01-31."}}}
         They do not come back: {when: "order.plan.topic == 'return'", to: recording}
         Keep waiting: {when: "order.plan.topic == 'customer'", to: planning}
         Book it without the sync: {when: "order.plan.topic == 'customer'", to: answered, ask: reason}
@@ -570,6 +574,10 @@ states:
         It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", to: answered, ask: reason}
     on:
       retry: {to: answered}
+      order.take_back:
+        when: "order.plan.topic == 'return' && data.date >= order.sale.date && data.date <= date(now, company_zone())"
+        set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': data.date})"}
+        to: recording
       order.reported: {when: "order.plan.topic == 'balance'", set: {report: data, found: null}, to: editing}
 
   answered:

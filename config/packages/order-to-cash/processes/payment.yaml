@@ -143,8 +143,7 @@ actions:
       books: [book_on_account]
       amount: "sum(chosen_invoices(payment.applied, data.invoice).map(id, payment.applied[id]))"
       text: >-
-        (has_role('receivables.reverse_payment') ? system + ' will reverse ' : 'You will be asked to reverse in ' + system + ' ') + amount + ' from '
-        + payment.payer + ' on ' + chosen_invoices(payment.applied, data.invoice).join(' and ').replace('/', ' ')
+        name_reverser(system) + amount + ' from ' + payment.payer + ' on ' + chosen_invoices(payment.applied, data.invoice).join(' and ').replace('/', ' ')
         + '. It is then not in the books until you apply it again. No money leaves your account.'
   Reopen: {when: "payment.by_hand > 0", command: payment.reopen, ask: reason}
 
@@ -422,7 +421,9 @@ states:
           retry: true
           confirm:
             amount: payment.loose
-            text: "'Up to ' + amount + ' from ' + payment.payer + ' will be booked on ' + default(or_null(payment.named), 'the invoices that its text names') + ' in the ERP.'"
+            text: >-
+              'Up to ' + amount + ' from ' + payment.payer + ' will be booked on ' + default(or_null(payment.named), 'the invoices that its text names')
+              + ' in the ERP, whichever customer they belong to.'
         Leave it on the customer's account:
           to: leaving
           confirm:
