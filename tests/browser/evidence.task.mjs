@@ -66,6 +66,7 @@ await play({
     }
     await page.getByText('You asked for this').waitFor();
     assert.equal(await button(page, 'Approve the account').count(), 0);
+    assert.match(await boris.getByRole('complementary').innerText(), /account.number\s+•••• 1000\s+•••• 1001/i);
     await inspect(boris, 'bank-approval');
     await boris.getByRole('complementary').getByLabel('Reason').first().fill(`called them about ${IBANS[1]}`);
     await button(boris, 'Approve the account').click();
@@ -73,6 +74,15 @@ await play({
     assert.equal((await office.waitFor(supplier, 'payable')).fields.approved_by, 'boris');
     await page.goto(`${office.home}/activity?verb=approve`);
     assertHas(await page.locator('tbody tr').innerText(), supplier, 'called them', 'asked by anna, approved by boris');
+  },
+
+  async 'one filter has the changes of bank details, with the old and the new account'({ office, page }) {
+    await page.goto(`${office.home}/activity`);
+    await page.getByRole('link', { name: 'Changes of bank details this month' }).click();
+    await page.waitForURL(/field=bank/);
+    const row = await page.locator('tbody tr').innerText();
+    assert.match(row, /asked by anna, approved by boris[^]+1000 → .*1001[^]+called them/);
+    for (const account of IBANS) assert.ok(!row.includes(account), 'accounts are masked');
   },
 
   async 'a proposed credit is headed by its own amount'({ office, money, openAs }) {

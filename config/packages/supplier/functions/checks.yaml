@@ -84,12 +84,12 @@ functions:
     let:
       account: account_of(supplier)
       country: "default(supplier.country, '')"
+      of_bank: >-
+        country == 'US' ? (is_routing_number(default(account.routing_number, '')) ? '' : 'the routing number is missing or wrong')
+        : coalesce(account.routing_number, account.bic, '') != '' ? '' : 'the account has neither a BIC nor a routing number'
     is: >-
-      account == null ? 'the bank account is missing'
-      : account.is_iban ? (is_iban(account.account_number) ? '' : 'the IBAN has a wrong check digit or length')
-      : is_in_vies(country) || country in ['GR', 'CH'] ? 'the IBAN is missing'
-      : country == 'US' ? (is_routing_number(default(account.routing_number, '')) ? '' : 'the routing number is missing or wrong')
-      : coalesce(account.routing_number, account.bic, '') != '' ? '' : 'the account has neither a BIC nor a routing number'
+      account == null ? 'the bank account is missing' : account.is_iban ? (is_iban(account.account_number) ? ''
+      : 'the IBAN has a wrong check digit or length') : is_in_vies(country) || country in ['GR', 'CH'] ? 'the IBAN is missing' : of_bank
 
   list_data_faults:
     takes: {supplier: supplier_record, today: date}
@@ -124,3 +124,10 @@ functions:
     takes: {supplier: supplier_record, tax_check?: map, bank_check?: map}
     returns: bool
     is: "!(tax_id_to_check(supplier) in [null, default(tax_check.of, '')]) || !(digest_holder(supplier) in [null, default(bank_check.of, '')])"
+
+  describe_difference:
+    takes: {name: text, has_drifted: bool, is_blocked: bool}
+    returns: text
+    is: >-
+      is_blocked ? 'the bills of ' + name + ' are blocked, because the ERP has not only its approved account. Report a new account in sourcing'
+      : 'somebody has ' + (has_drifted ? 'given ' + name + ' a bank account' : 'released a bill of ' + name) + ' in the ERP, which must not be paid'

@@ -154,9 +154,7 @@ states:
   differing:
     hold:
       cause: "payee.has_drifted && payee.payable ? 'Bank account changed in the ERP' : 'Payable, and should not be'"
-      reason: >-
-        payee.has_drifted && payee.payable ? 'the bills of ' + payee.name + ' are blocked, because the ERP has not only its approved account. Report a new account in sourcing'
-        : 'somebody has ' + (payee.has_drifted ? 'given ' + payee.name + ' a bank account' : 'released a bill of ' + payee.name) + ' in the ERP, which must not be paid'
+      reason: "describe_difference(payee.name, payee.has_drifted, payee.has_drifted && payee.payable)"
       choices:
         Change it back: {retry: true}
         Leave it for 7 days: {to: left_as_it_is, ask: reason}

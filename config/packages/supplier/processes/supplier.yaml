@@ -14,7 +14,7 @@ fields:
   name: {type: text, search: true}
   tax_id: {type: text, search: true}
   iban: {type: text, mask: true}               # these two masks also cover the other fields, and messages
-  account_number: {type: text, mask: true}
+  account_number: {type: text, mask: true}     # the approved one, so that an approval and the audit trail show the old and the new
   record: supplier_record
   account: supplier_account
   asked_by: text               # who has reported this account
@@ -147,6 +147,7 @@ states:
       findings: "list_findings(supplier.record, supplier.tax_check, supplier.bank_check, date(now, company_zone())).filter(one, !(one.id in supplier.accepted))"
       unchecked: "is_unchecked(supplier.record, supplier.tax_check, supplier.bank_check)"
       approved: "supplier.approved == '' && check_account(supplier.record) == '' ? digest_account(supplier.account) : supplier.approved"
+      account_number?: "supplier.approved == digest_account(supplier.account) ? supplier.account.account_number : null"
       payable: >-
         supplier.vendor_id == null ? null
         : supplier.record.status != 'approved' || size(supplier.findings) > 0 || supplier.approved != digest_account(supplier.account) ? false
@@ -312,7 +313,7 @@ states:
       supplier.approve_account:
         when: "data.account == digest_account(supplier.account)"
         second_person: supplier.asked_by
-        set: {approved: digest_account(supplier.account), approved_by: message.person}
+        set: {account_number: supplier.account.account_number, approved: digest_account(supplier.account), approved_by: message.person}
         to: planning
 
   payable:
