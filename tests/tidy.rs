@@ -236,3 +236,52 @@ fn types_have_names_of_their_own() {
     types.retain(|_, files| files.len() > 1);
     assert!(types.is_empty(), "these types share a name; give yours a name of its own: {types:#?}");
 }
+
+/// Returns the length of an expression in which each quoted text, such as a query, counts as at most 40 characters.
+fn measure_expression(text: &str) -> usize {
+    let count =
+        |(place, part): (usize, &str)| 1 + if place % 2 == 1 { part.len().min(40) } else { part.len() };
+    text.split('\'').enumerate().map(count).sum()
+}
+
+/// Returns the files of the packages that can call functions. A vendor's connector cannot, because it is also used alone.
+fn list_package_files() -> Vec<PathBuf> {
+    let (mut found, mut folders) = (Vec::new(), vec![root().join("config/packages")]);
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(&folder).expect("a package can be read") {
+            let path = entry.expect("a package can be read").path();
+            let name = path.strip_prefix(root()).expect("it is below the root").display().to_string();
+            let is_alone = matches!(name.split('/').collect::<Vec<_>>()[..], [_, _, _, "connectors", _]);
+            if path.is_dir() {
+                folders.push(path);
+            } else if path.extension().is_some_and(|end| end == "yaml")
+                && !name.contains(".test.")
+                && !is_alone
+            {
+                found.push(path);
+            }
+        }
+    }
+    found
+}
+
+/// Sentences and the queries of calls are not measured.
+#[test]
+fn the_expressions_of_packages_are_short() {
+    let mut long = Vec::new();
+    for file in list_package_files() {
+        let (text, mut key) = (read(&file), String::new());
+        for event in saphyr_parser::Parser::new_from_str(&text) {
+            let (saphyr_parser::Event::Scalar(value, ..), span) = event.expect("it is YAML") else {
+                continue;
+            };
+            if measure_expression(&value) > 320
+                && !["about", "note", "fix", "query", "q", "sql"].contains(&key.as_str())
+            {
+                long.push(format!("{}:{}", file.display(), span.start.line()));
+            }
+            key = value.into_owned();
+        }
+    }
+    assert_eq!(long, Vec::<String>::new(), "name their parts with `let` or in functions");
+}

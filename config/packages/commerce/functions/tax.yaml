@@ -16,9 +16,10 @@ functions:
   list_rates:
     takes: {order: order}
     returns: list
+    let:
+      groups: "index_by(order.lines.map(line, has(line.tax) && !has(line.liability), {'key': tax_key(line), 'line': line}), 'key')"
     is: >-
-      index_by(order.lines.map(line, has(line.tax) && !has(line.liability), {'key': tax_key(line), 'line': line}), 'key').transformList(key, same,
-      {'key': key, 'rate': same[0].line.tax_rate, 'tax': sum(same.map(one, one.line.tax.amount)),
+      groups.transformList(key, same, {'key': key, 'rate': same[0].line.tax_rate, 'tax': sum(same.map(one, one.line.tax.amount)),
       'place': has(same[0].line.country) ? {'country': same[0].line.country} : tax_place(order)})
 
   # The member states on 2026-01-01 (european-union.europa.eu, "EU countries").

@@ -33,8 +33,10 @@ messages:
       # Naming each column here also lets its name have any case and blanks.
       a cell may have 500 characters: >-
         [default(body.given_name, ''), default(body.email, ''), default(body.user_name, ''), default(body.previous_id, ''),
-        default(body.locked, ''), default(body.department, ''), default(body.title, ''), default(body.manager, ''), default(body.salary, ''),
-        default(body.currency, ''), default(body.valid_from, '')].all(cell, size(string(cell)) <= 500)
+        default(body.locked, '')].all(cell, size(string(cell)) <= 500)
+      a cell about the job may have 500 characters: >-
+        [default(body.department, ''), default(body.title, ''), default(body.manager, ''), default(body.salary, ''), default(body.currency, ''),
+        default(body.valid_from, '')].all(cell, size(string(cell)) <= 500)
     send:
       - event: employee.reported
         to: {process: employee, key: string(body.id)}

@@ -97,7 +97,8 @@ functions:
       divided: >-
         invoice.credits.filter(credit, size(credit.refunds) > 1
         || ([credit.to_balance] + credit.refunds.map(one, one.amount)).exists(part, part.amount != 0 && part != credit.total))
-    is: >-
-      size(divided) > 0 ? 'its credit note ' + divided[0].number + ' is paid back in several ways'
-      : has(invoice.voided_on) && invoice.from_balance.amount != 0 ? 'it is voided, and has changed the balance of its customer'
-      : math.least(invoice.from_balance.amount, 0) != math.least(invoice.total.amount, 0) ? 'it collects an earlier debt from the balance of its customer' : ''
+      of_balance: >-
+        has(invoice.voided_on) && invoice.from_balance.amount != 0 ? 'it is voided, and has changed the balance of its customer'
+        : math.least(invoice.from_balance.amount, 0) != math.least(invoice.total.amount, 0) ? 'it collects an earlier debt from the balance of its customer'
+        : ''
+    is: "size(divided) > 0 ? 'its credit note ' + divided[0].number + ' is paid back in several ways' : of_balance"

@@ -24,10 +24,15 @@ functions:
   avalara_address:
     takes: {address: address}
     returns: map
-    is: >-
-      avalara_without_nulls({'line1': or_null(default(address.street, '').substring(0, 50)), 'line2': or_null(default(address.street2, '').substring(0, 100)),
-      'city': default(address.city, null), 'region': default(address.region, null), 'postalCode': default(address.postal_code, null),
-      'country': default(address.country, null)})
+    let:
+      members:
+        line1: "or_null(default(address.street, '').substring(0, 50))"
+        line2: "or_null(default(address.street2, '').substring(0, 100))"
+        city?: address.city
+        region?: address.region
+        postalCode?: address.postal_code
+        country?: address.country
+    is: avalara_without_nulls(members)
 
   avalara_origin:
     returns: address
@@ -42,7 +47,12 @@ functions:
   avalara_line:
     takes: {position: number, line: line}
     returns: map
-    is: >-
-      avalara_without_nulls({'number': string(position + 1), 'quantity': line.quantity, 'amount': line.net.amount,
-      'itemCode': has(line.sku) ? line.sku.substring(0, 50) : null, 'description': line.description.substring(0, 2096),
-      'taxCode': has(line.tax_class) ? line.tax_class : default(line.shipping, false) ? lookup('avalara', 'shipping_tax_code', 'value') : null})
+    let:
+      tax_code: "has(line.tax_class) ? line.tax_class : default(line.shipping, false) ? lookup('avalara', 'shipping_tax_code', 'value') : null"
+    is:
+      number: "string(position + 1)"
+      quantity: line.quantity
+      amount: line.net.amount
+      itemCode?: "line.sku.substring(0, 50)"
+      description: "line.description.substring(0, 2096)"
+      taxCode?: tax_code

@@ -6,9 +6,8 @@ expressions:
 
   hubspot_to_customer(row): >-
     cel.bind(one, row.properties, {'id': row.id, 'key': to_text(default(one.syncline_key, null)), 'changed_at': row.updatedAt,
-    'name': to_text(default(one.name, null)), 'phone': to_text(default(one.phone, null)),
-    'billing': to_address(join_street(default(one.address, null), default(one.address2, null)),
-    default(one.city, null), default(one.zip, null), default(one.country, null))})
+    'name': to_text(default(one.name, null)), 'phone': to_text(default(one.phone, null)), 'billing': pick_address(one, ['address', 'address2', 'city',
+    'zip', 'country'])})
 
   # The records that were merged into this one. Their ids have semicolons between them.
   hubspot_merged(row): >-

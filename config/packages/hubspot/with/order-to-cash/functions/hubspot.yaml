@@ -3,11 +3,11 @@
 functions:
   hubspot_associated_types:
     returns: [{type: text, properties: [text]}]
-    is: >-
-      [{'type': 'line_items',
-       'properties': distinct(['name', 'hs_sku', 'quantity', 'price', 'amount', 'recurringbillingfrequency', 'hs_position_on_quote'] + line_fields())},
-      {'type': 'companies', 'properties': ['name', 'address', 'address2', 'city', 'state', 'zip', 'country'] + (bill_parent() ? ['hs_parent_company_id'] : [])},
-      {'type': 'contacts', 'properties': ['firstname', 'lastname', 'email', 'address', 'city', 'state', 'zip', 'country']}]
+    let:
+      of_lines: "distinct(['name', 'hs_sku', 'quantity', 'price', 'amount', 'recurringbillingfrequency', 'hs_position_on_quote'] + line_fields())"
+      of_companies: "['name', 'address', 'address2', 'city', 'state', 'zip', 'country'] + (bill_parent() ? ['hs_parent_company_id'] : [])"
+      of_contacts: "['firstname', 'lastname', 'email', 'address', 'city', 'state', 'zip', 'country']"
+    is: "[{'type': 'line_items', 'properties': of_lines}, {'type': 'companies', 'properties': of_companies}, {'type': 'contacts', 'properties': of_contacts}]"
 
   hubspot_batches:
     takes: {ids: [text]}

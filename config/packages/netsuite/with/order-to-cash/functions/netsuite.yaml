@@ -84,10 +84,17 @@ functions:
   netsuite_address:
     takes: {address: address, name: text}
     returns: map
-    is: >-
-      {'addressee': default(address.name, name).substring(0, 150), 'addr1': default(address.street, null), 'addr2': default(address.street2, null),
-      'city': default(address.city, null), 'state': default(address.region, null), 'zip': default(address.postal_code, null),
-      'country': has(address.country) ? {'id': address.country} : null}.transformMap(field, value, value != null, value)
+    let:
+      addressee: "default(address.name, name).substring(0, 150)"
+      country: "default(address.country, null) == null ? null : {'id': address.country}"
+    is:
+      addressee: addressee
+      addr1?: address.street
+      addr2?: address.street2
+      city?: address.city
+      state?: address.region
+      zip?: address.postal_code
+      country?: country
 
   # The price level -1 means a price of our own. The amount counts; the rate is only as exact as eight decimals are.
   netsuite_line:
@@ -151,9 +158,9 @@ functions:
     returns: text
     let:
       tax: "default(record.taxTotal, 0)"
+      is_equal: "has(order.tax) ? record.total == order.total.amount && tax == order.tax.amount : record.total - tax == order.total.amount"
     is: >-
-      (has(order.tax) ? record.total == order.total.amount && tax == order.tax.amount : record.total - tax == order.total.amount) ? ''
-      : record.tranId + ' has ' + string(record.total) + ', of which ' + string(tax) + ' are tax, but the order has ' + order.total
+      is_equal ? '' : record.tranId + ' has ' + string(record.total) + ', of which ' + string(tax) + ' are tax, but the order has ' + order.total
       + (has(order.tax) ? ', of which ' + order.tax + ' are tax' : ' before tax') + ': correct it in NetSuite'
 
   # The lines of an invoice, each with its tax details and a `group` that is the same for lines with the same codes and rates.
@@ -164,9 +171,9 @@ functions:
       details: >-
         index_by(default(invoice.taxDetails.items, []).map(detail, {'line': detail.taxDetailsReference.id, 'code': detail.taxCode.id,
         'type': type(detail.taxType) == map ? detail.taxType.id : detail.taxType, 'rate': detail.taxRate, 'tax': detail.taxAmount}), 'line')
+      sold: "invoice.item.items.filter(line, !(default(line.itemType.id, '') in ['Subtotal', 'Description', 'Group', 'EndGroup']))"
     is: >-
-      invoice.item.items.map(line, !(default(line.itemType.id, '') in ['Subtotal', 'Description', 'Group', 'EndGroup']),
-      cel.bind(taxes, default(details[default(line.taxDetailsReference, '')], []), {'net': default(line.amount, 0), 'taxes': taxes,
+      sold.map(line, cel.bind(taxes, default(details[default(line.taxDetailsReference, '')], []), {'net': default(line.amount, 0), 'taxes': taxes,
       'group': 'tax' + taxes.map(one, ' ' + one.code + '@' + netsuite_rate(one.rate)).join('')}))
 
   netsuite_part:

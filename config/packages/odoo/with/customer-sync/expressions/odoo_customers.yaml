@@ -33,14 +33,16 @@ expressions:
 
   # A person within a company has its address and tax ID, and writing theirs would change the company's. A tax ID of "/" says that there is none.
   odoo_to_customer(row): >-
-    merge({'id': string(row.id), 'key': odoo_key(row), 'changed_at': latest_time(([row] + row.children).map(one, string(odoo_read_time(one.write_date)))),
-     'name': to_text(row.name), 'email': to_text(row.email), 'phone': to_text(row.phone), 'archived': !row.active},
-    row.parent_id != false ? {'left_out': 'people within a company, who travel as its contacts'} : odoo_to_firm(row))
+    merge(odoo_to_partner(row), row.parent_id != false ? {'left_out': 'people within a company, who travel as its contacts'} : odoo_to_firm(row))
+  odoo_to_partner(row): >-
+    {'id': string(row.id), 'key': odoo_key(row), 'changed_at': latest_time(([row] + row.children).map(one, string(odoo_read_time(one.write_date)))),
+    'name': to_text(row.name), 'email': to_text(row.email), 'phone': to_text(row.phone), 'archived': !row.active}
 
   odoo_to_firm(row): >-
     merge({'tax_id': row.vat == '/' ? null : to_text(row.vat), 'billing': odoo_to_address(odoo_billing(row)),
-     'contact_emails': to_contacts(odoo_people(row), 'email'), 'contact_phones': to_contacts(odoo_people(row), 'phone')},
-    odoo_has_sites(row) ? {} : {'shipping': odoo_shipping(row).id == odoo_billing(row).id ? null : odoo_to_address(odoo_shipping(row))})
+    'contact_emails': to_contacts(odoo_people(row), 'email'), 'contact_phones': to_contacts(odoo_people(row), 'phone')}, odoo_has_sites(row) ? {}
+    : {'shipping': odoo_own_shipping(row)})
+  odoo_own_shipping(row): "odoo_shipping(row).id == odoo_billing(row).id ? null : odoo_to_address(odoo_shipping(row))"
 
   odoo_list_customer(row): >-
     only_buyers() && row.parent_id == false && row.customer_rank == 0 ? {'id': string(row.id), 'left_out': 'contacts who have bought nothing'}
@@ -56,10 +58,14 @@ expressions:
 
   # What is written where, each as {id, values}; without an id, it is a new contact within the customer.
   odoo_shipping_edits(row, input, country): >-
-    cel.bind(old, odoo_shipping(row), cel.bind(values, odoo_address_values(merge(default(input.shipping, {}), {'id': ''}), country),
-    !is_changed(input, ['shipping']) || odoo_has_sites(row) ? []
-    : old.id == odoo_billing(row).id ? (has_address(default(input.shipping, {})) ? [{'values': merge(values, {'type': 'delivery'})}] : [])
-    : [{'id': old.id, 'values': has_address(default(input.shipping, {})) || old.id == row.id ? values : {'active': false}}]))
+    !is_changed(input, ['shipping']) || odoo_has_sites(row) ? [] : odoo_put_shipping(row, odoo_shipping(row), has_address(default(input.shipping, {})),
+    odoo_address_values(merge(default(input.shipping, {}), {'id': ''}), country))
+  odoo_put_shipping(row, old, is_given, values): >-
+    old.id == odoo_billing(row).id ? (is_given ? [{'values': merge(values, {'type': 'delivery'})}] : [])
+    : [{'id': old.id, 'values': is_given || old.id == row.id ? values : {'active': false}}]
+  odoo_firm_edits(row, input, country, destination): >-
+    [{'id': row.id, 'values': changed_fields(input, {'vat': 'tax_id'}, false)}, {'id': odoo_billing(row).id,
+    'values': odoo_address_values(input, country)}] + odoo_shipping_edits(row, input, destination) + odoo_contact_edits(row, input)
 
   odoo_contact_values(input, key, old): >-
     {'email': 'contact_emails', 'phone': 'contact_phones'}.transformMap(field, member,

@@ -51,10 +51,19 @@ functions:
       taxes: "deal.lines.transformList(i, line, odoo_crm_money(line.price_total, currency) - nets[i])"
       largest: "taxes.transformList(i, tax, tax == math.greatest(taxes), i)"
       rest: "odoo_crm_money(deal.amount_tax, currency) - sum(taxes)"
-    is: >-
-      deal.lines.transformList(i, line, {'sku': odoo_crm_text(default(line.product.default_code, false)), 'description': line.name,
-      'quantity': line.product_uom_qty, 'unit_price': unit_price(nets[i], line.product_uom_qty), 'net': nets[i],
-      'tax': !is_taxed ? null : i == largest[0] ? taxes[i] + rest : taxes[i], 'tax_rate': is_taxed ? sum(line.taxes.map(tax, tax.amount)) : null})
+    is: "deal.lines.transformList(i, line, odoo_crm_line(line, nets[i], !is_taxed ? null : i == largest[0] ? taxes[i] + rest : taxes[i]))"
+
+  odoo_crm_line:
+    takes: {line: map, net: money, tax?: money}
+    returns: line
+    is:
+      sku: "odoo_crm_text(default(line.product.default_code, false))"
+      description: line.name
+      quantity: line.product_uom_qty
+      unit_price: "unit_price(net, line.product_uom_qty)"
+      net: net
+      tax: tax
+      tax_rate: "tax == null ? null : sum(line.taxes.map(one, one.amount))"
 
   # A discount on the whole is a line of its own in Odoo. It comes off the other lines of its rate, so that parts and returns have their share.
   odoo_crm_spread:

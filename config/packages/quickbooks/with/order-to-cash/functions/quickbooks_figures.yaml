@@ -116,10 +116,11 @@ functions:
     let:
       head: "quickbooks_head(kind, row, chart)"
       currency: "default(row.CurrencyRef.value, chart.currency)"
+      is_sale: "kind in ['Invoice', 'SalesReceipt', 'CreditMemo', 'RefundReceipt']"
+      lines: "is_sale ? [] : quickbooks_other_lines(kind, row, chart, currency)"
     is: >-
-      kind in ['Invoice', 'SalesReceipt', 'CreditMemo', 'RefundReceipt'] ? quickbooks_sale_entries(kind, row, head, chart, currency)
-      : kind in ['Deposit', 'Purchase'] ? quickbooks_split_sale(head, quickbooks_other_lines(kind, row, chart, currency))
-      : [merge(head, {'kind': 'other', 'lines': quickbooks_other_lines(kind, row, chart, currency)})]
+      is_sale ? quickbooks_sale_entries(kind, row, head, chart, currency) : kind in ['Deposit', 'Purchase'] ? quickbooks_split_sale(head, lines)
+      : [merge(head, {'kind': 'other', 'lines': lines})]
 
   quickbooks_use:
     takes: {chart: map, id: text}
@@ -146,10 +147,11 @@ functions:
   quickbooks_sold:
     takes: {row: map}
     returns: list
+    let:
+      lines: >-
+        flatten(row.Line.map(line, default(line.GroupLineDetail.Line, [line]))).filter(line, has(line.SalesItemLineDetail) || has(line.DiscountLineDetail))
     is: >-
-      flatten(row.Line.map(line, default(line.GroupLineDetail.Line, [line])))
-      .map(line, has(line.SalesItemLineDetail) || has(line.DiscountLineDetail),
-      {'id': coalesce(line.SalesItemLineDetail.ItemAccountRef.value, line.DiscountLineDetail.DiscountAccountRef.value, ''),
+      lines.map(line, {'id': coalesce(line.SalesItemLineDetail.ItemAccountRef.value, line.DiscountLineDetail.DiscountAccountRef.value, ''),
       'amount': has(line.DiscountLineDetail) ? -default(line.Amount, 0) : default(line.Amount, 0)})
 
   # False if a deposit was taken off the total.
@@ -167,10 +169,10 @@ functions:
       revenue: "row.TotalAmt - quickbooks_tax(row) - sum(others.map(line, line.amount))"
       taxes: "quickbooks_tax_shares(row, chart)"
       nets: "sum(taxes.map(one, one.net)) == revenue ? taxes : [{'net': revenue, 'tax': null}]"
-    is: >-
-      nets.map(one, {'account': 'revenue', 'amount': money(sign * one.net, currency), 'tax': one.tax})
-      + taxes.map(one, one.amount != 0, {'account': 'tax', 'amount': money(sign * one.amount, currency), 'tax': one.tax})
-      + others.map(line, {'account': quickbooks_use(chart, line.id), 'amount': money(sign * line.amount, currency)})
+      of_sales: >-
+        nets.map(one, {'account': 'revenue', 'amount': money(sign * one.net, currency), 'tax': one.tax})
+        + taxes.map(one, one.amount != 0, {'account': 'tax', 'amount': money(sign * one.amount, currency), 'tax': one.tax})
+    is: "of_sales + others.map(line, {'account': quickbooks_use(chart, line.id), 'amount': money(sign * line.amount, currency)})"
 
   # In the US, a total may override the tax of the jurisdictions (see quickbooks_tax.yaml), so their rates say nothing.
   quickbooks_tax_shares:
@@ -215,10 +217,11 @@ functions:
   quickbooks_deposit_debits:
     takes: {row: map, chart: map}
     returns: list
+    let:
+      cash_back: "default(row.CashBack.Amount, null) != null ? [[quickbooks_use(chart, row.CashBack.AccountRef.value), row.CashBack.Amount]] : []"
     is: >-
-      [[quickbooks_use(chart, row.DepositToAccountRef.value), row.TotalAmt]]
-      + (default(row.CashBack.Amount, null) != null ? [[quickbooks_use(chart, row.CashBack.AccountRef.value), row.CashBack.Amount]] : [])
-      + row.Line.map(line, [quickbooks_use(chart, default(line.DepositLineDetail.AccountRef.value, chart.undeposited)), -default(line.Amount, 0)])
+      [[quickbooks_use(chart, row.DepositToAccountRef.value), row.TotalAmt]] + cash_back + row.Line.map(line, [quickbooks_use(chart,
+      default(line.DepositLineDetail.AccountRef.value, chart.undeposited)), -default(line.Amount, 0)])
 
   quickbooks_expense_debits:
     takes: {row: map, chart: map}
@@ -254,10 +257,9 @@ functions:
       sold: "lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
       total: "sum(sold.map(line, line.amount))"
       paid: "lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
-    is: >-
-      sold.all(line, line.account == 'tax') ? [merge(head, {'kind': 'other', 'lines': lines})]
-      : [merge(head, {'kind': total > 0 ? 'credit_note' : 'invoice', 'lines': [{'account': 'receivable', 'amount': -total}] + sold}),
-      merge(head, {'id': head.id + '-payment', 'kind': 'other', 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': head.id}]})]
+      sale: "{'kind': total > 0 ? 'credit_note' : 'invoice', 'lines': [{'account': 'receivable', 'amount': -total}] + sold}"
+      payment: "{'id': head.id + '-payment', 'kind': 'other', 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': head.id}]}"
+    is: "sold.all(line, line.account == 'tax') ? [merge(head, {'kind': 'other', 'lines': lines})] : [merge(head, sale), merge(head, payment)]"
 
   # What a payment of nothing sets against each other, if that is one credit memo and one invoice or expense.
   quickbooks_offsets:

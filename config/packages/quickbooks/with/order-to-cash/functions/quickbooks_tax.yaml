@@ -91,12 +91,13 @@ functions:
   quickbooks_taxing:
     takes: {setup: quickbooks_setup, lines: [quickbooks_line], tax?: money, code?: text}
     returns: map
+    let:
+      in_us: >-
+        code == null || lines.all(line, line.code == 'NON') ? {} : {'TxnTaxDetail': merge({'TxnTaxCodeRef': {'value': code}}, tax == null ? {}
+        : {'TotalTax': tax.amount})}
     is: >-
-      !setup.uses_tax ? {}
-      : !setup.is_us ? merge({'GlobalTaxCalculation': 'TaxExcluded'},
-        tax == null ? {} : {'TxnTaxDetail': {'TotalTax': tax.amount, 'TaxLine': quickbooks_tax_lines(setup, lines)}})
-      : code == null || lines.all(line, line.code == 'NON') ? {}
-      : {'TxnTaxDetail': merge({'TxnTaxCodeRef': {'value': code}}, tax == null ? {} : {'TotalTax': tax.amount})}
+      !setup.uses_tax ? {} : !setup.is_us ? merge({'GlobalTaxCalculation': 'TaxExcluded'}, tax == null ? {}
+      : {'TxnTaxDetail': {'TotalTax': tax.amount, 'TaxLine': quickbooks_tax_lines(setup, lines)}}) : in_us
 
   quickbooks_tax:
     takes: {document: map}
@@ -178,3 +179,8 @@ functions:
     takes: {rates: [quickbooks_rate]}
     returns: number
     is: "sum(rates.map(rate, rate.percent))"
+
+  quickbooks_describe_amounts:
+    takes: {row: map}
+    returns: text
+    is: "quickbooks_number(row) + ' has ' + string(row.TotalAmt) + ' ' + row.CurrencyRef.value + ' with ' + string(quickbooks_tax(row)) + ' tax'"

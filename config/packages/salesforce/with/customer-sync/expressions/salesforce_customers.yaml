@@ -9,5 +9,7 @@ expressions:
   salesforce_exists(row): "!row.IsDeleted || row.MasterRecordId != null"
   salesforce_to_customer(row): >-
     merge({'id': row.Id, 'changed_at': salesforce_read_time(row.SystemModstamp)}, row.IsDeleted ? {'merged_into': row.MasterRecordId}
-    : {'revision': salesforce_read_time(row.LastModifiedDate), 'key': row.Syncline_Key__c, 'name': row.Name, 'phone': to_text(row.Phone),
-       'billing': to_address(row.BillingStreet, row.BillingCity, row.BillingPostalCode, row.BillingCountry)})
+    : salesforce_account_details(row))
+  salesforce_account_details(row): >-
+    {'revision': salesforce_read_time(row.LastModifiedDate), 'key': row.Syncline_Key__c, 'name': row.Name, 'phone': to_text(row.Phone),
+    'billing': to_address(row.BillingStreet, row.BillingCity, row.BillingPostalCode, row.BillingCountry)}

@@ -21,17 +21,20 @@ functions:
     let:
       parts: "['Street', 'City', 'State', 'PostalCode', 'Country']"
       parent: "bill_parent() ? ['Account.ParentId', 'Account.Parent.Name'] + parts.map(part, 'Account.Parent.Billing' + part) : []"
+      fields: >-
+        ['Id', 'Name', 'Amount', 'CloseDate', 'IsWon', 'IsClosed', 'SystemModstamp'] + (multiple_currencies ? ['CurrencyIsoCode']
+        : []) + ['AccountId', 'Account.Name'] + flatten(['Billing', 'Shipping'].map(kind, parts.map(part, 'Account.' + kind + part))) + parent
+      lines: >-
+        ', (SELECT ' + salesforce_select(['Product2.Name', 'ProductCode', 'Quantity', 'UnitPrice', 'TotalPrice'], line_fields())
+        + ' FROM OpportunityLineItems ORDER BY SortOrder, Id)'
+      contact: "', (SELECT Contact.Email FROM OpportunityContactRoles ORDER BY IsPrimary DESC, Id LIMIT 1)'"
+      won: >-
+        ', (SELECT CreatedDate FROM OpportunityHistories WHERE StageName IN (' + won_stages.map(name, salesforce_quote(name)).join(', ')
+        + ') ORDER BY CreatedDate LIMIT 1)'
     is: >-
-      'SELECT ' + salesforce_select(['Id', 'Name', 'Amount', 'CloseDate', 'IsWon', 'IsClosed', 'SystemModstamp']
-        + (multiple_currencies ? ['CurrencyIsoCode'] : []) + ['AccountId', 'Account.Name']
-        + flatten(['Billing', 'Shipping'].map(kind, parts.map(part, 'Account.' + kind + part))) + parent, order_fields())
-      + ', (SELECT ' + salesforce_select(['Product2.Name', 'ProductCode', 'Quantity', 'UnitPrice', 'TotalPrice'], line_fields())
-      + ' FROM OpportunityLineItems ORDER BY SortOrder, Id)'
-      + ', (SELECT Contact.Email FROM OpportunityContactRoles ORDER BY IsPrimary DESC, Id LIMIT 1)'
-      + ', (SELECT CreatedDate FROM OpportunityHistories WHERE StageName IN (' + won_stages.map(name, salesforce_quote(name)).join(', ')
-      + ') ORDER BY CreatedDate LIMIT 1)'
-      + ' FROM Opportunity WHERE SystemModstamp >= ' + format_time(timestamp(cursor.since), '%Y-%m-%dT%H:%M:%SZ')
-      + (default(cursor.after, '') == '' ? '' : ' AND Id > ' + salesforce_quote(cursor.after)) + ' ORDER BY Id LIMIT 25'
+      'SELECT ' + salesforce_select(fields, order_fields()) + lines + contact + won + ' FROM Opportunity WHERE SystemModstamp >= '
+      + format_time(timestamp(cursor.since), '%Y-%m-%dT%H:%M:%SZ') + (default(cursor.after, '') == '' ? ''
+      : ' AND Id > ' + salesforce_quote(cursor.after)) + ' ORDER BY Id LIMIT 25'
 
   salesforce_time:
     takes: {text: text}

@@ -8,11 +8,10 @@ expressions:
     + 'defaultAddress { id address1 address2 city zip countryCodeV2 }'
 
   shopify_to_customer(row): >-
-    cel.bind(address, default(row.defaultAddress, {}),
     {'id': row.legacyResourceId, 'changed_at': row.updatedAt, 'name': default(join_names(row.firstName, row.lastName), row.displayName),
-     'email': default(row.defaultEmailAddress.emailAddress, null), 'phone': default(row.defaultPhoneNumber.phoneNumber, null),
-     'billing': to_address(join_street(default(address.address1, null), default(address.address2, null)),
-     default(address.city, null), default(address.zip, null), default(address.countryCodeV2, null))})
+    'email': default(row.defaultEmailAddress.emailAddress, null), 'phone': default(row.defaultPhoneNumber.phoneNumber, null),
+    'billing': shopify_to_billing(row)}
+  shopify_to_billing(row): "pick_address(default(row.defaultAddress, {}), ['address1', 'address2', 'city', 'zip', 'countryCodeV2'])"
 
   shopify_customer_input(input): >-
     merge(changed_fields(input, {'email': 'email', 'phone': 'phone'}, null),

@@ -161,11 +161,21 @@ functions:
   shopify_agreement_rows:
     takes: {agreement: map, id: text}
     returns: list
-    is: >-
-      agreement.sales.nodes.map(sale, cel.bind(amount, -dec(sale.totalAmount.presentmentMoney.amount),
-      {'id': id, 'at': agreement.happenedAt, 'reason': agreement.reason, 'action': sale.actionType, 'kind': sale.lineType, 'amount': amount,
-      'taxes': sale.taxes.map(tax, {'rate': default(tax.taxLine.rate, 0),
-        'amount': math.sign(amount) * abs(dec(tax.amount.presentmentMoney.amount))})}))
+    is: "agreement.sales.nodes.map(sale, shopify_agreement_row(sale, agreement, id))"
+
+  shopify_agreement_row:
+    takes: {sale: map, agreement: map, id: text}
+    returns: map
+    let:
+      amount: "-dec(sale.totalAmount.presentmentMoney.amount)"
+    is:
+      id: id
+      at: agreement.happenedAt
+      reason: agreement.reason
+      action: sale.actionType
+      kind: sale.lineType
+      amount: amount
+      taxes: "sale.taxes.map(tax, {'rate': default(tax.taxLine.rate, 0), 'amount': math.sign(amount) * abs(dec(tax.amount.presentmentMoney.amount))})"
 
   # What has changed an order. `totalPriceSet` includes what edits and exchanges have added, and nothing that was taken off. An adjustment is
   # money that was refunded without goods, or that was kept. What an edit took off before it was paid for is `removed`, not credited.

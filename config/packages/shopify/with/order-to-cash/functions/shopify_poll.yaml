@@ -137,9 +137,10 @@ functions:
   shopify_polled_shipments:
     takes: {fulfillments: list, timezone: text}
     returns?: [shipment]
+    let:
+      is_cut: "fulfillments.exists(one, default(one.fulfillmentLineItems.pageInfo.hasNextPage, true))"
     is: >-
-      fulfillments.exists(one, default(one.fulfillmentLineItems.pageInfo.hasNextPage, true)) ? null
-      : fulfillments.map(one, shopify_shipment(shopify_polled_moment(one.createdAt, timezone), one.fulfillmentLineItems.nodes.map(line,
+      is_cut ? null : fulfillments.map(one, shopify_shipment(shopify_polled_moment(one.createdAt, timezone), one.fulfillmentLineItems.nodes.map(line,
       {'sku': line.lineItem.sku, 'gift_card': line.lineItem.isGiftCard, 'quantity': default(line.quantity, 0)})))
 
   shopify_polled_sale:

@@ -37,11 +37,10 @@ functions:
     returns?: text
     let:
       taken: "-sum(dispute.balance_transactions.map(line, line.amount))"
+      is_back: "size(dispute.balance_transactions) > 0 && taken <= 0"
     is: >-
-      dispute.status.startsWith('warning_') ? null
-      : dispute.status == 'prevented' ? (taken > 0 ? 'lost' : size(dispute.balance_transactions) > 0 ? 'won' : null)
-      : dispute.status == 'won' || (dispute.status == 'lost' && size(dispute.balance_transactions) > 0 && taken <= 0) ? 'won'
-      : dispute.status == 'lost' ? 'lost' : 'open'
+      dispute.status.startsWith('warning_') ? null : dispute.status == 'prevented' ? (taken > 0 ? 'lost' : is_back ? 'won' : null)
+      : dispute.status == 'won' || dispute.status == 'lost' && is_back ? 'won' : dispute.status == 'lost' ? 'lost' : 'open'
     examples:
       - {dispute: {status: lost, balance_transactions: [{amount: -500}]}, is: lost}
       - {dispute: {status: lost, balance_transactions: [{amount: -500}, {amount: 500}]}, is: won}
@@ -60,3 +59,9 @@ functions:
     takes: {time: time}
     returns: text
     is: "string(int(int(time) / 600))"
+
+  stripe_needed_events:
+    returns: [text]
+    is: >-
+      ['charge.succeeded', 'charge.captured', 'refund.created', 'refund.updated', 'refund.failed', 'charge.dispute.created', 'charge.dispute.updated',
+      'charge.dispute.closed', 'charge.dispute.funds_withdrawn', 'charge.dispute.funds_reinstated', 'payout.paid', 'payout.failed']

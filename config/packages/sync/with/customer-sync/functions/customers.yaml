@@ -80,6 +80,14 @@ functions:
       - {first: c/o Hub 4, second: Torstrasse 9, is: "c/o Hub 4\nTorstrasse 9"}
       - {first: false, second: "", is: null}
 
+  # `names` are those of the row's two lines of the street, its city, postal code and country. It may lack each.
+  pick_address:
+    takes: {row: any, names: [text]}
+    returns: {street?: text, city?: text, postal_code?: text, country?: text}
+    let:
+      cells: "names.map(name, default(row[name], null))"
+    is: "to_address(join_street(cells[0], cells[1]), cells[2], cells[3], cells[4])"
+
   # For a system with two lines: gives an input or an address the members `street` and `street2`.
   split_street:
     takes: {input: map}

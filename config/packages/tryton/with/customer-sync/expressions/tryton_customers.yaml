@@ -12,7 +12,9 @@ expressions:
     + 'identifiers.type identifiers.code identifiers.code_compact contact_mechanisms.type contact_mechanisms.value '
     + 'contact_mechanisms.name contact_mechanisms.comment '
     + 'addresses.street addresses.city addresses.postal_code addresses.country.code addresses.invoice addresses.delivery '
-    + flatten(['identifiers.', 'contact_mechanisms.', 'addresses.'].map(list, ['active', 'last_modified_at', '_timestamp'].map(name, list + name))).join(' ')
+    + tryton_list_stamps()
+  tryton_list_stamps(): >-
+    flatten(['identifiers.', 'contact_mechanisms.', 'addresses.'].map(list, ['active', 'last_modified_at', '_timestamp'].map(name, list + name))).join(' ')
 
   # Of several, the first counts. Each of these is a list of at most one record.
   tryton_first(rows): "rows.filter(row, tryton_is_active(row)).transformList(i, row, i == 0, row)"
@@ -43,18 +45,18 @@ expressions:
   tryton_eu_prefix(): "'^(AT|BE|BG|CY|CZ|DE|DK|EE|EL|ES|FI|FR|HR|HU|IE|IT|LT|LU|LV|MT|NL|PL|PT|RO|SE|SI|SK|XI)'"
 
   tryton_to_customer(party): >-
-    cel.bind(all, [[party], party.identifiers, party.contact_mechanisms, party.addresses],
-    merge(tryton_has_sites(party) ? {} : {'shipping': tryton_to_address(tryton_own_shipping(party))},
+    merge(merge(tryton_party_heading(party, [[party], party.identifiers, party.contact_mechanisms, party.addresses]), tryton_party_contacts(party)),
+    merge(tryton_party_details(party), tryton_has_sites(party) ? {} : {'shipping': tryton_to_address(tryton_own_shipping(party))}))
+  tryton_party_heading(party, all): >-
     {'id': string(party.id), 'revision': tryton_revision(all), 'changed_at': tryton_changed_at(flatten(all)),
-     'key': default(tryton_marker(party).map(one, read_marker(one.code))[0], null),
-     'name': to_text(party.name),
-     'email': to_text(default(tryton_contact(party, 'email')[0].value, null)),
-     'phone': to_text(default(tryton_contact(party, 'phone')[0].value, null)),
-     'tax_id': default(tryton_tax(party).map(one, one.type == null ? one.code.substring(7) : tryton_tax_id(one.type, one.code_compact))[0], null),
-     'billing': tryton_to_address(tryton_billing(party)),
-     'contact_emails': to_contacts(tryton_people(party, 'email'), 'value'), 'contact_phones': to_contacts(tryton_people(party, 'phone'), 'value'),
-     'archived': !tryton_is_active(party),
-     'merged_into': party.replaced_by == null ? null : string(party.replaced_by)}))
+    'key': default(tryton_marker(party).map(one, read_marker(one.code))[0], null), 'archived': !tryton_is_active(party),
+    'merged_into': party.replaced_by == null ? null : string(party.replaced_by)}
+  tryton_party_contacts(party): >-
+    {'email': to_text(default(tryton_contact(party, 'email')[0].value, null)), 'phone': to_text(default(tryton_contact(party, 'phone')[0].value, null)),
+    'contact_emails': to_contacts(tryton_people(party, 'email'), 'value'), 'contact_phones': to_contacts(tryton_people(party, 'phone'), 'value')}
+  tryton_party_details(party): >-
+    {'name': to_text(party.name), 'billing': tryton_to_address(tryton_billing(party)), 'tax_id': default(tryton_tax(party).map(one, one.type == null
+    ? one.code.substring(7) : tryton_tax_id(one.type, one.code_compact))[0], null)}
 
   # Tryton checks a tax number by its type. Only a VAT number of the EU shows its type; others get a label instead, unless they have one.
   tryton_tax_values(old, tax_id): >-
@@ -70,10 +72,12 @@ expressions:
 
   # The first address serves every use that no other has. So a new delivery address needs one for invoices before it.
   tryton_put_shipping(party, input, country): >-
-    cel.bind(old, tryton_own_shipping(party), cel.bind(values, tryton_address_values(merge(default(input.shipping, {}), {'id': ''}), country),
-    !is_changed(input, ['shipping']) || tryton_has_sites(party) ? [] : !has_address(default(input.shipping, {})) ? tryton_put(old, null) : size(old) > 0 ? tryton_put(old, values)
-    : (size(tryton_billing(party)) > 0 ? tryton_put(tryton_billing(party), {'delivery': false}) : is_changed(input, address_members()) ? [] : [['create', [{}]]])
-    + [['create', [merge(values, {'delivery': true})]]]))
+    !is_changed(input, ['shipping']) || tryton_has_sites(party) ? [] : !has_address(default(input.shipping, {}))
+    ? tryton_put(tryton_own_shipping(party), null) : tryton_set_shipping(party, input, tryton_address_values(merge(input.shipping, {'id': ''}), country))
+  tryton_set_shipping(party, input, values): >-
+    size(tryton_own_shipping(party)) > 0 ? tryton_put(tryton_own_shipping(party), values) : (size(tryton_billing(party)) > 0
+    ? tryton_put(tryton_billing(party), {'delivery': false}) : is_changed(input, address_members()) ? []
+    : [['create', [{}]]]) + [['create', [merge(values, {'delivery': true})]]]
 
   tryton_put_person(old, type, key, value): >-
     default(old[0].value, null) == value ? []
@@ -84,15 +88,23 @@ expressions:
 
   # A named address stays its person's when the party gets another.
   tryton_put_contacts(party, input, type): >-
-    cel.bind(own, tryton_contact(party, type), cel.bind(value, default(input[type], ''),
-    (!is_changed(input, [type]) ? [] : tryton_put(value == '' ? own : own.filter(one, to_text(one.name) == null), value == '' ? null : {'type': type, 'value': value}))
-    + (!is_changed(input, ['contact_' + type + 's']) ? [] : tryton_put_people(tryton_people(party, type)
-    + (is_changed(input, [type]) && value != '' ? own.filter(one, to_text(one.name) != null) : []), type, default(input['contact_' + type + 's'], {})))))
+    cel.bind(own, tryton_contact(party, type), cel.bind(value, default(input[type], ''), (is_changed(input, [type]) ? tryton_put_own(own, type, value)
+    : []) + tryton_put_named(party, input, type, is_changed(input, [type]) && value != '' ? own.filter(one, to_text(one.name) != null) : [])))
+  tryton_put_own(own, type, value): >-
+    value == '' ? tryton_put(own, null) : tryton_put(own.filter(one, to_text(one.name) == null), {'type': type, 'value': value})
+  tryton_put_named(party, input, type, replaced): >-
+    !is_changed(input, ['contact_' + type + 's']) ? [] : tryton_put_people(tryton_people(party, type) + replaced, type, default(input['contact_' + type
+    + 's'], {}))
 
   tryton_party_values(party, input, country, destination): >-
-    merge(changed_fields(merge(input, {'name': tryton_line(input.name), 'archived': !default(input.archived, false)}), {'name': 'name', 'active': 'archived'}, null),
+    merge(changed_fields(merge(input, {'name': tryton_line(input.name), 'archived': !default(input.archived, false)}), {'name': 'name',
+    'active': 'archived'}, null), tryton_party_lists(party, input, country, destination))
+  tryton_party_lists(party, input, country, destination): >-
     {'contact_mechanisms': tryton_put_contacts(party, input, 'email') + tryton_put_contacts(party, input, 'phone'),
-     'identifiers': (needs_marker(input) ? tryton_put(tryton_marker(party), {'code': to_marker(input.key)}) : []) + (!is_changed(input, ['tax_id']) ? []
-       : tryton_put(tryton_tax(party), default(input.tax_id, '') == '' ? null : tryton_tax_values(tryton_tax(party), input.tax_id))),
-     'addresses': (!is_changed(input, address_members()) ? [] : tryton_put(tryton_billing(party), tryton_address_values(input, country)))
-       + tryton_put_shipping(party, input, destination)})
+    'identifiers': tryton_put_identifiers(party, input), 'addresses': tryton_put_billing(party, input, country)
+    + tryton_put_shipping(party, input, destination)}
+  tryton_put_identifiers(party, input): >-
+    (needs_marker(input) ? tryton_put(tryton_marker(party), {'code': to_marker(input.key)}) : []) + (!is_changed(input, ['tax_id']) ? []
+    : tryton_put(tryton_tax(party), default(input.tax_id, '') == '' ? null : tryton_tax_values(tryton_tax(party), input.tax_id)))
+  tryton_put_billing(party, input, country): >-
+    !is_changed(input, address_members()) ? [] : tryton_put(tryton_billing(party), tryton_address_values(input, country))

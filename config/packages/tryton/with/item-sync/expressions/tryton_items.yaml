@@ -12,14 +12,15 @@ expressions:
     size(taxes) == 1 && taxes[0].type == 'percentage' ? tryton_number(taxes[0].rate) * 100 : null)
 
   tryton_to_item(row): >-
-    merge(drop_unknown({'tax_rate': default(row.tax_rate, null), 'type': row.template.type == 'service' ? 'service' : 'goods',
-     'unit': translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol),
-     'variant_of': size(row.template.products) > 1 ? row.template.name : null}),
-    keep_price(sync_prices(), 'price',
-    {'id': string(row.id), 'revision': tryton_revision([[row, row.template]]), 'sku': to_text(row.code), 'name': to_text(row.template.name),
-     'changed_at': tryton_changed_at([row, row.template] + row.list_prices + row.template.list_prices),
-     'price': to_price(coalesce(row.list_price.decimal, row.template.list_price.decimal, null)),
-     'archived': !tryton_is_active(row) || !tryton_is_active(row.template)}))
+    merge(merge(tryton_item_heading(row), tryton_item_details(row)), keep_price(sync_prices(), 'price', {'sku': to_text(row.code),
+    'name': to_text(row.template.name), 'price': to_price(coalesce(row.list_price.decimal, row.template.list_price.decimal, null))}))
+  tryton_item_heading(row): >-
+    {'id': string(row.id), 'revision': tryton_revision([[row, row.template]]), 'changed_at': tryton_changed_at([row, row.template] + row.list_prices
+    + row.template.list_prices), 'archived': !tryton_is_active(row) || !tryton_is_active(row.template)}
+  tryton_item_details(row): >-
+    drop_unknown({'tax_rate': default(row.tax_rate, null), 'type': row.template.type == 'service' ? 'service'
+    : 'goods', 'unit': translate_unit(table('tryton_units'), 'name', 'unit', row.template.default_uom.symbol),
+    'variant_of': size(row.template.products) > 1 ? row.template.name : null})
 
   # Tryton counts trailing zeros among its four decimals. A price that needs more is refused there.
   tryton_price(input): >-
@@ -27,9 +28,12 @@ expressions:
 
   # A variant's code is that of its product and its own suffix. A price is the product's, unless the variant has its own or has siblings.
   tryton_variant_values(row, input): >-
-    cel.bind(own_price, row.list_price != null || size(row.template.products) > 1,
-    cel.bind(values, merge(input, {'price': tryton_price(input), 'archived': !default(input.archived, false)}),
-    merge(merge(changed_fields(values, own_price || !sync_prices() ? {} : {'list_price': 'price'}, null), changed_fields(values, {'name': 'name'}, null)),
-    merge(is_changed(input, ['sku']) ? {'code': null} : {}, merge(is_changed(input, ['archived']) && values.archived ? {'active': true} : {},
-    {'products': [['write', [row.id],
-      changed_fields(values, merge({'suffix_code': 'sku', 'active': 'archived'}, own_price && sync_prices() ? {'list_price': 'price'} : {}), null)]]})))))
+    cel.bind(own_price, row.list_price != null || size(row.template.products) > 1, cel.bind(values, merge(input, {'price': tryton_price(input),
+    'archived': !default(input.archived, false)}), merge(tryton_template_values(values, own_price), {'products': tryton_put_variant(row, values,
+    own_price)})))
+  tryton_template_values(values, own_price): >-
+    merge(changed_fields(values, merge({'name': 'name'}, own_price || !sync_prices() ? {} : {'list_price': 'price'}), null), merge(is_changed(values,
+    ['sku']) ? {'code': null} : {}, is_changed(values, ['archived']) && values.archived ? {'active': true} : {}))
+  tryton_put_variant(row, values, own_price): >-
+    [['write', [row.id], changed_fields(values, merge({'suffix_code': 'sku', 'active': 'archived'}, own_price && sync_prices() ? {'list_price': 'price'}
+    : {}), null)]]

@@ -246,11 +246,15 @@ functions:
       shares: >-
         sum(sums) == net.amount ? sums
         : allocate(net, sums.exists(one, one > 0) ? sums.map(one, math.greatest(one, 0)) : sums.map(one, 1)).map(share, share.amount)
+      common:
+        description: reason
+        quantity: "-1"
+        currency: invoice.currency.id
+        taxes: "[['add', group.taxes]]"
+        taxes_date: "default(invoice.accounting_date, invoice.invoice_date)"
     is: >-
-      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0),
-      {'description': reason, 'quantity': -1, 'unit_price': tryton_decimal(shares[i]), 'account': lines[0].account, 'currency': invoice.currency.id,
-       'taxes': [['add', group.taxes]], 'taxes_date': default(invoice.accounting_date, invoice.invoice_date),
-       'origin': 'account.invoice.line,' + string(lines[0].id)})
+      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0), merge(common, {'unit_price': tryton_decimal(shares[i]),
+      'account': lines[0].account, 'origin': 'account.invoice.line,' + string(lines[0].id)}))
 
   # The same, with lines of their own for the goods that the group has.
   tryton_credit_part:
@@ -346,3 +350,14 @@ functions:
     returns: list
     is: >-
       move.lines.filter(line, line.account == invoice.account && line.description == invoice.number && tryton_line_amount(line).amount * sign > 0)
+
+  # The clauses that search for a text in any case; none without one.
+  tryton_like:
+    takes: {field: text, text?: text}
+    returns: list
+    is: "text == null ? [] : [[field, 'ilike', tryton_pattern(text)]]"
+
+  tryton_settling_lines:
+    takes: {owed: map, paid: number, applied: number, invoice?: text}
+    returns: list
+    is: "[merge(owed, {'amount': -applied, 'text': invoice}), merge(owed, {'amount': applied - paid, 'text': 'On account'})]"

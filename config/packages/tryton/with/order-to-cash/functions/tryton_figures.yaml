@@ -71,10 +71,7 @@ functions:
     takes: {move: map, invoice?: map, chart: map}
     returns: ledger_entry
     let:
-      lines: >-
-        move.lines.map(line, {'account': default(chart.kinds[string(line.account)], 'other'), 'amount': tryton_stated_amount(line, chart.currency),
-        'tax': size(line.tax_lines) == 0 ? null : default(chart.taxes[string(line.tax_lines[0].tax)], null),
-        'settles': default(line.invoice_payment.move, null), 'group': line.reconciliation})
+      lines: "move.lines.map(line, tryton_entry_line(line, chart))"
       cancelled: "default(move.origin, '').startsWith('account.move,') ? move.origin.split(',')[1] : null"
       # A clerk may also write debts off in that journal.
       is_exchange: "move.journal.id == chart.exchange && move.lines.exists(line, line.second_currency != null) && lines.all(line, line.account != 'receivable' || line.amount == 0)"
@@ -94,6 +91,16 @@ functions:
       corrects: "is_credit && size(invoice.origin_invoices) > 0 ? string(invoice.origin_invoices[0].move) : cancelled"
       turnover: "tryton_turnover(move.lines.filter(line, default(chart.kinds[string(line.account)], '') == 'receivable'))"
       lines: lines
+
+  tryton_entry_line:
+    takes: {line: map, chart: map}
+    returns: map
+    is:
+      account: "default(chart.kinds[string(line.account)], 'other')"
+      amount: "tryton_stated_amount(line, chart.currency)"
+      tax: "size(line.tax_lines) == 0 ? null : default(chart.taxes[string(line.tax_lines[0].tax)], null)"
+      settles: "default(line.invoice_payment.move, null)"
+      group: line.reconciliation
 
   tryton_stock_move:
     takes: {move: map, shipment: map}

@@ -13,10 +13,10 @@ functions:
   tryton_check_invoice_hooks:
     takes: {order: order}
     returns: text
-    is: >-
-      tryton_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
-      ['reference', 'number', 'type', 'party', 'alternative_payees', 'company', 'currency', 'lines', 'taxes', 'payment_lines', 'state',
-       'invoice_date', 'accounting_date', 'payment_term_date', 'untaxed_amount_cache', 'tax_amount_cache', 'total_amount_cache'])
+    let:
+      heading: "['reference', 'number', 'type', 'party', 'alternative_payees', 'company', 'state', 'invoice_date', 'accounting_date', 'payment_term_date']"
+      amounts: "['currency', 'lines', 'taxes', 'payment_lines', 'untaxed_amount_cache', 'tax_amount_cache', 'total_amount_cache']"
+    is: "tryton_check_line_hook(order) + check_hook('invoice_values', invoice_values(order), heading + amounts)"
 
   tryton_check_line_hook:
     takes: {order: order}

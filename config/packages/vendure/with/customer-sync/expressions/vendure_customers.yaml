@@ -10,12 +10,13 @@ expressions:
   vendure_billing(row): "(row.addresses.filter(one, default(one.defaultBillingAddress, false)) + row.addresses + [{}])[0]"
 
   vendure_to_customer(row): >-
-    cel.bind(address, vendure_billing(row),
-    {'id': row.id, 'changed_at': latest_time(([row] + row.addresses).map(one, one.updatedAt) + row.orders.items.map(one, one.orderPlacedAt)),
-     'left_out': row.user == null && size(row.orders.items) == 0 ? 'guests who have ordered nothing' : null,
-     'name': default(join_names(row.firstName, row.lastName), row.emailAddress), 'email': row.emailAddress, 'phone': to_text(row.phoneNumber),
-     'billing': to_address(join_street(default(address.streetLine1, null), default(address.streetLine2, null)),
-     default(address.city, null), default(address.postalCode, null), default(address.country.code, null))})
+    merge(vendure_customer_details(row), {'id': row.id, 'changed_at': latest_time(([row] + row.addresses).map(one, one.updatedAt)
+    + row.orders.items.map(one, one.orderPlacedAt)), 'left_out': row.user == null && size(row.orders.items) == 0 ? 'guests who have ordered nothing' : null})
+  vendure_customer_details(row): >-
+    {'name': default(join_names(row.firstName, row.lastName), row.emailAddress), 'email': row.emailAddress, 'phone': to_text(row.phoneNumber),
+    'billing': vendure_to_billing(vendure_billing(row))}
+  vendure_to_billing(address): >-
+    pick_address(merge(address, {'country': default(address.country.code, null)}), ['streetLine1', 'streetLine2', 'city', 'postalCode', 'country'])
 
   vendure_customer_input(input): >-
     merge(changed_fields(input, {'emailAddress': 'email', 'phoneNumber': 'phone'}, ''),

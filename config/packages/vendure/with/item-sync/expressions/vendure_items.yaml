@@ -10,6 +10,7 @@ expressions:
      'price': to_price(default(row.prices.filter(one, one.currencyCode == item_currency())[0].price, 0) / 100)})
 
   vendure_variant_input(input, language): >-
-    merge(merge(changed_fields(merge(input, {'archived': !default(input.archived, false)}), {'sku': 'sku', 'enabled': 'archived'}, ''),
-    (sync_prices() || !has(input.id)) && is_changed(input, ['price']) ? {'price': int(round(default(input.price, 0) * 100, 0))} : {}),
-    is_changed(input, ['name']) ? {'translations': [{'languageCode': language, 'name': input.name}]} : {})
+    merge(merge(changed_fields(merge(input, {'archived': !default(input.archived, false)}), {'sku': 'sku', 'enabled': 'archived'},
+    ''), vendure_price_input(input)), is_changed(input, ['name']) ? {'translations': [{'languageCode': language, 'name': input.name}]} : {})
+  vendure_price_input(input): >-
+    (sync_prices() || !has(input.id)) && is_changed(input, ['price']) ? {'price': int(round(default(input.price, 0) * 100, 0))} : {}

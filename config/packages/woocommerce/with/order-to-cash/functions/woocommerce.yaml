@@ -104,10 +104,10 @@ functions:
     let:
       net: woocommerce_number(line.total)
       taxes: "woocommerce_taxes(line, rates)"
+      is_divided: "!has(line.quantity) && woocommerce_is_divided(net, taxes, cent)"
+      whole: "is_divided ? sum(taxes.map(tax, tax.amount / tax.rate)) : 0"
     is: >-
-      !has(line.quantity) && woocommerce_is_divided(net, taxes, cent)
-      ? cel.bind(whole, sum(taxes.map(tax, tax.amount / tax.rate)), taxes.map(tax,
-        {'net': round(net * (tax.amount / tax.rate / whole), 6), 'tax': tax.amount, 'rate': tax.rate}))
+      is_divided ? taxes.map(tax, {'net': round(net * (tax.amount / tax.rate / whole), 6), 'tax': tax.amount, 'rate': tax.rate})
       : [{'net': net, 'tax': woocommerce_number(line.total_tax), 'rate': woocommerce_rate(taxes)}]
 
   # The lines of an order or a refund before rounding, each with one tax rate.

@@ -174,3 +174,26 @@ functions:
     takes: {document: map}
     returns: text
     is: "string(document.Total) + ' ' + document.CurrencyCode + ' with ' + string(document.TotalTax) + ' tax'"
+
+  xero_invoice_change:
+    takes: {row: map}
+    returns: map
+    let:
+      at: "parse_time(row.UpdatedDateUTC, 'odata')"
+    is:
+      id: row.InvoiceID
+      number: "default(row.InvoiceNumber, '')"
+      revision: "'%s %s %s'.format([at, row.Status, row.AmountDue])"
+      changed_at: string(at)
+      paid: "row.Status == 'PAID'"
+
+  xero_credit_line:
+    takes: {part: map, reason: text}
+    returns: map
+    is:
+      Description: "reason.substring(0, 4000)"
+      Quantity: 1
+      UnitAmount: part.net.amount
+      TaxAmount: part.tax.amount
+      AccountCode: "default(part.booking.account, xero_setting('sales'))"
+      TaxType: "has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code"

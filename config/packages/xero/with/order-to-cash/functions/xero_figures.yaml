@@ -63,10 +63,14 @@ functions:
   xero_entries:
     takes: {kind: text, row: map, chart: map, allocations: map}
     returns: [ledger_entry]
+    is: "kind == 'BankTransactions' ? xero_bank_entries(row, chart, allocations) : [xero_single_entry(kind, row, chart)]"
+
+  xero_single_entry:
+    takes: {kind: text, row: map, chart: map}
+    returns: ledger_entry
     is: >-
-      kind == 'Invoices' ? [xero_invoice_entry(row, chart)] : kind == 'Payments' ? [xero_payment_entry(row, chart)]
-      : kind == 'CreditNotes' ? [xero_credit_entry(row, chart)] : kind == 'BankTransactions' ? xero_bank_entries(row, chart, allocations)
-      : kind == 'BankTransfers' ? [xero_transfer_entry(row, chart)] : [xero_journal_entry(row, chart)]
+      kind == 'Invoices' ? xero_invoice_entry(row, chart) : kind == 'Payments' ? xero_payment_entry(row, chart)
+      : kind == 'CreditNotes' ? xero_credit_entry(row, chart) : kind == 'BankTransfers' ? xero_transfer_entry(row, chart) : xero_journal_entry(row, chart)
 
   xero_day:
     takes: {row: map}

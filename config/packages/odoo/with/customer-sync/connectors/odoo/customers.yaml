@@ -88,9 +88,7 @@ operations:
       edits:
         result: >-
           [{'id': steps.row.id, 'values': odoo_partner_values(input)}] + (steps.row.parent_id != false ? []
-          : [{'id': steps.row.id, 'values': changed_fields(input, {'vat': 'tax_id'}, false)},
-             {'id': odoo_billing(steps.row).id, 'values': odoo_address_values(input, steps.country.id)}]
-          + odoo_shipping_edits(steps.row, input, steps.destination.id) + odoo_contact_edits(steps.row, input))
+          : odoo_firm_edits(steps.row, input, steps.country.id, steps.destination.id))
       written:
         each: "steps.edits.filter(edit, has(edit.id) && size(edit.values) > 0)"
         call: write

@@ -194,9 +194,7 @@ operations:
           - that: steps.is_right
             else: >-
               'sent ' + input.total + (default(input.tax, null) == null ? ' before tax' : ' with ' + input.tax + ' tax') + ', but '
-              + quickbooks_number(steps.row) + ' has ' + string(steps.row.TotalAmt) + ' ' + steps.row.CurrencyRef.value + ' with '
-              + string(quickbooks_tax(steps.row)) + ' tax, or other tax by rate. '
-              + (steps.deleted == null ? 'It is still posted' : 'It was deleted again')
+              + quickbooks_describe_amounts(steps.row) + ', or other tax by rate. ' + (steps.deleted == null ? 'It is still posted' : 'It was deleted again')
     result: steps.row
 
   # Sets a credit memo against an invoice or an expense, by a payment of nothing (Intuit, "Manage linked transactions").

@@ -79,6 +79,7 @@ operations:
               id: steps.found.id
               price?: "is_changed(input, ['price']) ? string(input.price) : null"
               inventoryItem?: "is_changed(input, ['sku']) ? changed_fields(input, {'sku': 'sku'}, '') : null"
+      is_archived: {result: "default(input.archived, false)"}
       product:
         when: "is_changed(input, ['name', 'archived'])"
         call: mutate
@@ -88,7 +89,7 @@ operations:
             product:
               id: steps.found.product.id
               title?: "is_changed(input, ['name']) ? input.name : null"
-              status?: "!is_changed(input, ['archived']) ? null : default(input.archived, false) ? 'ARCHIVED' : steps.found.product.status == 'ARCHIVED' ? 'DRAFT' : null"
+              status?: "!is_changed(input, ['archived']) ? null : steps.is_archived ? 'ARCHIVED' : steps.found.product.status == 'ARCHIVED' ? 'DRAFT' : null"
     result: {id: input.id}
 
   read_variant:

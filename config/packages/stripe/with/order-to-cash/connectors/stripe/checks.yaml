@@ -20,8 +20,6 @@ checks:
     expect:
       - that: >-
           result.items.exists(hook, hook.status == 'enabled' && hook.url.endsWith('/hooks/' + system_name()) && ('*' in hook.enabled_events
-          || ['charge.succeeded', 'charge.captured', 'refund.created', 'refund.updated', 'refund.failed', 'charge.dispute.created',
-          'charge.dispute.updated', 'charge.dispute.closed', 'charge.dispute.funds_withdrawn', 'charge.dispute.funds_reinstated',
-          'payout.paid', 'payout.failed'].all(event, event in hook.enabled_events)))
+          || stripe_needed_events().all(event, event in hook.enabled_events)))
         else: "'no enabled endpoint that ends in /hooks/' + system_name() + ' gets all the events'"
     fix: Add one under Developers, Webhooks, as sources/stripe.yaml says. For this check, a restricted key must be able to read webhook endpoints.

@@ -19,10 +19,9 @@ operations:
         with:
           model: "'party.party'"
           domain: >-
-            ['OR', ['identifiers.code', '=', input.reference]]
-            + (steps.tax_id == null ? [] : [['identifiers.code_compact', 'in', tryton_tax_ids(input.customer.tax_id, steps.tax_id)]])
-            + (steps.email == null ? [] : [['contact_mechanisms.value', 'ilike', tryton_pattern(steps.email)]])
-            + (steps.name == null ? [] : [['name', 'ilike', tryton_pattern(steps.name)]])
+            ['OR', ['identifiers.code', '=', input.reference]] + (steps.tax_id == null ? [] : [['identifiers.code_compact',
+            'in', tryton_tax_ids(input.customer.tax_id, steps.tax_id)]]) + tryton_like('contact_mechanisms.value', steps.email)
+            + tryton_like('name', steps.name)
           context: {active_test: "false"}
           fields: >-
             'name code active replaced_by identifiers.type identifiers.code identifiers.code_compact identifiers.active '
@@ -252,7 +251,7 @@ operations:
           default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || tryton_is_own(row, input.reference)))
           + steps.invoices.rows.filter(row, row.number != null && tryton_number(row.total_amount) >= 0 && row.invoice_date != null)
     result:
-      customer_id?: "size(default(steps.buyer.best, [])) == 1 ? string(steps.buyer.best[0]) : null"
+      customer_id?: "size(steps.buyer.best) == 1 ? string(steps.buyer.best[0]) : null"
       hint: {is_new: "size(default(steps.sales.rows, []) + steps.invoices.rows) == 0"}
       documents: >-
         steps.booked.filter(row, tryton_is_own(row, input.reference)
@@ -341,9 +340,8 @@ operations:
           hint: {is_new: "default(input.hint.balance, null) != null"}
           obstacle: "input.amount < 0 && has(input.invoice_id) ? 'Tryton takes no negative payment for an invoice' : ''"
           lines: >-
-            [{'account': tryton_account(input.account, input.amount.currency, default(input.provider, null)), 'amount': input.amount.amount, 'text': default(input.text, null)},
-             merge(steps.owed, {'amount': -steps.applied, 'text': default(steps.invoice.number, null)}),
-             merge(steps.owed, {'amount': steps.applied - input.amount.amount, 'text': 'On account'})]
+            [{'account': tryton_account(input.account, input.amount.currency, default(input.provider, null)), 'amount': input.amount.amount,
+            'text': default(input.text, null)}] + tryton_settling_lines(steps.owed, input.amount.amount, steps.applied, default(steps.invoice.number, null))
       settled:
         when: "steps.invoice != null"
         call: settle

@@ -199,10 +199,7 @@ operations:
           page_size: 500
         result: result.rows
     result:
-      changes: >-
-        steps.changed.map(row, row.Status in ['AUTHORISED', 'PAID', 'VOIDED'], {'id': row.InvoiceID, 'number': default(row.InvoiceNumber, ''),
-        'revision': '%s %s %s'.format([parse_time(row.UpdatedDateUTC, 'odata'), row.Status, row.AmountDue]),
-        'changed_at': string(parse_time(row.UpdatedDateUTC, 'odata')), 'paid': row.Status == 'PAID'})
+      changes: "steps.changed.map(row, row.Status in ['AUTHORISED', 'PAID', 'VOIDED'], xero_invoice_change(row))"
       more: "size(steps.changed) == 500"
       next?: "size(steps.changed) == 500 ? {'page': steps.page + 1} : null"
 
@@ -319,10 +316,7 @@ operations:
           known: steps.known
           total: input.total
           tax: sum(input.parts.map(part, part.tax))
-          lines: >-
-            input.parts.map(part, {'Description': coalesce(or_null(input.reason), 'Credit').substring(0, 4000), 'Quantity': 1,
-            'UnitAmount': part.net.amount, 'TaxAmount': part.tax.amount, 'AccountCode': default(part.booking.account, xero_setting('sales')),
-            'TaxType': has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code})
+          lines: "input.parts.map(part, xero_credit_line(part, coalesce(or_null(input.reason), 'Credit')))"
       applied:
         unless: "steps.to_apply <= 0"
         call: allocate_credit
