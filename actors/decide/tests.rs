@@ -157,3 +157,18 @@ fn an_event_that_takes_too_many_steps_waits_with_an_exception_and_stops_nothing_
     );
     assert_eq!(stock.event(&process, "stock.closed", "{}"), Verdict::Applied);
 }
+
+#[test]
+fn a_default_that_an_optional_entry_keeps_from_counting_is_reported() {
+    let lint = |entry: &str| {
+        crate::testing::problems(&format!(
+            "{{process: p, version: 1, owner: {{team: t}}, initial: a, fields: {{count: number}}, effects: {{}}, \
+             messages: {{p.seen: {{is: event, starts: true}}}}, states: {{a: {{on: {{p.seen: {{set: {{{entry}}}, to: b}}}}}}, b: {{end: completed}}}}}}"
+        ))
+    };
+    let found = lint("count?: 'default(p.count, 0) + data.more'");
+    assert!(found.contains("the default for `p.count` never counts"), "{found}");
+    for entry in ["count: 'default(p.count, 0) + data.more'", "count?: 'default(data.more, null)'"] {
+        assert!(!lint(entry).contains("never counts"), "{entry}");
+    }
+}

@@ -64,6 +64,7 @@ struct ExprInner {
     /// What it was compiled with, if it calls the integration's functions or named expressions.
     context: Option<Box<(Names, Tables)>>,
     references: Vec<Vec<String>>,
+    defaulted: Vec<String>,
     cost: Cost,
     slips: Vec<ExprLint>,
     /// True if the expression is a single reference, e.g. `data.customer.id`, which needs no evaluation.
@@ -346,7 +347,7 @@ impl Expr {
     /// # Errors
     /// Those of [`Expr::compile`].
     pub fn compile_with(source: &str, names: &Names, tables: &Tables) -> Result<Self, ExprError> {
-        let compile::CompiledExpr { node, gives, known, has_calls, references, cost, slips } =
+        let compile::CompiledExpr { node, gives, known, has_calls, references, defaulted, cost, slips } =
             compile::compile(source, names, tables)?;
         let is_path = matches!(&references[..], [path] if path.join(".") == source.trim());
         Ok(Self(Arc::new(ExprInner {
@@ -356,6 +357,7 @@ impl Expr {
             known,
             context: has_calls.then(|| Box::new((names.clone(), tables.clone()))),
             references,
+            defaulted,
             cost,
             slips,
             is_path,
@@ -465,6 +467,11 @@ impl Expr {
     /// Returns the references: for each, the variable and its members, e.g. `["data", "customer", "id"]`. Loop variables are left out.
     pub fn references(&self) -> Vec<Vec<String>> {
         self.0.references.clone()
+    }
+
+    /// Returns the references for which `default()` gives another value than null.
+    pub(crate) fn list_defaulted(&self) -> &[String] {
+        &self.0.defaulted
     }
 
     /// Returns the approximate number of steps outside loops.

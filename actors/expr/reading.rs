@@ -86,14 +86,26 @@ pub fn compile_mapping(item: &Item<'_>, names: &Names) -> Option<Mapping> {
         YamlKind::Map(_) if item.node().get("each").is_some() => compile_each(item, names),
         YamlKind::Map(_) => {
             let read = |(key, item): (Spanned<String>, Item<'_>)| {
-                let inner = compile_mapping(&item, names)?;
-                let (name, entry) = Mapping::for_key(&key.value, inner);
+                let (name, entry) = to_entry(&key.value, &item, compile_mapping(&item, names)?);
                 Some((name.to_owned(), entry))
             };
             let entries: Vec<Option<(String, Mapping)>> = item.entries()?.into_iter().map(read).collect();
             entries.into_iter().collect::<Option<Vec<_>>>().map(Mapping::map)
         }
     }
+}
+
+/// Returns the name in `key` and its entry, as [`Mapping::for_key`] does. Warns of a default that a `?` keeps from ever counting.
+pub fn to_entry<'k>(key: &'k str, item: &Item<'_>, inner: Mapping) -> (&'k str, Mapping) {
+    let (name, entry) = Mapping::for_key(key, inner);
+    let expr = entry.as_expr().filter(|_| entry.is_optional() && !key.ends_with("??"));
+    if let Some(path) = expr.and_then(|expr| expr.list_defaulted().first()) {
+        item.warn(
+            format!("the default for `{path}` never counts: with `?`, the entry is left out while that is absent or null"),
+            "remove the `?`, or the default",
+        );
+    }
+    (name, entry)
 }
 
 fn compile_each(item: &Item<'_>, names: &Names) -> Option<Mapping> {

@@ -460,7 +460,7 @@ impl ProcessParser {
         let read = |(name, item): (Spanned<String>, Item<'_>)| {
             let mapping = reading::compile_mapping(&item, &self.names);
             let mapping = mapping.unwrap_or_else(|| Mapping::literal(Value::Null));
-            let (name, entry) = Mapping::for_key(&name.value, mapping);
+            let (name, entry) = reading::to_entry(&name.value, &item, mapping);
             (Arc::from(name), entry)
         };
         entries.into_iter().map(read).collect()

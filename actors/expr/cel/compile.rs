@@ -40,6 +40,8 @@ pub(super) struct CompiledExpr {
     pub(super) has_calls: bool,
     /// The references, without variables of loops.
     pub(super) references: Vec<Vec<String>>,
+    /// Those of them for which `default()` gives another value than null.
+    pub(super) defaulted: Vec<String>,
     pub(super) cost: Cost,
     pub(super) slips: Vec<ExprLint>,
 }
@@ -50,8 +52,8 @@ pub(super) fn compile(source: &str, names: &Names, tables: &Tables) -> Result<Co
     let compiled = compiler.compile_source(source)?;
     let TypedNode { node, gives, known } = compiler.refuse_type_name(compiled)?;
     let slips = compiler.take_lints();
-    let Compiler { references, cost, named_calls, .. } = compiler;
-    Ok(CompiledExpr { node, gives, known, has_calls: named_calls > 0, references, cost, slips })
+    let Compiler { references, defaulted, cost, named_calls, .. } = compiler;
+    Ok(CompiledExpr { node, gives, known, has_calls: named_calls > 0, references, defaulted, cost, slips })
 }
 
 /// A compiled part and its type, as far as it is known.
@@ -115,6 +117,7 @@ struct Compiler<'n> {
     /// For each surrounding loop, true if its length depends on data.
     over_data: Vec<bool>,
     references: Vec<Vec<String>>,
+    defaulted: Vec<String>,
     cost: Cost,
     slips: Vec<ExprLint>,
     /// Members that are probably misspelt. A named expression passes them on to its caller, whose arguments show them.
@@ -146,6 +149,7 @@ impl<'n> Compiler<'n> {
             innermost: None,
             over_data: Vec::new(),
             references: Vec::new(),
+            defaulted: Vec::new(),
             cost: Cost::default(),
             slips: Vec::new(),
             doubts: Vec::new(),

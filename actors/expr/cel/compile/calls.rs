@@ -231,6 +231,11 @@ impl Compiler<'_> {
             parts.push(self.compile_node(arg)?);
             self.needed = needed.or_else(|| self.needed.take());
         }
+        if let ExprNode::Path(path) = &parts[0].node
+            && !matches!(parts[1..], [TypedNode { node: ExprNode::Data(Value::Null), .. }])
+        {
+            self.defaulted.push(path.join("."));
+        }
         let known = KnownType::unite(parts.iter().map(|part| part.known.clone()));
         let gives = parts[0].gives;
         let is_same = parts.iter().all(|part| part.gives == gives);
