@@ -39,8 +39,7 @@ pub(in crate::cli) fn render_company(
     template: &str,
     systems: &[Package],
 ) -> (String, BTreeMap<String, String>) {
-    let mut text =
-        format!("{HEAD}\nsince: {}       # systems are read from this day on (UTC)\n", format_today());
+    let mut text = format!("{HEAD}\nsince: {}       # systems are read from this day on\n", format_today());
     let (mut roles, manifests) = (BTreeMap::new(), systems.iter().map(|one| &one.manifest));
     let base = find_scenario(template).and_then(|scenario| scenario.base);
     let used = || base.into_iter().chain([template]).map(|name| &list_packages()[name]);

@@ -1,5 +1,6 @@
 //! Parses `company.yaml`: the companies, their systems, and how each package is adapted.
 
+use jiff::tz::TimeZone;
 use syncline_books::TieOutRules;
 use syncline_model::document::{Fields, Item, Place, Spanned, YamlKind, YamlNode};
 use syncline_model::id::parse_region;
@@ -77,12 +78,17 @@ impl CompanyFile {
     /// Parses the file. The result is complete only if the reader has got no error.
     pub(super) fn parse(root: &Item<'_>) -> Option<Self> {
         let mut top = root.fields()?;
+        let companies = parse_companies(&mut top);
+        let zones: Vec<TimeZone> = companies.iter().filter_map(|one| TimeZone::get(&one.zone).ok()).collect();
         let file = Self {
             place: root.place().clone(),
-            since: parse_since(&mut top),
-            companies: parse_companies(&mut top),
-            systems: list_entries(&mut top, "systems").into_iter().map(parse_system).collect(),
-            uses: list_entries(&mut top, "uses").into_iter().map(parse_use).collect(),
+            since: parse_since(&mut top, &zones),
+            companies,
+            systems: list_entries(&mut top, "systems")
+                .into_iter()
+                .map(|one| parse_system(one, &zones))
+                .collect(),
+            uses: list_entries(&mut top, "uses").into_iter().map(|one| parse_use(one, &zones)).collect(),
             overlay: Overlay::parse_parts(["connectors", "sources"].map(|key| list_entries(&mut top, key))),
         };
         top.finish();
@@ -121,28 +127,31 @@ fn parse_checked(
     text.map(str::to_owned)
 }
 
-/// Returns the moment in UTC, to the second. A day begins in UTC, so that choosing a zone later moves no order in or out.
-fn parse_since(fields: &mut Fields<'_>) -> Option<String> {
+/// Returns the moment in UTC, to the second. A day begins with its first midnight in `zones` or in UTC, so that choosing a zone later
+/// leaves no order out.
+fn parse_since(fields: &mut Fields<'_>, zones: &[TimeZone]) -> Option<String> {
     fn read(text: &str) -> Option<jiff::Timestamp> {
         text.parse().or_else(|_| format!("{text}T00:00:00Z").parse()).ok()
     }
     let wanted = "a day, such as 2027-01-31, or a time, such as 2027-01-31T00:00:00+01:00";
     let text = parse_checked(fields, "since", wanted, |text| read(text).is_some())?;
-    Some(format!("{:.0}", read(&text)?))
+    let midnight = format!("{text}T00:00:00").parse::<jiff::civil::DateTime>().ok();
+    let local = zones.iter().filter_map(|zone| zone.to_timestamp(midnight?).ok());
+    Some(format!("{:.0}", local.chain(read(&text)).min()?))
 }
 
 fn parse_adaptation(fields: &mut Fields<'_>) -> Adaptation {
     Adaptation { settings: list_nodes(fields, "settings"), hooks: list_nodes(fields, "hooks") }
 }
 
-fn parse_system((name, item): (Spanned<String>, Item<'_>)) -> ChosenSystem {
+fn parse_system((name, item): (Spanned<String>, Item<'_>), zones: &[TimeZone]) -> ChosenSystem {
     check_name(item.reader(), &name, &['_']);
     let (package, company, central, since, adaptation) = read_keys(&item, |fields| {
         (
             fields.optional_text("is"),
             fields.optional_text("company"),
             parse_central(fields),
-            parse_since(fields),
+            parse_since(fields, zones),
             parse_adaptation(fields),
         )
     });
@@ -165,16 +174,16 @@ fn parse_central(fields: &mut Fields<'_>) -> Option<YamlNode> {
     is_central.then(|| listed.map_or_else(none, |listed| listed.node().clone()))
 }
 
-fn parse_use((name, item): (Spanned<String>, Item<'_>)) -> ChosenPackage {
+fn parse_use((name, item): (Spanned<String>, Item<'_>), zones: &[TimeZone]) -> ChosenPackage {
     let (systems, since, extra, adaptation) = read_keys(&item, |fields| {
         let systems = fields.node("systems").map(|_| fields.texts("systems"));
-        (systems, parse_since(fields), list_nodes(fields, "extra"), parse_adaptation(fields))
+        (systems, parse_since(fields, zones), list_nodes(fields, "extra"), parse_adaptation(fields))
     });
     ChosenPackage { name, systems, since, extra, adaptation }
 }
 
 fn parse_company(fields: &mut Fields<'_>) -> LegalEntity {
-    let is_zone = |zone: &str| jiff::tz::TimeZone::get(zone).is_ok();
+    let is_zone = |zone: &str| TimeZone::get(zone).is_ok();
     let zone = parse_checked(fields, "zone", "a time zone, such as Europe/Berlin", is_zone);
     let currency =
         parse_checked(fields, "currency", "a code such as EUR", |code| find_decimals(code).is_some());

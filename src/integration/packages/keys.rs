@@ -22,7 +22,7 @@ pub static COMPANY: KeyTable = KeyTable {
     title: "Company",
     intro: "`company.yaml`, beside the folders. Without [packages](packages.md) it has only `roles`.",
     keys: &[
-        Key::optional("since", "the day (in UTC) or the time from which systems are read. Earlier orders are left out"),
+        Key::optional("since", "the day or the time from which systems are read. Earlier orders are left out"),
         ZONE,
         CURRENCY,
         REGION,

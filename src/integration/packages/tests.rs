@@ -423,3 +423,13 @@ fn what_would_leave_a_region_undeclared_is_refused() {
         (both, "`sale_us` is kept in region `us` and `sale` is not"),
     ]);
 }
+
+#[test]
+fn a_day_begins_with_the_earlier_of_the_companys_midnight_and_that_of_utc() {
+    for (zone, since) in
+        [("Europe/Berlin", "2027-01-30T23:00:00Z"), ("America/New_York", "2027-01-31T00:00:00Z")]
+    {
+        let files = expand(&build_folder(&format!("zone: {zone}\n{ONE}")), "").files;
+        assert!(files.values().any(|text| text.contains(since)), "{zone}: {files:?}");
+    }
+}
