@@ -195,9 +195,9 @@ export async function inspect(page, name) {
 
 // Plays the steps in order, once in each locale and each time in a new office. A step gets `office`, anna's `page`, `locale`,
 // `money(value, currency)` as ICU formats it, and `openAs(person, contextOptions)` for another page.
-export async function play(steps, options) {
+export async function play(steps, { locales = LOCALES.split(','), ...options } = {}) {
   const browser = await openBrowser();
-  for (const locale of LOCALES.split(',')) {
+  for (const locale of locales) {
     const office = new Office();
     const money = (value, currency = 'EUR') => Number(value).toLocaleString(locale, { style: 'currency', currency });
     const openAs = async (person, more) => {

@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use syncline_api::{ServiceClassInfo, SourceBalance, SourceDetails};
 
 use super::backlogs;
+use super::words::render_minute;
 
 /// Renders the page.
 pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) -> Markup {
@@ -11,7 +12,7 @@ pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) 
         h1 { "Integrations" }
         (backlogs::render_table(sources.iter().filter_map(|source| source.intake.as_ref()).collect()))
         h2 { "Sources" }
-        table {
+        div.wide tabindex="0" role="group" aria-label="Sources" { table {
             thead { tr { th { "Source" } th { "Owner" } th { "Class" } th { "Via" } th { "State" } } }
             tbody {
                 @for source in sources.iter().filter(|source| source.intake.as_ref().is_none_or(|backlog| !backlog.is_stranded)) {
@@ -24,7 +25,7 @@ pub(super) fn render_page(sources: &[SourceDetails], balance: &[SourceBalance]) 
                     }
                 }
             }
-        }
+        } }
         p { a href="/systems" { "Systems that Syncline calls" } }
         h2 { "Messages by outcome" }
         table {
@@ -76,8 +77,8 @@ fn render_state(source: &SourceDetails) -> Markup {
         @if let Some(backlog) = source.intake.as_ref().filter(|backlog| backlog.requests > 0) { (backlogs::render_state(backlog)) " " }
         @if let Some(poll) = &source.poll {
             a href={ "/entities/poll/" @if let Some(region) = &poll.region { "@" (region) ":" } (source.name) } { (poll.status) }
-            @if let Some(at) = poll.fields.get("done_at") { ", last run " (at) }
-            @if let Some(cursor) = poll.fields.get("cursor") { ", read up to " (cursor) }
+            @if let Some(at) = poll.fields.get("done_at") { ", last run " (render_minute(at)) }
+            @if let Some(cursor) = poll.fields.get("cursor").filter(|cursor| *cursor != "{}") { ", read up to " (cursor) }
             @if poll.late { strong { " failing" } }
         }
     }

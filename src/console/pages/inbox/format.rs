@@ -46,6 +46,9 @@ pub(in crate::pages) fn format_count(count: u64, process: &str) -> String {
 pub(in crate::pages) fn pluralize(process: &str) -> String {
     let name = to_words(process);
     let (name, remark) = name.split_at(name.find(" (").unwrap_or(name.len()));
+    if name.ends_with("es") {
+        return format!("{name}{remark}");
+    }
     name.strip_suffix('y').map_or_else(|| format!("{name}s{remark}"), |stem| format!("{stem}ies{remark}"))
 }
 

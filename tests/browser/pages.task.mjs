@@ -1,7 +1,8 @@
 // Visits every page that the console links to: at each width, light and dark, with its script and without.
-//
-// node pages.mjs URL [TOKEN]    prints what is wrong, with the pages where it is; ends with code 1 if there is anything
-import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
+import assert from 'node:assert/strict';
+import { measureOverflow, prepareAxe } from './driver.mjs';
+import { prepareMorning } from './morning.mjs';
+import { play } from './office.mjs';
 
 const WIDTHS = [390, 1024, 1440];
 const TABS = 3;
@@ -9,7 +10,7 @@ const TABS = 3;
 // Pages that no link leads to.
 const UNLINKED = ['/nowhere', `/search?q=no+such+number${'0'.repeat(60)}`, '/exceptions?class=poison', '/login?with=token'];
 
-const [home, token] = process.argv.slice(2);
+let home;
 const problems = new Map();
 const report = (what, where) => problems.set(what, [...(problems.get(what) ?? []), where]);
 
@@ -74,29 +75,29 @@ async function visitWithoutScript(page, path) {
   }
 }
 
-const browser = await openBrowser();
-const first = await browser.newPage();
-first.on('pageerror', (error) => report(`script error: ${error.message}`, first.url()));
-await signIn(first, home, token);
-const paths = await findPages(first);
-const storageState = await first.context().storageState();
+await play({
+  async 'every page fits its window and is accessible'({ office, page: first, openAs }) {
+    await prepareMorning(office);
+    home = office.home;
+    first.on('pageerror', (error) => report(`script error: ${error.message}`, first.url()));
+    const paths = await findPages(first);
 
-// Several tabs at a time take the pages one by one.
-const waiting = paths.values();
-await Promise.all(
-  Array.from({ length: TABS }, async () => {
-    const page = await (await browser.newContext({ storageState })).newPage();
-    const plain = await (await browser.newContext({ storageState, javaScriptEnabled: false })).newPage();
-    for (const path of waiting) {
-      await visit(page, path);
-      await visitWithoutScript(plain, path);
+    // Several tabs at a time take the pages one by one.
+    const waiting = paths.values();
+    await Promise.all(
+      Array.from({ length: TABS }, async () => {
+        const [page, plain] = [await openAs('anna'), await openAs('anna', { javaScriptEnabled: false })];
+        for (const path of waiting) {
+          await visit(page, path);
+          await visitWithoutScript(plain, path);
+        }
+      }),
+    );
+    for (const [what, where] of problems) {
+      const more = where.length > 5 ? `\n     and ${where.length - 5} more` : '';
+      console.log(`${what}\n  on ${where.slice(0, 5).join('\n     ')}${more}`);
     }
-  }),
-);
-await browser.close();
-for (const [what, where] of problems) {
-  const more = where.length > 5 ? `\n     and ${where.length - 5} more` : '';
-  console.log(`${what}\n  on ${where.slice(0, 5).join('\n     ')}${more}`);
-}
-console.log(`${paths.length} pages at ${WIDTHS.join(', ')} px: ${problems.size} kinds of problems`);
-process.exitCode = problems.size > 0 ? 1 : 0;
+    console.log(`${paths.length} pages at ${WIDTHS.join(', ')} px: ${problems.size} kinds of problems`);
+    assert.equal(problems.size, 0);
+  },
+}, { locales: ['en-US'] });
