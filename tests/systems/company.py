@@ -1,7 +1,9 @@
-"""Edits the company.yaml that `init` wrote, without a YAML library."""
+"""Edits the company.yaml and the tables that `init` wrote, without a YAML library."""
 
+import csv
 import json
 import re
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -18,3 +20,8 @@ def overlay(integration: Path, part: str, name: str, **keys: Any) -> None:
     written = re.search(rf"(?m)^{part}:(.*)", (integration / "company.yaml").read_text())
     overlays = json.loads(written[1]) if written else {}
     set_key(integration, part, overlays | {name: overlays.get(name, {}) | keys})
+
+
+def add_rows(integration: Path, table: str, rows: Iterable[Iterable[object]]) -> None:
+    with (integration / f"tables/{table}.csv").open("a", newline="") as file:
+        csv.writer(file, lineterminator="\n").writerows(rows)

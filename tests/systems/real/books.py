@@ -3,21 +3,28 @@
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from decimal import Decimal
+from itertools import product
 from typing import Any, NamedTuple
 
 from .common import from_cents
-from .vendure_catalog import CARD, CURRENCIES
+from .forms import RETURN_FEE, Order
+from .vendure_catalog import CARD, CURRENCIES, WALLET
 
-ACCOUNTS = ("revenue", "tax", "receivables", "bank", "clearing")
-RATES = (19, 7)
+ACCOUNTS = ("revenue", "tax", "receivables", "bank", "clearing", "wallet", "fees")
+# The account of each provider.
+CLEARING = {CARD: "clearing", WALLET: "wallet"}
 Json = dict[str, Any]
+# Cents of `revenue` and `tax`, by that account and the tax's name, such as `DE 19 %`.
+Sales = Counter[tuple[str, str]]
 
 
 @dataclass
 class Outside:
     """What happened outside the shop, in cents. The keys are the codes of orders."""
 
-    bank: Counter[str] = field(default_factory=Counter)  # by currency
+    bank: Counter[str] = field(default_factory=Counter)  # by currency, as are the next two
+    paid_out: Counter[str] = field(default_factory=Counter)  # by the wallet, with its fees
+    fees: Counter[str] = field(default_factory=Counter)
     paid: Counter[str] = field(default_factory=Counter)
     credited: dict[str, tuple[int, int]] = field(default_factory=dict)  # net and tax
     voided: set[str] = field(default_factory=set)  # cancelled in the ERP, which may take a credit note or not
@@ -30,108 +37,98 @@ class Row(NamedTuple):
 
 
 def is_invoiced(order: Json) -> bool:
-    return bool(order["fulfillments"] or list_card_payments(order))
+    return bool(order["fulfillments"] or list_payments(order))
 
 
-def list_card_payments(order: Json) -> list[Json]:
-    return [payment for payment in order["payments"] if payment["method"] == CARD and payment["state"] == "Settled"]
+def list_payments(order: Json, *methods: str) -> list[Json]:
+    """Returns the money that these providers, or all, have taken."""
+    return [one for one in order["payments"] if one["method"] in (methods or CLEARING) and one["state"] == "Settled"]
 
 
-def list_refunds(order: Json) -> list[Json]:
-    return [refund for payment in list_card_payments(order) for refund in payment["refunds"] if refund["state"] == "Settled"]
+def list_refunds(order: Json, *methods: str) -> list[Json]:
+    return [refund for payment in list_payments(order, *methods) for refund in payment["refunds"] if refund["state"] == "Settled"]
 
 
 def compute_net(gross: int, rate: int) -> int:
     return (200 * gross + 100 + rate) // (200 + 2 * rate)
 
 
-def compute_sale(order: Json, outside: Outside) -> tuple[int, int]:
-    """Returns the revenue and the tax that remain of an order."""
-    if not is_invoiced(order):
-        return 0, 0
-    net, gross = order["total"], order["totalWithTax"]
-    # The shop has taken a cancellation off the totals, but no other refund.
-    for refund in list_refunds(order) if order["state"] != "Cancelled" else []:
+def name_tax(order: Json, rate: int) -> str:
+    return f"{order['shippingAddress']['countryCode']} {rate} %"
+
+
+def to_sales(order: Json, rate: int, net: int, tax: int) -> Sales:
+    return Counter({("revenue", name_tax(order, rate)): net, ("tax", name_tax(order, rate)): tax})
+
+
+def read_sales(order: Json) -> Sales:
+    """Returns the shop's own summary of an order."""
+    sales: Sales = Counter()
+    for one in order["taxSummary"]:
+        sales.update(to_sales(order, one["taxRate"], one["taxBase"], one["taxTotal"]))
+    return sales
+
+
+def compute_sales(order: Json, outside: Outside) -> Sales:
+    """Returns what remains of an order. A credit of less than all of it has one rate."""
+    credited = outside.credited.get(order["code"], (0, 0))
+    if not is_invoiced(order) or order["state"] == "Cancelled" or sum(credited) == order["totalWithTax"]:
+        return Counter()
+    sales = read_sales(order)
+    sales.subtract(to_sales(order, order["lines"][0]["taxRate"], *credited))
+    for refund in list_refunds(order):
         named = [line for line in order["lines"] if {"orderLineId": line["id"]} in refund["lines"]]
-        (rate,) = {line["taxRate"] for line in named or order["lines"]}
-        net -= sum(line["proratedLinePrice"] for line in named) or compute_net(refund["total"], rate)
-        gross -= refund["total"]
-    credited_net, credited_tax = outside.credited.get(order["code"], (0, 0))
-    return net - credited_net, gross - net - credited_tax
+        # The shop has taken edits and cancelled lines off its totals, but no other refund.
+        if {"refund": {"id": refund["id"]}} in order["modifications"] or any(line["quantity"] == 0 for line in named):
+            continue
+        if gone := [line for line in order["lines"] if line["quantity"] == 0]:  # It has kept a fee of their price.
+            net = compute_net(RETURN_FEE, gone[0]["taxRate"])
+            sales.update(to_sales(order, gone[0]["taxRate"], net, RETURN_FEE - net))
+            continue
+        (rate,) = {19} if refund["shipping"] else {line["taxRate"] for line in named or order["lines"]}
+        net = sum(line["proratedLinePrice"] for line in named) or compute_net(refund["total"], rate)
+        sales.subtract(to_sales(order, rate, net, refund["total"] - net))
+    return sales
 
 
-def compute_held(order: Json) -> int:
-    """Returns what the payment provider holds for an order."""
-    return int(sum(one["amount"] for one in list_card_payments(order)) - sum(one["total"] for one in list_refunds(order)))
+def compute_held(order: Json, *methods: str) -> int:
+    """Returns what these providers, or all, hold for an order."""
+    taken = sum(one["amount"] for one in list_payments(order, *methods))
+    return int(taken - sum(one["total"] for one in list_refunds(order, *methods)))
 
 
 def compute_open(order: Json, outside: Outside) -> int:
-    return sum(compute_sale(order, outside)) - compute_held(order) - outside.paid[order["code"]]
+    return compute_sales(order, outside).total() - compute_held(order) - outside.paid[order["code"]]
 
 
-def compare_accounts(orders: list[Json], outside: Outside, before: Json, after: Json) -> list[Row]:
+def compute_accounts(orders: list[Json], outside: Outside, currency: str) -> Sales:
+    """Returns the cents on each account, and for revenue and tax also by the tax's name."""
+    cents: Sales = Counter({("bank", ""): outside.bank[currency], ("fees", ""): outside.fees[currency]})
+    cents["wallet", ""] -= outside.paid_out[currency]
+    for order in (order for order in orders if order["currencyCode"] == currency):
+        for (account, tax), amount in compute_sales(order, outside).items():
+            cents.update({(account, ""): amount, (account, tax): amount})
+        cents.update({(account, ""): compute_held(order, method) for method, account in CLEARING.items()})
+        cents["receivables", ""] += compute_open(order, outside)
+    return cents
+
+
+def compare_accounts(
+    orders: list[Json], outside: Outside, postings: list[Json], taxes: dict[str, str], month: str = ""
+) -> list[Row]:
+    """Compares each account, and revenue and tax by tax code. `taxes` has the ERP's code for each name of a tax."""
     rows = []
     for currency in CURRENCIES:
-        own = [order for order in orders if order["currencyCode"] == currency]
-        sales = [compute_sale(order, outside) for order in own]
-        cents = {"revenue": sum(net for net, _ in sales), "tax": sum(tax for _, tax in sales), "bank": outside.bank[currency]}
-        cents["clearing"] = sum(map(compute_held, own))
-        cents["receivables"] = cents["revenue"] + cents["tax"] - cents["bank"] - cents["clearing"]
-        for account in ACCOUNTS:
-            booked = Decimal(after[account].get(currency, 0)) - Decimal(before[account].get(currency, 0))
-            rows.append(Row(f"{account} {currency}", from_cents(cents[account]), booked))
+        cents = compute_accounts(orders, outside, currency)
+        for account, tax in [(account, "") for account in ACCOUNTS] + list(product(ACCOUNTS[:2], taxes)):
+            booked = sum_postings(postings, month, account=account, currency=currency, **({"tax": taxes[tax]} if tax else {}))
+            if booked or cents[account, tax] or not (tax or month):
+                rows.append(Row(" ".join(filter(None, (month, account, currency, tax))), from_cents(cents[account, tax]), booked))
     return rows
 
 
-def sum_taxes(order: Json) -> Counter[int]:
-    taxes: Counter[int] = Counter()
-    for one in order["taxSummary"]:
-        taxes[one["taxRate"]] += one["taxTotal"]
-    return taxes
-
-
-def compute_taxes(order: Json, outside: Outside) -> Counter[int]:
-    """Returns the tax that remains of an order, by rate. A credit of less than all of it has one rate."""
-    taxes, left = sum_taxes(order), compute_sale(order, outside)
-    if left == (0, 0):
-        return Counter()
-    named = {part["orderLineId"] for refund in list_refunds(order) for part in refund["lines"]}
-    rate = next((line["taxRate"] for line in order["lines"] if line["id"] in named), order["lines"][0]["taxRate"])
-    taxes[rate] -= order["totalWithTax"] - order["total"] - left[1]
-    return taxes
-
-
-def compare_rates(orders: list[Json], outside: Outside, before: Json, after: Json) -> list[Row]:
-    return [
-        Row(
-            f"tax {currency} {rate} %",
-            from_cents(sum(compute_taxes(order, outside)[rate] for order in orders if order["currencyCode"] == currency)),
-            sum_postings(after, account="tax", rate=rate, currency=currency)
-            - sum_postings(before, account="tax", rate=rate, currency=currency),
-        )
-        for currency in CURRENCIES
-        for rate in RATES
-    ]
-
-
-def compare_month(early: list[Json], month: str, after: Json) -> list[Row]:
-    """Compares a month with its orders as they were placed. What has happened to them later must not be in it."""
-    rows = []
-    for currency in CURRENCIES:
-        own = [order for order in early if order["currencyCode"] == currency and is_invoiced(order)]
-        gross, held = sum(order["totalWithTax"] for order in own), sum(map(compute_held, own))
-        cents = {"revenue": sum(order["total"] for order in own), "receivables": gross - held, "clearing": held, "bank": 0}
-        for account, amount in cents.items():
-            booked = sum_postings(after, month, account=account, currency=currency)
-            rows.append(Row(f"{month} {account} {currency}", from_cents(amount), booked))
-        for rate in RATES:
-            booked = sum_postings(after, month, account="tax", rate=rate, currency=currency)
-            rows.append(Row(f"{month} tax {currency} {rate} %", from_cents(sum(sum_taxes(one)[rate] for one in own)), booked))
-    return rows
-
-
-def sum_postings(books: Json, month: str = "", **values: object) -> Decimal:
-    fitting = (one for one in books["postings"] if one["date"].startswith(month) and values.items() <= one.items())
+def sum_postings(postings: list[Json], month: str, **values: object) -> Decimal:
+    fitting = (one for one in postings if one["date"].startswith(month) and values.items() <= one.items())
     return sum((Decimal(one["amount"]) for one in fitting), Decimal("0.00"))
 
 
@@ -143,50 +140,54 @@ def int_if_whole(number: Decimal) -> Decimal | int:
     return int(number) if number == int(number) else number
 
 
-def compare_documents(orders: list[Json], outside: Outside, before: Json, after: Json) -> list[Row]:
-    invoiced = [order for order in orders if is_invoiced(order)]
-    notes = len(outside.credited) - len(outside.voided)
-    notes += sum(len(list_refunds(order)) or order["state"] == "Cancelled" for order in invoiced)
+def count_documents(order: Json, plan: Order) -> tuple[int, int, int]:
+    """Returns the sales orders, invoices and credit notes that follow from what happened in the shop."""
+    notes = len(list_refunds(order)) or order["state"] == "Cancelled"
+    return plan.form.documents or (1, is_invoiced(order), is_invoiced(order) * notes)
+
+
+def compare_documents(orders: list[Json], plans: dict[str, Order], outside: Outside, before: Json, after: Json) -> list[Row]:
+    sales_orders, invoices, notes = map(
+        sum, zip(*(count_documents(order, plans[order["code"]]) for order in orders), strict=True)
+    )
+    notes += len(outside.credited) - len(outside.voided)
     booked_notes = after["credit_notes"] - before["credit_notes"]
     known = {email.lower() for email in before["customers"] if email}
     emails = {order["customer"]["emailAddress"] for order in orders} - known
     return [
         Row("new customers", len(emails), len(after["customers"]) - len(before["customers"])),
-        Row("sales orders", len(orders), after["sales_orders"] - before["sales_orders"]),
-        Row("invoices", len(invoiced), len(after["invoices"]) - len(before["invoices"])),
+        Row("sales orders", sales_orders, after["sales_orders"] - before["sales_orders"]),
+        Row("invoices", invoices, len(after["invoices"]) - len(before["invoices"])),
         Row("credit notes", notes + len(outside.voided) * (booked_notes == notes + len(outside.voided)), booked_notes),
         Row("drafts", 0, after["drafts"] - before["drafts"]),
     ]
 
 
-def compare_invoices(orders: list[Json], placed: dict[str, Json], outside: Outside, after: Json) -> list[str]:
-    """Returns a sentence for each order whose invoice is missing, doubled or wrong."""
+def compare_invoices(orders: list[Json], plans: dict[str, Order], outside: Outside, after: Json) -> list[str]:
+    """Returns a sentence for each order whose invoices are missing, doubled or wrong."""
     invoices = defaultdict(list)
     for invoice in after["invoices"]:
         invoices[invoice["order"]].append(invoice)
     problems = []
     for order in orders:
-        code = order["code"]
-        if len(invoices[code]) != is_invoiced(order):
-            problems.append(f"order {code} has {len(invoices[code])} invoices, not {int(is_invoiced(order))}")
+        plan, own = plans[order["code"]], invoices[order["code"]]
+        name, count = f"order {order['code']} ({plan.form.name})", int(count_documents(order, plan)[1])
+        if len(own) != count:
+            problems.append(f"{name} has {len(own)} invoices, not {count}")
             continue
-        total = placed[code]["totalWithTax"]
-        cents = {"total": total, "tax": total - placed[code]["total"], "open": compute_open(order, outside)}
-        if placed[code].get("is_split_lost"):
-            del cents["tax"]
-        for invoice in invoices[code]:
-            if invoice["currency"] != order["currencyCode"]:
-                problems.append(f"invoice {invoice['number']} of {code} is in {invoice['currency']}")
-            problems += [
-                f"invoice {invoice['number']} of {code}: {name} is {invoice[name]}, not {from_cents(amount)}"
-                for name, amount in cents.items()
-                if Decimal(invoice[name]) != from_cents(amount)
-            ]
+        total, cents = plan.placed["totalWithTax"], {"open": compute_open(order, outside)}
+        # An order whose documents follow its steps is compared by its accounts.
+        if own and not plan.form.documents:
+            cents |= {"total": total} | ({} if plan.placed.get("is_split_lost") else {"tax": total - plan.placed["total"]})
+        problems += [f"{name} has an invoice in {one['currency']}" for one in own if one["currency"] != order["currencyCode"]]
+        for figure, amount in cents.items():
+            if (booked := sum(Decimal(invoice[figure]) for invoice in own)) != from_cents(amount):
+                problems.append(f"the invoices of {name}: {figure} is {booked}, not {from_cents(amount)}")
     return problems
 
 
 def render(rows: list[Row], system: str) -> str:
-    lines = [f"{'':<26}{'shop and bank':>16}{system:>16}{'difference':>16}"]
+    lines = [f"{'':<32}{'shop and bank':>16}{system:>16}{'difference':>16}"]
     for name, expected, booked in rows:
-        lines.append(f"{name:<26}{expected:>16,}{booked:>16,}{'equal' if expected == booked else f'{booked - expected:+,}':>16}")
+        lines.append(f"{name:<32}{expected:>16,}{booked:>16,}{'equal' if expected == booked else f'{booked - expected:+,}':>16}")
     return "\n".join(lines)

@@ -17,84 +17,17 @@ from . import tryton
 from .common import find_ports
 from .plan_test import HOME, NUMBERS, PROGRAM, Integration, Node, Site
 from .tie_out import list_numbers
-from .vendure import ERROR, Shop
+from .vendure import Shop
 from .vendure_catalog import CARD, RETAIL, TRANSFER, VARIANTS
-
-FIELDS = """id code state total totalWithTax lines { id quantity proratedUnitPriceWithTax productVariant { id } }
-    payments { id method amount refunds { id state total } }"""
+from .vendure_staff import PlacedOrder
 
 
-class Order:
+class Order(PlacedOrder):
     def __init__(self, shop, method=CARD, **quantities):
-        self.shop, self.admin = shop, shop.admin
         buyer = {"registered": False, "firstName": "Buyer", "lastName": str(next(NUMBERS))}
         buyer["emailAddress"] = f"b{buyer['lastName']}@example.test"
         cart = shop.open_cart(buyer, RETAIL, "EUR", list(quantities.items()))
-        self.id = shop.check_out(cart, buyer, RETAIL, "EUR", [], "Parcel", method)["id"]
-
-    def read(self):
-        return self.admin.ask(f"query($id: ID!) {{ order(id: $id) {{ {FIELDS} }} }}", {"id": self.id})
-
-    def find_line(self, name):
-        return next(line for line in self.read()["lines"] if line["productVariant"]["id"] == self.shop.facts["variants"][name])
-
-    def move(self, state):
-        query = f"mutation($id: ID!, $state: String!) {{ transitionOrderToState(id: $id, state: $state) {{ {ERROR} }} }}"
-        self.admin.ask(query, {"id": self.id, "state": state}, RETAIL)
-
-    def modify(self, add=(), keep=(), fee=0):
-        """Adds one of each of `add`, lowers the quantities of `keep`, and settles the difference."""
-        before = self.read()
-        change = {
-            "orderId": self.id,
-            "addItems": [{"productVariantId": self.shop.facts["variants"][name], "quantity": 1} for name in add],
-            "adjustOrderLines": [{"orderLineId": self.find_line(name)["id"], "quantity": left} for name, left in keep],
-            "surcharges": [{"description": "Fee", "price": fee, "priceIncludesTax": True, "taxRate": 19}] if fee else [],
-            "refunds": [{"paymentId": before["payments"][0]["id"], "amount": 0}],
-        }
-        self.move("Modifying")
-        fields = f"... on Order {{ totalWithTax }} {ERROR}"
-        tried = self.admin.change("modifyOrder", "ModifyOrderInput", change | {"dryRun": True}, fields, RETAIL)
-        difference = tried["totalWithTax"] - before["totalWithTax"]
-        change["refunds"][0]["amount"] = max(0, -difference)
-        self.admin.change("modifyOrder", "ModifyOrderInput", change | {"dryRun": False}, fields, RETAIL)
-        if difference > 0:
-            self.move("ArrangingAdditionalPayment")
-            payment = {"orderId": self.id, "method": CARD, "transactionId": f"more-{next(NUMBERS)}", "metadata": {}}
-            self.admin.change("addManualPaymentToOrder", "ManualPaymentInput", payment, ERROR, RETAIL)
-        self.settle_refunds()
-        self.move(before["state"])
-
-    def settle_refunds(self):
-        for refund in (one for payment in self.read()["payments"] for one in payment["refunds"] if one["state"] == "Pending"):
-            self.admin.change("settleRefund", "SettleRefundInput", {"id": refund["id"], "transactionId": refund["id"]}, ERROR)
-
-    def refund(self, payment, amount, lines=()):
-        refund = {"paymentId": payment["id"], "amount": amount, "lines": list(lines), "shipping": 0, "adjustment": 0}
-        self.admin.change("refundOrder", "RefundOrderInput", refund, ERROR)
-        self.settle_refunds()
-
-    def take_back(self, name, quantity):
-        line = self.find_line(name)
-        lines = [{"orderLineId": line["id"], "quantity": quantity}]
-        self.refund(self.read()["payments"][0], line["proratedUnitPriceWithTax"] * quantity, lines)
-        self.admin.change("cancelOrder", "CancelOrderInput", {"orderId": self.id, "lines": lines}, ERROR)
-
-    def ship(self):
-        order = self.read()
-        self.shop.ship(order | {"lines": [line for line in order["lines"] if line["quantity"]]})
-
-    def ship_part(self, name, quantity):
-        self.shop.ship(self.read() | {"lines": [self.find_line(name) | {"quantity": quantity}]})
-
-    def cancel_rest(self, name, quantity):
-        lines = [{"orderLineId": self.find_line(name)["id"], "quantity": quantity}]
-        self.admin.change("cancelOrder", "CancelOrderInput", {"orderId": self.id, "lines": lines}, ERROR)
-
-    def cancel(self):
-        self.shop.cancel({"id": self.id})
-        for payment in self.read()["payments"]:
-            self.refund(payment, payment["amount"])
+        super().__init__(shop, shop.check_out(cart, buyer, RETAIL, "EUR", [], "Parcel", method)["id"], RETAIL)
 
 
 # What is ordered, and what the staff does with it, step by step.

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from itertools import cycle
 from typing import Any
 
-from .vendure_catalog import CARD, CURRENCIES, RETAIL, TRADE, TRANSFER, VARIANTS
+from .vendure_catalog import CARD, CARRIER, CURRENCIES, RETAIL, TRADE, TRANSFER, VARIANTS, WALLET
 
 KNOWN_BUYER = {"firstName": "Karla", "lastName": "Known", "emailAddress": "karla.known@example.com", "registered": False}
 NAMES = ["Müller", "O'Brien", "Nguyễn", "Smith & Sons", "Øster", 'van "Dijk"', "100% Rossi"]
@@ -22,13 +22,20 @@ class Form:
     one_rate: bool = False
     has: tuple[str, ...] = ()
     coupons: tuple[str, ...] = ()
+    country: str = "DE"
+    # The whole order, without coupons, if the steps name its lines.
+    basket: tuple[tuple[str, int], ...] = ()
+    # Calls of `PlacedOrder`, one in each of three turns. The bank's first statement comes before the last.
+    steps: tuple[tuple[Any, ...], ...] = ()
+    # The sales orders, invoices and credit notes that the steps lead to.
+    documents: tuple[int, int, int] | None = None
 
 
 FORMS = [
     Form("paid", CARD, 1, has=("Mug", "Book", "Course"), coupons=("LINES20", "ORDER10")),
     Form("line refunded", CARD, 1, has=("Shirt", "Book", "Tea"), coupons=("LINES20", "MINUS3")),
     Form("amount refunded", CARD, 2, one_rate=True, has=("Mug", "Mug, special offer", "Lamp")),
-    Form("surcharge", CARD, 2, has=("Shirt",)),
+    Form("surcharge", CARD, 2, has=("Shirt",), documents=(1, 2, 0)),
     Form("first of two", TRANSFER, 1),
     Form("second of two", TRANSFER, 2, coupons=("FREESHIP",)),
     Form("cancelled", CARD, 0, coupons=("ORDER10",)),
@@ -43,6 +50,76 @@ FORMS = [
     Form("clerk credits", TRANSFER, 1),
     Form("clerk cancels", TRANSFER, 2),
 ]
+SHIP, REST = ("ship",), ()
+# In cents; its tax of 7 % needs no rounding.
+RETURN_FEE = 214
+MUGS_AND_TEA, SHIRT_AND_MUG = (("Mug", 3), ("Tea", 3)), (("Shirt", 1), ("Mug", 2))
+# What else a month brings.
+FURTHER_FORMS = [
+    Form("goods added", CARD, 0, basket=SHIRT_AND_MUG, steps=(("modify", ["Book"], [], 0, WALLET), SHIP), documents=(2, 2, 0)),
+    Form(
+        "exchanged for less",
+        CARD,
+        0,
+        basket=SHIRT_AND_MUG,
+        steps=(("modify", ["Tea"], [("Shirt", 0)]), SHIP),
+        documents=(2, 2, 1),
+    ),
+    Form(
+        "exchanged for more",
+        CARD,
+        0,
+        basket=SHIRT_AND_MUG,
+        steps=(("modify", ["Lamp"], [("Shirt", 0)]), SHIP),
+        documents=(2, 2, 0),
+    ),
+    Form(
+        "edited unpaid",
+        TRANSFER,
+        0,
+        basket=MUGS_AND_TEA,
+        steps=(("modify", ["Mug, special offer"], [("Mug", 2)], 300), SHIP),
+        documents=(2, 1, 0),
+    ),
+    Form("sent in parts", WALLET, 0, basket=(("Mug", 3),), steps=(("ship_part", "Mug", 2), ("ship_part", "Mug", 1))),
+    Form(
+        "billed in parts",
+        TRANSFER,
+        0,
+        basket=MUGS_AND_TEA,
+        steps=(("ship_part", "Tea", 3), ("ship_part", "Mug", 3)),
+        documents=(3, 2, 0),
+    ),
+    Form(
+        "rest cancelled",
+        TRANSFER,
+        0,
+        basket=MUGS_AND_TEA,
+        steps=(("ship_part", "Mug", 3), ("cancel_rest", "Tea", 3)),
+        documents=(3, 1, 0),
+    ),
+    Form("goods come back", WALLET, 1, basket=(("Lamp", 1), ("Book", 2)), steps=(("take_back", "Book", 2),)),
+    Form("shipping refunded", CARD, 1, basket=(("Tea", 2), ("Book", 1)), steps=(("refund_shipping",),)),
+    Form(
+        "consumer abroad",
+        CARD,
+        1,
+        country="CY",
+        basket=(("Mug", 2), ("Book", 1), ("Tea", 4)),
+        steps=(REST, ("take_back", "Book", 1)),
+    ),
+    Form("export", WALLET, 1, country="CH", has=("Lamp", "Book")),
+    Form("reverse charge", TRANSFER, 1, country="NL"),
+    Form("refund less a fee", CARD, 1, basket=(("Lamp", 1), ("Book", 1)), steps=(("take_back_less", "Book", RETURN_FEE),)),
+    Form("payment fails", CARD, 1, steps=(("cancel_payment",),)),
+    Form("prepaid", TRANSFER, 0, steps=(REST, REST, SHIP)),
+    Form("cash on delivery", CARRIER, 1),
+    Form("cash discount", TRANSFER, 1, one_rate=True, has=("Lamp",)),
+    Form("cents short", TRANSFER, 2, one_rate=True),
+    Form("written off", TRANSFER, 1),
+    Form("at midnight", CARD, 1),
+    Form("before the go-live", TRANSFER, 2),
+]
 
 
 @dataclass
@@ -54,7 +131,7 @@ class Order:
     items: list[tuple[str, int]]
     coupons: list[str]
     shipping: str
-    # It is placed on the last day of the month before, and all else happens to it today.
+    # It is placed in the month before, and all else happens to it today.
     is_early: bool = False
     # The shop's record from when it was placed.
     placed: dict[str, Any] = field(default_factory=dict)
@@ -67,7 +144,12 @@ def plan_orders(count: int, chance: random.Random, forms: list[Form] = FORMS) ->
     for n, form in zip(range(count), cycle(forms)):
         channel, currency = markets[n % len(markets)]
         buyer = chance.choice(regulars) if n % 3 == 0 else make_buyer(f"guest{n}", chance)
-        if form.name == "amount refunded":
+        if form.country != "DE":
+            buyer = make_buyer(f"abroad{n}", chance) | {"country": form.country}
+            buyer |= {"vat_id": "NL123456782B01"} if form.country == "NL" else {}
+        elif form.name == "edited unpaid":  # Only at these prices is its exchange even.
+            channel, currency = RETAIL, "EUR"
+        elif form.name == "amount refunded":
             buyer = KNOWN_BUYER
         elif form.name == "first of two":
             buyer = make_buyer(f"new{n}", chance)
@@ -77,9 +159,10 @@ def plan_orders(count: int, chance: random.Random, forms: list[Form] = FORMS) ->
         names = dict.fromkeys([*form.has, *chance.sample(offered, chance.randint(1, 2))])
         coupons = list(form.coupons) or chance.choice([[], [], ["LINES20"], ["ORDER10"]])
         # An order discount is split anew when a surcharge is added, and could outweigh it.
-        coupons = [] if form.name == "surcharge" else coupons
-        shipping = "Pickup" if n % 7 == 3 else "Parcel"
-        orders.append(Order(form, buyer, channel, currency, [(name, chance.randint(1, 7)) for name in names], coupons, shipping))
+        coupons = [] if form.name == "surcharge" or form.basket else coupons
+        shipping = "Export" if form.country in ("CH", "NL") else "Pickup" if n % 7 == 3 and not form.basket else "Parcel"
+        items = list(form.basket) or [(name, chance.randint(1, 7)) for name in names]
+        orders.append(Order(form, buyer, channel, currency, items, coupons, shipping))
     return orders
 
 

@@ -16,7 +16,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
-from tests.systems.company import overlay
+from tests.systems.company import add_rows, overlay
 
 from .odoo_saboteur import Saboteur
 from .odoo_server import DATABASE, EMPLOYEES, SALES, Server
@@ -106,6 +106,17 @@ class Erp:
         if not self.url.endswith(".odoo.com"):
             overlay(integration, "connectors", "odoo", limits={"rate": "1000/s"})
 
+    def add_markets(self, integration: Path) -> dict[str, str]:
+        """Adds the taxes of Cyprus, and a second provider. Returns the code of each country's rates."""
+        [full] = self.search("account.tax", [["type_tax_use", "=", "sale"], ["name", "=", "19%"]], "id")
+        abroad = {rate: f"{rate}% CY VAT" for rate in (19, 5)}
+        for rate, name in abroad.items():
+            self.call("account.tax", "copy", [full["id"]], {"name": name, "amount": rate})
+        add_rows(integration, "odoo_taxes", [("CY", rate, "", name, "") for rate, name in abroad.items()])
+        add_rows(integration, "odoo", [("clearing_journal_standard-payment", "CLR", ""), ("clearing_journal_wallet", "WAL", "")])
+        home = {f"DE {rate} %": f"{rate}%" for rate in (19, 7, 0)}
+        return home | {f"CY {rate} %": name for rate, name in abroad.items()} | {"CH 0 %": "0% EX", "NL 0 %": "0% EU D"}
+
     def add_products(self, products: list[dict[str, Any]]) -> None:
         [warehouse] = self.search("stock.warehouse", [], "lot_stock_id")
         for product in products:
@@ -157,6 +168,8 @@ class Erp:
             "tax": ["tax_line_id", "!=", False],
             "bank": ["account_id", "=", self.find_journal("BNK1")["default_account_id"][0]],
             "clearing": ["account_id", "=", self.find_journal("CLR")["default_account_id"][0]],
+            "wallet": ["account_id", "=", self.find_journal("WAL")["default_account_id"][0]],
+            "fees": ["account_id.code", "=", "4970"],
         }
         postings = {name: self._list_postings(name, condition) for name, condition in accounts.items()}
         books: dict[str, Any] = {name: sum_by_currency(rows) for name, rows in postings.items()}
@@ -210,8 +223,9 @@ class Erp:
         """Does what `connectors check` asks of a new database, and adds the dollar."""
         if self.call("account.move", "search_count", []):
             raise RuntimeError(f"The database {self.database} has journal entries. The run needs an empty test database.")
-        self._ensure("account.journal", "code", {"code": "CLR", "name": "Payment provider", "type": "bank"})
-        for journal in map(self.find_journal, ("BNK1", "CLR")):
+        for code, name in (("CLR", "Payment provider"), ("WAL", "Wallet")):
+            self._ensure("account.journal", "code", {"code": code, "name": name, "type": "bank"})
+        for journal in map(self.find_journal, ("BNK1", "CLR", "WAL")):
             methods = self.call("account.payment.method.line", "search", [["journal_id", "=", journal["id"]]])
             self.call("account.payment.method.line", "write", methods, {"payment_account_id": journal["default_account_id"][0]})
         for code in ("SHIPPING", "OTHER"):
@@ -235,11 +249,11 @@ class Erp:
 
     def _list_postings(self, account: str, condition: list[Any]) -> list[dict[str, Any]]:
         """Returns journal items in their own currencies, in which exchange differences are zero."""
-        rates = {tax["id"]: round(tax["amount"]) for tax in self.search("account.tax", [], "amount")} if account == "tax" else {}
-        fields = ("date", "currency_id", "amount_currency", "tax_line_id")
+        names = {tax["id"]: tax["name"] for tax in self.search("account.tax", [], "name")}
+        fields = ("date", "currency_id", "amount_currency", "tax_line_id", "tax_ids")
         return [
             {"account": account, "date": item["date"], "currency": item["currency_id"][1]}
-            | {"rate": rates.get(item["tax_line_id"][0]) if item["tax_line_id"] else None}
+            | {"tax": names.get((item["tax_line_id"] or item["tax_ids"] or [None])[0])}
             | {"amount": (-1 if account in ("revenue", "tax") else 1) * to_decimal(item["amount_currency"])}
             for item in self.search("account.move.line", [["parent_state", "=", "posted"], condition], *fields)
         ]

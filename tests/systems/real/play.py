@@ -2,31 +2,41 @@
 
 import csv
 import random
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
 from tests.kit.node import Failure
 
-from .books import Outside, compute_net
+from .books import Outside, compute_held, compute_net
 from .common import from_cents, say
 from .forms import Order
 from .node import Node
 from .proxy import Proxy
 from .vendure import Shop
+from .vendure_catalog import CURRENCIES, WALLET
+from .vendure_staff import PlacedOrder
 from .waiting import Waiter
 
 # Amounts in cents whose tax of 19 % needs no rounding.
 REFUND, CREDIT = 238, 595
+SHORTFALL, PAYOUT_FEES = 4, 180
+NOW = datetime.now(UTC)
+LAST_DAY = NOW.replace(day=1, hour=12, minute=0) - timedelta(days=1)
+# The company's day is that of UTC, which the ERP's server has. But at MIDNIGHT, only one of the two is in the month before.
+IS_EAST = NOW.hour < 12
+ZONE, MIDNIGHT = ("Europe/Berlin" if IS_EAST else "Atlantic/Cape_Verde"), LAST_DAY + timedelta(hours=11.5 if IS_EAST else 12.5)
 # The random moments of a backup and its restore are each within about half of a run's writes.
 WRITES_PER_ORDER = 6
 # A surcharge is a change to a placed order, for which a person is asked if the order is booked already.
 BEFORE_THE_NODE = ("surcharge", "cancelled unseen")
+# These are not placed on the last day of the month before. A clerk's correction in Odoo would change that month.
+TODAY_ONLY = ("first of two", "clerk cancels", "payment fails", "at midnight", "before the go-live")
 # What people do in the ERP or the console, and the shop and the bank do not know.
-BY_PEOPLE = ("credit note", "clerk pays", "clerk credits", "clerk cancels")
+BY_PEOPLE = ("credit note", "clerk pays", "clerk credits", "clerk cancels", "written off")
 # The status of an invoice of which nothing is open, unless that is `paid`.
 STATUS = dict.fromkeys(("cancelled", "returned", "cancelled unseen", "returned unpaid", "clerk credits"), "credited")
-STATUS["clerk cancels"] = "cancelled"
+STATUS |= {"clerk cancels": "cancelled", "written off": "written off"}
 
 
 class Play:
@@ -56,6 +66,11 @@ class Play:
         say("the store is lost, and the backup is restored")
         self.node.restore(self.node.work / "backup")
         self.is_restored, self.to_repeat = True, dict(self.decided)
+        # Nobody can be asked about a payment that the shop no longer has, and the backup does not have yet.
+        for key in [
+            (f"order/vendure-{order.placed['code']}", "asking") for order in self.select("payment fails") if order.placed
+        ]:
+            self.to_repeat |= {key: self.decisions.pop(key)} if key in self.decisions else {}
         self.waiter.wait_until_done()
         for command in self.commands:
             self.send_command(command)
@@ -69,16 +84,20 @@ class Play:
         say(f"customers place {len(self.orders)} orders")
         self.place_orders()
         self.wait_with_kills(2 * len(self.orders))
-        say("the shop ships, refunds and cancels")
+        say("the shop edits, ships, refunds and cancels")
         for order in self.orders:
             self.follow_up(order)
             self.waiter.look()
+        self.take_turn(0)
         self.wait_with_kills(len(self.orders) // 2)
+        if self.take_turn(1):
+            self.wait_with_kills(len(self.orders) // 2)
         say("transfers arrive, and a clerk pays, credits and cancels in the ERP")
         self.invoices = {invoice["order"]: invoice["number"] for invoice in self.erp.read_books()["invoices"]}
         self.pay_and_credit()
         self.wait_with_kills(len(self.orders) // 4)
         say("a second bank statement repeats the first and adds to it")
+        self.take_turn(2)
         self.pay_more()
         self.waiter.wait_until_done()
         while self.waiter.events:
@@ -105,10 +124,12 @@ class Play:
             else:
                 self.cancel(order)
                 order.placed["is_split_lost"] = True
-        for order in (order for order in self.orders if order.is_early):
+        times = {"at midnight": MIDNIGHT, "before the go-live": LAST_DAY - timedelta(days=40)}
+        for order in (order for order in self.orders if order.is_early or order.form.name in times):
             self.place(order)
             order.placed = self.shop.read_order(order.placed["id"])
-            self.shop.date_back(order.placed, datetime.now(UTC).day)
+            self.shop.date_back(order.placed, times.get(order.form.name, LAST_DAY))
+            order.is_early |= order.form.name == "at midnight" and not IS_EAST
         # A cart is no order.
         self.shop.open_cart({"registered": False}, self.orders[0].channel, "EUR", [("Lamp", 1)])
         self.node.start()
@@ -145,6 +166,16 @@ class Play:
                 self.decisions[f"order/vendure-{order.placed['code']}", "asking"] = ["The goods are back"]
                 self.cancel(order)
 
+    def take_turn(self, turn: int) -> bool:
+        """Takes that step of each order. Returns true if there was one."""
+        steps = [(order, order.form.steps[turn]) for order in self.orders if any(order.form.steps[turn : turn + 1])]
+        for order, (action, *arguments) in steps:
+            if action == "cancel_payment":
+                self.decisions[f"order/vendure-{order.placed['code']}", "asking"] = ["It is booked by hand"]
+            getattr(PlacedOrder(self.shop, order.placed["id"], order.channel), action)(*arguments)
+            self.waiter.look()
+        return bool(steps)
+
     def find_invoice(self, order: Order) -> str:
         if order.placed["code"] not in self.invoices:
             raise Failure(f"the ERP has no invoice for order {order.placed['code']} ({order.form.name})")
@@ -161,16 +192,40 @@ class Play:
             self.decisions[f"payment/{line}", "unapplied"] = ["Apply it", "--set", f"named={self.find_invoice(order)}"]
         for order in self.select("credit note"):
             data = {"amount": str(from_cents(CREDIT)), "reason": "A scratch"}
-            self.commands.append({"entity": to_record(self.find_invoice(order)), "command": "invoice.credit", "data": data})
-            self.send_command(self.commands[-1])
-            self.outside.credited[order.placed["code"]] = (compute_net(CREDIT, 19), CREDIT - compute_net(CREDIT, 19))
-        for order in self.select("clerk pays", "clerk credits", "clerk cancels"):
+            self.command_invoice(order, "invoice.credit", data)
+            self.note_credit(order, CREDIT)
+        for order in self.select("written off"):
+            self.command_invoice(order, "invoice.write_off", {"reason": "Insolvent"})
+            self.outside.credited[order.placed["code"]] = (
+                order.placed["total"],
+                order.placed["totalWithTax"] - order.placed["total"],
+            )
+        for order in self.select("prepaid", "billed in parts", "cash on delivery"):
+            self.transfer(f"Bestellung {order.placed['code']}", (order, order.placed["totalWithTax"]))
+            if order.form.name == "cash on delivery":
+                self.statement[-1]["name"] = "Parcel service"
+        for order in self.select("cash discount", "cents short"):
+            total = order.placed["totalWithTax"]
+            kept = total * 2 // 100 if order.form.name == "cash discount" else SHORTFALL
+            self.transfer(self.find_invoice(order), (order, total - kept))
+            self.note_credit(order, kept)
+        for order in self.select("clerk pays", "clerk credits", "clerk cancels", "payment fails"):
             self.act_as_clerk(order)
             self.waiter.look()
         self.import_statement()
 
+    def command_invoice(self, order: Order, command: str, data: dict[str, str]) -> None:
+        self.commands.append({"entity": to_record(self.find_invoice(order)), "command": command, "data": data})
+        self.send_command(self.commands[-1])
+
+    def note_credit(self, order: Order, gross: int) -> None:
+        self.outside.credited[order.placed["code"]] = (compute_net(gross, 19), gross - compute_net(gross, 19))
+
     def act_as_clerk(self, order: Order) -> None:
         code, net, total = (order.placed[name] for name in ("code", "total", "totalWithTax"))
+        if order.form.name == "payment fails":
+            self.erp.sabotage([{"kind": "delete_payment", "invoice": self.find_invoice(order), "order": code, "amount": "0"}])
+            return
         if order.form.name == "clerk pays":
             self.erp.pay(self.find_invoice(order), str(from_cents(total)))
             self.outside.paid[code] += total
@@ -193,16 +248,36 @@ class Play:
         # Settling a transfer in the shop must not book it again.
         for order in self.select("no reference"):
             self.shop.settle(order.placed)
+        self.pay_out()
         self.import_statement()
 
+    def pay_out(self) -> None:
+        """Has the wallet pay out all that it holds, which leaves its clearing account at zero."""
+        orders = self.shop.list_orders()
+        for currency in CURRENCIES:
+            if held := sum(compute_held(order, WALLET) for order in orders if order["currencyCode"] == currency):
+                self.outside.paid_out[currency], self.outside.fees[currency] = held, PAYOUT_FEES
+                line = self.add_line(held - PAYOUT_FEES, currency, "Wallet Ltd", "Withdrawal")
+                fees = f"fees={from_cents(PAYOUT_FEES)}"
+                self.decisions[f"payment/{line}", "unapplied"] = [
+                    "It is a payout",
+                    "--data",
+                    fees,
+                    "--data",
+                    f"provider={WALLET}",
+                ]
+
     def transfer(self, text: str, *shares: tuple[Order, int]) -> str:
-        """Adds a line to the bank statement, and returns its id."""
-        payer, cents = shares[0][0], sum(share for _, share in shares)
+        payer = shares[0][0]
         for order, share in shares:
             self.outside.paid[order.placed["code"]] += share
-        self.outside.bank[payer.currency] += cents
+        return self.add_line(sum(share for _, share in shares), payer.currency, payer.buyer["lastName"], text)
+
+    def add_line(self, cents: int, currency: str, name: str, text: str) -> str:
+        """Adds a line to the bank statement, and returns its id."""
+        self.outside.bank[currency] += cents
         line = {"id": f"B{len(self.statement) + 1:05}", "date": datetime.now(UTC).date().isoformat()}
-        line |= {"amount": str(from_cents(cents)), "currency": payer.currency, "name": payer.buyer["lastName"], "text": text}
+        line |= {"amount": str(from_cents(cents)), "currency": currency, "name": name, "text": text}
         self.statement.append(line)
         return line["id"]
 

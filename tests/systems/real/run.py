@@ -1,7 +1,7 @@
 """Plays orders from a real Vendure shop into a real ERP, and compares the ERP's books with the shop and the bank statement.
 
 A third of the orders is from the last day of the month before. The node is killed, answers of the ERP are cut off, and the
-store is restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax rate and month.
+store is restored from a backup of a random moment. Exits with 0 only if all is equal to the cent, by account, tax code and month.
 
 Needs Python 3.11 with venv, Node.js 20 with npm, and a C++ compiler. Everything listens on loopback only.
   SYNCLINE        the program; by default target/debug/syncline, which is built if it is missing
@@ -22,39 +22,39 @@ import tempfile
 import textwrap
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from datetime import UTC, datetime, timedelta
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
 from tests.kit.node import Failure
-from tests.systems.company import overlay, set_key
+from tests.systems.company import add_rows, overlay, set_key
 
 from . import books, tie_out
 from .cluster import Cluster
 from .common import find_ports, from_cents, say
-from .forms import FORMS, KNOWN_BUYER, Order, plan_orders
+from .forms import FORMS, FURTHER_FORMS, KNOWN_BUYER, Order, plan_orders
 from .node import Node
-from .play import BEFORE_THE_NODE, BY_PEOPLE, Play
+from .play import BEFORE_THE_NODE, BY_PEOPLE, LAST_DAY, TODAY_ONLY, ZONE, Play
 from .proxy import Proxy
 from .vendure import Shop
-from .vendure_catalog import VARIANTS
+from .vendure_catalog import VARIANTS, WALLET
 
 ROOT = Path(__file__).resolve().parents[3]
 ERPS = {"tryton": ("tryton", "Erp"), "odoo": ("odoo", "Erp"), "odoo16": ("odoo", "Erp16")}
 # The share of answers to writes that are cut off, besides the first of each kind.
 CUT_SHARE = 0.04
-LAST_MONTH = f"{datetime.now(UTC).replace(day=1) - timedelta(days=1):%Y-%m}"
+LAST_MONTH = f"{LAST_DAY:%Y-%m}"
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser("scripts/real-order", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--erp", choices=ERPS, default="tryton", help="tryton by default")
-    parser.add_argument("--orders", type=int, metavar="N", help=f"200 by default; {len(FORMS)} cover every form")
+    parser.add_argument("--orders", type=int, metavar="N", help=f"200 by default; {len(FORMS + FURTHER_FORMS)} cover every form")
     parser.add_argument("--seed", type=int, default=1, metavar="S", help="decides baskets, kills, cuts and the restore")
     parser.add_argument("--cluster", action="store_true", help="run three nodes, which needs redis-server")
     extra = parser.add_mutually_exclusive_group()
     extra.add_argument("--plant-fault", action="store_true", help="map no shipping, so that the run must fail")
-    extra.add_argument("--short", action="store_true", help="each form once, then one order with that fault")
+    extra.add_argument("--short", action="store_true", help="each common form once, then one order with that fault")
     extra.add_argument("--serve", action="store_true", help="only start shop and ERP, with two orders, for a node of yours")
     extra.add_argument("--install-only", action="store_true", help="only install shop and ERP, which needs no program")
     parser.add_argument("--keep", action="store_true", help="keep shop, ERP and node running until Ctrl-C")
@@ -160,7 +160,15 @@ class Run:
         node.run("lint", folder)
         node.run("test", folder)
         self.erp.configure(folder)
-        tie_out.write_rules(folder)
+        self.taxes = self.erp.add_markets(folder)
+        add_rows(folder, "vendure_payment_methods", [(WALLET, "shop", "")])
+        settings = {"cash_discount": 2, "cash_discount_within": "35d", "tolerance": ["0.05 EUR", "0.05 USD"]}
+        set_key(folder, "uses", {"order-to-cash": {"settings": settings}})
+        shop = {"settings": {"order_fields": ["vatId"]}, "hooks": {"vat_number": "default(raw.customFields.vatId, null)"}}
+        set_key(folder, "systems", {"vendure": shop, system: None})
+        set_key(folder, "zone", ZONE)
+        node.edit("tables/vendure.csv", r"^time_zone,\w+", f"time_zone,{ZONE}")
+        tie_out.write_rules(folder, discounts_up_to=2)
         # After a kill, a write that was under way is repeated only when its timeout has passed.
         overlay(folder, "connectors", self.connector, timeout="20s")
         for source in ("vendure", "erp"):
@@ -181,10 +189,9 @@ class Run:
         self.node.edit("packages/vendure/with/order-to-cash/functions/vendure.yaml", r' \+ vendure_shipping\(order\)(?=")', "")
 
     def plan(self) -> list[Order]:
-        orders = plan_orders(self.arguments.orders, self.chance)
-        # Odoo cancels an invoice in its own month, and Tryton today.
-        for order in orders[1::3]:
-            order.is_early = order.form.name not in (*BEFORE_THE_NODE, "first of two", "clerk cancels")
+        orders = plan_orders(self.arguments.orders, self.chance, FORMS + FURTHER_FORMS)
+        for order in self.chance.sample(orders, len(orders) // 2):
+            order.is_early = order.form.name not in (*BEFORE_THE_NODE, *TODAY_ONLY)
         set_key(self.node.integration, "since", f"{LAST_MONTH}-01")
         return orders
 
@@ -220,13 +227,14 @@ class Run:
     def compare(self) -> tuple[list[books.Row], list[str], dict[str, Any]]:
         """Returns the rows of the table, what is wrong with single invoices, and the ERP's books."""
         orders, outside, after = self.shop.list_orders(), self.game.outside, self.erp.read_books()
-        rows = books.compare_accounts(orders, outside, self.before, after) + books.compare_stock(self.shop.read_stock(), after)
-        rows += books.compare_rates(orders, outside, self.before, after)
-        if early := [order.placed for order in self.game.orders if order.is_early]:
-            rows += books.compare_month(early, LAST_MONTH, after)
-        rows += books.compare_documents(orders, outside, self.before, after)
-        placed = {order.placed["code"]: order.placed for order in self.game.orders if order.placed}
-        return rows, books.compare_invoices(orders, placed, outside, after), after
+        postings = after["postings"] + [one | {"amount": -Decimal(one["amount"])} for one in self.before["postings"]]
+        rows = books.compare_accounts(orders, outside, postings, self.taxes) + books.compare_stock(self.shop.read_stock(), after)
+        # The month before has its orders as they were placed, and nothing that has happened to them later.
+        early = [order.placed for order in self.game.orders if order.is_early]
+        rows += books.compare_accounts(early, books.Outside(), postings, self.taxes, LAST_MONTH)
+        plans = {order.placed["code"]: order for order in self.game.orders if order.placed}
+        rows += books.compare_documents(orders, plans, outside, self.before, after)
+        return rows, books.compare_invoices(orders, plans, outside, after), after
 
     def check_tie_out(self) -> list[str]:
         """Returns a sentence for each fault of the tie-out, which must find just what people have done."""
@@ -235,7 +243,9 @@ class Run:
             findings += tie_out.run_alone(self.node, "--month", LAST_MONTH)[1]["findings"]
         changed = {order.placed["code"] for order in self.game.select(*BY_PEOPLE)}
         found = set().union(*map(tie_out.list_numbers, findings))
-        strays = [one for one in findings if not tie_out.list_numbers(one) & changed and one["standing"] != "other_business"]
+        # The wallet has no connector, so its payouts cannot be checked.
+        excused = ("other_business", "not_checked") if self.game.outside.paid_out else ("other_business",)
+        strays = [one for one in findings if not tie_out.list_numbers(one) & changed and one["standing"] not in excused]
         problems = [f"the tie-out finds what nobody has done: {tie_out.describe(one)}" for one in strays]
         return problems + [f"the tie-out misses what was done to order {code}" for code in changed - found]
 

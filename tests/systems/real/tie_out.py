@@ -13,9 +13,10 @@ from .node import Node
 Json = dict[str, Any]
 
 
-def write_rules(folder: Path) -> None:
+def write_rules(folder: Path, **more: object) -> None:
     """Lets nothing explain itself by being new: all that a test does is. Declares what `connectors verify` books."""
-    set_key(folder, "tie_out", {"booked_within": "0s", "at": "never", "other_business": {"Trials": {"reference": "^TEST-"}}})
+    rules = {"booked_within": "0s", "at": "never", "other_business": {"Trials": {"reference": "^TEST-"}}}
+    set_key(folder, "tie_out", rules | more)
 
 
 def run_command(node: Node, *arguments: str | Path) -> tuple[int, Any]:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.kit.node import Server
-from tests.systems.company import overlay
+from tests.systems.company import add_rows, overlay
 
 HERE = Path(__file__).parent
 REQUIREMENTS = HERE / "tryton_requirements.txt"
@@ -103,6 +103,17 @@ class Erp:
             rows = [("DE", rate, "home", f"USt {rate} %") for rate in ("19", "7", "0")]
             csv.writer(table, lineterminator="\n").writerows([("country", "rate", "supply", "code"), *rows])
         overlay(integration, "connectors", "tryton", limits={"rate": "1000/s"})
+
+    def add_markets(self, integration: Path) -> dict[str, str]:
+        """Adds foreign taxes and a second provider. Returns the code of each country's rates."""
+        taxes = [("CY", 19, "", "VAT CY 19 %"), ("CY", 5, "", "VAT CY 5 %"), ("", 0, "export", "Export")]
+        taxes += [("", 0, "reverse_charge", "Reverse charge")]
+        self._ask_clerk("add_markets", [(name, rate) for _, rate, _, name in taxes])
+        add_rows(integration, "tryton_taxes", taxes)
+        clearing = [("clearing_account_standard-payment", "1.1.3", ""), ("clearing_account_wallet", "1.1.9", "")]
+        add_rows(integration, "tryton", clearing)
+        home = {f"DE {rate} %": f"USt {rate} %" for rate in (19, 7, 0)}
+        return home | dict(zip(("CY 19 %", "CY 5 %", "CH 0 %", "NL 0 %"), (name for *_, name in taxes), strict=True))
 
     def add_products(self, products: list[dict[str, Any]]) -> None:
         self._ask_clerk("add_products", products)

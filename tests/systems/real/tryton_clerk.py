@@ -9,6 +9,7 @@ from decimal import Decimal
 from proteus import Model, Wizard, config
 
 LEDGERS = {"1.2.1": "receivables", "4.1.1": "revenue", "4.1.2": "revenue", "2.2.3": "tax", "1.1.1": "bank", "1.1.3": "clearing"}
+LEDGERS |= {"1.1.9": "wallet", "5.2.2": "fees"}
 
 
 def find(model, /, **values):
@@ -50,6 +51,15 @@ def add_products(products):
         }
         inventories = Model.get("stock.inventory")
         inventories._proxy.confirm(inventories.create([inventory], context), context)
+
+
+def add_markets(taxes):
+    """Adds taxes with these names and rates, and the account of a second payment provider."""
+    context = config.get_config().context
+    Model.get("account.account").copy([find("account.account", code="1.1.3").id], {"code": "1.1.9"}, context)
+    for name, rate in taxes:
+        values = {"name": name, "description": name, "rate": Decimal(rate) / 100}
+        Model.get("account.tax").copy([find("account.tax", name="USt 19 %").id], values, context)
 
 
 def add_customer(name, email):
@@ -116,15 +126,15 @@ def call(model, method, *arguments):
 def read_ledgers():
     ledgers, postings = {name: defaultdict(Decimal) for name in LEDGERS.values()}, []
     domain = [("move.state", "=", "posted"), ("account.code", "in", list(LEDGERS)), ("move.journal.code", "!=", "EXC")]
-    fields = ["account.code", "debit", "credit", "amount_second_currency", "second_currency.code", "date", "tax_lines.tax.rate"]
+    fields = ["account.code", "debit", "credit", "amount_second_currency", "second_currency.code", "date", "tax_lines.tax.name"]
     for line in read("account.move.line", domain, fields):
         name = LEDGERS[line["account."]["code"]]
         foreign = line["second_currency."]
         amount = line["amount_second_currency"] if foreign else line["debit"] - line["credit"]
         amount, currency = -amount if name in ("revenue", "tax") else amount, foreign["code"] if foreign else "EUR"
         ledgers[name][currency] += amount
-        rate = int(line["tax_lines."][0]["tax."]["rate"] * 100) if name == "tax" and line["tax_lines."] else None
-        postings.append({"account": name, "rate": rate, "date": line["date"], "currency": currency, "amount": amount})
+        tax = line["tax_lines."][0]["tax."]["name"] if line["tax_lines."] else None
+        postings.append({"account": name, "tax": tax, "date": line["date"], "currency": currency, "amount": amount})
     sums = {name: {currency: f"{sums[currency]:.2f}" for currency in ("EUR", "USD")} for name, sums in ledgers.items()}
     return sums | {"postings": postings}
 
@@ -179,7 +189,8 @@ def read_books():
 
 def main():
     request = json.load(sys.stdin)
-    tasks = {task.__name__: task for task in (add_products, add_customer, pay, credit, cancel, ship, take_back, call, read_books)}
+    known = (add_products, add_markets, add_customer, pay, credit, cancel, ship, take_back, call, read_books)
+    tasks = {task.__name__: task for task in known}
     with config.set_xmlrpc_session(request["url"], "admin", request["password"]):
         json.dump(tasks[request["task"]](*request["arguments"]), sys.stdout, default=str)
 

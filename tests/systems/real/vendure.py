@@ -10,6 +10,7 @@ import subprocess
 import urllib.error
 import urllib.request
 from contextlib import closing
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -19,10 +20,11 @@ from . import vendure_catalog
 
 FILES = Path(__file__).with_name("vendure_shop")
 ERROR = "... on ErrorResult { errorCode message }"
-ORDER = """id code state currencyCode total totalWithTax taxSummary { taxRate taxTotal } customer { emailAddress }
+ORDER = """id code state currencyCode total totalWithTax taxSummary { taxRate taxBase taxTotal } customer { emailAddress }
+    shippingAddress { countryCode } modifications { refund { id } }
     lines { id quantity taxRate proratedLinePrice proratedLinePriceWithTax } fulfillments { state }
-    payments { id method state amount refunds { state total lines { orderLineId } } }"""
-ADDRESS = {"streetLine1": "Königstraße 12", "city": "Hamburg", "postalCode": "22767", "countryCode": "DE"}
+    payments { id method state amount refunds { id state total shipping lines { orderLineId } } }"""
+ADDRESS = {"streetLine1": "Königstraße 12", "city": "Hamburg", "postalCode": "22767"}
 
 Json = dict[str, Any]
 
@@ -153,6 +155,8 @@ class Shop:
         self, cart: Session, buyer: Json, channel: str, currency: str, coupons: list[str], shipping: str, method: str
     ) -> Json:
         steps = [] if buyer["registered"] else ["setCustomerForOrder(input: $customer)"]
+        if "vat_id" in buyer:
+            steps += [f'setOrderCustomFields(input: {{customFields: {{vatId: "{buyer["vat_id"]}"}}}})']
         steps += ["setOrderShippingAddress(input: $address)"]
         steps += [f'setOrderShippingMethod(shippingMethodId: ["{self.facts["shipping"][shipping]}"])']
         steps += [f'applyCouponCode(couponCode: "{coupon}")' for coupon in coupons]
@@ -160,7 +164,7 @@ class Shop:
         steps += [f'addPaymentToOrder(input: {{method: "{method}", metadata: {{}}}})']
         fields = " ".join(f"step{i}: {step} {{ ... on Order {{ id }} {ERROR} }}" for i, step in enumerate(steps))
         parameters = "$address: CreateAddressInput!" + ("" if buyer["registered"] else ", $customer: CreateCustomerInput!")
-        address = {**ADDRESS, "fullName": f"{buyer['firstName']} {buyer['lastName']}"}
+        address = {**ADDRESS, "countryCode": buyer.get("country", "DE"), "fullName": f"{buyer['firstName']} {buyer['lastName']}"}
         variables = {"address": address, "customer": to_customer(buyer)}
         return self.read_order(cart.ask(f"mutation({parameters}) {{ {fields} }}", variables, channel, currency)["id"])
 
@@ -168,8 +172,9 @@ class Shop:
         order: Json = self.admin.ask(f"query($id: ID!) {{ order(id: $id) {{ {ORDER} }} }}", {"id": order_id})
         return order
 
-    def date_back(self, order: Json, days: int) -> None:
-        """Moves all that has happened to an order into the past. No call of the API sets these times."""
+    def date_back(self, order: Json, to: datetime) -> None:
+        """Moves all that has just happened to an order into the past. No call of the API sets these times."""
+        seconds = int((datetime.now(UTC) - to).total_seconds())
         rows = {
             "order": "id = ?",
             "order_line": "orderId = ?",
@@ -179,7 +184,7 @@ class Shop:
         with closing(sqlite3.connect(self.work / "shop.sqlite", timeout=60)) as database, database:
             for table, condition in rows.items():
                 for column in ["createdAt", "updatedAt", *(["orderPlacedAt"] if table == "order" else [])]:
-                    earlier = f"strftime('%Y-%m-%d %H:%M:%f', {column}, '-{days} days')"
+                    earlier = f"strftime('%Y-%m-%d %H:%M:%f', {column}, '-{seconds} seconds')"
                     database.execute(f'UPDATE "{table}" SET {column} = {earlier} WHERE {condition}', [order["id"]])
 
     def add_surcharge(self, order: Json, channel: str, price: int) -> Json:

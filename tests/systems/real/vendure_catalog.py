@@ -8,9 +8,11 @@ if TYPE_CHECKING:
 
 # The tokens of the channels. Trade customers see prices without tax, retail customers with it.
 TRADE, RETAIL = "trade", "retail"
-CARD, TRANSFER = "standard-payment", "bank-transfer"
+CARD, WALLET, TRANSFER, CARRIER = "standard-payment", "wallet", "bank-transfer", "cash-on-delivery"
 CURRENCIES = ("EUR", "USD")
 STOCK = 50_000
+# The rates of goods that have 19, 7 and 0 % at home. The full rate of Cyprus equals Germany's, so no total shows a wrong code.
+COUNTRIES = {"DE": (19, 7, 0), "CY": (19, 5, 0), "CH": (0, 0, 0), "NL": (0, 0, 0)}
 
 
 class Variant(NamedTuple):
@@ -43,12 +45,12 @@ def named(name: str, **more: str) -> dict[str, Any]:
 
 def create(admin: "Session") -> dict[str, Any]:
     """Returns the ids of variants and shipping methods, and the API key."""
-    country = admin.change("createCountry", "CreateCountryInput", {"code": "DE", "enabled": True, **named("Germany")})["id"]
-    zone = admin.change("createZone", "CreateZoneInput", {"name": "Germany", "memberIds": [country]})["id"]
-    trade, retail = create_channels(admin, zone)
-    variants = create_products(admin, zone, retail)
-    shipping = {name: create_shipping(admin, name, price) for name, price in (("Parcel", 495), ("Pickup", 0))}
-    for code, settles in ((CARD, True), (TRANSFER, False)):
+    zones = {code: create_zone(admin, code) for code in COUNTRIES}
+    trade, retail = create_channels(admin, zones["DE"])
+    variants = create_products(admin, zones, retail)
+    methods = (("Parcel", 495, 19), ("Pickup", 0, 19), ("Export", 1490, 0))
+    shipping = {name: create_shipping(admin, name, price, rate) for name, price, rate in methods}
+    for code, settles in ((CARD, True), (WALLET, True), (TRANSFER, False), (CARRIER, False)):
         handler = to_operation("dummy-payment-handler", automaticSettle=settles)
         method = {"code": code, "enabled": True, "handler": handler, **named(code)}
         admin.change("createPaymentMethod", "CreatePaymentMethodInput", method, channel=RETAIL)
@@ -58,6 +60,11 @@ def create(admin: "Session") -> dict[str, Any]:
     key = {"roleIds": [admin.change("createRole", "CreateRoleInput", role)["id"]], **named("Syncline")}
     api_key = admin.change("createApiKey", "CreateApiKeyInput", key, "apiKey")["apiKey"]
     return {"variants": variants, "shipping": shipping, "api_key": api_key}
+
+
+def create_zone(admin: "Session", code: str) -> str:
+    country = admin.change("createCountry", "CreateCountryInput", {"code": code, "enabled": True, **named(code)})["id"]
+    return str(admin.change("createZone", "CreateZoneInput", {"name": code, "memberIds": [country]})["id"])
 
 
 def create_channels(admin: "Session", zone: str) -> tuple[str, str]:
@@ -74,12 +81,13 @@ def create_channels(admin: "Session", zone: str) -> tuple[str, str]:
     return trade, retail
 
 
-def create_products(admin: "Session", zone: str, retail: str) -> dict[str, str]:
+def create_products(admin: "Session", zones: dict[str, str], retail: str) -> dict[str, str]:
     categories = {}
-    for rate in (19, 7, 0):
+    for place, rate in enumerate(COUNTRIES["DE"]):
         categories[rate] = admin.change("createTaxCategory", "CreateTaxCategoryInput", {"name": f"{rate} %"})["id"]
-        tax = {"name": f"VAT {rate} %", "enabled": True, "value": rate, "categoryId": categories[rate], "zoneId": zone}
-        admin.change("createTaxRate", "CreateTaxRateInput", tax)
+        for code, rates in COUNTRIES.items():
+            tax = {"name": f"VAT {rates[place]} %", "enabled": True, "value": rates[place], "categoryId": categories[rate]}
+            admin.change("createTaxRate", "CreateTaxRateInput", tax | {"zoneId": zones[code]})
     ids: dict[str, str] = {}
     products = []
     for name, variant in VARIANTS.items():
@@ -101,12 +109,12 @@ def create_products(admin: "Session", zone: str, retail: str) -> dict[str, str]:
     return ids
 
 
-def create_shipping(admin: "Session", name: str, price: int) -> str:
+def create_shipping(admin: "Session", name: str, price: int, tax_rate: int) -> str:
     method = {
         "code": name.lower(),
         "fulfillmentHandler": "manual-fulfillment",
         "checker": to_operation("default-shipping-eligibility-checker", orderMinimum=0),
-        "calculator": to_operation("default-shipping-calculator", rate=price, includesTax="auto", taxRate=19),
+        "calculator": to_operation("default-shipping-calculator", rate=price, includesTax="auto", taxRate=tax_rate),
         **named(name, description=""),
     }
     return str(admin.change("createShippingMethod", "CreateShippingMethodInput", method, channel=RETAIL)["id"])

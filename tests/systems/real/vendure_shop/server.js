@@ -1,6 +1,6 @@
 // A stock Vendure on loopback, without telemetry, scheduled tasks and plugins.
 process.env.VENDURE_DISABLE_TELEMETRY = 'true';
-const {bootstrap, DefaultLogger, LogLevel, dummyPaymentHandler} = require('@vendure/core');
+const {AddressBasedTaxZoneStrategy, bootstrap, DefaultLogger, LogLevel, dummyPaymentHandler} = require('@vendure/core');
 
 // With SHOP_FIRST_NUMBER, orders are counted from there, so that two shops can have equal numbers.
 let number = Number(process.env.SHOP_FIRST_NUMBER);
@@ -18,10 +18,11 @@ bootstrap({
     synchronize: process.env.SHOP_CREATE === 'true',
     prepareDatabase: database => database.pragma('synchronous = OFF'),
   },
-  customFields: {Order: [{name: 'costCentre', type: 'string'}]},
+  customFields: {Order: [{name: 'costCentre', type: 'string'}, {name: 'vatId', type: 'string'}]},
   orderOptions: number ? {orderCodeStrategy: {generate: () => String(number++)}} : {},
   paymentOptions: {paymentMethodHandlers: [dummyPaymentHandler]},
   schedulerOptions: {tasks: []},
+  taxOptions: {taxZoneStrategy: new AddressBasedTaxZoneStrategy()},
   logger: new DefaultLogger({level: LogLevel.Warn}),
 }).catch(error => {
   console.error(error);
