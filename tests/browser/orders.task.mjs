@@ -15,7 +15,7 @@ await play({
     await see(page, 'Tessmer <b>Logistik</b>');
     await see(page, money(238));
     const choices = await page.locator('.choice > summary').allInnerTexts();
-    assert.deepEqual(choices.map((text) => text.trim()), ['The goods are back', 'They do not come back']);
+    assert.deepEqual(choices.map((text) => text.trim()), ['The goods are back', 'They came back earlier', 'They do not come back']);
     await inspect(page, 'question');
     await choose(page, 'The goods are back');
     await office.waitFor(id, 'paid');

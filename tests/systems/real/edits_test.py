@@ -197,10 +197,12 @@ def test_the_shop_is_told_what_the_erp_has_shipped_and_what_it_has_in_stock(site
     site.shop.admin.change("updateProductVariant", "UpdateProductVariantInput", {"id": variant, "stockOnHand": 7})
     set_key(site.integration.folder, "uses", {"order-to-cash": {"settings": settings | {"send_stock_to": ["vendure"]}}})
     Order(site.shop, Book=2)
+    promised = 7 - read_free_stock()[sku]  # These two, and what earlier orders still wait for.
+    assert promised >= 2
     with site.node:
         book(site)
         site.node.run_program("source", "poll", "stock")
-        free = site.erp.read_books()["stock"][sku] - 2
+        free = site.erp.read_books()["stock"][sku] - promised
         site.node.wait_until(lambda: read_free_stock()[sku] == free, "the ERP's free stock in the shop")
         [refusal] = site.node.wait_until(site.node.list_exceptions, "the refusal of a SKU that two variants have")
         assert "several variants with the SKU MUG" in refusal["summary"]
