@@ -230,8 +230,13 @@ class AccountingTests:
             assert node.list_exceptions() == []
 
     def test_a_paid_order_of_a_known_customer_takes_five_requests(self, company, template):
+        def has_polled():
+            [poll] = (one["poll"] for one in node.request("GET", "/v1/sources").body["items"] if one["name"] == "erp")
+            return poll and poll["status"] == "idle" and "run" in poll["fields"]
+
         with Node(template[1]) as node:
             self.sign_in(node)
+            node.wait_until(has_polled, "the first poll of the ERP, which is no request of an order")
             for number in (1, 2):
                 before = len(company.server.requests)
                 payments = [{"id": f"card-{number}", "date": TODAY, "amount": PLAIN["total"]}]
@@ -239,7 +244,7 @@ class AccountingTests:
                 node.send(f"order/shop-{number}", "order.reported", report)
                 node.wait_until(lambda number=number: node.read_entity(f"order/shop-{number}")["status"] == "paid", "paid")
             wait_for_books(node, company, to_books(clearing=240, sales=-200, tax=-40))
-            assert len(company.server.requests) - before == 5
+            assert len(company.server.requests) - before == 5, [one.path for one in company.server.requests[before:]]
 
 
 def wait_for_books(node, company, books):

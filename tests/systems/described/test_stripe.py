@@ -159,7 +159,7 @@ def test_the_sources_cases_pass_and_have_only_the_librarys_names(integration):
         subject = case["body"]["data"]["object"]
         assert case["body"]["type"] in events
         assert set(subject) <= set(getattr(stripe, subject["object"].title().replace("_", "")).__annotations__), case["name"]
-    asked = set(re.findall(r"'((?:charge|refund|payout)\.[a-z_.]+)'", (FILES / "connectors/stripe/checks.yaml").read_text()))
+    asked = set(re.findall(r"'((?:charge|refund|payout)\.[a-z_.]+)'", (FILES / "functions/stripe.yaml").read_text()))
     assert asked and asked <= events
 
 
