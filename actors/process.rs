@@ -96,6 +96,8 @@ pub struct Process {
     pub milestones: BTreeMap<Arc<str>, Milestone>,
     /// The milestone at which an instance is where the process wants it, for figures; `None`: its successful end.
     pub goal: Option<Spanned<String>>,
+    /// The steps of its map, in order; empty if the file does not name them.
+    pub usual_path: Vec<Spanned<String>>,
     /// True for master data: its entities never end, and subscribers receive their changes.
     pub is_master_data: bool,
     /// Condition for sending master data to subscribers; always true if absent.

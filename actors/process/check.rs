@@ -151,6 +151,27 @@ impl<'p> ProcessChecker<'p> {
             let names: Vec<&str> = process.milestones.keys().map(|name| &**name).collect();
             self.require_known(&goal.place, "goal", "milestone", &goal.value, &names);
         }
+        self.check_usual_path();
+    }
+
+    fn check_usual_path(&mut self) {
+        let (process, key) = (self.process, "usual_path");
+        for (index, step) in process.usual_path.iter().enumerate() {
+            let (name, earlier) = (&step.value, &process.usual_path[..index]);
+            self.require_state(&step.place, key, name);
+            let Some(state) = process.states.get(name.as_str()) else { continue };
+            let before = earlier.last().filter(|before| process.states.contains_key(before.value.as_str()));
+            let fault = if state.is_transient() {
+                format!("no entity stays in `{name}`")
+            } else if earlier.iter().any(|other| other.value == *name) {
+                format!("`{name}` is listed twice")
+            } else if let Some(before) = before.filter(|before| !process.leads_to(&before.value, name)) {
+                format!("nothing leads from `{}` to `{name}`", before.value)
+            } else {
+                continue;
+            };
+            self.error(&step.place, key, fault, "list the states in which an entity stays, in their order");
+        }
     }
 
     fn require_state(&mut self, place: &Place, path: &str, name: &str) {

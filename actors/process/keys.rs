@@ -52,6 +52,7 @@ pub static PROCESS: KeyTable = KeyTable {
         Key::optional("close", "its part in [the month-end close](#close)").table(&CLOSE),
         Key::optional("outside_close", "instead of `close`: why its money is left out; the close shows it"),
         Key::optional("goal", "the milestone at which an entity is done, for [figures](reports.md#comparing-periods); by default its end with `end: completed`"),
+        Key::optional("usual_path", "the states in which most entities stay, in order, for [its map](reports.md#running-entities)"),
         Key::optional("types", "[its own](changes.md#process-versions), which replace shared ones of the same name"),
         Key::optional("expressions", "[its own](changes.md#process-versions), which replace shared ones of the same name"),
         Key::optional("functions", "[its own](changes.md#process-versions), which replace shared ones of the same name"),

@@ -27,11 +27,15 @@ pub struct MapBranch {
 }
 
 impl Process {
-    /// Draws the map. Each state is on it once, except those that an instance only passes through. The steps are those of
-    /// [`Process::list_route`]; without a way to an end, as in master data, the states without holds in the order in which they are reached.
-    /// O(states × transitions).
+    /// Draws the map. Each state is on it once, except those that an instance only passes through. The steps are its `usual_path`, or else
+    /// those of [`Process::list_route`]; without a way to an end, as in master data, the states without holds in the order in which they are
+    /// reached. O(states × transitions).
     pub fn draw_map(&self) -> Vec<MapStep> {
-        let mut route = self.list_route();
+        let mut route: Vec<Arc<str>> =
+            self.usual_path.iter().map(|step| step.value.as_str().into()).collect();
+        if route.is_empty() {
+            route = self.list_route();
+        }
         if route.is_empty() {
             let is_step = |state: &StateDef| {
                 state.hold.is_none()
@@ -60,6 +64,24 @@ impl Process {
             step.below.sort();
         }
         map
+    }
+
+    /// Returns true if the steps of the map follow one another. Otherwise they are only the states in which an instance can be.
+    pub fn has_ordered_map(&self) -> bool {
+        !self.usual_path.is_empty() || !self.list_route().is_empty()
+    }
+
+    /// Returns true if any transitions take an instance from one state to the other.
+    pub(super) fn leads_to(&self, from: &str, to: &str) -> bool {
+        let (mut seen, mut queue) = (BTreeSet::from([from]), VecDeque::from([from]));
+        while let Some(state) = queue.pop_front().and_then(|name| self.states.get(name)) {
+            let anywhere = self.anywhere.values().filter(|_| state.end.is_none());
+            let timers = state.timers.iter().map(|timer| &timer.then);
+            let all = state.on.values().chain([&state.always]).chain(timers).chain(anywhere);
+            queue
+                .extend(all.flatten().filter_map(|step| step.to.as_deref()).filter(|next| seen.insert(next)));
+        }
+        seen.contains(to)
     }
 
     /// Returns the nearest step after a state. After a hold, a retry comes first.
@@ -178,6 +200,54 @@ anywhere:
             "completed: ~cancelled ~cancelling",
         ];
         assert_eq!(draw(text), wanted);
+    }
+
+    /// A process that decides everything in one state, from which no order can be told.
+    const PLANNED: &str = r##"
+process: order
+version: 1
+owner: {team: desk, escalate: "#desk"}
+initial: new
+messages:
+  order.reported: {is: event, starts: true}
+effects: {}
+states:
+  new: {waits_for: [order.reported]}
+  planning:
+    always:
+      - {when: "entity.key == 'a'", to: skipped}
+      - {when: "entity.key == 'b'", to: held}
+      - {when: "entity.key == 'c'", to: unpaid}
+      - {to: paid}
+  skipped: {waits_for: [order.reported]}
+  held: {hold: {reason: "'large'"}, on: {retry: {to: planning}}}
+  unpaid: {waits_for: [order.reported]}
+  paid: {after: {30d: {to: completed}}}
+  completed: {end: completed}
+anywhere:
+  order.reported: {to: planning}
+"##;
+
+    #[test]
+    fn the_usual_path_gives_the_steps() {
+        let map = draw(&format!("{PLANNED}usual_path: [new, unpaid, paid, completed]"));
+        assert_eq!(map, ["new:", "unpaid: held", "paid:", "completed: ~skipped"]);
+    }
+
+    #[test]
+    fn a_usual_path_that_no_entity_can_take_is_refused() {
+        let list_faults = |path: &str| {
+            let (reader, text) = (Reader::default(), format!("{PLANNED}usual_path: [{path}]"));
+            let node = reader.read("process.yaml", &text).expect("it is YAML");
+            let process = parse::parse(&node, &text, &reader).expect("it is a process");
+            let problems = crate::process::check::check(&process).into_iter();
+            problems.filter(|one| one.path == "usual_path").map(|one| one.message).collect::<Vec<_>>()
+        };
+        assert_eq!(list_faults("new, unpaid, paid, completed"), [""; 0]);
+        assert_eq!(list_faults("new, payed, completed"), ["there is no state `payed`"]);
+        assert_eq!(list_faults("new, planning"), ["no entity stays in `planning`"]);
+        assert_eq!(list_faults("unpaid, paid, unpaid"), ["`unpaid` is listed twice"]);
+        assert_eq!(list_faults("completed, paid"), ["nothing leads from `completed` to `paid`"]);
     }
 
     #[test]

@@ -113,6 +113,7 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         milestones: parser
             .parse_each(Some(top.optional_entries("milestones")), ProcessParser::parse_milestone),
         goal: top.optional_text("goal"),
+        usual_path: top.texts("usual_path"),
         tables: reader.tables().clone(),
         own_definitions: Dependency::list_defined(node),
         text: version::seal(node, reader.tables().definitions()).as_deref().unwrap_or(text).into(),

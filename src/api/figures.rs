@@ -164,6 +164,9 @@ pub struct ProcessMap {
     pub open: u64,
     /// The steps, in order.
     pub steps: Vec<ProcessMapStep>,
+    /// True if the process has no usual path, so that its steps need not follow one another.
+    #[serde(default)]
+    pub unordered: bool,
 }
 
 /// A step on a map.

@@ -140,6 +140,7 @@ impl OperateFigures for OperationsService {
             silent: board.silent,
             open: counted.map_or(0, |counted| counted.open),
             steps,
+            unordered: !known.has_ordered_map(),
         })
     }
 }

@@ -230,7 +230,7 @@ fn draw_map(map: &ProcessMap, done: Option<&ProcessFigure>) -> Markup {
     // The figure is for all ends together.
     let done = done.filter(|_| map.steps.iter().filter(|step| step.state.end).count() == 1);
     html! {
-        ol.map { @for step in &map.steps { li {
+        ol.map.unordered[map.unordered] { @for step in &map.steps { li {
             (draw_state(map, &step.state, done))
             (draw_branches(map, step))
         } } }

@@ -9,6 +9,7 @@ title: Employee
 owner: {team: people-operations, escalate: "#people-ops"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: new
+usual_path: [new, working, joining, employed, leaving, left]
 outside_close: It moves no money.
 fields:
   name: {type: text, search: true}

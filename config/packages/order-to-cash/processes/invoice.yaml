@@ -7,6 +7,7 @@ title: Invoice
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, reading, open, paying, settled, closed]
 amount: {field: open}
 fields:
   number: {type: text, search: true}

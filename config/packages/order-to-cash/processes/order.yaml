@@ -10,6 +10,7 @@ title: Order
 owner: {team: order-management, escalate: "#order-desk"}
 class: {latency: realtime, criticality: high, failure_tolerance: 15m}
 initial: new
+usual_path: [new, posting, awaiting_shipment, awaiting_payment, paid, completed]
 amount: {field: total}
 fields:
   number: {type: text, search: true}

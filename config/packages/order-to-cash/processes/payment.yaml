@@ -8,6 +8,7 @@ title: Payment
 owner: {team: cash-application, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, finding, offering, applied, closed]
 amount: {field: amount}
 fields:
   amount: money

@@ -6,6 +6,7 @@ title: Payout
 owner: {team: treasury, escalate: "#treasury"}
 class: {latency: minutes, criticality: normal, failure_tolerance: 4h}
 initial: new
+usual_path: [new, expected, summing, booking, matched]
 amount: {field: amount}
 fields:
   amount: money

@@ -7,6 +7,7 @@ title: Daily summary
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, collecting, posting, posted, closed]
 amount: {field: total}
 fields:
   day: date

@@ -8,6 +8,7 @@ title: Invoice of billing
 owner: {team: accounts-receivable, escalate: "#receivables"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, reading, identifying, deferring, booked]
 outside_close: Its orders are in the close.
 fields:
   number: {type: text, search: true}

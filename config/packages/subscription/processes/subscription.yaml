@@ -8,6 +8,7 @@ title: Subscription
 owner: {team: customer-success, escalate: "#customer-success"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, reading, identifying, entitling, forecasting, active, ended]
 outside_close: Its invoices are in the close.
 fields:
   customer: {type: text, search: true}

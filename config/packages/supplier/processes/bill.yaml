@@ -7,6 +7,7 @@ title: Bill
 owner: {team: accounts-payable, escalate: "#payables"}
 class: {latency: realtime, criticality: normal, failure_tolerance: 4h}
 initial: new
+usual_path: [new, searching, booking, matching, open, paid]
 outside_close: The close covers what is sold. A bill is compared with the ERP until it is paid.
 fields:
   number: {type: text, search: true}

@@ -9,6 +9,7 @@ title: Supplier
 owner: {team: procurement, escalate: "#procurement"}
 class: {latency: realtime, criticality: high, failure_tolerance: 1h}
 initial: new
+usual_path: [new, working, checking, payable]
 outside_close: It moves no money.
 fields:
   name: {type: text, search: true}
