@@ -184,7 +184,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
          config/processes/order.yaml:88:9  states.contract_hold.hold.choices[\"Cancel the order\"]: state `contract_hold` does not accept `order.cancel`\n\
          \x20   fix: add `order.cancel:` under its `on`, or name another command\n\
          config/processes/order.yaml:161:1  anywere: the key `anywere` is unknown\n\
-         \x20   fix: did you mean `anywhere`? Known keys: `actions`, `amount`, `anywhere`, `as`, `brake`, `class`, `close`, `compare_ids`, `effects`, `expressions`, `fields`, `functions`, `goal`, `head`, `initial`, `match`, `messages`, `milestones`, `outside_close`, `owner`, `page`, `personal`, `process`, `record`, `region`, `states`, `title`, `types`, `version`",
+         \x20   fix: did you mean `anywhere`? Known keys: `actions`, `amount`, `anywhere`, `as`, `brake`, `class`, `close`, `compare_ids`, `effects`, `expressions`, `fields`, `functions`, `goal`, `head`, `initial`, `match`, `messages`, `milestones`, `outside_close`, `owner`, `page`, `personal`, `process`, `record`, `region`, `states`, `title`, `types`, `usual_path`, `version`",
     ),
     (
         "processes/order.yaml",
