@@ -195,7 +195,9 @@ class Run:
         costs = self.measure(count, lambda: send_concurrently(self.servers[0].port, orders), "accounts.deliver_order", count)
         if (invoices := self.read_summary()["operations"]["accounts.issue_invoice"]["applied"]) != count:
             raise harness.Failure(f"the ERP has {invoices} invoices for {count} orders")
-        costs["calls"].pop("accounts.list_changed_invoices", None)  # A node polls once as it starts.
+        # A node polls once as it starts, also for the packages of the office.
+        polls = ("accounts.list_changed_invoices", "office.list_")
+        costs["calls"] = {name: count for name, count in costs["calls"].items() if not name.startswith(polls)}
         return costs
 
 
