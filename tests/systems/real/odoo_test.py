@@ -6,6 +6,7 @@ scripts/systems tests/systems/real/odoo_test.py
 import datetime
 import itertools
 import os
+import secrets
 import sys
 from collections import defaultdict
 from decimal import Decimal
@@ -44,7 +45,9 @@ class Books:
         return first
 
     def ensure_customer(self, **party):
-        return self.call_twice("ensure_customer", reference=make_reference(), customer=party, currency="EUR")["id"]
+        # As a debtor's key, by which the connector knows the customers that it has created.
+        reference = secrets.token_hex(8)
+        return self.call_twice("ensure_customer", reference=reference, customer=party, currency="EUR")["id"]
 
     def book(self, order):
         return self.call_twice("book_order", reference=order["number"], customer_id=self.customer, order=order)["id"]

@@ -7,13 +7,14 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from tests.kit.node import Failure
+from tests.systems.company import add_rows
 
 from . import tryton
 from .common import find_ports, say
 from .node import Node
 from .run import find_program, make_folder
 from .vendure import ERROR, Json, Shop
-from .vendure_catalog import CARD, TRADE
+from .vendure_catalog import CARD, TRADE, WALLET
 
 PATIENCE_SECONDS = 240
 
@@ -42,6 +43,7 @@ class Stage:
             shop.start(port)
 
     def check_and_start(self, *systems: str) -> None:
+        add_rows(self.node.integration, "vendure_payment_methods", [(WALLET, "shop", "")])
         say("syncline lint; connectors check; run")
         self.node.run("lint", "--deny-warnings", self.node.integration)
         for system in systems:
