@@ -56,9 +56,11 @@ def erp(tmp_path):
 def pin_earlier_version(folder):
     """Makes the pinned order to cash, and each of its processes but the new ones, one version older than the program's."""
     package = folder / ".packages/order-to-cash"
-    shutil.rmtree(package / "migrations")
     for file in [package / "package.yaml", *package.glob("processes/*.yaml")]:
+        if any(package.glob(f"migrations/{file.stem}.*")):
+            continue  # Its migration knows what the older version really was.
         file.write_text(re.sub(r"(?m)^version: (\d+)", lambda found: f"version: {max(int(found[1]) - 1, 1)}", file.read_text()))
+    shutil.rmtree(package / "migrations")
     names = sorted(str(file.relative_to(package)) for file in package.rglob("*") if file.is_file())
     digest = hashlib.sha256("".join(f"\0\n{name}\n{(package / name).read_text()}" for name in names).encode()).hexdigest()
     lock = folder / "syncline.lock"

@@ -43,7 +43,8 @@ class Stage:
             shop.start(port)
 
     def check_and_start(self, *systems: str) -> None:
-        add_rows(self.node.integration, "vendure_payment_methods", [(WALLET, "shop", "")])
+        for table in self.node.integration.glob("tables/*_payment_methods.csv"):
+            add_rows(self.node.integration, table.stem, [(WALLET, "shop", "")])
         say("syncline lint; connectors check; run")
         self.node.run("lint", "--deny-warnings", self.node.integration)
         for system in systems:

@@ -4,6 +4,7 @@ import datetime
 import itertools
 import os
 import re
+import secrets
 import sys
 import urllib.parse
 from contextlib import contextmanager
@@ -47,7 +48,9 @@ class Books:
         return self.call_twice(operation, **{"reference": make_reference(), "date": str(TODAY)} | data)
 
     def ensure_customer(self, **party):
-        return self.call_twice("ensure_customer", reference=make_reference(), customer=party, currency="EUR")["id"]
+        # As a debtor's key, by which the connector knows the customers that it has created.
+        reference = secrets.token_hex(8)
+        return self.call_twice("ensure_customer", reference=reference, customer=party, currency="EUR")["id"]
 
     def book(self, order):
         return self.call_twice("book_order", reference=order["number"], customer_id=self.customer, order=order)["id"]
@@ -294,9 +297,11 @@ def test_customers_are_found_and_never_guessed(books):
 
 
 def test_a_company_is_found_by_its_name_and_not_by_a_contact(books):
-    existing = str(books.add("party.party", name="Öl & 100% Söhne"))
-    assert books.ensure_customer(name="öl & 100% SÖHNE", email="anna@example.com", company=True) == existing
-    assert books.ensure_customer(name="Al & 100% Söhne", email="anna@example.com", company=True) not in (existing, books.customer)
+    existing = books.add("party.party", name="Öl & 100% Söhne")
+    books.add("party.address", party=existing, postal_code="20457")
+    firm = {"email": "anna@example.com", "company": True, "address": {"postal_code": "20457", "country": "DE"}}
+    assert books.ensure_customer(name="öl & 100% SÖHNE", **firm) == str(existing)
+    assert books.ensure_customer(name="Al & 100% Söhne", **firm) not in (str(existing), books.customer)
 
 
 def test_what_a_clerk_does_is_noticed(books):
