@@ -7,22 +7,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::value::RawValue;
-use syncline_actors::approval::ProposedChange;
 use syncline_actors::blob::BlobRef;
-use syncline_actors::decide::{decide, decide_rejection as refusal_of};
 use syncline_actors::decision::{Rejection, Verdict};
 use syncline_actors::entity::State;
-use syncline_actors::envelope::{self, Action, Body, Command, Envelope};
-use syncline_actors::hash::Hash;
-use syncline_actors::id::{EntityId, NodeId, ShardId};
+use syncline_actors::envelope::Action;
+use syncline_actors::id::EntityId;
 use syncline_actors::mask::{Mask, MaskedValues, Redactor};
 use syncline_actors::outbox::ExceptionRow;
-use syncline_actors::process::Process;
 use syncline_actors::rights::ActionKind;
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
@@ -31,15 +26,15 @@ use syncline_api::{self as api, MessageOutcome, OverrideRequest, Page, Principal
 use syncline_base::blobs::{BlobStore, BlobStream};
 use syncline_base::clock::SharedClock;
 use syncline_base::codec;
-use syncline_base::deliver::{Deliver as _, Priority, Reply};
+use syncline_base::deliver::Reply;
 use syncline_base::guard::Guard;
-use syncline_base::telemetry::{self, ConnectorGauges, GaugeSnapshot, Metrics};
+use syncline_base::telemetry::Metrics;
 use syncline_connector::protocol::ProtocolList;
 use syncline_host::{Host, QUARANTINE, RECONCILE};
 use syncline_ingress::Ingress;
 use syncline_integration::Files;
 use syncline_journal::{ExceptionFilter, SharedJournal};
-use syncline_outbox::{BreakerState, Dispatcher};
+use syncline_outbox::Dispatcher;
 use syncline_routing::counts::BoardCounts;
 use syncline_routing::inbox::ExceptionCache;
 use syncline_routing::{ClusterMembership, Router};
@@ -49,9 +44,7 @@ use syncline_tasks::indexer::Indexer;
 use syncline_tasks::links::DecisionLinks;
 use syncline_tasks::maintenance::Maintenance;
 use syncline_tasks::memory::MemoryWatch;
-use syncline_tasks::overrides::{self, Override, OverrideKey, OverrideStore};
-use syncline_tasks::polls;
-use syncline_tasks::queues;
+use syncline_tasks::overrides::OverrideStore;
 use syncline_tasks::reconcile::{Reconciler, to_api_reconciliation};
 use syncline_tasks::refusal::{store_refusal, to_refusal};
 use tokio::sync::Semaphore;
@@ -66,6 +59,7 @@ mod causes;
 mod chain;
 mod choice;
 mod close;
+mod cluster;
 mod columns;
 mod confirmation;
 mod contracts;
@@ -78,7 +72,9 @@ mod evidence;
 mod figures;
 mod files;
 mod finance;
+mod gauges;
 mod inbox;
+mod interventions;
 mod linked;
 mod list;
 pub(crate) mod masking;
@@ -121,10 +117,6 @@ use view::{board, forms};
 
 /// Maximum size of a value that a person may set, in bytes of JSON.
 const BY_HAND_MAX: usize = 1 << 20;
-
-/// Maximum number of times that the rights for a retry or a resolution are checked, while other messages keep coming before it. Many
-/// exceptions of one entity may be retried at once.
-const CHECKS_MAX: usize = 100;
 
 /// Maximum number of concurrent list requests. Each may hold some megabytes; others wait.
 pub const READERS: usize = 8;
@@ -367,39 +359,7 @@ impl api::Operate for OperationsService {
     }
 
     async fn migrate(&self, who: &Principal, ask: api::MigrationRequest) -> Result<MessageOutcome, Refusal> {
-        let entity = EntityId::parse(&ask.entity).map_err(|error| Refusal::Malformed(error.to_string()))?;
-        let state = self.load_state(&entity).await?;
-        let catalog = self.host().catalog();
-        let Some(process) = catalog.version(entity.kind(), ask.to) else {
-            let kind = entity.kind();
-            return Err(Refusal::Conflict(format!(
-                "this node has no version {} of process `{kind}`",
-                ask.to
-            )));
-        };
-        let fields = parse_argument("fields", Some(&*ask.fields))?;
-        let fields = masking::restore(&self.mask(), &state, &fields).ok_or_else(|| {
-            let why = "a field is computed from a masked one, of which only the last characters are known here: copy it under its own name";
-            Refusal::Conflict(why.to_owned())
-        })?;
-        let migration = envelope::Migration {
-            from: ask.from,
-            to: ask.to,
-            at: ask.at,
-            state: ask.state.into(),
-            fields,
-            enter: ask.enter,
-            restart_timers: ask.restart_timers,
-            with_pending: ask.with_pending,
-        };
-        if ask.dry_run {
-            return Ok(dry_run_migration(process, &entity, &state, &who.0, migration, self.clock.now()));
-        }
-        let migration = Action::Migrate(migration);
-        if let Some(proposed) = self.admit(who, (&entity, &state), &ask.reason, &migration).await? {
-            return Ok(proposed);
-        }
-        self.intervene(who, &entity, &state, &ask.reason, migration).await
+        self.migrate_entity(who, ask).await
     }
 
     async fn check_permission(
@@ -563,30 +523,7 @@ impl api::Operate for OperationsService {
     }
 
     async fn cluster(&self) -> Result<api::ClusterInfo, Refusal> {
-        let holdings = self.journal.holdings().await.map_err(|error| store_refusal(&error))?;
-        let not_ready = self.ready().await.err();
-        let members = self.cluster.iter().flat_map(|cluster| {
-            let members = cluster.members();
-            members.iter().map(view::to_api_member).collect::<Vec<_>>()
-        });
-        let shown = view::to_api_cluster(
-            self.host().node().to_string(),
-            not_ready,
-            members.collect(),
-            &holdings,
-            &self.overrides.current(),
-        );
-        let Some(cluster) = &self.cluster else { return Ok(shown) };
-        let mut unplaced = BTreeMap::new();
-        for why in cluster.list_unplaced().values() {
-            *unplaced.entry(why.to_string()).or_default() += 1;
-        }
-        if !self.list_down().is_empty() {
-            // A node may have left since the last reading.
-            self.overrides.refresh().await.map_err(|error| store_refusal(&error))?;
-        }
-        let (down, mismatches) = (self.list_down(), self.list_mismatches().await);
-        Ok(api::ClusterInfo { unplaced, moving: cluster.count_moving() as u64, down, mismatches, ..shown })
+        self.describe_cluster().await
     }
 
     async fn set_override(
@@ -594,51 +531,7 @@ impl api::Operate for OperationsService {
         who: &Principal,
         order: OverrideRequest,
     ) -> Result<api::ClusterInfo, Refusal> {
-        self.rights.check(who, ActionKind::Manage, "cluster")?;
-        let Some(cluster) = &self.cluster else {
-            return Err(Refusal::Conflict(
-                "this node is not part of a cluster; set `cluster.listen`".to_owned(),
-            ));
-        };
-        let member = |name: &str| {
-            let members = cluster.members();
-            let found = members.get(&NodeId(name.into())).map(|member| member.boot);
-            found.ok_or_else(|| {
-                Refusal::NotFound(format!("no node `{name}` is up; see `syncline cluster status`"))
-            })
-        };
-        let within = |shard: u16| {
-            let all = ShardId::all().any(|one| one.0 == shard);
-            if all {
-                Ok(ShardId(shard))
-            } else {
-                Err(Refusal::Malformed(format!("there is no shard {shard}: 0 to 255")))
-            }
-        };
-        let given = overrides::new_override(&who.0, order.reason(), self.clock.now());
-        let given_to = |node: &str, boot| Override { node: Some(node.to_owned()), boot, ..given.clone() };
-        let (about, kept) = match &order {
-            OverrideRequest::Drain { node, .. } => {
-                let boot = member(node)?;
-                (OverrideKey::Node(node), Some(given_to(node, Some(boot))))
-            }
-            OverrideRequest::Undrain { node, .. } => (OverrideKey::Node(node), None),
-            OverrideRequest::Forget { node, .. } => {
-                self.forget_node(node).await?;
-                (OverrideKey::Node(node), None)
-            }
-            OverrideRequest::Move { shard, node, .. } => {
-                member(node)?;
-                (OverrideKey::Shard(within(*shard)?), Some(given_to(node, None)))
-            }
-            OverrideRequest::Unpin { shard, .. } => (OverrideKey::Shard(within(*shard)?), None),
-            OverrideRequest::Pause { .. } => (OverrideKey::Placement, Some(given.clone())),
-            OverrideRequest::Resume { .. } => (OverrideKey::Placement, None),
-        };
-        tracing::warn!(who = who.0, ?order, "cluster order received");
-        self.overrides.set_override(about, kept.as_ref()).await.map_err(|error| store_refusal(&error))?;
-        self.audit_operation(who, ("order", "the cluster"), order.reason()).await;
-        self.cluster().await
+        self.apply_override(who, order).await
     }
 
     async fn accept_data_loss(
@@ -820,252 +713,6 @@ impl OperationsService {
     async fn load_state(&self, id: &EntityId) -> Result<State, Refusal> {
         self.load_visible(id).await?.ok_or_else(|| not_found(id))
     }
-
-    /// Checks that `who` may take an action, and proposes it if a rule asks for a second person. Returns `None` if it is to be taken at once.
-    async fn admit(
-        &self,
-        who: &Principal,
-        about: (&EntityId, &State),
-        reason: &str,
-        action: &Action,
-    ) -> Result<Option<MessageOutcome>, Refusal> {
-        if self.rights.is_empty() {
-            return Ok(None);
-        }
-        let Some(change) = ProposedChange::of(action) else { return Ok(None) };
-        let request = ChangeRequest { who, reason, key: None, shown: None };
-        self.approvals.admit_change(request, about, &change).await
-    }
-
-    /// Retries or resolves an exception. The rights are checked again if another message has come before the action.
-    async fn act_on_exception(
-        &self,
-        who: &Principal,
-        entity: &EntityId,
-        ask: &api::InterventionRequest,
-        action: &Action,
-    ) -> Result<MessageOutcome, Refusal> {
-        let is_retry = matches!(action, Action::Retry { .. });
-        for _ in 0..CHECKS_MAX {
-            let state = self.load_state(entity).await?;
-            if let Some(proposed) = self.admit(who, (entity, &state), &ask.reason, action).await? {
-                return Ok(proposed);
-            }
-            if entity.kind() == QUARANTINE {
-                if is_retry {
-                    return self.release_quarantined(who, entity, &state, ask).await;
-                }
-                if ask.to.is_some() {
-                    let why = "a quarantined message can only be retried or discarded; leave out the state";
-                    return Err(Refusal::Malformed(why.to_owned()));
-                }
-                return self.send_command(who, entity, &state, "discard", &ask.reason).await;
-            }
-            let reply = self.send_action(who, entity, &state, &ask.reason, action.clone()).await?;
-            if is_stale(&reply) {
-                continue;
-            }
-            let outcome = reply.to_outcome(entity);
-            if is_retry {
-                telemetry::count_replays("manual", 1);
-                if outcome.verdict != "rejected" {
-                    return Ok(self.follow_retry(entity, &state, outcome).await);
-                }
-            }
-            return Ok(outcome);
-        }
-        Err(refuse_as_busy(entity))
-    }
-
-    async fn intervene(
-        &self,
-        who: &Principal,
-        entity: &EntityId,
-        state: &State,
-        reason: &str,
-        action: Action,
-    ) -> Result<MessageOutcome, Refusal> {
-        self.send_action(who, entity, state, reason, action).await.map(|reply| reply.to_outcome(entity))
-    }
-
-    async fn send_action(
-        &self,
-        who: &Principal,
-        entity: &EntityId,
-        state: &State,
-        reason: &str,
-        action: Action,
-    ) -> Result<Reply, Refusal> {
-        let id = match &action {
-            Action::Retry { exception, set: Value::Null } => format!("retry#{exception}"),
-            Action::Resolve { exception, result: Value::Null } => format!("resolve#{exception}"),
-            // Of two people who give values at once, the second must not get the answer of the first: their values were not taken.
-            Action::Retry { exception, .. } => format!("retry#{exception}-{}", who.0),
-            Action::Resolve { exception, .. } => format!("resolve#{exception}-{}", who.0),
-            Action::Migrate(migration) => format!("migrate#{}-{}", migration.from, migration.to),
-            Action::SendOn { exception, to } => format!("send#{exception}-{to}"),
-            Action::Cancel { exception } => format!("cancel#{exception}"),
-            // Two people may decide about the same state, and each gets an answer.
-            Action::Decide(taken) => format!("decide#{}-{}-{}", taken.exception, taken.choice, who.0),
-            Action::Agreed(_) => "agreed".to_owned(), // only an approval sends it, by a letter
-            Action::Triage { exception, change } => {
-                let digest = Hash::of(format!("{}{change:?}", who.0).as_bytes()).to_string();
-                format!("triage#{exception}-{}", &digest[..16])
-            }
-        };
-        let body = Body::Intervention(envelope::Intervention {
-            by: who.0.as_str().into(),
-            reason: reason.into(),
-            action,
-        });
-        self.deliver(entity, state, &id, body).await
-    }
-
-    async fn send_command(
-        &self,
-        who: &Principal,
-        entity: &EntityId,
-        state: &State,
-        name: &str,
-        reason: &str,
-    ) -> Result<MessageOutcome, Refusal> {
-        let data = Value::map([("by", Value::from(&*who.0)), ("reason", Value::from(reason))]);
-        let command = Body::Command(Command { name: name.into(), data });
-        self.deliver(entity, state, name, command).await.map(|reply| reply.to_outcome(entity))
-    }
-
-    /// Delivers a person's message. Its id contains the number of the state that the person saw, so that
-    /// the same decision made twice counts once, and none is applied to another state (see [`Envelope::is_outdated`]).
-    async fn deliver(
-        &self,
-        entity: &EntityId,
-        state: &State,
-        what: &str,
-        body: Body,
-    ) -> Result<Reply, Refusal> {
-        let envelope =
-            self.build_envelope((entity, state), ("operator", &format!("{what}@{}", state.seq)), body);
-        self.router.deliver(envelope, Priority::OUTSIDE).await.map_err(|error| to_refusal(&error))
-    }
-
-    fn build_envelope(
-        &self,
-        (entity, state): (&EntityId, &State),
-        (source, id): (&str, &str),
-        body: Body,
-    ) -> Envelope {
-        Envelope {
-            id: id.into(),
-            source: source.into(),
-            subject: entity.clone(),
-            correlation_id: state.correlation_id.clone(),
-            causation_id: None,
-            traceparent: None,
-            time: None,
-            at: self.clock.now(),
-            remember_ms: None,
-            body,
-            evidence: None,
-        }
-    }
-
-    async fn take_snapshot(&self) -> GaugeSnapshot {
-        let stats = self.host().stats();
-        let now = self.clock.now();
-        let mut exceptions: BTreeMap<(String, String), u64> = BTreeMap::new();
-        let mut exception_ages: BTreeMap<(String, String), Duration> = BTreeMap::new();
-        let count = |row: &ExceptionRow| {
-            let of = (row.entity.kind().to_owned(), row.class().word().to_owned());
-            let age = exception_ages.entry(of.clone()).or_default();
-            *age = now.since(row.opened_at).max(*age);
-            *exceptions.entry(of).or_default() += 1;
-        };
-        // If the store does not answer, the next scrape counts again.
-        let _ = paging::for_each_exception(&*self.journal, None, count).await;
-        let gauges = |status: &syncline_outbox::ConnectorStatus| ConnectorGauges {
-            waiting: status.waiting.unwrap_or_default(),
-            patient: status.patient.unwrap_or_default(),
-            late: status.is_late(now),
-            oldest: status.oldest.map_or(Duration::ZERO, |oldest| now.since(oldest)),
-            in_flight: status.in_flight as u64,
-            paused: status.paused,
-            breaker_open: status.breaker != BreakerState::Closed,
-            daily: status.daily.map(|daily| [daily.calls, daily.reserve, daily.used, daily.left]),
-        };
-        let connectors = self.dispatcher.status().await;
-        let (mut polls, mut files, mut queues) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        for source in self.ingress.sources().filter(|source| source.is_polled() || source.consume.is_some()) {
-            // Each poll is reported by the node that holds it.
-            let Some(poll) = source.locate_poll() else { continue };
-            if let Ok(Some(state)) = self.host().state(&poll).await {
-                polls.insert(source.name.to_string(), polls::is_late(&state));
-                let waiting = self.ingress.files_waiting(&source.name);
-                files.extend(waiting.map(|waiting| (source.name.to_string(), waiting)));
-                queues
-                    .extend(queues::count_waiting(&state).map(|waiting| (source.name.to_string(), waiting)));
-            }
-        }
-        let (is_deletion_paused, damage) = self.maintenance.gauges();
-        let (intakes, unread_intakes) = self.load_intake_gauges().await;
-        let mut snapshot = GaugeSnapshot {
-            is_deletion_paused,
-            damage,
-            store_memory: self.memory.gauges(),
-            polls,
-            files,
-            queues,
-            intakes,
-            unread_intakes,
-            tie_outs: self.tie_outs.count_findings().await,
-            balance: self.balance.load_gauges().await.unwrap_or_default(),
-            instances: self.journal.census().await.unwrap_or_default(),
-            exceptions,
-            exception_ages,
-            connectors: connectors.iter().map(|status| (status.name.to_string(), gauges(status))).collect(),
-            shards: stats.shards as u64,
-            cluster: self
-                .cluster
-                .as_ref()
-                .map(|cluster| view::to_cluster_gauges(cluster, self.list_down().len())),
-            lease_age: self.host().lease_age(),
-            lease_margin: self.host().lease_margin(),
-            highest_epoch: self.host().highest_epoch().0,
-            residents: stats.resident as u64,
-            in_flight_bytes: stats.bytes_in_flight as u64,
-            config_hash: self.config_hash.clone(),
-            ..GaugeSnapshot::default()
-        };
-        board::add_gauges(&self.board_counts.read().board, self.board_counts.slos(), now, &mut snapshot);
-        snapshot
-    }
-}
-
-/// Returns an entity's answer to a migration without storing anything.
-fn dry_run_migration(
-    process: &Process,
-    entity: &EntityId,
-    state: &State,
-    who: &str,
-    migration: envelope::Migration,
-    at: Timestamp,
-) -> MessageOutcome {
-    let intervention =
-        envelope::Intervention { by: who.into(), reason: "a try".into(), action: Action::Migrate(migration) };
-    let envelope = Envelope {
-        id: "a try".into(),
-        source: "operator".into(),
-        subject: entity.clone(),
-        correlation_id: state.correlation_id.clone(),
-        causation_id: None,
-        traceparent: None,
-        time: None,
-        at,
-        remember_ms: None,
-        body: Body::Intervention(intervention),
-        evidence: None,
-    };
-    let decision = decide(process, state, &envelope).unwrap_or_else(|rejection| refusal_of(state, rejection));
-    Reply { answer: decision.answer, duplicate: false }.to_outcome(entity)
 }
 
 fn parse_exception_id(text: &str) -> Result<(EntityId, u64), Refusal> {
