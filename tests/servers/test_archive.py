@@ -1,6 +1,7 @@
 """The archive as an operator meets it: in a folder and in a bucket, on both stores, with kills, moves and a restore."""
 
 import base64
+import hashlib
 import importlib
 import json
 import random
@@ -194,3 +195,21 @@ def test_a_cluster_archives_in_a_bucket(folder: Path) -> None:
             s3.put(f"years/{segment}", s3.get(f"years/{segment}")[::-1])
             failed = run_offline(b, "verify-archive", check=False)
             assert failed.returncode == 1 and segment in failed.stdout
+
+
+def test_every_write_to_a_bucket_has_the_checksum_that_a_locked_one_demands(folder: Path) -> None:
+    s3, recording = buckets.Moto(kit.make_folder(folder / "s3")), folder / "requests.jsonl"
+    s3.server.env |= {"MOTO_ENABLE_RECORDING": "1", "MOTO_RECORDER_FILEPATH": str(recording)}
+    with s3:
+        connector = {"connector": "archive", "owner": kit.OWNER, "base_url": f"{s3.address(s3.port)}/years", "auth": s3.auth}
+        config = write_config(folder, {"connectors/archive.yaml": connector})
+        node = kit.Node(folder, config, ENV | s3.env, {**SOON, "archive.connector": "archive"}).start()
+        send(node, range(3))
+        node.wait_for(lambda: count(node) == 3, "the archive")
+        node.stop()
+        requests = map(json.loads, recording.read_text().splitlines())
+        writes = [one for one in requests if one["method"] == "PUT" and "/years/" in one["url"]]
+        assert any("/heads/" in one["url"] for one in writes) and any("/segments/" in one["url"] for one in writes)
+        for write in writes:
+            digest = hashlib.sha256(base64.b64decode(write["body"])).digest()
+            assert write["headers"].get("X-Amz-Checksum-Sha256") == base64.b64encode(digest).decode(), write["url"]
