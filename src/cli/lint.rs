@@ -36,9 +36,10 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
     let problems = &checked.problems;
     let (errors, warnings) = count(problems);
     let of_copies = describe_copied_faults(&checked);
+    let of_processes = checked.integration.as_ref().map(render_hints).unwrap_or_default();
     if out.is_json() {
-        if !of_copies.is_empty() {
-            note(of_copies.trim_end());
+        for hints in [&of_copies, &of_processes].into_iter().filter(|hints| !hints.is_empty()) {
+            note(hints.trim_end());
         }
         let problem = |problem: &Problem| {
             json!({
@@ -54,7 +55,6 @@ pub(super) fn run(args: &Args, out: Printer) -> Result<(), CliError> {
         out.print_value(&problems.iter().map(problem).collect::<Vec<_>>(), |_| String::new())?;
     } else {
         let hint = suggest_intake(&checked).unwrap_or_default();
-        let of_processes = checked.integration.as_ref().map(render_hints).unwrap_or_default();
         let of_regions = describe_crossings(&checked);
         out.print_text(&format!("{of_copies}{of_processes}{of_regions}{hint}{}", render(&checked, out)))?;
     }

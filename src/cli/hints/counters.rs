@@ -42,7 +42,11 @@ fn list_calls(process: &Process) -> Vec<String> {
         })
     };
     let calls = process.effects.iter().filter(|(_, effect)| effect.send.is_none());
-    calls.filter_map(|(name, effect)| Some(format!("`{name}` (from `{}`)", find_field(effect)?))).collect()
+    calls
+        .filter_map(|(name, effect)| {
+            Some(format!("`{name}` (from `{}`) at {}", find_field(effect)?, effect.place))
+        })
+        .collect()
 }
 
 fn list_assignments(process: &Process) -> Vec<&(Arc<str>, Mapping)> {
