@@ -25,6 +25,16 @@ pub fn is_erased(state: &State) -> bool {
     state.reached.contains(MILESTONE)
 }
 
+/// Returns the data of the [`ERASURE_EVENT`] that brings a restored entity to the state in which it was erased.
+pub fn describe_erased(state: &State) -> Value {
+    let reached = Value::list(state.reached.iter().map(|name| Value::from(&**name)));
+    Value::map([
+        ("status", Value::from(&*state.status)),
+        ("fields", state.fields.clone()),
+        ("reached", reached),
+    ])
+}
+
 /// Makes [`is_erased`] true.
 pub fn mark_erased(state: &mut State) {
     state.reached.insert(MILESTONE.into());

@@ -30,7 +30,7 @@ use syncline_model::id::EntityId;
 pub use chain::is_in_use;
 pub use objects::{ArchiveFolder, ArchiveObjects};
 pub use policy::ArchivePolicy;
-pub use verify::{ArchiveReport, ArchiveVerifier, FORKS};
+pub use verify::{ArchiveReport, ArchiveVerifier, FORKS, HAD_ENDED};
 
 /// A store together with its archive.
 #[derive(Debug)]

@@ -26,6 +26,9 @@ const RELINKS: usize = 128;
 /// The note that lists, one in each line, the entities that a restore has taken back although the archive has their end.
 pub const FORKS: &str = "archive/forks";
 
+/// The words between an entity and its state in that note.
+pub const HAD_ENDED: &str = " had ended as `";
+
 /// Number of forks with a line of their own. The others are named in one.
 const FORKS_MAX: usize = 500;
 
@@ -132,7 +135,13 @@ impl<'v> ArchiveVerifier<'v> {
                 }
             }
         }
+        let needs_store = store.is_none() && !forks.is_empty();
         self.report.problems.extend(forks.into_values());
+        if needs_store {
+            self.report.problems.push(
+                "only the store knows whether a confirmed restore explains these forks: pass a newer backup of it with `--store`".to_owned(),
+            );
+        }
         self.report.restored = restored.into_values().collect();
         let Some(store) = store else { return Ok(self.report) };
         let known = read_known(self.objects, find_noted(&notes)).await;
@@ -177,7 +186,7 @@ impl<'v> ArchiveVerifier<'v> {
                 for (bundle, place) in found.split_off(found.len().saturating_sub(RELINKS)) {
                     if number > known && is_taken_back(&**store, &bundle).await? {
                         let fork = format!(
-                            "{} had ended as `{}`, and is in the archive",
+                            "{}{HAD_ENDED}{}`, and is in the archive",
                             bundle.entity(),
                             bundle.status()
                         );

@@ -424,7 +424,7 @@ impl Startup<'_> {
             protocols: edges.protocols,
             board_counts: entities.board_counts.clone(),
             indexer: Arc::new(Indexer::new(router.clone(), journal.clone(), clock.clone())),
-            notary: Arc::new(syncline_operations::Notary::new(settings)),
+            notary: Arc::new(syncline_operations::Notary::new(settings).of_backup(self.is_read_only())),
             privacy: self.build_privacy(router),
             systems: edges.systems,
             views: Arc::new(edges.views),

@@ -127,7 +127,7 @@ impl OperationsService {
         let (node, limited) = (self.host().node().to_string(), self.viewer.is_some());
         EvidenceManifest {
             format: FORMAT,
-            title,
+            title: if self.notary.is_of_backup { format!("{title}, from a backup") } else { title },
             at: at.to_string(),
             by: by.to_owned(),
             node,

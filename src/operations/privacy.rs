@@ -12,6 +12,7 @@ use syncline_api::{
     ErasureReport, ErasureRequest, ErasureStatus, ErasureStep, EvidenceFile, OperatePrivacy, Page,
     PersonItemFate, PersonSelection, Principal, Refusal, SearchProgress,
 };
+use syncline_base::deliver::DeliverError;
 use syncline_host::UPKEEP;
 use syncline_journal::Error;
 use syncline_privacy::{Eraser, ErasureCase};
@@ -133,9 +134,23 @@ impl OperatePrivacy for OperationsService {
     }
 }
 
+/// Adds the records of the person's last erasure, which may have lost their link to them.
+async fn add_earlier(eraser: &Eraser, asked: &mut ErasureCase) -> Result<(), Refusal> {
+    let mut cases = eraser.list_cases().await.map_err(to_refusal)?.into_iter();
+    let last =
+        cases.find(|case| case.report.person == asked.report.person && case.report.erased_at.is_some());
+    for entity in last.map(|case| case.entities).unwrap_or_default() {
+        if !asked.entities.contains(&entity) {
+            asked.entities.push(entity);
+        }
+    }
+    Ok(())
+}
+
 /// Surveys a person. If an erasure waits for its second person, that one is shown.
 async fn preview(eraser: &Eraser, mut asked: ErasureCase) -> Result<ErasureReport, Refusal> {
     asked.report.status = ErasureStatus::Preview;
+    add_earlier(eraser, &mut asked).await?;
     let proposed = find_open(eraser, &asked.report.person)
         .await?
         .filter(|open| open.report.status == ErasureStatus::Proposed);
@@ -148,6 +163,10 @@ async fn preview(eraser: &Eraser, mut asked: ErasureCase) -> Result<ErasureRepor
     report.items = survey.items.into_values().collect();
     report.items.sort_by_key(|item| item.fate);
     Ok(report)
+}
+
+fn is_waiting(report: &ErasureReport) -> bool {
+    matches!(report.status, ErasureStatus::Proposed | ErasureStatus::Waiting)
 }
 
 fn withdraw(mut case: ErasureCase) -> Result<ErasureCase, Refusal> {
@@ -220,18 +239,12 @@ impl OperationsService {
         if context.needs_second_person {
             self.identify_admin(requested_by)?;
         }
-        for entity in &asked.entities {
+        let named = asked.entities.len();
+        add_earlier(&context.eraser, &mut asked).await?;
+        // A restored store may have the records of a person who was erased, without their own.
+        for entity in &asked.entities[usize::from(asked.entities.len() > named)..named] {
             if !context.eraser.has_records(entity).await.map_err(to_refusal)? {
                 return Err(refuse_unknown(&entity.to_string()));
-            }
-        }
-        // A record that was erased before may have lost its link to the person.
-        let earlier = context.eraser.list_cases().await.map_err(to_refusal)?.into_iter();
-        let mut earlier =
-            earlier.filter(|case| case.report.person == *person && case.report.erased_at.is_some());
-        for entity in earlier.next().map(|case| case.entities).unwrap_or_default() {
-            if !asked.entities.contains(&entity) {
-                asked.entities.push(entity);
             }
         }
         Ok(asked)
@@ -260,25 +273,38 @@ impl OperationsService {
 
     /// Advances an erasure if it is approved, and keeps an exception open for as long as it is not carried out.
     async fn continue_erasure(&self, eraser: &Eraser, case: &mut ErasureCase) -> Result<(), Error> {
-        let key = format!("erasure:{}", case.report.erased_at.as_ref().unwrap_or(&case.report.requested_at));
-        let person = &case.report.person;
-        let problem = format!(
-            "The erasure of {person} is not finished. `syncline erase {person}` shows what it waits for"
-        );
-        let report = |problem| upkeep::report(&self.router, &key, problem, self.clock.now());
+        let since = case.report.erased_at.clone().unwrap_or_else(|| case.report.requested_at.clone());
         let advanced = if case.due.is_some() { Box::pin(eraser.advance(case)).await } else { Ok(()) };
-        let is_open = advanced.is_err()
-            || matches!(case.report.status, ErasureStatus::Proposed | ErasureStatus::Waiting);
-        let is_reported = async {
-            let Ok(exception) = EntityId::new(UPKEEP, &key) else { return false };
-            !matches!(self.router.state(&exception).await, Ok(None))
-        };
-        if (is_open || is_reported.await)
-            && let Err(error) = report(is_open.then_some(problem.as_str())).await
-        {
+        let is_open = advanced.is_err() || is_waiting(&case.report);
+        if let Err(error) = self.report_erasure(&case.report.person, &since, is_open).await {
             tracing::warn!(%error, "exception about an erasure not updated");
         }
         advanced
+    }
+
+    /// Opens or closes the exception about an erasure, which is known by the time `since` which it waits.
+    async fn report_erasure(&self, person: &str, since: &str, is_open: bool) -> Result<(), DeliverError> {
+        let key = format!("erasure:{since}");
+        if !is_open && matches!(self.router.state(&EntityId::new(UPKEEP, &key)?).await, Ok(None)) {
+            return Ok(());
+        }
+        let problem = format!(
+            "The erasure of {person} is not finished. `syncline erase {person}` shows what it waits for"
+        );
+        upkeep::report(&self.router, &key, is_open.then_some(problem.as_str()), self.clock.now()).await
+    }
+
+    /// Makes the exceptions agree with the erasures: a restore takes back only the former.
+    async fn report_erasures(&self, eraser: &Eraser) -> Result<(), Error> {
+        for ErasureCase { report, .. } in eraser.list_cases().await? {
+            let waits_since = report.erased_at.as_ref().unwrap_or(&report.requested_at);
+            for since in BTreeSet::from([&report.requested_at, waits_since]) {
+                let reported =
+                    self.report_erasure(&report.person, since, since == waits_since && is_waiting(&report));
+                reported.await.map_err(|error| Error::Unavailable(error.to_string()))?;
+            }
+        }
+        Ok(())
     }
 
     /// Keeps the index of mentions nearly up to date, if any process has personal data.
@@ -358,6 +384,9 @@ impl OperationsService {
         let newest = eraser.store.take_arrivals();
         if let Some(known) = arrivals {
             known.extend(newest);
+        } else {
+            Box::pin(eraser.catch_up()).await?;
+            self.report_erasures(eraser).await?;
         }
         eraser.schedule_late(arrivals.as_ref()).await?;
         *arrivals = Some(BTreeSet::new());

@@ -13,6 +13,7 @@ use syncline_api::{self as api, Principal, Refusal};
 use syncline_host::UPKEEP;
 use syncline_journal::{self as journal, ExceptionFilter};
 use syncline_outbox::LOST_TIME;
+use syncline_tasks::archiver::close_mended_forks;
 use syncline_tasks::overrides::{Override, OverrideKey, new_override};
 use syncline_tasks::rollbacks::{self, BACKUP_REASON};
 use tokio::sync::mpsc;
@@ -77,6 +78,10 @@ impl OperationsService {
         ask: api::RestoreConfirmation,
     ) -> Result<(), Refusal> {
         self.rights.check(who, ActionKind::Manage, "store")?;
+        let mended = close_mended_forks(&self.journal, &self.router, self.clock.now()).await;
+        if let Err(error) = mended {
+            tracing::warn!(%error, "exceptions about forks not updated");
+        }
         let (held, forks) = if ask.anyway {
             (0, 0)
         } else {

@@ -4,8 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_actors::hash::Hash;
-use syncline_archive::{ArchivedJournal, FORKS};
+use syncline_actors::id::EntityId;
+use syncline_actors::time::Timestamp;
+use syncline_actors::value::Value;
+use syncline_archive::{ArchivedJournal, FORKS, HAD_ENDED};
 use syncline_base::clock::SharedClock;
+use syncline_base::deliver::DeliverError;
 use syncline_base::telemetry;
 use syncline_journal::rollback::Rollback;
 use syncline_journal::{Error, OperationsStore as _, SharedJournal};
@@ -45,7 +49,17 @@ impl Archiver {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
         let journal: SharedJournal = self.journal.clone();
-        let mut watch = ProblemWatch::new(&journal, &self.router, &self.clock, "archive");
+        tokio::join!(self.follow_forks(&journal), self.keep_archiving(&journal));
+    }
+
+    async fn follow_forks(&self, journal: &SharedJournal) {
+        while !matches!(close_mended_forks(journal, &self.router, self.clock.now()).await, Ok(false)) {
+            tokio::time::sleep(self.every.min(RETRY)).await;
+        }
+    }
+
+    async fn keep_archiving(&self, journal: &SharedJournal) {
+        let mut watch = ProblemWatch::new(journal, &self.router, &self.clock, "archive");
         let (mut wait, mut failures) = (self.every.min(RETRY), 0);
         loop {
             tokio::time::sleep(wait).await;
@@ -108,6 +122,44 @@ impl Archiver {
 
 fn explain_fork(fork: &str) -> String {
     format!(
-        "{fork}. The restore has taken it back: decide nothing there a second time. Bring it to the same end, or cancel it, and then close this with `exceptions resolve` or Try again"
+        "{fork}. The restore has taken it back, and what is decided there now is carried out. This closes when it has reached the same end. If it cannot, close this with `exceptions resolve` or Try again"
     )
+}
+
+/// Returns the entities that the text of a fork names, each with the state in which it had ended.
+fn read_ends(text: &str) -> Option<Vec<(EntityId, &str)>> {
+    let forks = text.split("; ").map(|fork| {
+        let (entity, rest) = fork.split_once(HAD_ENDED)?;
+        Some((EntityId::parse(entity).ok()?, rest.split_once('`')?.0))
+    });
+    forks.collect()
+}
+
+/// Closes the exceptions about the forks whose entities have reached their former end again. Returns true if others are left.
+///
+/// # Errors
+/// If the store or the node of an entity does not answer.
+pub async fn close_mended_forks(
+    journal: &SharedJournal,
+    router: &Router,
+    now: Timestamp,
+) -> Result<bool, Error> {
+    let to_error = |error: DeliverError| Error::Unavailable(error.to_string());
+    let mut is_any_left = false;
+    for fork in upkeep::list_open(journal, FORK_KEY).await? {
+        let state = router.state(&fork).await.map_err(to_error)?.unwrap_or_default();
+        let Some(ends) = state.field("problem").and_then(Value::as_text).and_then(read_ends) else {
+            continue;
+        };
+        let mut is_mended = true;
+        for (entity, end) in ends {
+            let state = router.state(&entity).await.map_err(to_error)?;
+            is_mended &= state.is_some_and(|state| state.ending.is_some() && *state.status == *end);
+        }
+        if is_mended {
+            upkeep::report(router, fork.key(), None, now).await.map_err(to_error)?;
+        }
+        is_any_left |= !is_mended;
+    }
+    Ok(is_any_left)
 }

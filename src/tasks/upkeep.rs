@@ -32,6 +32,21 @@ pub async fn report(
     router.deliver(envelope, Priority::INSIDE).await.map(drop)
 }
 
+/// Returns the open exceptions whose keys begin with `prefix`.
+pub(crate) async fn list_open(
+    journal: &SharedJournal,
+    prefix: &str,
+) -> Result<Vec<EntityId>, syncline_journal::Error> {
+    let (mut after, mut open) = (prefix.to_owned(), Vec::new());
+    loop {
+        let mut heads = journal.heads(UPKEEP, Some(&after), PAGE).await?;
+        heads.retain(|head| head.entity.key().starts_with(prefix));
+        open.extend(heads.iter().filter(|head| !head.ended).map(|head| head.entity.clone()));
+        let Some(last) = heads.get(PAGE - 1) else { return Ok(open) };
+        last.entity.key().clone_into(&mut after);
+    }
+}
+
 /// Keeps one exception open for as long as a problem lasts, also across restarts.
 #[derive(Debug)]
 pub struct ProblemWatch {
@@ -89,23 +104,12 @@ impl ProblemWatch {
 
     async fn update(&self, problem: Option<&str>) -> Result<(), String> {
         let now = self.clock.now();
-        let key = match (self.find_open().await.map_err(|error| error.to_string())?, problem) {
-            (Some(open), None) => open,
+        let open = list_open(&self.journal, &self.prefix).await.map_err(|error| error.to_string())?;
+        let key = match (open.first(), problem) {
+            (Some(open), None) => open.key().to_owned(),
             (None, Some(_)) => format!("{}{now}", self.prefix),
             _ => return Ok(()),
         };
         report(&self.router, &key, problem, now).await.map_err(|error| error.to_string())
-    }
-
-    async fn find_open(&self) -> Result<Option<String>, syncline_journal::Error> {
-        let mut after = self.prefix.clone();
-        loop {
-            let mut heads = self.journal.heads(UPKEEP, Some(&after), PAGE).await?;
-            heads.retain(|head| head.entity.key().starts_with(&self.prefix));
-            match (heads.iter().find(|head| !head.ended), heads.get(PAGE - 1)) {
-                (None, Some(last)) => after = last.entity.key().to_owned(),
-                (open, _) => return Ok(open.map(|head| head.entity.key().to_owned())),
-            }
-        }
     }
 }

@@ -140,6 +140,10 @@ class Site(contextlib.ExitStack):
         answers = [self.nodes["a"].fetch("GET", f"/v1/entities/{record}{end}") for end in ("", "/timeline")]
         return str([(answer if answer.status == 404 else answer.raise_for_status()).json for answer in answers])
 
+    def is_running(self, record):
+        answer = self.nodes["a"].fetch("GET", f"/v1/entities/{record}")
+        return answer.status != 404 and answer.raise_for_status().json["version"] > 0 and not answer.json.get("ending")
+
     def run(self, words, *more, who="ada", codes=(0,)):
         env = self.env | {"SYNCLINE_NODE": f"http://127.0.0.1:{self.ports['a'][0]}", "SYNCLINE_TOKEN": self.env[who]}
         done = subprocess.run(

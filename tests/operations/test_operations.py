@@ -143,6 +143,8 @@ class Operations(unittest.TestCase):
         for record, number in story.erased.items():
             # A message that is repeated after a restore is erased within a minute.
             wait_until(lambda record=record, number=number: f"Number{number}x" not in site.read_record(record), record)
+            if record.startswith("order/"):
+                wait_until(lambda record=record: not site.is_running(record), lambda record=record: site.read_record(record))
         summary, asked = site.sandbox.fetch("GET", "/ledger/summary").json, json.dumps(site.list_exceptions())
         invoices = summary["operations"]["accounts.issue_invoice"]["applied"]
         self.assertEqual((summary["violations"], invoices), (0, len(story.webhooks)), asked)

@@ -9,6 +9,7 @@ use syncline_actors::time::Timestamp;
 use syncline_api::{EvidenceCheck, Refusal};
 use syncline_audit::{ChainHead, hash_bytes, verify};
 use syncline_journal::History;
+use syncline_journal::rollback::Rollback;
 
 use super::heads::LATE;
 use super::{Notary, OperationsService, RecordScan};
@@ -42,11 +43,28 @@ impl OperationsService {
         } else {
             comparison.compare_folder().await?;
         }
+        comparison.name_restores().await?;
         Ok(comparison.check)
     }
 }
 
 impl StoreComparison<'_> {
+    /// Begins the findings with the restores, which may explain them. Only the store tells of those, so the findings stay.
+    async fn name_restores(&mut self) -> Result<(), Refusal> {
+        if self.check.findings.is_empty() || self.check.compared == 0 {
+            return Ok(());
+        }
+        let notes = self.service.journal.notes().await.map_err(|error| store_refusal(&error))?;
+        let restores = Rollback::list(&notes).map_err(|error| store_refusal(&error))?;
+        let lines = restores.iter().map(|(_, Rollback { from, at, confirmed, .. })| {
+            let from = from.map_or_else(|| "an unknown time".to_owned(), |from| from.to_string());
+            let confirmed = confirmed.map(|at| format!(", which an admin confirmed at {at}")).unwrap_or_default();
+            format!("At {at}, the store went back to {from}{confirmed}. Entries from between show as missing or rewritten")
+        });
+        self.check.findings.splice(..0, lines);
+        Ok(())
+    }
+
     async fn compare_folder(&mut self) -> Result<(), Refusal> {
         if self.service.viewer.is_some() {
             return Err(Refusal::Forbidden(

@@ -23,6 +23,8 @@ const AT_ONCE: usize = 3;
 pub struct Notary {
     pub(super) settings: AuditSettings,
     pub(super) retention: RetentionSettings,
+    /// True if the node only shows a backup, which its evidence must say.
+    pub(super) is_of_backup: bool,
     data_dir: PathBuf,
     config_dir: PathBuf,
     folder: PathBuf,
@@ -36,12 +38,18 @@ impl Notary {
         Self {
             settings: audit.clone(),
             retention: retention.clone(),
+            is_of_backup: false,
             data_dir: node.data_dir.clone(),
             config_dir: node.config_dir.clone(),
             folder: node.data_dir.join(&audit.heads_dir).join(&node.name),
             turns: Semaphore::new(AT_ONCE),
             own_key: Mutex::default(),
         }
+    }
+
+    #[must_use]
+    pub fn of_backup(self, is_of_backup: bool) -> Self {
+        Self { is_of_backup, ..self }
     }
 
     /// Runs `work` on a thread that may block.

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use syncline_actors::envelope::{Body, Event};
 use syncline_actors::id::EntityId;
-use syncline_actors::process::personal::is_erased;
+use syncline_actors::process::personal::{ERASURE_EVENT, describe_erased, is_erased};
 use syncline_api::{ErasureReport, PersonItemFate};
-use syncline_journal::Error;
+use syncline_journal::rollback::Rollback;
+use syncline_journal::{Error, OperationsStore as _};
 
 use super::mentions::{FreshIndex, IndexLink};
 use super::{Eraser, ErasureCase};
@@ -40,11 +42,30 @@ impl Eraser {
             || self.follow_links(&self.open_index(0).await?, vec![entity.clone()]).await?.len() > 1)
     }
 
+    /// Brings the erased entities that a restore has taken back to the states in which they were erased. Needs the lock, and must come
+    /// before they are erased again, which replaces those states.
+    pub async fn catch_up(&self) -> Result<(), Error> {
+        let restores = Rollback::list(&self.store.notes().await?)?.len();
+        if restores == 0 {
+            return Ok(());
+        }
+        for entity in self.list_cases().await?.iter().flat_map(|case| &case.entities) {
+            if let Some(erased) = self.store.find_lost_state(entity).await? {
+                let event = Body::Event(Event { name: ERASURE_EVENT.into(), data: describe_erased(&erased) });
+                self.send(entity, format!("{ERASURE_EVENT}.restore.{restores}"), event).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Makes the erasures due for whose entities something has arrived since: those `among`, or all. Needs the lock.
     pub async fn schedule_late(&self, among: Option<&BTreeSet<EntityId>>) -> Result<(), Error> {
+        if among.is_some_and(BTreeSet::is_empty) {
+            return Ok(());
+        }
         let (mut cases, mut seen) = (self.list_cases().await?, BTreeSet::new());
         cases.retain(|case| case.report.erased_at.is_some());
-        if cases.is_empty() || among.is_some_and(BTreeSet::is_empty) {
+        if cases.is_empty() {
             return Ok(());
         }
         let index = self.open_index(0).await?;

@@ -8,7 +8,7 @@ use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
 use syncline_actors::outbox::QUARANTINE;
 use syncline_actors::process::personal::{PersonalRules, is_erased};
-use syncline_actors::process::{BUILTIN, Process};
+use syncline_actors::process::{BUILTIN, Process, StateDef};
 use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::{PersonItem, PersonItemFate};
@@ -208,6 +208,16 @@ impl Eraser {
         })
     }
 
+    /// Returns true if a message could still continue a transaction, but not after its erasure.
+    fn may_still_change(&self, entity: &EntityId, state: &State) -> bool {
+        self.find_rules(entity.kind()).is_some_and(|(process, rules)| {
+            let has_ended = |def: &StateDef| def.end.is_some() && def.reopen.is_empty();
+            !rules.is_reusable
+                && !process.is_master_data
+                && !process.states.get(&state.status).is_some_and(has_ended)
+        })
+    }
+
     /// Returns the end of an entity's legal retention, if that is still to come.
     fn find_retention(&self, entity: &EntityId, state: &State) -> Option<Timestamp> {
         self.find_rules(entity.kind())?
@@ -254,7 +264,11 @@ impl Eraser {
         } else if is_closed {
             survey.add(entity, PersonItemFate::Erased, "it was erased before; now also any later messages");
         } else {
-            survey.add(entity, PersonItemFate::Erased, "personal fields, texts and raw requests");
+            let mut note = "personal fields, texts and raw requests".to_owned();
+            if self.may_still_change(entity, &state) {
+                note.push_str("; a later change, such as a refund, must then be made by hand");
+            }
+            survey.add(entity, PersonItemFate::Erased, &note);
         }
         let owners = rules.map(|rules| rules.list_owners(entity, &state)).unwrap_or_default();
         if let Some(other) = owners.iter().find(|owner| !is_closed && !own.contains(owner))

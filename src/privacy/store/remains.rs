@@ -340,6 +340,25 @@ impl SealedJournal {
         visited.await.map(|()| is_found)
     }
 
+    /// Returns the state in which an entity was erased, if a restore has taken it back to before that, and it still runs.
+    pub(crate) async fn find_lost_state(&self, entity: &EntityId) -> Result<Option<State>, Error> {
+        let keys = self.load_keys(entity).await?;
+        if !keys.mark.is_closed || keys.mark.is_unfinished {
+            return Ok(None);
+        }
+        let (state, mut is_told) = (self.load_history(entity).await?.state, false);
+        if !state.has_begun() || state.ending.is_some() {
+            return Ok(None);
+        }
+        let visited = self.visit_records(entity, 1, |record| {
+            is_told |= record.link.generation == keys.mark.generation
+                && record.decode()?.envelope.body.name() == ERASURE_EVENT;
+            Ok(())
+        });
+        visited.await?;
+        if is_told { Ok(None) } else { Ok(Some(self.read_remains(&keys).await?.history.state)) }
+    }
+
     /// Returns true if record `seq` was decided on the state after the entity's last erasure.
     pub(crate) async fn is_current(&self, entity: &EntityId, seq: u64) -> Result<bool, Error> {
         let keys = self.get_keys(entity);
