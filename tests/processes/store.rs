@@ -104,7 +104,6 @@ impl Store {
 
     /// Disconnects the replica from the primary without promoting it.
     pub(crate) fn part(&self) {
-        // Nobody listens at port 1.
-        self.servers[1].say(&["REPLICAOF", "127.0.0.1", "1"]);
+        self.servers[1].cut_off();
     }
 }

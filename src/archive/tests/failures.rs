@@ -161,9 +161,10 @@ async fn a_failover_that_loses_the_return_of_an_entity_loses_no_message() {
     let (mut chain, journal) = (site.add("order/1").await, site.open());
     site.archive().await.unwrap();
     primary.until_replicated(&replica);
-    replica.say(&["REPLICAOF", "NO", "ONE"]);
+    replica.cut_off();
     chain.put(&journal, build_late(&chain, "refund", vec![])).await;
     primary.kill();
+    replica.say(&["REPLICAOF", "NO", "ONE"]);
 
     let recovered = tokio::time::timeout(Duration::from_secs(20), async {
         while journal.load(&chain.entity).await.is_err() {

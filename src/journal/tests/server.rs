@@ -4,10 +4,12 @@ use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use syncline_journal::redis::{DurabilityTier, RedisOptions};
+use tokio::net::TcpSocket;
 use tokio::time::Instant;
 
 /// The timeout for anything that must happen eventually.
@@ -109,6 +111,19 @@ impl Server {
     pub(crate) fn restart_behind(&mut self, primary: &Self) {
         self.restart_with(&["--replicaof", &primary.host.to_string(), &primary.port.to_string()]);
         self.until("INFO", |info| info.contains("master_link_status:up"));
+        // A primary lists a new replica as online up to a second before it sends it any command.
+        primary.say(&["PUBLISH", "tests", "first"]);
+        primary.until_replicated(self);
+    }
+
+    /// Disconnects this replica from its primary, by pointing it to a socket that does not listen.
+    pub(crate) fn cut_off(&self) {
+        static NOBODY: LazyLock<TcpSocket> = LazyLock::new(|| {
+            let socket = TcpSocket::new_v4().unwrap();
+            socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+            socket
+        });
+        self.say(&["REPLICAOF", "127.0.0.1", &NOBODY.local_addr().unwrap().port().to_string()]);
     }
 
     fn restart_with(&mut self, more: &[&str]) {
@@ -261,7 +276,6 @@ fn spawn(before: &[String], address: (IpAddr, u16), directory: &Path, settings: 
 pub(crate) fn pair() -> (Server, Server) {
     let (primary, replica) = (Server::start(), Server::start());
     replica.follow(&primary);
-    primary.until("INFO", |info| info.contains("state=online"));
     (primary, replica)
 }
 

@@ -1,34 +1,14 @@
 //! Failover to a replica that lacks the last writes. Acknowledged records are written again, or the loss is
 //! reported; it is never silent.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use syncline_journal::redis::{DurabilityTier, Redis, RedisOptions};
 use syncline_journal::{AppendResult, Error, Grant, SharedJournal};
 use syncline_model::id::{Epoch, NodeId, ShardId};
-use tokio::net::TcpSocket;
 
 use crate::kit::{Chain, take_all};
-use crate::server::Server;
-
-/// Starts a primary and a synchronized replica.
-fn group() -> (Server, Server) {
-    let (primary, replica) = (Server::start(), Server::start());
-    replica.follow(&primary);
-    primary.until("INFO", |info| info.contains("state=online"));
-    (primary, replica)
-}
-
-/// Disconnects a replica from its primary, by pointing it to a socket that does not listen.
-fn cut_off(replica: &Server) {
-    static NOBODY: LazyLock<TcpSocket> = LazyLock::new(|| {
-        let socket = TcpSocket::new_v4().unwrap();
-        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
-        socket
-    });
-    replica.say(&["REPLICAOF", "127.0.0.1", &NOBODY.local_addr().unwrap().port().to_string()]);
-}
+use crate::server::{Server, pair};
 
 fn promote(primary: &mut Server, replica: &Server) {
     primary.kill();
@@ -67,7 +47,7 @@ async fn assert_written_once(journal: &SharedJournal, chain: &Chain) {
 #[tokio::test]
 #[ignore = "full: redis"]
 async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
     let journal: SharedJournal = Redis::open(options).await.unwrap();
     take_all(&*journal).await;
@@ -77,7 +57,7 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
     }
     primary.until_replicated(&replica);
     // From here on the replica receives no writes.
-    cut_off(&replica);
+    replica.cut_off();
     for chain in &mut chains {
         for n in 0..3 {
             chain.write(&journal, &format!("m{n}"), 2, vec![]).await;
@@ -94,14 +74,14 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
 #[tokio::test]
 #[ignore = "full: redis"]
 async fn a_lost_run_is_written_again_and_a_replicated_one_is_not() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
     let journal: SharedJournal = Redis::open(options).await.unwrap();
     take_all(&*journal).await;
     let mut chain = Chain::new("order/a");
     journal.append_run(super::build_run(&mut chain, &["m1", "m2", "m3"])).await.unwrap();
     primary.until_replicated(&replica);
-    cut_off(&replica);
+    replica.cut_off();
     let run = super::build_run(&mut chain, &["m4", "m5", "m1", "m6"]);
     chain.follow(&run[1]);
     assert_eq!(journal.append_run(run).await.unwrap().len(), 3);
@@ -113,13 +93,13 @@ async fn a_lost_run_is_written_again_and_a_replicated_one_is_not() {
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     take_all(&*journal).await;
     let (mut kept, mut lost) = (Chain::new("order/kept"), Chain::new("order/lost"));
     kept.write(&journal, "m1", 1, vec![]).await;
     primary.until_replicated(&replica);
-    cut_off(&replica);
+    replica.cut_off();
     lost.write(&journal, "m1", 1, vec![]).await;
     tokio::time::pause();
     tokio::time::advance(Duration::from_secs(31)).await;
@@ -137,7 +117,7 @@ async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn no_node_uses_either_of_two_primaries() {
-    let (primary, replica) = group();
+    let (primary, replica) = pair();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     take_all(&*journal).await;
     let mut chain = Chain::new("order/a");
@@ -167,7 +147,7 @@ async fn no_node_uses_either_of_two_primaries() {
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn a_planned_switchover_behind_one_address_is_followed() {
-    let (primary, replica) = group();
+    let (primary, replica) = pair();
     // Like a Kubernetes Service: new connections go to the current primary, and old ones stay where they are.
     let (listener, target) = (
         tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(),
@@ -199,13 +179,13 @@ async fn a_planned_switchover_behind_one_address_is_followed() {
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn an_epoch_that_a_promoted_replica_lacks_is_replaced_by_a_higher_one() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     take_all(&*journal).await;
     let mut chain = Chain::new("order/a");
     chain.write(&journal, "before", 1, vec![]).await;
     primary.until_replicated(&replica);
-    cut_off(&replica);
+    replica.cut_off();
     // A new epoch that only the primary knows, and a record under it.
     let shard = chain.entity.shard();
     let grant = journal.acquire(&[shard], &NodeId("n1".into())).await.unwrap()[0];
@@ -283,7 +263,7 @@ async fn a_store_wiped_under_its_nodes_is_noticed_by_a_shards_holder_and_by_its_
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn a_write_that_replicas_lack_is_not_acknowledged() {
-    let (primary, replica) = group();
+    let (primary, replica) = pair();
     let tier = DurabilityTier::Replicated { replicas: 1, wait: Duration::from_millis(200), flushed: false };
     let journal: SharedJournal =
         Redis::open(RedisOptions { tier, ..options(&primary, &replica) }).await.unwrap();
@@ -342,12 +322,12 @@ async fn until_records(nodes: [&SharedJournal; 2], chain: &Chain, count: usize) 
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn an_epoch_granted_twice_belongs_to_the_second_node_and_the_firsts_tail_is_not_lost() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     let mut chain = Chain::new("order/a");
     let shard = chain.entity.shard();
     primary.until_replicated(&replica);
-    cut_off(&replica);
+    replica.cut_off();
     chain.epoch = take(&first, shard, "n1").await;
     chain.write(&first, "m1", 1, vec![]).await;
     promote(&mut primary, &replica);
@@ -364,7 +344,7 @@ async fn an_epoch_granted_twice_belongs_to_the_second_node_and_the_firsts_tail_i
 #[ignore = "full: cluster"]
 async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_former_holder() {
     for is_taken in [true, false] {
-        let (mut primary, replica) = group();
+        let (mut primary, replica) = pair();
         let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
         let second = other(&primary, &replica).await;
         let mut chain = Chain::new("order/a");
@@ -372,7 +352,7 @@ async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_form
         chain.epoch = take(&first, shard, "n1").await;
         chain.write(&first, "m1", 1, vec![]).await;
         primary.until_replicated(&replica);
-        cut_off(&replica);
+        replica.cut_off();
         chain.write(&first, "m2", 2, vec![]).await;
         first.release(&[Grant { shard, epoch: chain.epoch }]).await.unwrap();
         if is_taken {
@@ -388,14 +368,14 @@ async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_form
 #[tokio::test]
 #[ignore = "full: cluster"]
 async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
-    let (mut primary, replica) = group();
+    let (mut primary, replica) = pair();
     let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     let mut chain = Chain::new("order/a");
     let shard = chain.entity.shard();
     chain.epoch = take(&first, shard, "n1").await;
     chain.write(&first, "m1", 1, vec![]).await;
     primary.until_replicated(&replica);
-    cut_off(&replica);
+    replica.cut_off();
     let mut fork = chain.clone();
     chain.write(&first, "m2", 2, vec![]).await;
     first.release(&[Grant { shard, epoch: chain.epoch }]).await.unwrap();

@@ -48,7 +48,6 @@ async fn a_replica_is_refused_as_a_store_and_required_replicas_must_exist() {
         let tier = DurabilityTier::Replicated { replicas, wait: Duration::from_millis(500), flushed: false };
         RedisOptions { tier, ..primary.options() }
     };
-    primary.until("INFO", |info| info.contains("state=online"));
     Redis::open(replicated(1)).await.unwrap();
     assert!(refusal(replicated(2)).await.contains("1 of 2 replicas are in step"));
     // The server either reports whether replicas have flushed, or says that it cannot.
