@@ -183,6 +183,11 @@ class Site(contextlib.ExitStack):
     def list_exceptions(self):
         return self.ask("exceptions?limit=200")["items"]
 
+    def list_forks(self):
+        """Returns the texts of the exceptions about forks, also of those that have closed by themselves."""
+        names = [one["id"] for one in self.ask("entities/upkeep?limit=1000")["items"]]
+        return [self.ask(f"entities/{name}")["fields"]["problem"] for name in names if name.startswith("upkeep/fork:")]
+
     def wait_until_idle(self):
         looks = []
 

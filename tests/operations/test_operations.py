@@ -48,6 +48,7 @@ class Story:
         self.site.nodes[self.pick_node()].restart()
 
     def pause(self):
+        self.spike()  # Some write is then under way, and lands after its timeout.
         process = self.site.nodes[self.pick_node()].process
         process.send_signal(signal.SIGSTOP)
         time.sleep(self.random.choice([1, 10]))  # The second outlasts its leases.
@@ -102,7 +103,7 @@ class Story:
         site.wait_until_idle()
         if any("Rights that were withdrawn" in one["summary"] for one in site.list_exceptions()):
             self.apply()
-        self.forks += json.dumps(site.list_exceptions())
+        self.forks += "".join(site.list_forks())
         site.run("store confirm-restore --anyway --reason test")
 
     def archive(self):
