@@ -62,7 +62,8 @@ impl History {
         Ok(record)
     }
 
-    /// Decodes the record in `frame` and makes it the last one, if it follows the one before.
+    /// Decodes the record in `frame` and makes it the last one, if it follows the one before. Its epoch may be lower: a restore takes the
+    /// epochs back, but not the entities in the archive.
     fn link(&mut self, entity: &EntityId, frame: &[u8]) -> Result<Record, String> {
         let next = self.state.seq + 1;
         let record = codec::decode_record(frame).map_err(|error| format!("record {next}: {error}"))?;
@@ -73,12 +74,6 @@ impl History {
             return Err(format!(
                 "record {next} follows on {}, but the one before is {}",
                 record.prev, self.hash
-            ));
-        }
-        if record.epoch < self.epoch {
-            return Err(format!(
-                "record {next} is of epoch {}, the one before of {}",
-                record.epoch, self.epoch
             ));
         }
         if record.envelope.subject != *entity {

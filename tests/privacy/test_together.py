@@ -98,6 +98,30 @@ class Restore(Together):
         self.cli("store backup confirmed.redb")
         self.assertIn("order/1 has forked", self.cli("store verify-archive --store confirmed.redb", self.write_settings()))
 
+    def test_a_record_that_was_archived_after_the_backup_can_be_reopened(self):
+        order = self.copy_config() / "processes/order.yaml"
+        text = order.read_text().replace("{end: completed}", "{end: completed, reopen: {order.returned: back}}")
+        text = text.replace("  order.ship: {is: command}", "  order.ship: {is: command}\n  order.returned: {is: event}")
+        order.write_text(text + "  back: {waits_for: [order.returned], on: {order.returned: {to: done}}}\n")
+        self.use_archive()
+        self.start()
+        self.cli("store backup old.redb")
+        for _ in range(2):  # Each start has a higher epoch.
+            self.stop()
+            self.start()
+        self.send("order", {"1": ERIKA})
+        self.ask("commands", {"entity": "order/1", "command": "order.ship"})
+        self.wait_until_archived()
+        self.restore("old.redb")
+        event = {"specversion": "1.0", "id": "1", "source": "shop", "type": "order.returned", "subject": "order/1"}
+        headers = {"authorization": f"Bearer {self.tokens['ada']}", "content-type": "application/cloudevents+json"}
+        self.nodes["a"].fetch("POST", "/v1/events", event, headers).raise_for_status()
+        self.cli("store backup new.redb")
+        self.nodes.pop("a").kill()
+        self.start()
+        self.assertIn(b"order.returned", self.request("/v1/entities/order/1/timeline"))
+        self.assertEqual(self.show("order/1")["status"], "done")
+
     def test_a_reference_is_the_same_for_a_repeat_and_new_for_another_message(self):
         order = self.copy_config() / "processes/order.yaml"
         text = order.read_text().replace("  total: number\n", "  total: number\n  count: number\n")
