@@ -176,15 +176,17 @@ impl EntityActorState {
                 Err(error) if error.is_transient() => Attempt::Lost(error),
                 Err(error) => Attempt::Refused(error),
             };
+            if matches!(attempt, Attempt::Overtaken(_) | Attempt::Lost(_)) {
+                self.resident = None;
+                core.hints.on_missed_record(message.subject.shard());
+            }
             match attempt {
-                Attempt::Answered(reply) => {
+                Attempt::Answered(reply) | Attempt::Overtaken(reply) => {
                     core.observer.on_answered(message, &reply.answer, reply.duplicate, started_at.elapsed());
                     return Ok(reply);
                 }
                 Attempt::Refused(error) => return Err(error),
                 Attempt::Lost(error) => {
-                    self.resident = None;
-                    core.hints.on_missed_record(message.subject.shard());
                     if is_retry {
                         return Err(error);
                     }

@@ -94,8 +94,6 @@ pub(super) struct LoadedEntity {
     pub(super) state: State,
     /// Hash of the last record.
     pub(super) hash: Hash,
-    /// Epoch of the last record.
-    pub(super) epoch: Epoch,
     /// The last record in the stored snapshot.
     pub(super) saved: u64,
     /// The size of the stored snapshot.

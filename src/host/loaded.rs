@@ -46,6 +46,8 @@ const SNAPSHOT_STRETCH_MAX: u64 = 8;
 pub(super) enum Attempt {
     /// The message has its answer.
     Answered(Reply),
+    /// The message has its answer, from a record that the state in memory lacks: drop that state.
+    Overtaken(Reply),
     /// The state in memory may be wrong: drop it and rebuild. A second attempt may succeed.
     Lost(DeliverError),
     /// The message has no answer; the state in memory is still right.
@@ -77,10 +79,10 @@ impl LoadedEntity {
 
     /// Rebuilds the entity from its stored history. The error text says which record or snapshot does not fit.
     pub(super) fn rebuild(entity: &EntityId, loaded: &StoredHistory) -> Result<Self, String> {
-        let History { state, hash, epoch } = History::rebuild(entity, loaded)?;
+        let History { state, hash, .. } = History::rebuild(entity, loaded)?;
         let saved = loaded.snapshot.as_ref().map_or(0, |snapshot| snapshot.seq);
         let saved_bytes = loaded.snapshot.as_ref().map_or(0, |snapshot| snapshot.frame.len());
-        Ok(Self { state, hash, epoch, saved, saved_bytes })
+        Ok(Self { state, hash, saved, saved_bytes })
     }
 
     /// Returns the version of its process that handles `message`.
@@ -110,7 +112,7 @@ impl LoadedEntity {
                 });
             }
             Some(Ok(decision)) => decision,
-            Some(Err(Rejection::Stale)) => return Attempt::Answered(self.answer_stale()),
+            Some(Err(Rejection::Stale)) => return self.confirm_stale(core, message).await,
             // There is no room for it now. Its sender keeps it, and sends it again.
             Some(Err(Rejection::Limit { .. })) if self.may_come_again(message) => {
                 let retry_after = core.config.retry_after;
@@ -167,6 +169,25 @@ impl LoadedEntity {
             Some(Err(error)) => Attempt::Refused(to_broken_error(entity, &error)),
             _ => Attempt::Answered(self.answer_stale()),
         }
+    }
+
+    /// Answers an outcome or a timer that the state does not expect, unless the store has more records. An append that timed out may land
+    /// after the entity was rebuilt, and nothing else would ever show it.
+    async fn confirm_stale(&self, core: &Core, message: &Envelope) -> Attempt {
+        let (entity, next) = (&message.subject, self.state.seq + 1);
+        match core.call_journal("records", core.journal.records(entity, next, 1)).await {
+            Ok(later) if later.is_empty() => Attempt::Answered(self.answer_stale()),
+            Ok(_) => {
+                let late = journal::Error::Unavailable(format!("record {next} was written late"));
+                Attempt::Lost(to_deliver_error(entity, &late))
+            }
+            Err(error) => Attempt::Refused(to_deliver_error(entity, &error)),
+        }
+    }
+
+    /// Returns true if the store has answered with a record that this state lacks.
+    pub(super) fn is_behind(&self, answer: &Answer) -> bool {
+        answer.seq > self.state.seq
     }
 
     /// Returns true if a message that met a limit is better sent again than rejected. Another entity would take the rejection of its
@@ -272,7 +293,8 @@ impl LoadedEntity {
         match core.call_journal("append", core.journal.append(append)).await {
             Ok(AppendResult::Written) => {}
             Ok(AppendResult::Duplicate(answer)) => {
-                return Attempt::Answered(answer_duplicate(core, entity, answer));
+                let attempt = if self.is_behind(&answer) { Attempt::Overtaken } else { Attempt::Answered };
+                return attempt(answer_duplicate(core, entity, answer));
             }
             Err(journal::Error::Conflict { found, expected, .. }) if found < expected => {
                 return self.report_lost_records(core, entity, expected, found).await;
@@ -293,12 +315,10 @@ impl LoadedEntity {
         rows: &RowChanges,
         hash: Hash,
     ) -> Reply {
-        let entity = &record.envelope.subject;
-        debug_assert!(record.epoch >= self.epoch, "the store took a record of {entity} under an old epoch");
         let (from, since) = (self.state.status.clone(), self.state.since);
         self.state.fold(&record);
         check_lists(&self.state, rows);
-        (self.hash, self.epoch) = (hash, record.epoch);
+        self.hash = hash;
         self.notify(core, &from, &record, rows);
         self.report_progress(core, &from, since, &record);
         Reply { answer: record.answer, duplicate: false }

@@ -41,7 +41,7 @@ pub(super) struct Pipeline {
     length_max: usize,
 }
 
-/// Returned when the records of a run may or may not have been written. The entity must be rebuilt.
+/// Returned when the records of a run may or may not have been written, or an earlier one was written late. The entity must be rebuilt.
 pub(super) struct UnknownOutcomeError;
 
 /// A message of a run with its record, which is not durable yet.
@@ -97,6 +97,9 @@ impl Pipeline {
         };
         let written = results.iter().filter(|result| **result == AppendResult::Written).count();
         for (tentative, result) in records.into_iter().zip(results) {
+            if matches!(&result, AppendResult::Duplicate(answer) if entity.is_behind(answer)) {
+                return Err(UnknownOutcomeError);
+            }
             tentative.answer(core, entity, result, started_at);
         }
         self.length_max = if written == run.len() { length_max } else { 0 };
@@ -175,7 +178,7 @@ async fn advance_copy(
     }
     append.rows.tallies = copy.count_tallies(core, &record, pending).await.ok()?;
     copy.state.fold(&record);
-    (copy.hash, copy.epoch) = (append.hash, epoch);
+    copy.hash = append.hash;
     Some((record, append))
 }
 

@@ -22,7 +22,9 @@ use syncline_model::builtin::quarantine::QuarantinedMessage;
 use syncline_model::decision::{Answer, Rejection, Verdict};
 use syncline_model::document::Reader;
 use syncline_model::entity::State;
-use syncline_model::envelope::{Action, Body, Command, Envelope, Event, Evidence, Intervention, RawBytes};
+use syncline_model::envelope::{
+    Action, Body, Command, Envelope, Event, Evidence, Intervention, RawBytes, TimerFired,
+};
 use syncline_model::id::{EntityId, NodeId, ShardId};
 use syncline_model::outbox::RowChanges;
 use syncline_model::placement::{Region, Regions};
@@ -632,6 +634,40 @@ async fn a_journal_that_fails_or_hangs_before_or_after_writing_applies_a_message
         }
         assert_eq!(world.read_scan_numbers("P1"), [0, 1, 2, 3, 4], "{fault:?}");
     }
+}
+
+/// Starts a host whose first appends meet these faults.
+async fn start_with_faults(world: &World, faults: &'static [FaultAction]) -> Host {
+    let appends = AtomicUsize::new(0);
+    let faulty = world.memory.with_fault(Arc::new(move |call| {
+        let fault = (call == "append").then(|| faults.get(appends.fetch_add(1, Ordering::SeqCst)));
+        fault.flatten().copied().unwrap_or(FaultAction::Proceed)
+    }));
+    world.host_on(Arc::new(faulty)).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_record_that_is_written_after_its_timeout_is_read_once_it_is_acknowledged() {
+    let world = World::new();
+    let host = start_with_faults(&world, &[FaultAction::Queue]).await;
+    let reply = host.deliver(world.begin_event("P1"), Priority::OUTSIDE).await.expect("taken in");
+    let state = host.state(&parcel("P1")).await.expect("no fault");
+    assert_eq!((reply.answer.seq, state.map(|state| state.seq)), (1, Some(1)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_timer_of_a_record_that_is_written_after_its_sender_gave_up_is_not_stale() {
+    let world = World::new();
+    let host = start_with_faults(&world, &[FaultAction::FailBefore, FaultAction::Queue]).await;
+    host.deliver(world.begin_event("P1"), Priority::OUTSIDE).await.expect_err("no ack");
+    assert_eq!(host.state(&parcel("P1")).await.expect("no fault"), None);
+    world.memory.flush();
+    let row =
+        world.memory.due_timers(BEGIN.plus(Duration::from_hours(2)), 1).await.expect("no fault").remove(0);
+    let body = Body::Timer(TimerFired { name: row.name, token: row.token });
+    let fired = Envelope { id: "fired".into(), body, ..world.begin_event("P1") };
+    let reply = host.deliver(fired, Priority::INSIDE).await.expect("taken in");
+    assert_eq!((reply.answer.verdict, &*reply.answer.status), (Verdict::Applied, "overdue"));
 }
 
 #[tokio::test(start_paused = true)]

@@ -54,6 +54,9 @@ pub enum FaultAction {
     HangBefore,
     /// The call is carried out, but no answer ever comes.
     HangAfter,
+    /// No answer ever comes. A single append waits, as for a slow disk, and is carried out before the next one, or by
+    /// [`MemoryJournal::flush`].
+    Queue,
 }
 
 /// Chooses the fault for a call from the name of the trait's method. May hold state; called once for each call.
@@ -63,6 +66,7 @@ pub type FaultInjector = Arc<dyn Fn(&'static str) -> FaultAction + Send + Sync>;
 #[derive(Clone)]
 pub struct MemoryJournal {
     store: Arc<Mutex<MemoryStore>>,
+    queued: Arc<Mutex<Vec<Append>>>,
     fault: Option<FaultInjector>,
     /// The start of its clock.
     born: Instant,
@@ -70,7 +74,7 @@ pub struct MemoryJournal {
 
 impl Default for MemoryJournal {
     fn default() -> Self {
-        Self { store: Arc::default(), fault: None, born: Instant::now() }
+        Self { store: Arc::default(), queued: Arc::default(), fault: None, born: Instant::now() }
     }
 }
 
@@ -132,18 +136,29 @@ impl MemoryJournal {
     /// Returns another handle to the same store, without faults.
     #[must_use]
     pub fn without_faults(&self) -> Self {
-        Self { store: self.store.clone(), fault: None, born: self.born }
+        Self { fault: None, ..self.clone() }
     }
 
     /// Returns another handle to the same store, with the faults that `fault` chooses.
     #[must_use]
     pub fn with_fault(&self, fault: FaultInjector) -> Self {
-        Self { store: self.store.clone(), fault: Some(fault), born: self.born }
+        Self { fault: Some(fault), ..self.clone() }
     }
 
     /// Returns everything ever written and acknowledged. O(records), but frames are shared.
     pub fn audit(&self) -> WriteAudit {
         self.lock().audit.clone()
+    }
+
+    /// Carries out the appends that [`FaultAction::Queue`] has held back.
+    pub fn flush(&self) {
+        for append in self.queued.lock().drain(..) {
+            let _ = self.lock().append(append);
+        }
+    }
+
+    fn choose_fault(&self, operation: &'static str) -> FaultAction {
+        self.fault.as_ref().map_or(FaultAction::Proceed, |fault| fault(operation))
     }
 
     fn lock(&self) -> MutexGuard<'_, MemoryStore> {
@@ -155,12 +170,20 @@ impl MemoryJournal {
         operation: &'static str,
         work: impl FnOnce(&mut MemoryStore) -> Result<T, Error> + Send,
     ) -> Result<T, Error> {
-        let action = self.fault.as_ref().map_or(FaultAction::Proceed, |fault| fault(operation));
+        self.run_with(self.choose_fault(operation), operation, work).await
+    }
+
+    async fn run_with<T>(
+        &self,
+        action: FaultAction,
+        operation: &'static str,
+        work: impl FnOnce(&mut MemoryStore) -> Result<T, Error> + Send,
+    ) -> Result<T, Error> {
         match action {
             FaultAction::Proceed => {}
             FaultAction::Delay(time) => tokio::time::sleep(time).await,
             FaultAction::FailBefore => return Err(fault_error(operation, "before")),
-            FaultAction::HangBefore => std::future::pending().await,
+            FaultAction::HangBefore | FaultAction::Queue => std::future::pending().await,
             FaultAction::FailAfter | FaultAction::HangAfter => {
                 let _ = work(&mut self.lock());
                 if action == FaultAction::HangAfter {
@@ -227,7 +250,10 @@ impl EntityStore for MemoryJournal {
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, Error> {
-        let acked = self.run("append", |store| apply_append(store, append)).await?;
+        self.flush();
+        let action = self.choose_fault("append");
+        self.queued.lock().extend((action == FaultAction::Queue).then(|| append.clone()));
+        let acked = self.run_with(action, "append", |store| apply_append(store, append)).await?;
         let outcome = acked.outcome.clone();
         self.lock().audit.acked.push(acked);
         Ok(outcome)
