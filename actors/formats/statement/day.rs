@@ -157,6 +157,10 @@ impl EntryFacts {
         self.before.is_none() && self.within.is_empty()
     }
 
+    pub(super) fn may_be_misplaced(&self) -> bool {
+        self.is_notified && self.within.is_empty()
+    }
+
     pub(super) fn after(&self) -> Option<Decimal> {
         Some(self.before?.saturating_add(self.amount))
     }
@@ -357,10 +361,11 @@ impl<'p> DayOutcome<'p> {
     /// balances still form one chain.
     fn keep_known_order(&mut self) {
         let Some((opening, closing)) = self.part.balances else { return };
-        let known = || self.entries.iter().zip(&self.part.facts).filter(|(entry, _)| !entry.is_placed_now);
-        let mut balance = if known().all(|(entry, new)| entry.facts.before == new.before) {
+        if self.fill_free_places() {
             return;
-        } else if known().any(|(entry, _)| entry.facts.before == Some(opening)) {
+        }
+        let known = || self.entries.iter().zip(&self.part.facts).filter(|(entry, _)| !entry.is_placed_now);
+        let mut balance = if known().any(|(entry, _)| entry.facts.before == Some(opening)) {
             known().fold(opening, |sum, (entry, _)| sum.saturating_add(entry.facts.amount))
         } else if known().any(|(entry, _)| entry.facts.after() == Some(closing)) {
             opening
@@ -371,6 +376,40 @@ impl<'p> DayOutcome<'p> {
             entry.facts.before = Some(balance);
             balance = balance.saturating_add(entry.facts.amount);
         }
+    }
+
+    /// Gives the added entries the places that the known ones leave free, if each of those lies at a place of the statement. That need not
+    /// be its own: an earlier file may have taken a notified entry for an equal one. Returns false if another lies elsewhere.
+    fn fill_free_places(&mut self) -> bool {
+        let mut free = HashMap::<_, usize>::new();
+        for new in &self.part.facts {
+            *free.entry((new.amount, new.before)).or_default() += 1;
+        }
+        let mut take = |facts: &EntryFacts| {
+            free.get_mut(&(facts.amount, facts.before))
+                .filter(|count| **count > 0)
+                .map(|count| *count -= 1)
+                .is_some()
+        };
+        if !self
+            .entries
+            .iter()
+            .filter(|entry| !entry.is_placed_now)
+            .all(|entry| take(&entry.facts) || entry.facts.may_be_misplaced())
+        {
+            return false;
+        }
+        let added = self.entries.iter_mut().filter(|entry| entry.is_placed_now);
+        let displaced: Vec<_> = added.filter(|entry| !take(&entry.facts)).collect();
+        let mut left = HashMap::<_, Vec<_>>::new();
+        for new in self.part.facts.iter().filter(|new| take(new)) {
+            left.entry(new.amount).or_default().push(new.before);
+        }
+        for entry in displaced {
+            entry.facts.before =
+                left.get_mut(&entry.facts.amount).and_then(Vec::pop).unwrap_or(entry.facts.before);
+        }
+        true
     }
 
     /// Returns the other days to pass to [`DayOutcome::doubt_moved`]; none if no new entry has a reference of the bank or a text.

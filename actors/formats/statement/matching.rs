@@ -56,6 +56,8 @@ struct EntryRelation {
     is_other_kind: bool,
     /// True if both have a reference of the same kind.
     have_references: bool,
+    /// True if the known one was notified. Its place may then be that of an equal transfer, for which a statement has taken it.
+    may_be_misplaced: bool,
 }
 
 /// A rule: the key that two entries must share, if they have one, and the relations in which it counts.
@@ -68,8 +70,8 @@ const PROOFS: [MatchRule; 4] = [
         |entry| Some(MatchKey { before: entry.before, ..by_reference_and_text(entry)? }),
         |to| to.zone != Outside,
     ),
-    (by_reference_and_text, |to| to.zone != Outside),
-    (by_reference, |to| to.zone != Outside && to.is_other_kind),
+    (by_reference_and_text, |to| to.zone != Outside || to.may_be_misplaced),
+    (by_reference, |to| (to.zone != Outside || to.may_be_misplaced) && to.is_other_kind),
 ];
 
 /// The rules that rest on the balances. Some banks number their references anew in each download.
@@ -172,7 +174,10 @@ impl EntryMatcher<'_> {
             let mut index: HashMap<_, Vec<VecDeque<usize>>> = HashMap::new();
             for (at, entry) in self.known.iter().enumerate().filter(|(at, _)| !self.is_taken[*at]) {
                 let Some(key) = key(entry) else { continue };
-                let class = |at: usize| (self.zones[at], self.known[at].kind, self.known[at].reference == 0);
+                let class = |at: usize| {
+                    let known = &self.known[at];
+                    (self.zones[at], known.kind, known.reference == 0, known.may_be_misplaced())
+                };
                 let queues = index.entry((entry.amount, key)).or_default();
                 match queues.iter_mut().find(|queue| class(queue[0]) == class(at)) {
                     Some(queue) => queue.push_back(at),
@@ -232,6 +237,7 @@ impl EntryMatcher<'_> {
             zone: self.zones[at],
             is_other_kind: entry.kind != known.kind,
             have_references: is_same_standard && entry.reference != 0 && known.reference != 0,
+            may_be_misplaced: known.may_be_misplaced(),
         }
     }
 

@@ -171,6 +171,25 @@ fn equal_transfers_stay_apart_within_a_statement_and_across_statements() {
 }
 
 #[test]
+fn a_notified_transfer_that_was_taken_for_an_equal_one_leaves_no_gap() {
+    let all = [(5, "R1", "A"), (7, "R2", "B"), (9, "R3", "C"), (5, "R4", "A")]
+        .map(|(amount, reference, text)| transfer(2, amount, reference, text));
+    let mut books = TestBooks::default();
+    books.import(&write_camt("1", None, &all[3..])).import(&write_mt940(0, &all[..1]));
+    books.import(&write_mt940(12, &all[2..3])).import(&write_mt940(0, &all));
+    assert_eq!((books.list_booked(), books.count_runs()), (vec!["5 A", "5 A", "7 B", "9 C"], 1));
+}
+
+#[test]
+fn a_notified_transfer_that_was_taken_for_an_equal_one_is_known_by_its_reference() {
+    let both = ["R1", "R2"].map(|reference| transfer(2, 5, reference, "A"));
+    let mut books = TestBooks::default();
+    books.import(&write_camt("1", None, &both[1..])).import(&write_mt940(0, &both[..1]));
+    books.import(&write_camt("2", None, &both[..1])).import(&write_camt("3", Some(5), &both[1..]));
+    assert_eq!((books.list_booked(), books.doubtful.len()), (vec!["5 A"; 2], 0));
+}
+
+#[test]
 fn a_transfer_that_is_returned_and_made_again_is_never_dropped() {
     let first = write_mt940(0, &[transfer(2, 5, "R1", "A"), transfer(2, -5, "R2", "A")]);
     let mut books = TestBooks::default();
@@ -573,6 +592,11 @@ proptest! {
     ) {
         let (mut books, mut covered) = (TestBooks::default(), BTreeSet::new());
         let whole = (0, transfers.len(), 0);
+        // References of camt and MT940 need not agree, so no rule can tell which of two equal transfers a notification has meant.
+        let has_twin = |one: &Transfer| {
+            transfers.iter().filter(|other| (other.day, other.amount) == (one.day, one.amount)).count() > 1
+        };
+        let (mut has_notified_twin, mut is_ambiguous) = (false, false);
         for (number, (start, length, format)) in cuts.into_iter().chain([whole]).enumerate() {
             let start = start % transfers.len();
             let some = &transfers[start..transfers.len().min(start + length)];
@@ -586,7 +610,11 @@ proptest! {
                 covered.extend(start..start + some.len());
             }
             let runs = covered.iter().filter(|place| **place == 0 || !covered.contains(&(**place - 1))).count();
-            prop_assert_eq!(usize::try_from(books.count_runs()).unwrap(), runs, "each gap shows, and nothing else");
+            has_notified_twin |= is_notification && some.iter().any(has_twin);
+            is_ambiguous |= has_notified_twin && format == 0 && some.len() < transfers.len();
+            if !is_ambiguous {
+                prop_assert_eq!(usize::try_from(books.count_runs()).unwrap(), runs, "each gap shows, and nothing else");
+            }
         }
         let mut expected: Vec<String> = transfers.iter().map(|one| format!("{} {}", one.amount, one.text)).collect();
         expected.sort();
