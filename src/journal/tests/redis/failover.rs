@@ -242,7 +242,9 @@ async fn a_store_wiped_under_its_nodes_is_noticed_by_a_shards_holder_and_by_its_
     server.say(&["FLUSHALL"]);
     let renewed = journal.renew(&grants[usize::from(shard.0)..=usize::from(shard.0)]).await;
     assert!(matches!(&renewed[0], Err(Error::Unavailable(_))), "{renewed:?}");
+    let began = tokio::time::Instant::now();
     while suspect().await.is_none() {
+        assert!(began.elapsed() < Duration::from_secs(20), "the holder has not noticed the empty store");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 
