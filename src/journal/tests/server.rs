@@ -110,8 +110,14 @@ impl Server {
     /// Restarts the server directly as a replica of `primary`.
     pub(crate) fn restart_behind(&mut self, primary: &Self) {
         self.restart_with(&["--replicaof", &primary.host.to_string(), &primary.port.to_string()]);
+        self.until_in_step(primary);
+    }
+
+    /// Waits until this replica gets the commands of `primary`.
+    fn until_in_step(&self, primary: &Self) {
         self.until("INFO", |info| info.contains("master_link_status:up"));
-        // A primary lists a new replica as online up to a second before it sends it any command.
+        // The link is up before the primary lists the replica as online, and that is up to a second before it
+        // sends it any command.
         primary.say(&["PUBLISH", "tests", "first"]);
         primary.until_replicated(self);
     }
@@ -168,7 +174,7 @@ impl Server {
     /// Makes this server a replica of `primary`.
     pub(crate) fn follow(&self, primary: &Self) {
         self.say(&["REPLICAOF", &primary.host.to_string(), &primary.port.to_string()]);
-        self.until("INFO", |info| info.contains("master_link_status:up"));
+        self.until_in_step(primary);
     }
 
     /// Waits until `replica` has caught up with this server.
