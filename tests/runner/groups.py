@@ -62,11 +62,11 @@ GROUPS = {
         ("tools", "node", "redis", "lints"),
         {"chart": f"{UNITTEST} tests/scripts"},
     ),
-    "browser": Group("the console in Chromium", 5, ("browser",), is_serial=True),
+    "browser": Group("the console in Chromium", 13, ("browser",), is_serial=True),
     "package": Group("the Debian package and the tarball", 2, ("package",)),
     "instructions": Group("instructions of a message and an order", 2, ("valgrind",)),
     "contracts": Group("the API, judged by other people's programs", 3, ("python", "node"), {"contracts": "scripts/contracts"}),
-    "described": Group("connectors, judged by the vendors' libraries", 4, ("python",), {"described": "scripts/systems"}),
+    "described": Group("connectors, judged by the vendors' libraries", 9, ("python",), {"described": "scripts/systems"}),
     "real-sync": Group(
         "two-way sync of a real Vendure and a real Tryton", 6, ("python", "node"), {"real sync": "scripts/real-sync"}
     ),
@@ -90,7 +90,7 @@ GROUPS = {
     ),
     "odoo": Group(
         "the connector for Odoo, on the real one",
-        10,
+        15,
         ("python", "postgres"),
         {"odoo": "scripts/systems tests/systems/real/odoo_test.py tests/systems/real/adapted_test.py"},
     ),
