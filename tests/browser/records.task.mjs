@@ -21,6 +21,12 @@ async function act(page, name, reason, sentence) {
   await confirm(page, sentence);
 }
 
+function adapt(office) {
+  office.write('rights/payments.yaml', JSON.stringify({ rights: [RULE] }));
+  // A poll that reports an invoice replaces its hold, so a choice on a page that was opened before is refused.
+  office.edit('company.yaml', /$/, 'sources: {erp: {poll: {every: 1d}}}\n');
+}
+
 await play({
   async 'an invoice says why it is unpaid'({ office, page, money, openAs }) {
     const { number } = await office.invoice({ lamps: 25, customer: '<b>Dollar</b> GmbH' });
@@ -153,4 +159,4 @@ await play({
     const { fields } = await office.waitFor(payment, 'unapplied');
     assert.deepEqual([fields.rest, fields.on_account, fields.by_hand].map(({ amount }) => amount), [4900, 0, 0]);
   },
-}, { adapt: (office) => office.write('rights/payments.yaml', JSON.stringify({ rights: [RULE] })) });
+}, { adapt });
