@@ -675,10 +675,8 @@ impl<'a> Draft<'a> {
                 self.change(Change::TimerCleared { name: timer.name.clone() });
             }
         }
-        // A retry by a timer or a person may lead back to this hold: it then keeps its original age.
-        if matches!(self.envelope.body, Body::Timer(_) | Body::Intervention(_)) {
-            self.mark_persisting(|exception| exception.class == ExceptionClass::Hold);
-        }
+        // The process may lead back to this hold: it then keeps its age and its triage.
+        self.mark_persisting(|exception| exception.class == ExceptionClass::Hold);
         self.close_exceptions(|exception| exception.class == ExceptionClass::Hold, "the hold is over");
     }
 

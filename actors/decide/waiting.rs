@@ -134,6 +134,9 @@ impl<'a> Draft<'a> {
     /// # Errors
     /// A person's decision other than a retry would leave the instance stranded. Nothing was changed; the rejection lists the alternatives.
     pub(super) fn check_stranded(&mut self, def: Option<&StateDef>, before: &State) -> Result<(), Rejection> {
+        if self.state.ending.is_some() {
+            self.recover();
+        }
         if !is_live(&self.state) {
             return Ok(());
         }
@@ -142,7 +145,7 @@ impl<'a> Draft<'a> {
             if is_told {
                 self.close_exceptions(is_stalled, "the process continues");
             }
-            if def.is_some_and(|def| def.rests) {
+            if def.is_some_and(|def| def.rests || def.hold.is_some()) {
                 self.recover();
             }
             return Ok(());
@@ -194,7 +197,7 @@ impl<'a> Draft<'a> {
         self.open_exception("unclaimed", ExceptionClass::Stalled, None, summary, Value::Null, "");
     }
 
-    /// Records that an instance at rest has overcome the problems that were being retried.
+    /// Records that an instance that rests, is held or has ended has overcome the problems that were being retried.
     fn recover(&mut self) {
         if self.state.pending.is_empty()
             && self.state.troubles.iter().any(|trouble| trouble.exception.is_none())

@@ -6,6 +6,7 @@ use std::time::Duration;
 use syncline_model::decision::{Change, ExceptionClass, Rejection, Verdict, exception_number};
 use syncline_model::envelope::{Action, Body, Event, Outcome, OutcomeClass};
 use syncline_model::outbox::RowChanges;
+use syncline_model::people::triage::TriageChange;
 use syncline_model::value::Value;
 
 use super::hold;
@@ -316,6 +317,37 @@ fn a_trouble_that_is_tried_again_keeps_its_age() {
     assert!(parcel.state.troubles.is_empty(), "{:?}", parcel.state.troubles);
     let recovered = |change: &Change| *change == Change::Recovered;
     assert!(parcel.journal.last().is_some_and(|record| record.changes.iter().any(recovered)));
+}
+
+#[test]
+fn a_message_that_leads_back_to_a_hold_keeps_its_age_assignee_and_comments() {
+    let text = PARCEL
+        .replace(
+            "      parcel.approve: {to: done}",
+            "      parcel.approve: {to: done}\n      parcel.noted: {to: checking}",
+        )
+        .replace(
+            "  done: {end:",
+            "  checking: {call: [weigh], on: {weigh.ok: {to: approval}}}\n  done: {end:",
+        );
+    let process = process(&text);
+    let mut parcel = begun(&process);
+    parcel.answer(&process, "print", OutcomeClass::Ok, r#"{"label": "L-1"}"#);
+    parcel.answer(&process, "weigh", OutcomeClass::Ok, r#"{"weight": 2}"#);
+    parcel.event(&process, "parcel.noted", r#"{"note": "glass"}"#);
+    let (began, first) = (parcel.now, newest(&parcel));
+    let (assignee, comment) = (Some("boris".into()), Some("asked".into()));
+    let change = TriageChange { assignee, comment, ..TriageChange::default() };
+    parcel.act(&process, Action::Triage { exception: first, change });
+
+    parcel.now = parcel.now.plus(Duration::from_hours(5));
+    parcel.event(&process, "parcel.noted", "{}");
+    assert!(parcel.state.exceptions.is_empty(), "the hold is closed while the call waits");
+    parcel.answer(&process, "weigh", OutcomeClass::Ok, r#"{"weight": 2}"#);
+    let triage = parcel.state.triage_of(newest(&parcel)).expect("it is the same problem");
+    assert_eq!((&*triage.assignee, &*triage.comments[0].text), ("boris", "asked"));
+    let row = RowChanges::of(parcel.journal.last().expect("there are records")).opened.remove(0);
+    assert_eq!(row.first_opened_at, Some(began));
 }
 
 #[test]

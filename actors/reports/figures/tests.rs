@@ -31,6 +31,11 @@ states:
     on:
       order.noted: {set: {why: data.why}}
       retry: {to: packing}
+      order.shipped: {to: lost}
+  lost:
+    hold: {reason: "'where is it?'"}
+    on:
+      retry: {to: gone}
   packing: {waits_for: [order.shipped], on: {order.shipped: {to: done}}}
   done: {end: completed}
   gone: {end: cancelled}
@@ -126,6 +131,16 @@ fn a_problem_is_counted_once_however_often_its_exception_is_replaced() {
     );
     assert_eq!(figures.count_done(Some("packed")), figures.milestones["packed"].reached);
     assert_eq!(figures.count_done(Some("nowhere")).count, 0);
+}
+
+#[test]
+fn a_problem_is_solved_when_another_hold_follows_or_its_entity_ends() {
+    let mut order = CountedOrder::new();
+    order.event(0, "order.placed");
+    assert_eq!(order.event(0, "order.shipped"), ["solved hold blocked 0", "opened hold lost"]);
+    let exception = *order.state.exceptions.keys().next().unwrap();
+    let counted = order.act(0, Action::Retry { exception, set: Value::Null });
+    assert_eq!(counted, ["ended cancelled t-0", "solved hold lost 0"]);
 }
 
 #[test]
