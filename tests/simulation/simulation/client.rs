@@ -61,6 +61,8 @@ pub(crate) struct Notes {
     pub(crate) open: u64,
     /// External messages accepted and not yet answered, by incarnation and entity.
     accepted: BTreeMap<(u64, EntityId), usize>,
+    /// Messages that left such a mailbox for quarantine since it was last empty. Their senders still wait for an answer.
+    pub(super) poisoned: BTreeMap<(u64, EntityId), usize>,
 }
 
 #[derive(Debug)]
@@ -269,7 +271,8 @@ impl InFlightGuard {
         let mut notes = ground.notes();
         let accepted = notes.accepted.entry(key.clone()).or_default();
         *accepted += 1;
-        let (accepted, most) = (*accepted, ground.temper.entity_in_flight_max);
+        let accepted = *accepted;
+        let most = ground.temper.entity_in_flight_max + notes.poisoned.get(&key).unwrap_or(&0);
         drop(notes);
         if accepted > most {
             ground.record_violation(format!(
@@ -282,6 +285,11 @@ impl InFlightGuard {
 
 impl Drop for InFlightGuard {
     fn drop(&mut self) {
-        *self.0.notes().accepted.get_mut(&self.1).expect("it was counted") -= 1;
+        let mut notes = self.0.notes();
+        let accepted = notes.accepted.get_mut(&self.1).expect("it was counted");
+        *accepted -= 1;
+        if *accepted == 0 {
+            notes.poisoned.remove(&self.1);
+        }
     }
 }

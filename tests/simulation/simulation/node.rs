@@ -81,6 +81,11 @@ impl HostObserver for HostWatcher {
         self.ground.line(&format!("an entity of {kind} panics"));
     }
 
+    fn on_poisoned(&self, entity: &EntityId) {
+        *self.ground.notes().poisoned.entry((self.life.number, entity.clone())).or_default() += 1;
+        self.ground.line(&format!("a message of {entity} goes into quarantine"));
+    }
+
     fn on_fenced(&self, shard: ShardId) {
         self.lost.store(true, Ordering::Relaxed);
         self.ground.count("shard lost");
