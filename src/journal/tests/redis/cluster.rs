@@ -85,8 +85,7 @@ async fn an_append_is_whole_or_absent_whichever_key_of_its_slot_has_moved() {
         let mut chain = Chain::new(&format!("order/{n}"));
         let mut first = chain.next("m1", 1, vec![emit_effect(1, 0, "erp", 5), timer("t", 5)]);
         first.rows.tallies.push("n1/crm/applied".to_owned());
-        let written = until_answered(async || journal.append(first.clone()).await).await;
-        assert_eq!(written, AppendResult::Written);
+        write_once(&journal, &first).await;
         chain.follow(&first);
         let key = format!("{{test.s{}}}:{moved}", chain.entity.shard());
         let slot = servers[0].say(&["CLUSTER", "KEYSLOT", &key]);
@@ -107,13 +106,23 @@ async fn an_append_is_whole_or_absent_whichever_key_of_its_slot_has_moved() {
         for server in [to].into_iter().chain(&servers) {
             server.say(&["CLUSTER", "SETSLOT", &slot, "NODE", &id(to)]);
         }
-        assert_eq!(
-            until_answered(async || journal.append(second.clone()).await).await,
-            AppendResult::Written,
-            "{moved}"
-        );
-        let records = until_answered(async || journal.records(&chain.entity, 1, 9).await).await;
-        assert_eq!(records, [first.frame, second.frame], "{moved}");
+        let records = async || until_answered(async || journal.records(&chain.entity, 1, 9).await).await;
+        assert_eq!(records().await, std::slice::from_ref(&first.frame), "{moved}");
+        write_once(&journal, &second).await;
+        assert_eq!(records().await, [first.frame, second.frame], "{moved}");
+    }
+}
+
+/// Appends a record that the store does not have. A try that runs out of patience may still be written, so only
+/// a later one may be answered as a duplicate.
+async fn write_once(journal: &SharedJournal, append: &syncline_journal::Append) {
+    match journal.append(append.clone()).await {
+        Err(error) if error.is_transient() => {
+            let again = until_answered(async || journal.append(append.clone()).await).await;
+            let duplicate = AppendResult::Duplicate(append.answer.clone());
+            assert!(again == AppendResult::Written || again == duplicate, "{again:?}");
+        }
+        answer => assert_eq!(answer.unwrap(), AppendResult::Written),
     }
 }
 
