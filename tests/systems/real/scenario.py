@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "described"))
 from kit import Answer, Integration, Node, Refused, Server, money, to_json  # noqa: E402, F401
 
 HOME = Path(os.environ.get("SYSTEMS_DIR", Path(__file__).parents[3] / "target/systems"))
-BUSY = {"counting", "awaiting_books"}
+BUSY = {"counting", "awaiting_books", "working"}
 
 
 class SharedNode(Node):
