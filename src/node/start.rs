@@ -162,6 +162,7 @@ pub(crate) async fn assemble(
         startup.journal.set_note(key, Some(note.as_str()).filter(|note| !note.is_empty())).await?;
     }
     let operator = startup.build_operations(&entrance, &entities, edges, &background, (hash, deployments));
+    Box::pin(operator.indexer.find_incomplete()).await;
     Box::pin(startup.start_intake(&operator)).await?;
     Ok(startup.launch(entrance, entities, operator, background, notice_plan, remembered.number))
 }

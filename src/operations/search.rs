@@ -43,6 +43,8 @@ impl OperationsService {
             return Err(Refusal::Malformed("the search is empty; write a number or a name".to_owned()));
         }
         let (query, mask) = (SearchQuery::parse(text), self.mask());
+        // Read first, because an index that becomes complete during the search may have been searched too early.
+        let incomplete = self.indexer.list_incomplete();
         let mut candidates = self.find_exact(text, limit).await?;
         if let Some(query) = &query {
             self.find_in_index(query, &mask, limit, &mut candidates).await?;
@@ -62,7 +64,7 @@ impl OperationsService {
         }
         let more = items.len() > limit;
         items.truncate(limit);
-        Ok(SearchResults { items, more, incomplete: self.indexer.list_incomplete() })
+        Ok(SearchResults { items, more, incomplete })
     }
 
     /// Returns up to `limit` ids of the records with exactly this id or number, in the order of the ids.

@@ -79,12 +79,19 @@ impl Indexer {
         self.incomplete.lock().iter().cloned().collect()
     }
 
-    fn set_incomplete(&self, kind: &str, is_incomplete: bool) {
-        let mut incomplete = self.incomplete.lock();
-        if is_incomplete {
-            incomplete.insert(kind.to_owned());
-        } else {
-            incomplete.remove(kind);
+    /// Finds the processes whose index lacks older entities. Call it before the first search: [`Self::run`] builds one index after the other, and
+    /// those that wait for their turn are incomplete too. If the store does not answer, an index counts as incomplete until its turn.
+    pub async fn find_incomplete(&self) {
+        let catalog = self.router.host().catalog();
+        let notes = self.journal.notes().await.unwrap_or_default();
+        for kind in catalog.names() {
+            let fields = catalog.search_fields(kind);
+            if fields.is_empty() || says_complete(notes.get(&format!("{INDEX}{kind}")), &fields) {
+                continue;
+            }
+            if !self.journal.heads(kind, None, 1).await.is_ok_and(|heads| heads.is_empty()) {
+                self.incomplete.lock().insert(kind.to_owned());
+            }
         }
     }
 
@@ -99,6 +106,7 @@ impl Indexer {
                 watch.follow_job("Building the search index", Some(error)).await;
                 tokio::time::sleep(RETRY_AFTER).await;
             }
+            self.incomplete.lock().remove(&kind);
         }
         watch.follow(None).await;
     }
@@ -111,14 +119,11 @@ impl Indexer {
         if fields.is_empty() && known.is_none() {
             return Ok(());
         }
-        let known = known.and_then(|text| serde_json::from_str::<IndexStatus>(&text).ok());
-        let complete = known.filter(|known| known.fields == wanted).and_then(|known| known.since);
         // Records that a node with the former definitions changes after this are indexed again at their next change. Reading all records here would
         // make every start of a node as expensive as scanning its shards, just when they move.
-        if complete.is_some() {
+        if says_complete(known.as_ref(), &fields) {
             return Ok(());
         }
-        self.set_incomplete(kind, true);
         self.write_note(&note, &IndexStatus { fields: wanted.clone(), since: None }).await?;
         let began = self.clock.now();
         let indexed = self.index_all(kind, &fields).await?;
@@ -127,7 +132,6 @@ impl Indexer {
         } else {
             self.write_note(&note, &IndexStatus { fields: wanted, since: Some(began.0) }).await?;
         }
-        self.set_incomplete(kind, false);
         if indexed > 0 {
             tracing::info!(process = kind, entities = indexed, "search index complete");
         }
@@ -182,12 +186,17 @@ pub(crate) async fn is_complete(
     kind: &str,
 ) -> Result<bool, Error> {
     let known = journal.notes().await?.remove(&format!("{INDEX}{kind}"));
-    let known = known.and_then(|text| serde_json::from_str::<IndexStatus>(&text).ok());
-    Ok(known.is_some_and(|known| known.since.is_some() && known.fields == hash(&catalog.search_fields(kind))))
+    Ok(says_complete(known.as_ref(), &catalog.search_fields(kind)))
 }
 
 fn hash(fields: &SearchFields) -> String {
     let derived = fields.describe_derived();
     let names = fields.names().chain(derived.as_deref()).collect::<Vec<_>>().join(" ");
     Hash::of(format!("{RULES} {names}").as_bytes()).to_string()
+}
+
+/// Returns true if the note of a process says that its index is complete for these fields.
+fn says_complete(note: Option<&String>, fields: &SearchFields) -> bool {
+    let status = note.and_then(|text| serde_json::from_str::<IndexStatus>(text).ok());
+    status.is_some_and(|status| status.fields == hash(fields) && status.since.is_some())
 }

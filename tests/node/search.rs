@@ -82,6 +82,30 @@ async fn a_record_is_found_by_the_beginning_of_any_number_or_word() {
     assert!(node.stop().await);
 }
 
+/// The runtime has one thread, so the indexer has not run when the start returns.
+#[tokio::test]
+async fn an_index_is_incomplete_from_the_start_if_it_lacks_older_records() {
+    let (old, empty) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let node = start(old.path(), files()).await;
+    see(&node, "m1", "P-1", "Depot").await;
+    assert!(node.stop().await);
+
+    // The index of `crate` has its turn before that of `parcel`.
+    let mut files = files_with_search();
+    let other = files["processes/parcel.yaml"].replacen("process: parcel", "process: crate", 1);
+    files.insert("processes/crate.yaml".to_owned(), other.replacen("parcel.seen +", "crate.seen +", 1));
+    let node = start(old.path(), files.clone()).await;
+    assert_eq!(node.operate().search("depot", 10).await.unwrap().incomplete, ["parcel"]);
+    until_found(&node, "depot", &["parcel/P-1"]).await;
+    assert!(node.stop().await);
+
+    for directory in [old, empty] {
+        let node = start(directory.path(), files.clone()).await;
+        assert_eq!(node.operate().search("depot", 10).await.unwrap().incomplete, [""; 0]);
+        assert!(node.stop().await);
+    }
+}
+
 /// Repeats the search until it finds `wanted`, because the index is built in the background.
 async fn until_found(node: &Node, text: &str, wanted: &[&str]) {
     for _ in 0..3_000 {
