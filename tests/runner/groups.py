@@ -172,5 +172,5 @@ GROUPS = {
         {"to the next": "scripts/upgrade", "from the last": "scripts/upgrade 9902ab9d"},
         is_serial=True,
     ),
-    "mutants": Group("rare bugs, and those planted by patches and a build", 45, ("redis",), {"mutants": "scripts/mutants"}),
+    "mutants": Group("bugs planted by patches and a build", 45, ("redis",), {"mutants": "scripts/mutants"}),
 }

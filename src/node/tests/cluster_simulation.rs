@@ -32,6 +32,7 @@ mod parts;
 mod path;
 #[path = "../../../tests/simulation/simulation/plan.rs"]
 mod plan;
+mod rare;
 mod reader;
 mod restore;
 mod rolling;
@@ -116,11 +117,5 @@ fn the_same_seed_gives_the_same_trace() {
 #[test]
 #[ignore = "full: bugs"]
 fn every_planted_bug_is_found() {
-    RUNS.find_every(&Bug::SOON, Bug::first_seed, 10);
-}
-
-#[test]
-#[ignore = "full: mutants"]
-fn every_planted_bug_is_found_eventually() {
-    RUNS.find_every(&Bug::LATER, Bug::first_seed, 200);
+    RUNS.find_every(&Bug::FOUND_BY_SEEDS, Bug::first_seed, 10);
 }

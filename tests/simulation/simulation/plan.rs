@@ -13,7 +13,7 @@ use super::chance::Chance;
 use super::client::{Op, perform};
 use super::ground::Simulation;
 
-fn event(name: &str, data: Value) -> Body {
+pub(crate) fn event(name: &str, data: Value) -> Body {
     Body::Event(Event { name: name.into(), data })
 }
 
@@ -21,7 +21,7 @@ fn command(name: &str) -> Body {
     Body::Command(Command { name: name.into(), data: Value::Null })
 }
 
-fn op(entity: &EntityId, id: String, body: Body) -> Op {
+pub(crate) fn op(entity: &EntityId, id: String, body: Body) -> Op {
     Op { entity: entity.clone(), source: "shop", id, body, priority: Priority::OUTSIDE }
 }
 

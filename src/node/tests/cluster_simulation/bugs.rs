@@ -54,31 +54,23 @@ pub(crate) enum Bug {
 }
 
 impl Bug {
-    /// Bugs that the first seeds find.
-    pub(crate) const SOON: [Self; 6] = [
+    /// Bugs that the first seeds find. Each of the others has a test in `rare.rs`.
+    pub(crate) const FOUND_BY_SEEDS: [Self; 7] = [
         Self::NoEpochCheck,
         Self::TailNotSentAgain,
+        Self::RollbackTriedAgain,
         Self::HeldIsGranted,
         Self::EffectWithoutLease,
         Self::FencedIsUnavailable,
         Self::NobodyIsAcked,
     ];
 
-    /// Bugs that need many seeds.
-    pub(crate) const LATER: [Self; 5] = [
-        Self::EpochFromTheStoreOnly,
-        Self::RollbackTriedAgain,
-        Self::AckBeforeReplica,
-        Self::ReadWithoutLease,
-        Self::NoAnnouncement,
-    ];
-
-    /// Returns the seed at which the search starts. For the bugs in `SOON`, it is one that finds the
-    /// bug.
+    /// Returns the seed at which the search starts: one that finds the bug.
     pub(crate) fn first_seed(self) -> u64 {
         match self {
             Self::NoEpochCheck => 15,
             Self::TailNotSentAgain => 7,
+            Self::RollbackTriedAgain => 5,
             _ => 0,
         }
     }

@@ -7,6 +7,7 @@ use syncline_actors::id::EntityId;
 
 use super::book::print;
 use super::ground::Simulation;
+use super::node::Running;
 use super::plan::order;
 
 /// Reads random entities from random nodes.
@@ -15,12 +16,14 @@ pub(crate) async fn read(ground: Arc<Simulation>) {
         let (pause, number) =
             ground.chance("read", |chance| (chance.millis(50, 1_500), chance.below(ground.temper.entities)));
         tokio::time::sleep(pause).await;
-        read_one(&ground, &order(number)).await;
+        if let Some(node) = ground.node() {
+            read_from(&ground, &node, &order(number)).await;
+        }
     }
 }
 
-async fn read_one(ground: &Arc<Simulation>, entity: &EntityId) {
-    let Some(node) = ground.node() else { return };
+/// Reads an entity from one node, and checks the answer.
+pub(super) async fn read_from(ground: &Simulation, node: &Running, entity: &EntityId) {
     let floor = ground.notes().highest.get(entity).copied().unwrap_or_default();
     let answer = tokio::select! {
         biased;
