@@ -180,4 +180,8 @@ async fn a_run_is_one_command_and_gets_the_same_results_if_its_answer_is_lost() 
         assert_eq!(take_counts(&server).0, calls);
         assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 2);
     }
+    // A single append has a function of its own, which must not call it a duplicate either.
+    loses.store(true, Ordering::SeqCst);
+    let single = Chain::new("order/c").next("m1", 1, vec![]);
+    assert_eq!(journal.append(single).await.unwrap(), AppendResult::Written);
 }

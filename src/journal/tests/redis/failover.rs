@@ -25,9 +25,14 @@ fn options(primary: &Server, replica: &Server) -> RedisOptions {
 
 /// Retries an append until the journal answers for the entity again, and returns that answer.
 async fn answer(journal: &SharedJournal, chain: &Chain) -> Result<AppendResult, Error> {
+    retry(async || journal.append(chain.next("after", 9, vec![])).await).await
+}
+
+/// Repeats a call while its error is transient.
+async fn retry<T>(call: impl AsyncFn() -> Result<T, Error>) -> Result<T, Error> {
     let began = tokio::time::Instant::now();
     loop {
-        match journal.append(chain.next("after", 9, vec![])).await {
+        match call().await {
             Err(error) if error.is_transient() => {
                 assert!(began.elapsed() < Duration::from_secs(20), "{error}");
                 tokio::time::sleep(Duration::from_millis(20)).await;
@@ -69,6 +74,22 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
         assert_eq!(said.unwrap(), AppendResult::Written, "{}", chain.entity);
         assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 5, "{}", chain.entity);
     }
+}
+
+#[tokio::test]
+#[ignore = "full: redis"]
+async fn the_first_read_after_a_promotion_has_the_lost_tail() {
+    let (mut primary, replica) = pair();
+    let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
+    let journal: SharedJournal = Redis::open(options).await.unwrap();
+    take_all(&*journal).await;
+    primary.until_replicated(&replica);
+    replica.cut_off();
+    let mut chain = Chain::new("order/a");
+    chain.write(&journal, "lost", 1, vec![]).await;
+    promote(&mut primary, &replica);
+    // No append runs into the gap, so only the server's identity can show it.
+    assert_eq!(retry(async || journal.load(&chain.entity).await).await.unwrap().tail.len(), 1);
 }
 
 #[tokio::test]
