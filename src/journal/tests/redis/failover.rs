@@ -78,17 +78,18 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
 
 #[tokio::test]
 #[ignore = "full: redis"]
-async fn the_first_read_after_a_promotion_has_the_lost_tail() {
+async fn a_server_that_returns_at_its_address_with_older_data_gets_the_lost_tail() {
     let (mut primary, replica) = pair();
-    let options = RedisOptions { urls: vec![primary.url(), replica.url()], ..primary.options_patient() };
-    let journal: SharedJournal = Redis::open(options).await.unwrap();
+    let journal: SharedJournal = Redis::open(primary.options_patient()).await.unwrap();
     take_all(&*journal).await;
     primary.until_replicated(&replica);
     replica.cut_off();
     let mut chain = Chain::new("order/a");
     chain.write(&journal, "lost", 1, vec![]).await;
     promote(&mut primary, &replica);
-    // No append runs into the gap, so only the server's identity can show it.
+    primary.restart_behind(&replica);
+    primary.say(&["REPLICAOF", "NO", "ONE"]);
+    // Address and epochs are the same, so only the server's identity can show the loss.
     assert_eq!(retry(async || journal.load(&chain.entity).await).await.unwrap().tail.len(), 1);
 }
 
