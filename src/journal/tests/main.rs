@@ -4,5 +4,4 @@
 mod journal;
 mod kit;
 mod redis;
-#[expect(dead_code, reason = "shared with the tests of whole nodes")]
 mod server;

@@ -29,7 +29,7 @@ fn assert_finds(
     bug: Bug,
     violation: &str,
     fits: impl Fn(&FaultRates) -> bool,
-    course: impl AsyncFn(&Arc<Simulation>),
+    course: &impl AsyncFn(&Arc<Simulation>),
 ) {
     let seed = (0..1_000).find(|seed| {
         let rates = FaultRates::new(*seed);
@@ -81,7 +81,7 @@ fn a_promotion_right_after_an_ack_loses_nothing_if_the_store_waits() {
         write_record(ground, "first").await;
         ground.group().promote();
     };
-    assert_finds(Bug::AckBeforeReplica, "was told to be on the replica", |rates| rates.waits, course);
+    assert_finds(Bug::AckBeforeReplica, "was told to be on the replica", |rates| rates.waits, &course);
 }
 
 #[test]
@@ -99,7 +99,7 @@ fn a_holder_that_is_cut_from_everything_gives_no_stale_read() {
         write_record(ground, "second").await;
         read_from(ground, holder, &order(0)).await;
     };
-    assert_finds(Bug::ReadWithoutLease, "a strong read", |rates| rates.idle > 3 * LEASE, course);
+    assert_finds(Bug::ReadWithoutLease, "a strong read", |rates| rates.idle > 3 * LEASE, &course);
 }
 
 /// Nodes that have met once also find each other as former members, without their seeds.
@@ -115,7 +115,7 @@ fn nodes_that_start_cut_from_each_other_meet_later() {
         ground.repair();
         heal(ground).await;
     };
-    assert_finds(Bug::NoAnnouncement, "nodes do not know each other", |_| true, course);
+    assert_finds(Bug::NoAnnouncement, "nodes do not know each other", |_| true, &course);
 }
 
 /// The seeds must allow an epoch to be given twice, since a promotion may come before its gossip. Here the gossip has time.
@@ -135,5 +135,5 @@ fn an_epoch_that_only_gossip_remembers_is_not_given_again() {
             ground.record_violation("I3: a known epoch is given again".to_owned());
         }
     };
-    assert_finds(Bug::EpochFromTheStoreOnly, "a known epoch is given again", |rates| !rates.waits, course);
+    assert_finds(Bug::EpochFromTheStoreOnly, "a known epoch is given again", |rates| !rates.waits, &course);
 }
