@@ -1,7 +1,9 @@
 //! Failures specific to a remote store: it disappears, returns, is replaced by another server, or misreports
 //! its durability.
 
-use syncline_journal::Append;
+use std::time::Duration;
+
+use syncline_journal::{Append, Error};
 
 use crate::kit::Chain;
 
@@ -13,6 +15,20 @@ mod preflight;
 mod restart;
 mod share;
 mod upgrade;
+
+/// Repeats a call while its error is transient.
+async fn retry<T>(call: impl AsyncFn() -> Result<T, Error>) -> Result<T, Error> {
+    let began = tokio::time::Instant::now();
+    loop {
+        match call().await {
+            Err(error) if error.is_transient() => {
+                assert!(began.elapsed() < Duration::from_secs(20), "{error}");
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            answer => return answer,
+        }
+    }
+}
 
 /// Builds consecutive records for `messages`, and advances `chain` past them.
 fn build_run(chain: &mut Chain, messages: &[&str]) -> Vec<Append> {

@@ -1,14 +1,13 @@
 """Two shops and two companies of one Tryton database, with equal numbers of orders, invoices, refunds and bank lines."""
 
 import shutil
-import time
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import NamedTuple
 from zoneinfo import ZoneInfo
 
 from .common import from_cents, say
-from .packages_stage import PATIENCE_SECONDS, Stage, place_order
+from .packages_stage import Stage, place_order
 from .sync_scenes import expect
 from .tie_out import ask_close
 from .vendure import Json
@@ -136,11 +135,16 @@ def compare_books(company: Company, orders: list[Json], books: Json) -> None:
 def compare_close(stage: Stage, company: Company, orders: list[Json]) -> None:
     """One shop sells for both companies, so the tie-out cannot say that no order is missing."""
     code, close = ask_close(stage.node, "--run", "--company", company.name)
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    # A scheduled poll makes invoices read themselves again, and the close rightly lists those calls until they are answered.
-    while {item["why"] for item in close["items"]} == {"a call is not answered yet"} and time.monotonic() < deadline:
-        time.sleep(1)
+
+    def are_calls_answered() -> bool:
+        nonlocal code, close
+        if {item["why"] for item in close["items"]} != {"a call is not answered yet"}:
+            return True
         code, close = ask_close(stage.node, "--company", company.name)
+        return False
+
+    # A scheduled poll makes invoices read themselves again, and the close rightly lists those calls until they are answered.
+    stage.wait_until("the calls that the close lists", are_calls_answered)
     report = close["tie_outs"][0]["report"]
     expect("the exit code and the open items", (code, close["items"]), (1, []))
     expect("the tie-out's findings", [finding["standing"] for finding in report["findings"]], ["not_checked"])

@@ -7,6 +7,7 @@ use syncline_journal::redis::{DurabilityTier, Redis, RedisOptions};
 use syncline_journal::{AppendResult, Error, Grant, SharedJournal};
 use syncline_model::id::{Epoch, NodeId, ShardId};
 
+use super::retry;
 use crate::kit::{Chain, take_all};
 use crate::server::{Server, pair};
 
@@ -26,20 +27,6 @@ fn options(primary: &Server, replica: &Server) -> RedisOptions {
 /// Retries an append until the journal answers for the entity again, and returns that answer.
 async fn answer(journal: &SharedJournal, chain: &Chain) -> Result<AppendResult, Error> {
     retry(async || journal.append(chain.next("after", 9, vec![])).await).await
-}
-
-/// Repeats a call while its error is transient.
-async fn retry<T>(call: impl AsyncFn() -> Result<T, Error>) -> Result<T, Error> {
-    let began = tokio::time::Instant::now();
-    loop {
-        match call().await {
-            Err(error) if error.is_transient() => {
-                assert!(began.elapsed() < Duration::from_secs(20), "{error}");
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-            answer => return answer,
-        }
-    }
 }
 
 /// Appends a second record. A try that is not confirmed, because the server has changed, may have written it already.

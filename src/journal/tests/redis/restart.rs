@@ -8,6 +8,7 @@ use syncline_journal::redis::{Redis, RedisOptions};
 use syncline_journal::{AppendResult, EntityStore as _, Error, SharedJournal};
 use syncline_model::record::Hash;
 
+use super::retry;
 use crate::kit::{Chain, id, take_all};
 use crate::server::Server;
 
@@ -79,17 +80,10 @@ async fn acknowledged_writes_survive_the_death_of_the_server_under_load() {
         server.restart();
         let acked: u64 = writers.iter().map(|writer| writer.acked).sum();
         for writer in &mut writers {
-            until_it_answers(&journal, &writer.chain).await;
+            retry(async || journal.load(&writer.chain.entity).await).await.unwrap();
             writer.check(&journal).await;
         }
         assert!(acked > 200 * (round + 1), "{acked}");
-    }
-}
-
-/// Waits until the store serves the entity again.
-async fn until_it_answers(journal: &SharedJournal, chain: &Chain) {
-    while journal.load(&chain.entity).await.is_err() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
@@ -137,7 +131,7 @@ async fn an_unresponsive_store_is_reported_in_time_and_recovers() {
     };
     assert!(refused.is_transient(), "{refused}");
     asleep.await.unwrap();
-    until_it_answers(&journal, &writer.chain).await;
+    retry(async || journal.load(&writer.chain.entity).await).await.unwrap();
     writer.check(&journal).await;
     writer.write(&journal, 3).await.unwrap();
 }
