@@ -277,6 +277,10 @@ pub async fn play_with(
             Err(StallError(why)) => ends.stuck.push(why),
         }
     }
+    // A scheduled poll would make invoices read themselves again while their states are checked.
+    if let Err(StallError(why)) = stage.command_polls("poll.pause").await {
+        ends.stuck.push(why);
+    }
     if let Err(StallError(why)) = stage.wait_until_quiet().await {
         ends.stuck.push(why);
     }
@@ -286,6 +290,9 @@ pub async fn play_with(
     }
     let took = began.elapsed();
     let books = books::balance(&stage, &ends, dealt, took).await?;
+    if let Err(StallError(why)) = stage.command_polls("poll.resume").await {
+        tracing::warn!(why, "a source stays paused; run `syncline source resume`");
+    }
     let stage = Arc::try_unwrap(stage).expect("nothing else of the demo runs any more");
     Ok((stage, books))
 }

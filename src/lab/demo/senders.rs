@@ -143,6 +143,22 @@ impl DemoStage {
         self.post_until_answered("/v1/events", &headers, &body.to_string(), id).await
     }
 
+    /// Gives every polled source a command, `poll.pause` or `poll.resume`. It is no business, so it is not counted among the messages.
+    pub(super) async fn command_polls(&self, command: &str) -> Result<(), StallError> {
+        let operate = self.operate().await.expect("the node lives at the end");
+        let sources = operate.sources().await.map_err(|refusal| StallError(refusal.to_string()))?;
+        for source in sources.items.iter().filter(|source| source.poll.is_some()) {
+            let (entity, id) = (format!("poll/{}", source.name), format!("{command}-{}", source.name));
+            let body = json!({"entity": entity, "command": command, "data": {}}).to_string();
+            let mut headers = HeaderMap::new();
+            headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+            headers.insert("idempotency-key", id.parse().expect("names of sources are plain"));
+            let sent = || self.senders.post("/v1/commands", &headers, &body);
+            self.retry_until(&id, sent, |status| matches!(status, 200..300)).await?;
+        }
+        Ok(())
+    }
+
     /// Posts until the node gives a final answer. Returns true if it accepted the message. Rejected ones are in the journal too.
     pub(super) async fn post_until_answered(
         &self,
