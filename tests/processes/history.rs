@@ -22,6 +22,9 @@ const EVERY: Duration = Duration::from_millis(100);
 /// The pause before a request is retried.
 const PAUSE: Duration = Duration::from_millis(20);
 
+/// After a request has entered the intake, other nodes keep later ones behind it only from this time on (docs/intake.md, "Order").
+const BACKLOG_KNOWN_AFTER: Duration = Duration::from_secs(1);
+
 /// The CRM's messages about an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum OrderMessage {
@@ -126,15 +129,21 @@ impl Client {
         (status, text)
     }
 
-    async fn send_until_acked(&self, order: &Opportunity, what: OrderMessage) {
-        while !matches!(self.send(order, what).await, Some(200 | 202)) {
+    async fn send_until_acked(&self, order: &Opportunity, what: OrderMessage) -> u16 {
+        loop {
+            if let Some(status @ (200 | 202)) = self.send(order, what).await {
+                return status;
+            }
             tokio::time::sleep(PAUSE).await;
         }
     }
 
     /// Confirms an order, amends it, and confirms it again as a duplicate. Every message is retried until it is acknowledged.
     pub(crate) async fn send_order(&self, order: &Opportunity) {
-        for what in [OrderMessage::Confirmed, OrderMessage::Amended, OrderMessage::Confirmed] {
+        if self.send_until_acked(order, OrderMessage::Confirmed).await == 202 {
+            tokio::time::sleep(BACKLOG_KNOWN_AFTER).await;
+        }
+        for what in [OrderMessage::Amended, OrderMessage::Confirmed] {
             self.send_until_acked(order, what).await;
         }
     }

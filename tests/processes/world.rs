@@ -256,7 +256,7 @@ pub(crate) async fn assert_consistent_end(
         let asked: Vec<_> = history.iter().filter(|asked| asked.order == number).cloned().collect();
         let page = world.wait_for_answer(&format!("/v1/entities/order/{number}/timeline?limit=1000")).await;
         let found = [checker::check_journal(&lines, &asked), checker::check_timeline(&lines, &page)].concat();
-        wrong.extend(found.into_iter().map(|wrong| format!("{number}: {wrong}")));
+        wrong.extend(found.into_iter().map(|wrong| format!("{number}: {wrong}\n  requests: {asked:?}")));
     }
     assert!(wrong.is_empty(), "seed {seed}:\n{}\n{}", wrong.join("\n"), world.log_tails());
 }
