@@ -154,7 +154,10 @@ impl DemoStage {
             headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
             headers.insert("idempotency-key", id.parse().expect("names of sources are plain"));
             let sent = || self.senders.post("/v1/commands", &headers, &body);
-            self.retry_until(&id, sent, |status| matches!(status, 200..300)).await?;
+            let status = self.retry_until(&id, sent, is_final_answer).await?;
+            if !matches!(status, 200..300) {
+                return Err(StallError(format!("{id} is answered with {status}")));
+            }
         }
         Ok(())
     }
@@ -168,7 +171,7 @@ impl DemoStage {
         id: &str,
     ) -> Result<bool, StallError> {
         let sent = || self.senders.post(path, headers, body);
-        let status = self.retry_until(id, sent, |status| !matches!(status, 429 | 500..)).await?;
+        let status = self.retry_until(id, sent, is_final_answer).await?;
         match status {
             200..300 | 409 => self.senders.record_ack(id),
             status => return Err(StallError(format!("{path} {id} is answered with {status}"))),
@@ -205,7 +208,7 @@ impl DemoStage {
             let (forged, text) = (format!("forged_{number}"), Bytes::from(body.to_string()));
             let sent =
                 || async { self.senders.stranger.send_bytes("webshop", text.clone(), &forged).await.ok() };
-            let answer = self.retry_until(&forged, sent, |status| !matches!(status, 429 | 500..)).await;
+            let answer = self.retry_until(&forged, sent, is_final_answer).await;
             if answer == Ok(401) {
                 self.senders.refused.fetch_add(1, Ordering::Relaxed);
             }
@@ -215,4 +218,9 @@ impl DemoStage {
             }
         }
     }
+}
+
+/// Only a full or failing node may answer the same request differently later.
+fn is_final_answer(status: u16) -> bool {
+    !matches!(status, 429 | 500..)
 }
