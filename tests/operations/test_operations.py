@@ -5,7 +5,6 @@ SEEDS=1-50 python3 -m tests.operations.test_operations
 """
 
 import json
-import os
 import random
 import signal
 import time
@@ -13,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.kit.node import wait_until
+from tests.runner.seeds import list_seeds
 
 from .site import Site, make_key
 
@@ -169,26 +169,13 @@ class Operations(unittest.TestCase):
         site.stop()
 
     def test_any_order_of_operations_keeps_books_erasures_rights_and_evidence(self):
-        first, _, last = os.environ.get("SEEDS", "3-5").partition("-")
-        for seed in range(int(first), int(last or first) + 1):
+        for seed in list_seeds():
             operations = random.Random(seed).choices(OPERATIONS, k=STEPS)
             with self.subTest(seed=seed, operations=operations), Site("redis" if seed % 2 else "embedded") as site:
                 site.open()
                 story = Story(site, seed)
                 story.play(operations)
                 self.check(story)
-
-    def test_a_statement_says_what_became_of_each_line_also_the_second_time(self):
-        with Site("embedded") as site:
-            site.open()
-            site.send(site.place_order(0, "Acme GmbH", is_paid=False))
-            invoice = wait_until(lambda: site.ask("entities/order/webshop-0")["fields"].get("invoice"))
-            day = time.strftime("%d.%m.%y")
-            rows = [f"1,{day},238.00,EUR,Acme GmbH,{invoice},COMPLETED", f"2,{day},9.00,EUR,Acme GmbH,{invoice},REVERTED"]
-            rows.append(f"3,{day},#REF!,EUR,Acme GmbH,{invoice},COMPLETED")
-            (site.folder / "bank.csv").write_text("\n".join(["id,date,amount,currency,name,text,State", *rows]))
-            first, again = (site.report("statement import bank.csv", codes=(1,)) for _ in range(2))
-            self.assertEqual([(one["booked"], one["known"], one["refused"]) for one in (first, again)], [(1, 0, 1), (0, 1, 1)])
 
 
 if __name__ == "__main__":

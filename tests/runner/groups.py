@@ -23,6 +23,8 @@ class Group:
     is_serial: bool = False
     repeats_usual: bool = False
     also_marked: tuple[str, ...] = ()
+    # A command that runs once for each of SEEDS, with a time limit and a log of its own.
+    for_each_seed: str = ""
 
 
 NEW_SEED = dict.fromkeys(["KILL_SEED", "SIGN_IN_SEED", "CLUSTER_SEED", "PARTITION_SEED"], "{seed}")
@@ -155,7 +157,8 @@ GROUPS = {
         "operations in any order, on the packages; SEEDS=1-50",
         8,
         ("redis",),
-        {"operations": f"{UNITTEST} tests/operations --top-level-directory ."},
+        {"statement": "python3 -m unittest tests/operations/test_statement.py"},
+        for_each_seed="python3 -m unittest tests/operations/test_operations.py",
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.

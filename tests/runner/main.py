@@ -27,6 +27,7 @@ from dataclasses import replace
 from . import ROOT, TARGET, changes, rust
 from .groups import GROUPS, USUAL_COMMANDS, Group
 from .jobs import REPORTS, Job, Tally, run_jobs
+from .seeds import list_seeds
 
 PROGRAMS_AT_ONCE = 2
 
@@ -88,6 +89,8 @@ def run_group(name: str, group: Group, programs: Sequence[rust.Program], seed: s
         if names:
             jobs.append(program.make_job("--include-ignored", "--exact", *names, threads=1 if group.is_serial else rust.THREADS))
     jobs += make_jobs(group.commands)
+    if group.for_each_seed:
+        jobs += [Job(f"SEEDS={one}", shlex.split(group.for_each_seed), environment={"SEEDS": str(one)}) for one in list_seeds()]
     if not jobs:
         return Tally(failed=[f"{name}: the group has no test"])
     variables = {key: os.environ.get(key, value.format(seed=seed)) for key, value in group.environment.items()}

@@ -47,7 +47,8 @@ class Reach(unittest.TestCase):
         )
 
     def test_every_python_test_file_is_run(self):
-        commands = " ".join([*USUAL_COMMANDS.values(), *(line for group in GROUPS.values() for line in group.commands.values())])
+        of_groups = [line for group in GROUPS.values() for line in (*group.commands.values(), group.for_each_seed)]
+        commands = " ".join([*USUAL_COMMANDS.values(), *of_groups])
         scripts = [(ROOT / script).read_text() for script in re.findall(r"\bscripts/[\w-]+", commands)]
         code = re.sub(r"(?m)^\s*(#|//).*", "", "\n".join([commands, *scripts, RUST[ROOT / "tests/privacy.rs"]]))
         named = {ROOT / path for path in re.findall(r"tests/[\w/.]+", code)}
