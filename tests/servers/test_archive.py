@@ -11,6 +11,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 # They have no type annotations.
 kit: Any = importlib.import_module("kit")
 buckets: Any = importlib.import_module("systems.buckets")
@@ -34,6 +36,11 @@ ENV = {"SCANS": "mailroom:only-the-tests-know-it"}
 def write_config(folder: Path, more: dict[str, object] | None = None) -> Any:
     order = (kit.ROOT / "benches/archive/processes/order.yaml").read_text()
     return kit.write_integration(folder, {"processes/order.yaml": order, "sources/scans.yaml": SCANS, **(more or {})})
+
+
+def write_config_for_bucket(folder: Path, s3: Any) -> Any:
+    connector = {"connector": "archive", "owner": kit.OWNER, "base_url": f"{s3.address(s3.port)}/years", "auth": s3.auth}
+    return write_config(folder, {"connectors/archive.yaml": connector})
 
 
 def send(node: Any, numbers: range, kind: str = "order.invoiced") -> None:
@@ -176,8 +183,7 @@ def test_a_cluster_archives_in_a_bucket(folder: Path) -> None:
     key = folder / "key.pem"
     kit.run("openssl", "genpkey", "-algorithm", "ed25519", "-out", key)
     with buckets.Moto(kit.make_folder(folder / "s3")) as s3:
-        connector = {"connector": "archive", "owner": kit.OWNER, "base_url": f"{s3.address(s3.port)}/years", "auth": s3.auth}
-        config = write_config(folder, {"connectors/archive.yaml": connector})
+        config = write_config_for_bucket(folder, s3)
         settings = {**SOON, "archive.every": "1s", "archive.connector": "archive", "audit.key": f"file:{key}"}
         with kit.Cluster(folder, config, ENV | s3.env, settings) as cluster:
             a, b = cluster.a.start(), cluster.b.start()
@@ -198,11 +204,14 @@ def test_a_cluster_archives_in_a_bucket(folder: Path) -> None:
 
 
 def test_every_write_to_a_bucket_has_the_checksum_that_a_locked_one_demands(folder: Path) -> None:
+    """S3's refusal asks for `Content-MD5` or an `x-amz-checksum-` header: https://github.com/apache/arrow-rs/issues/3725
+
+    The requests are read, because MinIO's lock demands no checksum, and moto's does not know that header.
+    """
     s3, recording = buckets.Moto(kit.make_folder(folder / "s3")), folder / "requests.jsonl"
     s3.server.env |= {"MOTO_ENABLE_RECORDING": "1", "MOTO_RECORDER_FILEPATH": str(recording)}
     with s3:
-        connector = {"connector": "archive", "owner": kit.OWNER, "base_url": f"{s3.address(s3.port)}/years", "auth": s3.auth}
-        config = write_config(folder, {"connectors/archive.yaml": connector})
+        config = write_config_for_bucket(folder, s3)
         node = kit.Node(folder, config, ENV | s3.env, {**SOON, "archive.connector": "archive"}).start()
         send(node, range(3))
         node.wait_for(lambda: count(node) == 3, "the archive")
@@ -213,3 +222,26 @@ def test_every_write_to_a_bucket_has_the_checksum_that_a_locked_one_demands(fold
         for write in writes:
             digest = hashlib.sha256(base64.b64decode(write["body"])).digest()
             assert write["headers"].get("X-Amz-Checksum-Sha256") == base64.b64encode(digest).decode(), write["url"]
+
+
+def test_the_archive_grows_and_verifies_in_a_bucket_under_compliance_lock(folder: Path) -> None:
+    class Locked(buckets.Minio):
+        def prepare(self) -> None:
+            lock = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}}
+            self.client.create_bucket(Bucket=buckets.BUCKET, ObjectLockEnabledForBucket=True)
+            self.client.put_object_lock_configuration(Bucket=buckets.BUCKET, ObjectLockConfiguration=lock)
+
+    with Locked(kit.make_folder(folder / "s3")) as s3:
+        node = kit.Node(folder, write_config_for_bucket(folder, s3), ENV | s3.env, {**SOON, "archive.connector": "archive"})
+        for total in (10, 20):
+            send(node.start(), range(total - 10, total))
+            node.wait_for(lambda: count(node) == 10, "the archive")
+            check_orders(node, total)
+            node.stop()
+        assert json.loads(run_offline(node, "verify-archive", "--json").stdout)["entities"] == 20
+        # A locked bucket does not refuse a change or a deletion: it adds a version or a marker.
+        found = s3.client.list_object_versions(Bucket=buckets.BUCKET)
+        assert all(one["IsLatest"] for one in found["Versions"]) and "DeleteMarkers" not in found
+        for one in found["Versions"]:
+            with pytest.raises(s3.client.exceptions.ClientError, match="WORM"):
+                s3.client.delete_object(Bucket=buckets.BUCKET, Key=one["Key"], VersionId=one["VersionId"])
