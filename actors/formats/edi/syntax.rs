@@ -137,6 +137,11 @@ impl<'t> EdiSegment<'t> {
     }
 }
 
+/// Returns true for either character of a line break.
+pub(super) fn is_break(char: char) -> bool {
+    matches!(char, '\r' | '\n')
+}
+
 /// Returns the part of `text` with this number, from 0. O(bytes).
 fn find_part(text: &str, separator: char, release: Option<char>, number: usize) -> Option<&str> {
     let (mut begin, mut left, mut is_released) = (0, number, false);
@@ -214,6 +219,10 @@ impl<'t> SegmentScanner<'t> {
             }),
         };
         match found {
+            Some(separators) if self.has_misplaced_break(separators) => Err(self.error(
+                self.text.len() - rest.len(),
+                "its header has a line break in place of a separator; let the sender send it again",
+            )),
             Some(separators) if separators.are_usable() => {
                 self.separators = separators;
                 self.skip_blanks();
@@ -228,6 +237,12 @@ impl<'t> SegmentScanner<'t> {
                 ))
             }
         }
+    }
+
+    /// Only the terminator can be a line break. Any other is taken for wrapping, and the kept copy would be read with other separators.
+    fn has_misplaced_break(&self, separators: Separators) -> bool {
+        let in_advice = self.advice.chars().rev().skip(1);
+        separators.all().filter(|sign| *sign != separators.segment).chain(in_advice).any(is_break)
     }
 
     /// Returns the next segment; `None` at the end.

@@ -8,6 +8,7 @@ use super::*;
 
 mod amounts;
 mod qualifiers;
+mod separators;
 
 static ORDER: LazyLock<&str> = LazyLock::new(|| read_example("850.edi"));
 static ORDERS: LazyLock<&str> = LazyLock::new(|| read_example("orders.edi"));

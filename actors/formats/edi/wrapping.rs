@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::EdiStandard;
-use super::syntax::{ISA_ELEMENTS, Separators, read_isa, read_una};
+use super::syntax::{ISA_ELEMENTS, Separators, is_break, read_isa, read_una};
 
 /// The characters of `UNA:+.? ` before the terminator that it names.
 const UNA_CHARS: usize = 8;
@@ -19,10 +19,6 @@ pub(super) fn unwrap_lines(text: &str, standard: EdiStandard) -> Cow<'_, str> {
         rest = copy_interchange(rest, separators, &mut plain);
     }
     Cow::Owned(plain + rest)
-}
-
-fn is_break(char: char) -> bool {
-    matches!(char, '\r' | '\n')
 }
 
 fn is_blank(char: char) -> bool {
