@@ -79,7 +79,7 @@ pub(super) struct MigrationReport {
     applied: bool,
     /// Running instances that were checked.
     seen: u64,
-    /// Instances on another version.
+    /// Instances that are on another version, or have ended since they were listed.
     elsewhere: u64,
     /// Moved instances, by old and new state.
     moved: BTreeMap<String, u64>,
@@ -189,12 +189,10 @@ impl MigrationInput<'_> {
     async fn migrate_one(&self, id: &str, report: &mut MigrationReport) -> Result<(), CliError> {
         let key = id.split_once('/').map_or(id, |(_, key)| key);
         for again in 0.. {
-            let path = ["v1", "entities", &self.plan.process.value, key];
-            let entity: EntityInfo = self.client.get(&path, &[]).await?;
-            if entity.ending.is_some() || entity.version != self.plan.from.value {
+            let Some(entity) = self.read_if_on_old_version(key).await? else {
                 report.elsewhere += 1;
                 return Ok(());
-            }
+            };
             let migration = match self.plan.build_migration(
                 &to_instance(&entity, key)?,
                 &self.new,
@@ -228,13 +226,24 @@ impl MigrationInput<'_> {
                     if why.message.contains("it has moved on") && again < AGAIN_MAX => {}
                 Err(CliError::Failed(why) | CliError::Input(why)) => {
                     let why = why.message.trim_start_matches("The entity rejected it: ");
-                    report.add_staying(&format!("{}: {why}", entity.status), id);
+                    // Since it was read, it may have ended, or another run may have moved it.
+                    match self.read_if_on_old_version(key).await? {
+                        Some(_) => report.add_staying(&format!("{}: {why}", entity.status), id),
+                        None => report.elsewhere += 1,
+                    }
                     return Ok(());
                 }
                 Err(other) => return Err(other),
             }
         }
         Ok(())
+    }
+
+    /// Returns `None` if the instance has ended or is on another version.
+    async fn read_if_on_old_version(&self, key: &str) -> Result<Option<EntityInfo>, CliError> {
+        let path = ["v1", "entities", &self.plan.process.value, key];
+        let entity: EntityInfo = self.client.get(&path, &[]).await?;
+        Ok((entity.ending.is_none() && entity.version == self.plan.from.value).then_some(entity))
     }
 
     async fn request_migration(
@@ -288,7 +297,9 @@ impl MigrationReport {
 
 pub(super) fn render_report(report: &MigrationReport, out: Printer) -> String {
     let MigrationReport { process, from, to, seen, elsewhere, .. } = report;
-    let title = format!("{process} {from} → {to}: {seen} running, {elsewhere} of them on other versions");
+    let title = format!(
+        "{process} {from} → {to}: {seen} running, {elsewhere} of them on other versions or just ended"
+    );
     let mut text = out.paint(Style::Bold, &title);
     if !report.moved.is_empty() {
         let verb = if report.applied { "moved" } else { "would move" };

@@ -157,7 +157,7 @@ GROUPS = {
         "operations in any order, on the packages; SEEDS=1-50",
         8,
         ("redis",),
-        {"statement": "python3 -m unittest tests/operations/test_statement.py"},
+        {name: f"python3 -m unittest tests/operations/test_{name}.py" for name in ("statement", "migration")},
         for_each_seed="python3 -m unittest tests/operations/test_operations.py",
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
