@@ -23,10 +23,18 @@ class Site(Scenario):
         return json.loads(self.node.run_program("sync", command, kind, *options, "-o", "json"))
 
     def poll(self, kind="customers"):
+        """Polls twice, because a new record waits for a later poll of the other system."""
         for _ in range(2):
             for system in ("odoo", "tryton"):
                 self.node.run_program("source", "poll", f"{system}_{kind}")
             self.wait_until_idle()
+        self.node.wait_for(self.is_matched, "new records to be matched")
+        self.wait_until_idle()
+
+    def is_matched(self):
+        """A new record first waits for its match. The node looks idle then: it makes no call, and lists no such record."""
+        links = self.node.request("GET", "/v1/entities/xref?limit=500").body["items"]
+        return all(one["status"] != "matching" for one in links)
 
     def add_partner(self, name, street=False, postal_code=False, city=False, **values):
         place = {"street": street, "zip": postal_code, "city": city, "country_id": self.odoo_country if city else False}
