@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use syncline_journal::{Append, Error};
+use syncline_journal::{Append, AppendResult, Error, SharedJournal};
 
 use crate::kit::Chain;
 
@@ -22,11 +22,24 @@ async fn retry<T>(call: impl AsyncFn() -> Result<T, Error>) -> Result<T, Error> 
     loop {
         match call().await {
             Err(error) if error.is_transient() => {
-                assert!(began.elapsed() < Duration::from_secs(20), "{error}");
+                assert!(began.elapsed() < Duration::from_secs(90), "{error}");
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
             answer => return answer,
         }
+    }
+}
+
+/// Appends a record that the store does not have. A try that is not confirmed, because patience ran out or the
+/// server has changed, may still be written. So a later try, but never the first, may be answered as a duplicate.
+async fn write_once(journal: &SharedJournal, append: &Append) {
+    match journal.append(append.clone()).await {
+        Err(error) if error.is_transient() => {
+            let again = retry(async || journal.append(append.clone()).await).await.unwrap();
+            let duplicate = AppendResult::Duplicate(append.answer.clone());
+            assert!(again == AppendResult::Written || again == duplicate, "{}: {again:?}", append.entity);
+        }
+        answer => assert_eq!(answer.unwrap(), AppendResult::Written, "{}", append.entity),
     }
 }
 

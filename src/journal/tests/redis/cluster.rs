@@ -4,9 +4,10 @@ use std::process::Command;
 use std::time::Duration;
 
 use syncline_journal::redis::{Redis, RedisOptions};
-use syncline_journal::{AppendResult, ExceptionFilter, SharedJournal};
+use syncline_journal::{ExceptionFilter, SharedJournal};
 use syncline_model::decision::ExceptionClass;
 
+use super::{retry, write_once};
 use crate::kit::{Chain, at, emit_effect, open_exception, take_all, timer};
 use crate::server::{Server, three_masters, three_masters_with_replicas};
 
@@ -61,15 +62,7 @@ async fn slots_that_move_are_followed() {
         .unwrap();
     assert!(moved.status.success(), "{}", String::from_utf8_lossy(&moved.stdout));
     for chain in &mut chains {
-        let append = chain.next("m2", 2, vec![]);
-        let appended = loop {
-            match journal.append(append.clone()).await {
-                // A shard that has moved is checked before it is trusted.
-                Err(error) if error.is_transient() => tokio::time::sleep(Duration::from_millis(20)).await,
-                answer => break answer.unwrap(),
-            }
-        };
-        assert_eq!(appended, AppendResult::Written);
+        write_once(&journal, &chain.next("m2", 2, vec![])).await;
         assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 2);
     }
 }
@@ -106,33 +99,10 @@ async fn an_append_is_whole_or_absent_whichever_key_of_its_slot_has_moved() {
         for server in [to].into_iter().chain(&servers) {
             server.say(&["CLUSTER", "SETSLOT", &slot, "NODE", &id(to)]);
         }
-        let records = async || until_answered(async || journal.records(&chain.entity, 1, 9).await).await;
+        let records = async || retry(async || journal.records(&chain.entity, 1, 9).await).await.unwrap();
         assert_eq!(records().await, std::slice::from_ref(&first.frame), "{moved}");
         write_once(&journal, &second).await;
         assert_eq!(records().await, [first.frame, second.frame], "{moved}");
-    }
-}
-
-/// Appends a record that the store does not have. A try that runs out of patience may still be written, so only
-/// a later one may be answered as a duplicate.
-async fn write_once(journal: &SharedJournal, append: &syncline_journal::Append) {
-    match journal.append(append.clone()).await {
-        Err(error) if error.is_transient() => {
-            let again = until_answered(async || journal.append(append.clone()).await).await;
-            let duplicate = AppendResult::Duplicate(append.answer.clone());
-            assert!(again == AppendResult::Written || again == duplicate, "{again:?}");
-        }
-        answer => assert_eq!(answer.unwrap(), AppendResult::Written),
-    }
-}
-
-/// Repeats a call while the store checks a shard that has moved.
-async fn until_answered<T>(call: impl AsyncFn() -> Result<T, syncline_journal::Error>) -> T {
-    loop {
-        match call().await {
-            Err(error) if error.is_transient() => tokio::time::sleep(Duration::from_millis(20)).await,
-            answer => return answer.unwrap(),
-        }
     }
 }
 
@@ -170,17 +140,9 @@ async fn replicated_writes_survive_the_loss_of_the_master() {
     let each_second = (looks() - before) / 2;
     assert!(each_second < 200, "it is looked at {each_second} times a second");
     servers[0].restart();
+    // Writes wait until the former master is a synchronized replica and the acknowledged ones are checked.
     for chain in &mut chains {
-        let append = chain.next("m2", 2, vec![]);
-        let appended = loop {
-            match journal.append(append.clone()).await {
-                // Retry until the former master is a synchronized replica and the acknowledged writes have
-                // been checked.
-                Err(error) if error.is_transient() => tokio::time::sleep(Duration::from_millis(20)).await,
-                answer => break answer.unwrap(),
-            }
-        };
-        assert_eq!(appended, AppendResult::Written);
+        write_once(&journal, &chain.next("m2", 2, vec![])).await;
         assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 2, "{}", chain.entity);
     }
     assert!(many.await.unwrap().is_ok(), "what waited was answered");
