@@ -19,6 +19,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::MutexGuard;
 use syncline_model::id::{Epoch, ShardId};
@@ -123,6 +124,27 @@ pub enum ResendResult {
     There,
     /// The append does not follow the stored records: there is a gap, or another record in its place.
     Misfit(String),
+}
+
+/// Looks for record `seq`, whose message the store knows. That alone proves nothing: the sender may have repeated the message to a node
+/// that knew nothing of the lost record.
+///
+/// `read_from` returns the entity's first stored record from a number on. `has_reached` is that of [`RecoverableStore`].
+pub async fn find_record<F: Future<Output = Result<Option<Bytes>, Error>>>(
+    seq: u64,
+    frame: &[u8],
+    read_from: impl Fn(u64) -> F,
+    has_reached: impl Future<Output = Result<bool, Error>>,
+) -> Result<ResendResult, Error> {
+    // A record that retention has removed cannot be compared, and counts as found.
+    let is_there = match read_from(seq).await? {
+        Some(first) => first == frame || read_from(seq + 1).await? == Some(first),
+        None => has_reached.await?,
+    };
+    if is_there {
+        return Ok(ResendResult::There);
+    }
+    Ok(ResendResult::Misfit(format!("record {seq} is gone, and its message has another record")))
 }
 
 /// A handle to a shared store, as recovery needs it. Its calls reach the store even if the shard is in doubt.

@@ -11,7 +11,7 @@ use super::functions::FunctionCall;
 use super::reply::{self, ScriptReply};
 use super::shared::lock;
 use super::{Redis, request};
-use crate::recovery::{RecoverableStore, ResendResult, Tail};
+use crate::recovery::{self, RecoverableStore, ResendResult, Tail};
 use crate::rows::StoredHead;
 use crate::{EntityStore as _, Error, Grant, ShardOwnership};
 
@@ -72,7 +72,18 @@ impl RecoverableStore for Redis {
         let call = Arc::new(FunctionCall::clone(append).with_epoch(epoch.0));
         match reply::read_reply("append", shard, epoch, self.write_in_doubt(shard, call).await?)? {
             ScriptReply::Done(None) => Ok(ResendResult::Written),
-            ScriptReply::Done(Some(_)) | ScriptReply::Known(_) => Ok(ResendResult::There),
+            ScriptReply::Done(Some(_)) => Ok(ResendResult::There),
+            ScriptReply::Known(_) => {
+                let (entity, written) = request::read_position(append)?;
+                let read_from = |seq: u64| async move {
+                    let from = seq.to_string();
+                    let first =
+                        self.call_reading(shard, "records", &[entity, from.as_bytes(), b"1"]).await?.pop();
+                    first.map(|frame| reply::read_frame("records", frame)).transpose()
+                };
+                let frame = request::read_sent_frame(append);
+                recovery::find_record(written.seq, frame, read_from, self.has_reached(shard, append)).await
+            }
             ScriptReply::Archived(stub) => {
                 let (stub, (_, written)) = (StoredHead::read(&stub)?, request::read_position(append)?);
                 if stub.seq > written.seq || stub.hash == written.hash {

@@ -65,6 +65,11 @@ pub(super) fn read_position(call: &FunctionCall) -> Result<(&[u8], StoredHead), 
     Ok((call.read_argument(entity), StoredHead::read(call.read_argument(head))?))
 }
 
+/// Returns the record in a call of `append`.
+pub(super) fn read_sent_frame(call: &FunctionCall) -> &[u8] {
+    call.read_argument(4)
+}
+
 fn push_rows(call: &mut FunctionCall, append: &Append) -> Result<(), Error> {
     let rows = &append.rows;
     push_effects(call, &rows.settled);

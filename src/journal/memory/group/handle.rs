@@ -282,14 +282,21 @@ impl RecoverableStore for GroupHandle {
         epoch: Epoch,
         append: &Append,
     ) -> Result<ResendResult, Error> {
-        let (by, append) = (self.identify()?, Append { epoch, ..append.clone() });
+        let (by, again) = (self.identify()?, Append { epoch, ..append.clone() });
         let hash = append.hash;
         let before = self.position(&append.entity).await?;
-        let landed = self.call("append", move |group| Self::write_append(group, append, &by, true)).await?;
+        let landed = self.call("append", move |group| Self::write_append(group, again, &by, true)).await?;
         match landed {
             Ok(AppendResult::Written) if before.1 == hash => Ok(ResendResult::There),
             Ok(AppendResult::Written) => Ok(ResendResult::Written),
-            Ok(AppendResult::Duplicate(_)) => Ok(ResendResult::There),
+            Ok(AppendResult::Duplicate(_)) => {
+                let read_from = |seq| {
+                    let entity = append.entity.clone();
+                    self.read("records", move |server| server.store.records(&entity, seq, 1).pop())
+                };
+                recovery::find_record(append.seq, &append.frame, read_from, self.has_reached(shard, append))
+                    .await
+            }
             Err(error @ (Error::Fenced { .. } | Error::Suspect { .. })) => Err(error),
             Err(error) => Ok(ResendResult::Misfit(format!("{shard}: {error}"))),
         }

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use syncline_journal::redis::{DurabilityTier, Redis, RedisOptions};
-use syncline_journal::{AppendResult, Error, Grant, SharedJournal};
+use syncline_journal::{AppendResult, EntitySnapshot, Error, Grant, SharedJournal};
 use syncline_model::id::{Epoch, NodeId, ShardId};
 
-use super::retry;
+use super::{retry, write_once};
 use crate::kit::{Chain, take_all};
 use crate::server::{Server, pair};
 
@@ -29,11 +29,10 @@ async fn answer(journal: &SharedJournal, chain: &Chain) -> Result<AppendResult, 
     retry(async || journal.append(chain.next("after", 9, vec![])).await).await
 }
 
-/// Appends a second record. A try that is not confirmed, because the server has changed, may have written it already.
-async fn assert_written_once(journal: &SharedJournal, chain: &Chain) {
-    let said = answer(journal, chain).await.unwrap();
-    assert!(matches!(said, AppendResult::Written | AppendResult::Duplicate(_)), "{said:?}");
-    assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 2);
+/// Appends one more record, and checks that the store then has it and all earlier ones.
+async fn assert_written_once(journal: &SharedJournal, chain: &Chain, records: usize) {
+    write_once(journal, &chain.next("after", 9, vec![])).await;
+    assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), records, "{}", chain.entity);
 }
 
 #[tokio::test]
@@ -57,9 +56,7 @@ async fn the_tail_that_a_promoted_replica_lacks_is_written_again() {
     }
     promote(&mut primary, &replica);
     for chain in &chains {
-        let said = answer(&journal, chain).await;
-        assert_eq!(said.unwrap(), AppendResult::Written, "{}", chain.entity);
-        assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 5, "{}", chain.entity);
+        assert_written_once(&journal, chain, 5).await;
     }
 }
 
@@ -120,7 +117,7 @@ async fn a_loss_that_is_older_than_the_tail_makes_the_shard_suspect() {
         matches!(&said, Err(Error::Suspect { why, .. }) if why.contains("gone back further")),
         "{said:?}"
     );
-    assert_eq!(answer(&journal, &kept).await.unwrap(), AppendResult::Written);
+    assert_written_once(&journal, &kept, 3).await;
 }
 
 #[tokio::test]
@@ -147,7 +144,7 @@ async fn no_node_uses_either_of_two_primaries() {
     tokio::time::timeout(Duration::from_secs(20), stopped).await.unwrap();
     assert!(journal.append(chain.next("m2", 2, vec![])).await.unwrap_err().is_transient());
     primary.follow(&replica);
-    assert_written_once(&journal, &chain).await;
+    assert_written_once(&journal, &chain, 2).await;
     // Two addresses of one server are one primary.
     let urls = vec![replica.url(), replica.url().replace("127.0.0.1", "localhost")];
     Redis::open(RedisOptions { urls, ..replica.options() }).await.unwrap();
@@ -181,7 +178,7 @@ async fn a_planned_switchover_behind_one_address_is_followed() {
     primary.until("INFO", |info| info.contains("role:slave") && info.contains("no-failover"));
     target.send_replace(replica.port);
     for chain in &chains {
-        assert_written_once(&journal, chain).await;
+        assert_written_once(&journal, chain, 2).await;
     }
 }
 
@@ -208,8 +205,7 @@ async fn an_epoch_that_a_promoted_replica_lacks_is_replaced_by_a_higher_one() {
     let again = journal.acquire(&[shard], &NodeId("n1".into())).await.unwrap()[0];
     assert!(again.epoch > current);
     chain.epoch = again.epoch;
-    assert_eq!(answer(&journal, &chain).await.unwrap(), AppendResult::Written);
-    assert_eq!(journal.load(&chain.entity).await.unwrap().tail.len(), 3, "no record is lost");
+    assert_written_once(&journal, &chain, 3).await;
 }
 
 #[tokio::test]
@@ -233,7 +229,7 @@ async fn a_wiped_store_accepts_no_writes_until_a_person_accepts_the_loss() {
     let suspect = journal.holdings().await.unwrap()[usize::from(shard.0)].suspect.clone();
     assert_eq!(suspect, Some(why));
     journal.accept_data_loss(shard).await.unwrap();
-    assert_eq!(answer(&journal, &fresh).await.unwrap(), AppendResult::Written);
+    assert_written_once(&journal, &fresh, 1).await;
 }
 
 /// The server process stays the same, so only its answers reveal that the data is gone.
@@ -376,9 +372,8 @@ async fn writes_acknowledged_just_before_a_release_are_written_again_by_the_form
     }
 }
 
-#[tokio::test]
-#[ignore = "full: cluster"]
-async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
+/// Loses the record of the message `m2` in a promotion. The next holder writes `instead`, before the former one notices.
+async fn assert_fork_is_noticed(instead: &[&str]) {
     let (mut primary, replica) = pair();
     let first: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
     let mut chain = Chain::new("order/a");
@@ -395,7 +390,9 @@ async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
     // from what is stored.
     let second = other(&replica, &replica).await;
     fork.epoch = take(&second, shard, "n2").await;
-    fork.write(&second, "other", 3, vec![]).await;
+    for message in instead {
+        fork.write(&second, message, 3, vec![]).await;
+    }
     primary.kill();
     let began = tokio::time::Instant::now();
     let why = loop {
@@ -410,4 +407,36 @@ async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     };
     assert!(why.contains("does not fit any more"), "{why}");
+}
+
+#[tokio::test]
+#[ignore = "full: cluster"]
+async fn a_former_holders_tail_that_no_longer_fits_makes_the_shard_suspect() {
+    assert_fork_is_noticed(&["other"]).await;
+}
+
+#[tokio::test]
+#[ignore = "full: redis"]
+async fn a_replaced_record_is_noticed_though_its_message_came_again() {
+    // In the first case, the calls of `other` get the idempotency keys that those of the lost record have used.
+    assert_fork_is_noticed(&["other", "m2"]).await;
+    assert_fork_is_noticed(&["m2"]).await;
+}
+
+#[tokio::test]
+#[ignore = "full: redis"]
+async fn a_trimmed_record_is_not_taken_for_a_replaced_one() {
+    let (mut primary, replica) = pair();
+    let journal: SharedJournal = Redis::open(options(&primary, &replica)).await.unwrap();
+    take_all(&*journal).await;
+    let mut chain = Chain::new("order/a");
+    for message in ["m1", "m2", "m3", "m4"] {
+        chain.write(&journal, message, 1, vec![]).await;
+    }
+    let snapshot = EntitySnapshot { seq: chain.seq, hash: chain.hash, frame: "s".into() };
+    journal.save_snapshot(chain.epoch, &chain.entity, snapshot).await.unwrap();
+    assert_eq!(journal.trim(chain.epoch, &chain.entity, 2).await.unwrap(), 2);
+    primary.until_replicated(&replica);
+    promote(&mut primary, &replica);
+    assert_written_once(&journal, &chain, 1).await;
 }

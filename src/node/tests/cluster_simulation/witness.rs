@@ -91,10 +91,8 @@ impl StoreObserver for Notary {
         let Some(ground) = self.0.upgrade() else { return };
         let checked = ground.book().note_grant(grant.shard, grant.epoch);
         ground.check(checked);
-        if ground.receipts().has_intake {
-            // These runs cut a holder off right after a promotion. Once its shard is taken over, it owes an alarm instead of the records.
-            ground.losses().owed.retain(|(entity, _)| entity.shard() != grant.shard);
-        }
+        // The next holder cannot know of lost records, and may write first. Their node then owes an alarm instead.
+        ground.losses().owed.retain(|(entity, _)| entity.shard() != grant.shard);
         let before = ground.losses().granted.insert((grant.shard, grant.epoch), (node.clone(), boot));
         if let Some(before) = before.filter(|before| *before != (node.clone(), boot)) {
             ground.count("epoch given twice, the first was lost");
