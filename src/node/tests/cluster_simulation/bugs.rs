@@ -55,8 +55,7 @@ pub(crate) enum Bug {
 
 impl Bug {
     /// Bugs that the first seeds find. Each of the others has a test in `rare.rs`.
-    pub(crate) const FOUND_BY_SEEDS: [Self; 7] = [
-        Self::NoEpochCheck,
+    pub(crate) const FOUND_BY_SEEDS: [Self; 6] = [
         Self::TailNotSentAgain,
         Self::RollbackTriedAgain,
         Self::HeldIsGranted,
@@ -68,7 +67,6 @@ impl Bug {
     /// Returns the seed at which the search starts: one that finds the bug.
     pub(crate) fn first_seed(self) -> u64 {
         match self {
-            Self::NoEpochCheck => 15,
             Self::TailNotSentAgain => 7,
             Self::RollbackTriedAgain => 5,
             _ => 0,
@@ -125,6 +123,19 @@ impl Store {
     }
 }
 
+async fn append_under_any_epoch(
+    ground: Arc<Simulation>,
+    handle: Arc<GroupHandle>,
+    append: Append,
+) -> Result<AppendResult, Error> {
+    match handle.append(append.clone()).await {
+        Err(Error::Fenced { shard, .. }) => {
+            handle.append(Append { epoch: ground.group().holding(shard).epoch, ..append }).await
+        }
+        appended => appended,
+    }
+}
+
 #[async_trait]
 impl EntityStore for Store {
     async fn acquire(&self, shards: &[ShardId], node: &NodeId) -> Result<Vec<Grant>, Error> {
@@ -160,16 +171,14 @@ impl EntityStore for Store {
         self.handle.mark_suspect(shard, why).await
     }
 
-    async fn append(&self, mut append: Append) -> Result<AppendResult, Error> {
-        let mut appended = self.handle.append(append.clone()).await;
-        while self.has(Bug::NoEpochCheck) && matches!(appended, Err(Error::Fenced { .. })) {
-            // The handle may refuse without a call. Trying the same epoch again would then spin, and simulated time would stand still.
-            let newest = self.ground.group().holding(append.entity.shard()).epoch;
-            if std::mem::replace(&mut append.epoch, newest) == newest {
-                break;
-            }
-            appended = self.handle.append(append.clone()).await;
-        }
+    async fn append(&self, append: Append) -> Result<AppendResult, Error> {
+        let appended = if self.has(Bug::NoEpochCheck) {
+            // A store carries out a call even if its caller no longer waits.
+            let call = append_under_any_epoch(self.ground.clone(), self.handle.clone(), append.clone());
+            tokio::spawn(call).await.expect("no call panics")
+        } else {
+            self.handle.append(append.clone()).await
+        };
         match appended {
             Ok(AppendResult::Written) => self.ground.losses().note_ack(&append, &self.life),
             Err(Error::Conflict { found, expected, .. })

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use syncline_actors::id::SHARDS;
 use syncline_actors::value::Value;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::bugs::Bug;
 use super::chance::TraceLevel;
 use super::client::perform;
 use super::course::heal;
 use super::ground::Simulation;
+use super::net::Trouble;
 use super::node::{Running, name};
 use super::plan::{event, op, order};
 use super::reader::read_from;
@@ -60,6 +61,12 @@ async fn write_record(ground: &Arc<Simulation>, id: &str) {
     perform(ground.clone(), op(&order(0), id.to_owned(), event("order.placed", data))).await;
 }
 
+/// Returns the node that holds the first order.
+fn find_holder<'a>(ground: &Simulation, nodes: &'a [Arc<Running>]) -> &'a Arc<Running> {
+    let holder = ground.group().holding(order(0).shard()).node;
+    nodes.iter().find(|node| holder == Some(name(node.index))).expect("a holder")
+}
+
 async fn kill(ground: &Simulation, node: &Running) {
     ground.set_node(node.index, None);
     node.crash().await;
@@ -90,8 +97,7 @@ fn a_holder_that_is_cut_from_everything_gives_no_stale_read() {
     let course = async |ground: &Arc<Simulation>| {
         let nodes = start_cluster(ground).await;
         write_record(ground, "first").await;
-        let holder = ground.group().holding(order(0).shard()).node;
-        let holder = nodes.iter().find(|node| holder == Some(name(node.index))).expect("a holder");
+        let holder = find_holder(ground, &nodes);
         ground.set_node(holder.index, None);
         for fault in [Fault::FromPeers, Fault::FromStore] {
             weather::begin(ground, fault, FOR_GOOD, Some(holder.index)).await;
@@ -100,6 +106,24 @@ fn a_holder_that_is_cut_from_everything_gives_no_stale_read() {
         read_from(ground, holder, &order(0)).await;
     };
     assert_finds(Bug::ReadWithoutLease, "a strong read", |rates| rates.idle > 3 * LEASE, &course);
+}
+
+/// The sender gives up. If it repeated the message, the store would refuse the late record as a duplicate, whatever its epoch.
+#[test]
+#[ignore = "full: bugs"]
+fn a_record_that_arrives_after_a_takeover_is_refused() {
+    let course = async |ground: &Arc<Simulation>| {
+        let nodes = start_cluster(ground).await;
+        write_record(ground, "first").await;
+        let holder = find_holder(ground, &nodes);
+        let slow = ground.net.begin(Trouble::StoreSlow(Duration::from_millis(500)));
+        timeout(Duration::from_millis(200), write_record(ground, "second")).await.expect_err("on its way");
+        weather::begin(ground, Fault::Sleep, 3 * LEASE, Some(holder.index)).await;
+        ground.net.end(slow);
+        sleep(4 * LEASE).await;
+        assert!(ground.has_happened("append: fenced"));
+    };
+    assert_finds(Bug::NoEpochCheck, "I3: order/O-0#2 is of epoch", |rates| rates.idle > 3 * LEASE, &course);
 }
 
 /// Nodes that have met once also find each other as former members, without their seeds.
