@@ -1,6 +1,6 @@
 //! The holders of all shards as this node knows them: read from the store, and corrected by other nodes' answers.
 //!
-//! Epochs only grow, so an entry with a higher epoch is newer. A wrong entry costs a hop, never a message.
+//! An entry with a higher epoch is newer, unless a failover of the store has lost that epoch. A wrong entry costs a hop, never a message.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,6 +14,9 @@ use syncline_journal::ShardOwnership;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+/// The time that a holder has to take its shard again, and to rewrite lost records, once the store shows a lower epoch than its own.
+const RETAKEN_WITHIN: Duration = Duration::from_secs(3);
+
 /// The last known holder of one shard.
 #[derive(Debug, Clone)]
 struct ShardHolder {
@@ -24,6 +27,8 @@ struct ShardHolder {
     is_released: bool,
     /// The time at which this node learned of the holder.
     since: Instant,
+    /// The time of the first later request that the store answered with a lower epoch.
+    lost_since: Option<Instant>,
 }
 
 /// The known holders of all shards.
@@ -108,6 +113,10 @@ impl HolderTable {
             let node = holding.node.as_ref().filter(|_| !over);
             let is_released = holding.node.is_none() && holding.epoch > Epoch(0);
             self.set(holding.shard, holding.epoch, node, is_released, |known| {
+                if holding.epoch < known.epoch && known.since < asked_at {
+                    // Nobody claims a shard whose holder lives, so a grant that is gone must not be believed for ever.
+                    return asked_at >= *known.lost_since.get_or_insert(asked_at) + RETAKEN_WITHIN;
+                }
                 holding.epoch > known.epoch || (holding.epoch == known.epoch && known.since < asked_at)
             });
         }
@@ -119,18 +128,24 @@ impl HolderTable {
         epoch: Epoch,
         node: Option<&NodeId>,
         is_released: bool,
-        newer: impl FnOnce(&ShardHolder) -> bool,
+        newer: impl FnOnce(&mut ShardHolder) -> bool,
     ) {
         let mut entries = self.lock();
-        let known = entries.get(&shard);
-        if !known.is_none_or(newer) {
+        if !entries.get_mut(&shard).is_none_or(newer) {
             return;
         }
+        let known = entries.get(&shard);
         let changed = known.is_none_or(|known| known.epoch != epoch || known.node.as_ref() != node);
         if changed {
             entries.insert(
                 shard,
-                ShardHolder { epoch, node: node.cloned(), is_released, since: Instant::now() },
+                ShardHolder {
+                    epoch,
+                    node: node.cloned(),
+                    is_released,
+                    since: Instant::now(),
+                    lost_since: None,
+                },
             );
             drop(entries);
             self.bell.changes.fetch_add(1, Ordering::AcqRel);
@@ -203,6 +218,25 @@ mod tests {
         assert_eq!(table.holder(SHARD), Some(owned("a", 5)), "the word that it was let go was wrong");
         table.update(&[holding(Some("b"), 6, 900)], asked);
         assert_eq!(table.holder(SHARD), Some(owned("b", 6)), "a higher epoch is newer at any time");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_holder_whose_epoch_the_store_has_lost_is_forgotten_unless_it_takes_the_shard_again() {
+        for (stored, right) in [
+            (holding(Some("a"), 4, 0), None),
+            (holding(None, 4, 0), None),
+            (holding(Some("c"), 5, 900), Some(owned("c", 5))),
+            (holding(Some("b"), 8, 900), Some(owned("b", 8))),
+        ] {
+            let table = HolderTable::default();
+            table.learn(SHARD, &owned("b", 7));
+            tokio::time::advance(Duration::from_mins(1)).await;
+            table.update(&[holding(Some("a"), 4, 0)], Instant::now());
+            assert_eq!(table.holder(SHARD), Some(owned("b", 7)), "it may have lost records to write again");
+            tokio::time::advance(Duration::from_secs(3)).await;
+            table.update(&[stored], Instant::now());
+            assert_eq!(table.holder(SHARD), right);
+        }
     }
 
     #[tokio::test(start_paused = true)]
