@@ -18,6 +18,9 @@ const NOTES: &str = "_pass";
 /// Many systems stamp and filter by whole seconds.
 const SECOND: Duration = Duration::from_secs(1);
 
+/// How often in a row a page may repeat the one before, although items are skipped. Late commits can move the list by just one page.
+const REPEATS_MAX: i64 = 3;
+
 /// `by:` of a poll.
 #[derive(Debug)]
 pub struct ChangeRule {
@@ -80,6 +83,8 @@ struct PassNotes {
     counted: Option<i64>,
     /// The id of the first item of the previous page, while items are skipped.
     first: Value,
+    /// How often in a row that page has repeated the one before.
+    repeats: Option<i64>,
     /// A stamp of an earlier pass, and the time by which we had seen it.
     seen: Option<(Timestamp, Timestamp)>,
 }
@@ -93,6 +98,7 @@ impl PassNotes {
             newest: time("newest"),
             counted: notes.get("counted").and_then(to_count),
             first: notes.get("first").cloned().unwrap_or_default(),
+            repeats: notes.get("repeats").and_then(to_count),
             seen: time("seen").zip(time("seen_at")),
         }
     }
@@ -105,6 +111,7 @@ impl PassNotes {
             ("newest", time(self.newest)),
             ("counted", self.counted.map(Value::Int).unwrap_or_default()),
             ("first", self.first.clone()),
+            ("repeats", self.repeats.map(Value::Int).unwrap_or_default()),
             ("seen", time(self.seen.map(|seen| seen.0))),
             ("seen_at", time(self.seen.map(|seen| seen.1))),
         ];
@@ -241,17 +248,20 @@ fn page_through_ties(
     let skip = cursor.get("skip").and_then(to_count).unwrap_or(0);
     let count = skip.saturating_add(i64::try_from(ties).unwrap_or(i64::MAX));
     let (previous, since) = (std::mem::take(&mut notes.first), write_time(since));
+    let repeats = notes.repeats.take().unwrap_or(0);
     if let (Some(first), Some(last)) = (page.stamps.first(), page.stamps.last())
         && page.more
         && ties == page.stamps.len()
     {
-        if skip > 0 && first.id == previous && cursor.get("after") == Some(&last.id) {
+        let is_repeated = skip > 0 && first.id == previous && cursor.get("after") == Some(&last.id);
+        if is_repeated && repeats >= REPEATS_MAX {
             return Err(
                 "a whole page has one time, and the call does not leave out `input.cursor.skip` items"
                     .to_owned(),
             );
         }
         notes.first = first.id.clone();
+        notes.repeats = is_repeated.then(|| repeats + 1);
         return Ok(Some(notes.to_cursor(since, last.id.clone(), count)));
     }
     if notes.counted.take() != Some(count) && skip > 0 {

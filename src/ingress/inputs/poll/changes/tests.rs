@@ -168,6 +168,15 @@ fn a_change_that_is_committed_after_a_later_one_is_read() {
 }
 
 #[test]
+fn late_commits_that_move_the_list_by_one_page_do_not_stop_the_poll() {
+    let mut system = PolledSystem::new(ChangeOrder::Time, 2, [0; 5]);
+    assert!(system.read_page());
+    system.open.extend([6, 7].map(|id| (NOW, id, START.0)));
+    system.end_pass();
+    assert_eq!(system.list_missed(), [0; 0]);
+}
+
+#[test]
 fn lag_leaves_a_young_change_to_a_later_run() {
     let mut system = PolledSystem::new(ChangeOrder::Id, 100, []);
     system.rule.lag = Some(Duration::from_mins(5));
@@ -184,7 +193,9 @@ fn a_page_that_contradicts_the_declared_order_is_an_error() {
     let (early, late) = (START.0, START.0 + 9000);
     let mut system = PolledSystem::new(ChangeOrder::Time, 2, [0, 0]);
     assert!(system.store(&[(late, 1), (early, 2)]).unwrap_err().contains("not sorted"));
-    assert_eq!(system.store(&[(early, 1), (early, 2)]), Ok(true));
+    for _ in 0..=REPEATS_MAX {
+        assert_eq!(system.store(&[(early, 1), (early, 2)]), Ok(true));
+    }
     assert!(system.store(&[(early, 1), (early, 2)]).unwrap_err().contains("input.cursor.skip"));
 }
 
