@@ -59,6 +59,13 @@ impl CopyOnWriteFile {
     }
 }
 
+impl Drop for CopyOnWriteFile {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process that another thread is starting shares the file, and with it the lock.
+        let _ = self.file.unlock();
+    }
+}
+
 impl StorageBackend for CopyOnWriteFile {
     fn len(&self) -> io::Result<u64> {
         Ok(self.lock().length)
@@ -138,6 +145,16 @@ mod tests {
             (0..24_000_u64).prop_map(Step::Length)
         ];
         prop::collection::vec(step, 0..12)
+    }
+
+    #[test]
+    fn the_lock_ends_with_the_view_though_a_starting_child_shares_the_file() {
+        let store = tempfile::NamedTempFile::new().unwrap();
+        let view = CopyOnWriteFile::open(store.path()).unwrap();
+        let _inherited = view.file.try_clone().unwrap();
+        assert!(store.as_file().try_lock().is_err());
+        drop(view);
+        store.as_file().try_lock().unwrap();
     }
 
     proptest! {
