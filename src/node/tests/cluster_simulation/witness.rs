@@ -126,7 +126,10 @@ impl StoreObserver for Notary {
         ground.count("shard marked as suspect");
         ground.line(&format!("{shard} is suspect: {why}"));
         let mut losses = ground.losses();
-        losses.due.remove(&shard);
+        if losses.due.remove(&shard).is_some() {
+            // An earlier loss demanded this alarm, and a suspect shard accepts no record, so a later loss cannot be repaired either.
+            losses.owed.retain(|(entity, _)| entity.shard() != shard);
+        }
         let now = ground.now();
         let owed = losses.owed.iter().find(|(id, _)| id.shard() == shard && !losses.is_unclear(shard, now));
         let owed = owed.filter(|key| losses.told.get(*key).is_some_and(|told| !told.life.is_over())).cloned();
