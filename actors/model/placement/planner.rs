@@ -10,6 +10,7 @@
 //! a node drains        at once                               it hands over, 16 shards at a time
 //! a shard is surplus   settle                                then it is handed over; the wait lets outdated information catch up
 //! a shard is released  settle                                its receiver can claim it; then the node that should own it does
+//! a lease has ended    at once, or twice settle              the node that should own the shard claims it, or else any that may
 //! ```
 //!
 //! Each node is observed separately, so a flapping one delays no other and keeps its last stable status until the new one has lasted long
@@ -176,7 +177,7 @@ impl Planner {
             unplaced: unplaced.collect(),
             claims: self.find_claims(now, view, &moving, &target),
             releases: self.find_releases(now, view, &moving, &target),
-            again_at: self.next_plan_at(now, &moving),
+            again_at: self.next_plan_at(now, view, &moving),
         }
     }
 
@@ -276,6 +277,7 @@ impl Planner {
         let waited = |shard| {
             self.free_since.get(&shard).is_some_and(|since| now.since(*since) >= self.settings.settle)
         };
+        let is_abandoned = |shard| self.abandoned_at(view, shard).is_some_and(|at| at <= now);
         let rank = |shard: ShardId| {
             let given = moving.get(&shard).is_some_and(|one| one.to == self.me) && self.may_own(shard);
             let ours = target.get(&shard) == Some(&self.me);
@@ -289,6 +291,7 @@ impl Planner {
                 {
                     Some(1)
                 }
+                None if is_abandoned(shard) && self.may_own(shard) => Some(1),
                 Some(owned) if ours && gone(&owned.node) => Some(2),
                 _ => None,
             }
@@ -301,6 +304,12 @@ impl Planner {
             "a node must not claim shards while it drains, or those of another region"
         );
         claims.into_iter().map(|(_, shard)| shard).take(self.settings.claims_max).collect()
+    }
+
+    /// Returns the time from which any node claims a lapsed shard. Nodes that disagree about a warm-up would each leave it to the other.
+    fn abandoned_at(&self, view: &PlannerInput<'_>, shard: ShardId) -> Option<Timestamp> {
+        let since = self.free_since.get(&shard).filter(|_| view.lapsed.contains(&shard))?;
+        Some(since.plus(2 * self.settings.settle))
     }
 
     /// Returns the own shards to hand over, limited by the number of simultaneous moves. Shards that must not be here at all come first and
@@ -348,7 +357,12 @@ impl Planner {
     }
 
     /// Returns the next time at which the plan changes without any new information.
-    fn next_plan_at(&self, now: Timestamp, moving: &ActiveMoves<'_>) -> Option<Timestamp> {
+    fn next_plan_at(
+        &self,
+        now: Timestamp,
+        view: &PlannerInput<'_>,
+        moving: &ActiveMoves<'_>,
+    ) -> Option<Timestamp> {
         let settling = self.seen.values().filter(|seen| seen.counts != seen.here);
         let settled = settling.map(|seen| seen.since.plus(self.settings.settle));
         let warming = self.seen.values().filter_map(|seen| seen.warming_since);
@@ -357,7 +371,8 @@ impl Planner {
         let ends = moving.values().map(|one| one.since.plus(self.settings.move_timeout));
         let waits = self.free_since.values().chain(self.surplus.values().map(|(_, since)| since));
         let waited = waits.map(|since| since.plus(self.settings.settle));
-        settled.chain(steps).chain(ends).chain(waited).filter(|at| *at > now).min()
+        let abandoned = view.lapsed.iter().filter_map(|shard| self.abandoned_at(view, *shard));
+        settled.chain(steps).chain(ends).chain(waited).chain(abandoned).filter(|at| *at > now).min()
     }
 
     /// Returns the number of quarters of its share that a node takes if its warm-up began at `since`.

@@ -93,6 +93,19 @@ fn what_a_node_left_whose_lease_ran_out_is_claimed_at_once() {
 }
 
 #[test]
+fn a_lapsed_shard_that_its_target_leaves_alone_is_claimed_by_any_node_that_may_own_it() {
+    let mut bench = Bench::new(&["a", "b"]).held_by(&["a", "b"]);
+    bench.owned.remove(&ShardId(1));
+    bench.lapsed.insert(ShardId(1));
+    assert_eq!(bench.after(0).claims, []);
+    let plan = bench.after(2_999);
+    assert_eq!(bench.after(1).claims, [ShardId(1)]);
+    assert_eq!((plan.claims, plan.again_at), (vec![], Some(bench.now)));
+    bench.members[0].draining = true;
+    assert_eq!(bench.after(1).claims, []);
+}
+
+#[test]
 fn a_node_alone_claims_all_after_it_has_looked_around_in_steps() {
     let mut bench = Bench::new(&["a"]);
     assert_eq!(bench.after(0).claims, []);
