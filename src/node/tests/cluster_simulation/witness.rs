@@ -42,8 +42,8 @@ pub(crate) struct Losses {
     granted: BTreeMap<(ShardId, Epoch), (NodeId, u64)>,
     /// For shards whose last grant was lost: until when the holder may be ambiguous.
     unclear: BTreeMap<ShardId, Timestamp>,
-    /// The deadlines by which shards must be marked as suspect.
-    due: BTreeMap<ShardId, Timestamp>,
+    /// The deadlines by which shards must be marked as suspect, each with a node that knows of the loss.
+    due: BTreeMap<ShardId, Vec<(Timestamp, Arc<Life>)>>,
 }
 
 impl Losses {
@@ -58,9 +58,10 @@ impl Losses {
         self.unclear.get(&shard).is_some_and(|until| now < *until)
     }
 
-    /// Returns a shard that should have been marked as suspect by now.
+    /// Returns a shard that should have been marked as suspect by now. What a node knew ends with its crash.
     pub(crate) fn overdue(&self, now: Timestamp) -> Option<ShardId> {
-        self.due.iter().find(|(_, due)| **due < now).map(|(shard, _)| *shard)
+        let is_late = |(due, life): &(Timestamp, Arc<Life>)| *due < now && !life.is_over();
+        self.due.iter().find(|(_, due)| due.iter().any(is_late)).map(|(shard, _)| *shard)
     }
 
     /// Returns the entities that lost records, with the number left.
@@ -207,20 +208,22 @@ impl Simulation {
     fn instead(&self, entity: &EntityId, left: u64) {
         let losses = self.losses();
         let now = self.now();
-        let mut lost = losses.told.range((entity.clone(), left + 1)..=(entity.clone(), u64::MAX));
-        let known = lost.find(|(_, told)| !told.life.is_over()).map(|(key, _)| key.1);
+        let lost = losses.told.range((entity.clone(), left + 1)..=(entity.clone(), u64::MAX));
+        let knowing: Vec<_> =
+            lost.map(|(_, told)| told.life.clone()).filter(|life| !life.is_over()).collect();
         let owed = losses.owed.iter().find(|(id, seq)| id == entity && *seq > left).cloned();
-        let owed = owed.filter(|_| known.is_some() && !losses.is_unclear(entity.shard(), now));
+        let owed = owed.filter(|_| !knowing.is_empty() && !losses.is_unclear(entity.shard(), now));
         drop(losses);
         if let Some((_, seq)) = owed {
             self.record_violation(format!(
                 "I12: {entity}#{seq} was acknowledged, and another record takes its place"
             ));
         }
-        if known.is_some() {
-            self.losses().due.entry(entity.shard()).or_insert_with(|| now.plus(LOUD_WITHIN));
-        } else {
+        if knowing.is_empty() {
             self.count("record lost with the node that knew of it");
+        }
+        for life in knowing {
+            self.losses().due.entry(entity.shard()).or_default().push((now.plus(LOUD_WITHIN), life));
         }
         self.give_up(entity, left);
     }
