@@ -277,7 +277,7 @@ impl Planner {
         let waited = |shard| {
             self.free_since.get(&shard).is_some_and(|since| now.since(*since) >= self.settings.settle)
         };
-        let is_abandoned = |shard| self.abandoned_at(view, shard).is_some_and(|at| at <= now);
+        let is_abandoned = |shard| self.find_claim_deadline(view, shard).is_some_and(|at| at <= now);
         let rank = |shard: ShardId| {
             let given = moving.get(&shard).is_some_and(|one| one.to == self.me) && self.may_own(shard);
             let ours = target.get(&shard) == Some(&self.me);
@@ -307,7 +307,7 @@ impl Planner {
     }
 
     /// Returns the time from which any node claims a lapsed shard. Nodes that disagree about a warm-up would each leave it to the other.
-    fn abandoned_at(&self, view: &PlannerInput<'_>, shard: ShardId) -> Option<Timestamp> {
+    fn find_claim_deadline(&self, view: &PlannerInput<'_>, shard: ShardId) -> Option<Timestamp> {
         let since = self.free_since.get(&shard).filter(|_| view.lapsed.contains(&shard))?;
         Some(since.plus(2 * self.settings.settle))
     }
@@ -371,7 +371,7 @@ impl Planner {
         let ends = moving.values().map(|one| one.since.plus(self.settings.move_timeout));
         let waits = self.free_since.values().chain(self.surplus.values().map(|(_, since)| since));
         let waited = waits.map(|since| since.plus(self.settings.settle));
-        let abandoned = view.lapsed.iter().filter_map(|shard| self.abandoned_at(view, *shard));
+        let abandoned = view.lapsed.iter().filter_map(|shard| self.find_claim_deadline(view, *shard));
         settled.chain(steps).chain(ends).chain(waited).chain(abandoned).filter(|at| *at > now).min()
     }
 
