@@ -127,7 +127,7 @@ impl StoreObserver for Notary {
         ground.count("shard marked as suspect");
         ground.line(&format!("{shard} is suspect: {why}"));
         let mut losses = ground.losses();
-        if losses.due.remove(&shard).is_some() {
+        if losses.due.remove(&shard).is_some_and(|due| due.iter().any(|(_, life)| !life.is_over())) {
             // An earlier loss demanded this alarm, and a suspect shard accepts no record, so a later loss cannot be repaired either.
             losses.owed.retain(|(entity, _)| entity.shard() != shard);
         }
