@@ -16,6 +16,7 @@ mod gate;
 mod payload;
 mod pressure;
 mod round;
+mod sight;
 mod source;
 mod watch;
 mod writer;

@@ -16,10 +16,14 @@ use crate::deps::IntakeDeps;
 use crate::gate::{BacklogGate, Passage};
 use crate::payload;
 use crate::pressure::SenderPressure;
+use crate::sight::QueueSight;
 use crate::writer::QueueWriter;
 
 /// The longest time for which a request is held back.
 pub(crate) const HOLD_MAX: Duration = Duration::from_millis(250);
+
+/// The longest time for which a request waits for a look of its own at the queue.
+const OWN_LOOK_MAX: Duration = Duration::from_secs(1);
 
 /// A batch ends once its requests have this many bytes.
 const BATCH_BYTES: u64 = 1 << 20;
@@ -53,6 +57,9 @@ pub struct SourceIntake {
     entrance: Mutex<IntakeEntrance>,
     /// Wakes the requests that are held back.
     released: Notify,
+    pub(crate) sight: Mutex<QueueSight>,
+    /// Held by the request that looks at the queue, so that the others can use what it sees.
+    looking: tokio::sync::Mutex<()>,
     pub(crate) writer: tokio::sync::Mutex<QueueWriter>,
 }
 
@@ -88,17 +95,39 @@ impl SourceIntake {
             pressure,
             entrance,
             released: Notify::new(),
+            sight: Mutex::default(),
+            looking: tokio::sync::Mutex::default(),
             writer,
         }
     }
 
     /// Returns true if a new request must queue behind the backlog. Waits for a moment if that is about to end.
     pub async fn must_queue(&self) -> bool {
-        match self.read_passage() {
+        let passage = match self.read_passage() {
             // Boxed: a request's future is as large as its largest branch.
-            Passage::Held => Box::pin(self.wait_for_release()).await != Passage::Direct,
-            passage => passage == Passage::Queued,
+            Passage::Held => Box::pin(self.wait_for_release()).await,
+            passage => passage,
+        };
+        if passage != Passage::Direct || !self.deps.is_shared {
+            return passage != Passage::Direct;
         }
+        let arrived = Instant::now();
+        if self.sight.lock().is_clear_for(arrived) {
+            return false;
+        }
+        Box::pin(tokio::time::timeout(OWN_LOOK_MAX, self.confirm_clear(arrived))).await != Ok(true)
+    }
+
+    /// Looks at the queue in place of a regular look that is late. Returns true if a request that `arrived` then overtakes nothing.
+    async fn confirm_clear(&self, arrived: Instant) -> bool {
+        let _looking = self.looking.lock().await;
+        if self.read_passage() == Passage::Direct && !self.sight.lock().is_clear_for(arrived) {
+            let began = Instant::now();
+            let Ok(queues) = self.deps.store.list_queues(&[self.queue.home]).await else { return false };
+            let depth = queues.into_iter().find_map(|(queue, depth)| (queue == self.queue).then_some(depth));
+            self.sight.lock().observe(began, &depth.unwrap_or_default());
+        }
+        self.sight.lock().is_clear_for(arrived)
     }
 
     async fn wait_for_release(&self) -> Passage {

@@ -121,10 +121,14 @@ impl Intake {
                 sleep(LOOK_EVERY).await;
                 continue;
             }
+            let began = Instant::now();
             let Some(mut backlogs) = self.look(BacklogGate::observe).await else {
                 sleep(LOOK_EVERY).await;
                 continue;
             };
+            for source in self.sources.values() {
+                source.sight.lock().observe(began, &backlogs.get(&source.queue).copied().unwrap_or_default());
+            }
             backlogs.retain(|_, depth| depth.first.is_some());
             // Nobody else adds to a store that is not shared.
             is_idle = !self.deps.is_shared && backlogs.is_empty() && drains.is_empty();

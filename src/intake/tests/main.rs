@@ -1,4 +1,4 @@
-//! The intake of one node on a paused clock. The simulation of a cluster, in `src/node/tests`, runs several.
+//! The intake of one or two nodes on a paused clock. The simulation of a cluster, in `src/node/tests`, runs several.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on ends there")]
 
 mod node;
@@ -10,9 +10,9 @@ use std::time::Duration;
 use futures::future::join_all;
 use syncline_intake::IntakeRefusal;
 use syncline_journal_memory::{FaultAction, MemoryJournal};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-use node::{BYTES_MAX, TestNode};
+use node::{BYTES_MAX, LookingNetwork, TestNode};
 
 #[tokio::test(start_paused = true)]
 async fn an_unreachable_shard_holds_up_only_its_own_messages_and_keeps_their_order() {
@@ -170,5 +170,32 @@ async fn a_loss_beyond_the_kept_batches_is_reported_once_also_by_an_idle_node() 
         node.queue("a3").await;
         assert_eq!(node.settle().await, "a3");
         assert_eq!(node.scene().losses, losses);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_whose_looks_fail_or_hang_does_not_overtake_the_backlog_of_another() {
+    let hang = Duration::from_mins(1);
+    for failures in [vec![Duration::ZERO; 100], vec![hang; 100], vec![hang]] {
+        let network = Arc::<LookingNetwork>::default();
+        let [first, second] = TestNode::start_pair(network.clone()).await;
+        second.settle().await;
+        *network.failures.lock() = failures;
+        first.queue("a1").await;
+        sleep(Duration::from_secs(1)).await;
+        assert_eq!(timeout(Duration::from_secs(2), second.source.must_queue()).await, Ok(true));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn requests_share_a_look_of_their_own_only_while_the_regular_one_is_late() {
+    for (failures, looks) in [(vec![], 0), (vec![Duration::from_mins(1)], 1)] {
+        let network = Arc::<LookingNetwork>::default();
+        let [_first, second] = TestNode::start_pair(network.clone()).await;
+        *network.failures.lock() = failures;
+        second.settle().await;
+        *network.looks.lock() = 0;
+        assert_eq!(join_all((0..20).map(|_| second.source.must_queue())).await, [false; 20]);
+        assert_eq!(*network.looks.lock(), looks);
     }
 }

@@ -57,6 +57,17 @@ impl TestNode {
         (node, group)
     }
 
+    /// Starts two nodes that do not drain. The second reaches their store by `network`.
+    pub(crate) async fn start_pair(network: Arc<LookingNetwork>) -> [Self; 2] {
+        let group = ReplicaGroup::new(Duration::ZERO, false, Arc::new(PlainNetwork));
+        let first = Self::start_on(GroupHandle::open(&group, 1, Arc::new(PlainNetwork))).await;
+        let second = Self::start_on(GroupHandle::open(&group, 2, network)).await;
+        for node in [&first, &second] {
+            node.scene().is_drained_elsewhere = true;
+        }
+        [first, second]
+    }
+
     pub(crate) async fn start_on(journal: SharedJournal) -> Self {
         let stage = Arc::new(Stage::default());
         let deps = IntakeDeps {
@@ -172,3 +183,25 @@ impl StoreNetwork for PlainNetwork {
 }
 
 impl StoreObserver for PlainNetwork {}
+
+/// Counts a node's looks at the queues, and disturbs some.
+#[derive(Debug, Default)]
+pub(crate) struct LookingNetwork {
+    pub(crate) looks: Mutex<usize>,
+    /// For each of the next looks, the time after which it fails.
+    pub(crate) failures: Mutex<Vec<Duration>>,
+}
+
+#[async_trait]
+impl StoreNetwork for LookingNetwork {
+    async fn carry_call(&self, call: &'static str) -> Result<(), Error> {
+        *self.looks.lock() += 1;
+        let Some(delay) = self.failures.lock().pop() else { return PlainNetwork.carry_call(call).await };
+        sleep(delay).await;
+        Err(Error::Unavailable("no answer".to_owned()))
+    }
+
+    async fn carry_answer(&self, _: &'static str) -> Result<(), Error> {
+        Ok(())
+    }
+}

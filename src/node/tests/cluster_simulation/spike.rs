@@ -53,7 +53,6 @@ async fn live(ground: &Arc<Simulation>) {
     }
     tokio::spawn(weather::inject_faults(ground.clone()));
     tokio::spawn(weather::look_after(ground.clone()));
-    tokio::spawn(receipts::watch_paths(ground.clone()));
     tokio::spawn(course::listen_for_alarms(ground.clone()));
     let trickle = tokio::spawn(send_trickle(ground.clone()));
     for _ in 0..3 {
@@ -150,7 +149,7 @@ async fn attempt(ground: &Simulation, number: usize) -> Option<Acked> {
     let node = ground.node()?;
     let receive = async {
         ground.net.awake(node.index).await;
-        ground.receipts().note_attempt(number, &node, ground.now());
+        ground.receipts().note_attempt(number, &node);
         node.entrance.as_ref().unwrap().receive(number).await
     };
     let acked = tokio::select! {

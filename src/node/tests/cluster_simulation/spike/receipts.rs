@@ -3,7 +3,6 @@
 //! A store that does not wait for its replica weakens them. A request that a promotion lost is gone if its node ends too, and else keeps
 //! its order only among the requests of that node.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,11 +14,8 @@ use crate::cluster_simulation::ground::Simulation;
 use crate::cluster_simulation::life::Life;
 use crate::cluster_simulation::node::Running;
 
-/// The time after which an acknowledged request is not overtaken at another node that reaches the store.
+/// The time after which an acknowledged request is not overtaken at another node.
 const ORDERED_AFTER: Duration = Duration::from_secs(1);
-
-/// The time after a fault of its path until a node's calls from before have ended, and it has looked at the store twice.
-const IN_TOUCH_AFTER: Duration = Duration::from_secs(3);
 
 /// All requests of a run.
 #[derive(Debug, Default)]
@@ -30,15 +26,13 @@ pub(crate) struct Receipts {
     requests: Vec<SentRequest>,
     /// The times between which the writes of each promotion were lost.
     gaps: Vec<(Timestamp, Timestamp)>,
-    /// The last time at which each node did not reach the store promptly.
-    disturbed: BTreeMap<usize, Timestamp>,
 }
 
 #[derive(Debug)]
 struct SentRequest {
     at: Timestamp,
-    /// The node of each attempt, and whether that reached the store.
-    attempts: Vec<(usize, bool)>,
+    /// The node of each attempt.
+    attempts: Vec<usize>,
     /// The first acknowledgement.
     receipt: Option<Receipt>,
     /// True if a promotion has lost its record for good. The witness judges such a loss.
@@ -64,9 +58,8 @@ impl Receipts {
         self.requests.len() - 1
     }
 
-    pub(super) fn note_attempt(&mut self, number: usize, node: &Running, now: Timestamp) {
-        let is_in_touch = self.disturbed.get(&node.index).is_none_or(|at| now.since(*at) > IN_TOUCH_AFTER);
-        self.requests[number].attempts.push((node.index, is_in_touch));
+    pub(super) fn note_attempt(&mut self, number: usize, node: &Running) {
+        self.requests[number].attempts.push(node.index);
     }
 
     pub(super) fn note_ack(&mut self, number: usize, node: &Running, way: Acked, at: Timestamp) {
@@ -138,23 +131,10 @@ impl Receipts {
     /// Returns the rule by which `first` must be applied before `second`, if there is one.
     fn find_order(&self, first: &SentRequest, second: &SentRequest) -> Option<&'static str> {
         let receipt = self.find_binding_receipt(first).filter(|receipt| receipt.at < second.at)?;
-        if receipt.way == Acked::Direct || second.attempts.iter().all(|(node, _)| *node == receipt.node) {
+        if receipt.way == Acked::Direct || second.attempts.iter().all(|node| *node == receipt.node) {
             return Some("intake: order on one node checked");
         }
-        let is_known = second.at.since(receipt.at) >= ORDERED_AFTER
-            && second.attempts.iter().all(|(_, is_in_touch)| *is_in_touch);
+        let is_known = second.at.since(receipt.at) >= ORDERED_AFTER;
         (is_known && !self.is_in_gap(first, receipt)).then_some("intake: order across nodes checked")
-    }
-}
-
-/// Notes when the nodes do not reach the store promptly.
-pub(super) async fn watch_paths(ground: Arc<Simulation>) {
-    let net = &ground.net;
-    loop {
-        let is_disturbed =
-            |node: &usize| net.is_away(*node) || net.sleeps(*node) || !net.store_slowness().is_zero();
-        let disturbed = (0..ground.temper.nodes).filter(is_disturbed);
-        ground.receipts().disturbed.extend(disturbed.map(|node| (node, ground.now())));
-        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
