@@ -7,6 +7,7 @@ pub mod codec;
 pub mod config;
 pub mod decision_link;
 pub mod deliver;
+pub mod file_lock;
 pub mod folder;
 pub mod guard;
 pub mod intake;

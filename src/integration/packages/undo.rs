@@ -4,7 +4,7 @@
 //! next writer puts it back. Deleting it commits.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, TryLockError};
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Component, Path, PathBuf};
 
@@ -12,6 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use syncline_base::file_lock::LockedFile;
 use syncline_formats::content::decode_text;
 
 /// The name of the undo file in an integration's directory.
@@ -50,7 +51,7 @@ impl UndoEntry {
 #[derive(Debug)]
 pub struct FolderWriter {
     directory: PathBuf,
-    handle: File,
+    handle: LockedFile,
 }
 
 impl FolderWriter {
@@ -59,11 +60,7 @@ impl FolderWriter {
     /// # Errors
     /// [`ErrorKind::WouldBlock`] if another command is changing the folder; any other if it cannot be read or restored.
     pub fn open(directory: &Path) -> io::Result<Self> {
-        let handle = File::open(directory)?;
-        handle.try_lock().map_err(|error| match error {
-            TryLockError::WouldBlock => ErrorKind::WouldBlock.into(),
-            TryLockError::Error(error) => error,
-        })?;
+        let handle = LockedFile::try_exclusive(File::open(directory)?)?;
         let writer = Self { directory: directory.to_owned(), handle };
         writer.restore()?;
         Ok(writer)

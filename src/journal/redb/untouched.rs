@@ -8,6 +8,7 @@ use std::path::Path;
 
 use ::redb::StorageBackend;
 use parking_lot::{Mutex, MutexGuard};
+use syncline_base::file_lock::LockedFile;
 
 const PAGE: usize = 4096;
 
@@ -17,7 +18,7 @@ const PAGE: usize = 4096;
 /// It reads as zeros beyond its end, because the database library stops at the first read error, and a damaged page may point anywhere.
 #[derive(Debug)]
 pub(super) struct CopyOnWriteFile {
-    file: File,
+    file: LockedFile,
     written: Mutex<PageOverlay>,
 }
 
@@ -35,12 +36,10 @@ impl CopyOnWriteFile {
     /// # Errors
     /// [`io::ErrorKind::ResourceBusy`] if another process has it open for writing.
     pub(super) fn open(path: &Path) -> io::Result<Self> {
-        let file = File::open(path)?;
-        match file.try_lock_shared() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(io::ErrorKind::ResourceBusy.into()),
-            Err(TryLockError::Error(error)) => return Err(error),
-        }
+        let file = LockedFile::try_shared(File::open(path)?).map_err(|error| match error {
+            TryLockError::WouldBlock => io::ErrorKind::ResourceBusy.into(),
+            TryLockError::Error(error) => error,
+        })?;
         let length = file.metadata()?.len();
         let written = Mutex::new(PageOverlay { length, original: length, pages: BTreeMap::new() });
         Ok(Self { file, written })
@@ -56,13 +55,6 @@ impl CopyOnWriteFile {
         let (there, behind) = out.split_at_mut(there);
         behind.fill(0);
         self.file.read_exact_at(there, offset)
-    }
-}
-
-impl Drop for CopyOnWriteFile {
-    fn drop(&mut self) {
-        // Closing is not enough: a child process that another thread is starting shares the file, and with it the lock.
-        let _ = self.file.unlock();
     }
 }
 

@@ -1,6 +1,5 @@
 //! Opens the node's directory, and the store named in the settings.
 
-use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -10,6 +9,7 @@ use syncline_actors::time::Timestamp;
 use syncline_archive::{ArchivePolicy, ArchivedJournal};
 use syncline_base::clock::Clock;
 use syncline_base::config::{self, Settings, TierSetting};
+use syncline_base::file_lock::LockedFile;
 use syncline_base::secret::renew::Renewal;
 use syncline_base::secret::{SecretRef, private};
 use syncline_cluster::gossip;
@@ -36,7 +36,7 @@ pub struct DataDirectory {
     /// True if the store is a copy that is only shown.
     pub(super) is_read_only: bool,
     /// Releases the lock when dropped.
-    _lock: File,
+    _lock: LockedFile,
 }
 
 impl DataDirectory {
@@ -48,7 +48,7 @@ impl DataDirectory {
         let broken = |error| Error::Directory { path: path.to_owned(), error };
         private::create_directory(path).map_err(broken)?;
         let lock = private::create(&path.join("lock")).map_err(broken)?;
-        lock.try_lock().map_err(|_held| Error::InUse(path.to_owned()))?;
+        let lock = LockedFile::try_exclusive(lock).map_err(|_held| Error::InUse(path.to_owned()))?;
         // Earlier releases let every user of the machine read the store.
         if let Err(error) = private::restrict_directory(path) {
             tracing::warn!(path = %path.display(), %error, "other users may read the store; run `chmod -R go=` on the directory as its owner");
