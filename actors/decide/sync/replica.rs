@@ -175,8 +175,8 @@ impl Replica {
             && let Some(sent) = self.sending.get(path).filter(|sent| is_echo_of(sent, seen)).cloned()
             && !is_same(&sent, &self.find_agreed(path))
         {
-            // The echo has overtaken the answer to the write.
-            self.sending.remove(path);
+            // The echo has overtaken the answer to the write. The value stays in `sending`, because the write can still overwrite a later
+            // edit: it may be repeated, or somebody may have typed the same value before it.
             self.note_written(path, &sent, origin != ReportOrigin::Reading);
         }
         let held = self.find_held(path);

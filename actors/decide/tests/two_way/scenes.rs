@@ -1,12 +1,12 @@
 //! Single scenes between two systems, each with the values that must result.
 
 use syncline_expr::subscription::DeletionPolicy;
-use syncline_model::decision::Verdict;
+use syncline_model::decision::{Effect, Verdict};
 use syncline_model::envelope::{Body, Event};
 use syncline_model::value::Value;
 
 use super::system::{Channel, PlayedSystem};
-use super::world::{CUSTOMER, SyncWorld};
+use super::world::{CUSTOMER, CallId, SyncWorld};
 use crate::testing::json;
 
 const ALL: [Channel; 4] = [Channel::Read, Channel::Conditional, Channel::Poll, Channel::Webhook];
@@ -165,6 +165,78 @@ fn an_edit_that_a_queued_write_overwrites_is_shown_to_a_person() {
     hear(&mut world, 1);
     decide_only(&mut world, "retry");
     assert_eq!(list_values(&world, "name"), ["Acme GmbH"; 2]);
+}
+
+/// Changes the phone in `odoo`, and returns the write to `crm` before it is made.
+fn queue_phone(world: &mut SyncWorld, phone: &str) -> (CallId, Effect) {
+    world.edit(0, "odoo1", "phone", &phone.into());
+    assert!(world.deliver(0));
+    loop {
+        let (call, effect) = world.list_calls().pop().unwrap();
+        if &*effect.operation == "update" {
+            return (call, effect);
+        }
+        world.advance(&call, &effect);
+    }
+}
+
+fn report_phone(world: &mut SyncWorld, phone: &str) {
+    world.edit(1, "crm1", "phone", &phone.into());
+    assert!(world.deliver(0));
+}
+
+#[test]
+fn an_edit_survives_a_queued_write_of_a_value_that_somebody_has_typed_before_it() {
+    for channel in [Channel::Poll, Channel::Webhook] {
+        let mut world = link(CUSTOMER, channel, |_| {});
+        let (call, effect) = queue_phone(&mut world, "040 222222");
+        report_phone(&mut world, "040 222222");
+        report_phone(&mut world, "040 333333");
+        world.advance(&call, &effect);
+        hear(&mut world, 1);
+        world.settle();
+        assert_eq!(list_values(&world, "phone"), ["040 333333"; 2], "{channel:?}");
+    }
+}
+
+#[test]
+fn an_edit_between_the_echo_of_a_write_and_its_answer_survives_its_repetition() {
+    for channel in [Channel::Poll, Channel::Webhook] {
+        for is_answer_lost in [false, true] {
+            let mut world = link(CUSTOMER, channel, |_| {});
+            let (call, effect) = queue_phone(&mut world, "040 222222");
+            world.advance(&call, &effect);
+            assert!(world.deliver(0));
+            report_phone(&mut world, "040 333333");
+            if is_answer_lost {
+                world.answers.remove(&call);
+            }
+            world.run_calls();
+            world.settle();
+            assert_eq!(list_values(&world, "phone"), ["040 333333"; 2], "{channel:?} {is_answer_lost}");
+            assert_eq!(list_summaries(&world), [""; 0], "{channel:?} {is_answer_lost}");
+        }
+    }
+}
+
+#[test]
+fn a_write_that_somebody_reverses_between_its_echo_and_its_answer_leaves_the_systems_equal() {
+    for (channel, choice, phone) in [
+        (Channel::Poll, None, "040 111111"),
+        (Channel::Webhook, Some("retry"), "040 111111"),
+        (Channel::Webhook, Some("resolve"), "040 222222"),
+    ] {
+        let mut world = link(CUSTOMER, channel, |_| {});
+        let (call, effect) = queue_phone(&mut world, "040 222222");
+        world.advance(&call, &effect);
+        assert!(world.deliver(0));
+        report_phone(&mut world, "040 111111");
+        world.settle();
+        if let Some(choice) = choice {
+            decide_only(&mut world, choice);
+        }
+        assert_eq!(list_values(&world, "phone"), [phone; 2], "{channel:?} {choice:?}");
+    }
 }
 
 #[test]
