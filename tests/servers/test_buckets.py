@@ -25,7 +25,7 @@ class Google(Moto):
         return f"gs+http://127.0.0.1:{port}/{BUCKET}"
 
 
-@pytest.fixture(scope="module", params=[kind for kind in (Moto, Google, Minio, Azurite) if kind.name], ids=lambda kind: kind.name)
+@pytest.fixture(scope="module", params=[Moto, Google, Minio, Azurite], ids=lambda kind: kind.name)
 def bucket(request, module_folder):
     with request.param(make_folder(module_folder / request.param.name)) as running:
         yield running
@@ -163,7 +163,6 @@ def test_wrong_credentials_are_reported_and_never_shown(bucket, folder):
         assert "canary" not in node.read_log() + node.request("/v1/entities/poll/inbox")
 
 
-@pytest.mark.skipif(not Azurite.name, reason="Azurite is not installed")
 def test_a_sas_token_replaces_the_key_of_an_account(folder):
     from azure.storage.blob import generate_container_sas
 

@@ -1,4 +1,4 @@
-"""Buckets: S3 by moto; also by MinIO and Azure by Azurite, if `minio` and `azurite-blob` are installed.
+"""Buckets: S3 by moto and by MinIO, and Azure by Azurite.
 
 moto checks no signatures and forgets everything when it is killed. Neither of the other two is in Debian or PyPI.
 """
@@ -6,7 +6,6 @@ moto checks no signatures and forgets everything when it is killed. Neither of t
 import base64
 import itertools
 import json
-import shutil
 import sys
 
 from kit import Server, System, find_program, free_port, make_folder, require_module
@@ -88,7 +87,7 @@ class Moto(Bucket):
 
 
 class Minio(Moto):
-    name = shutil.which("minio") and "minio"
+    name = "minio"
     has_output = True
     keeps_data = True
 
@@ -103,7 +102,7 @@ class Minio(Moto):
 
 
 class Azurite(Bucket):
-    name = shutil.which("azurite-blob") and "azure"
+    name = "azure"
     keeps_data = False
     auth = {"scheme": "basic", "username": "tests", "password": {"ref": "env:BUCKET_KEY"}}
 
