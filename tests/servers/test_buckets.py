@@ -103,19 +103,20 @@ def test_an_object_that_is_replaced_is_neither_mixed_nor_deleted_unread(bucket, 
         assert node.exceptions() == []
 
 
-def test_an_object_that_is_replaced_just_before_its_deletion_is_read(bucket, folder):
-    if isinstance(bucket, (Google, Minio)):
-        return  # moto does not know Google's condition, and MinIO ignores that of S3
-    later = [write_rows("late", 2)]
+# moto does not know Google's condition, and MinIO ignores that of S3.
+@pytest.mark.parametrize("kind", [Moto, Azurite])
+def test_an_object_that_is_replaced_just_before_its_deletion_is_read(kind, folder):
+    with kind(folder) as bucket:
+        later = [write_rows("late", 2)]
 
-    def replace(request):
-        if request.command == "DELETE" and later:
-            bucket.put("late/a.ndjson", later.pop())
+        def replace(request):
+            if request.command == "DELETE" and later:
+                bucket.put("late/a.ndjson", later.pop())
 
-    bucket.put("late/a.ndjson", write_rows("early", 1))
-    with watch(bucket, folder, "/late", replace, delete=True) as node:
-        node.wait_for(lambda: not bucket.list("late/"), "the deletion")
-        assert [read_count(node, key) for key in ("early", "late")] == [1, 2]
+        bucket.put("late/a.ndjson", write_rows("early", 1))
+        with watch(bucket, folder, "/late", replace, delete=True) as node:
+            node.wait_for(lambda: not bucket.list("late/"), "the deletion")
+            assert [read_count(node, key) for key in ("early", "late")] == [1, 2]
 
 
 def test_a_crash_between_copy_and_deletion_loses_and_doubles_nothing(bucket, folder):
@@ -155,10 +156,9 @@ def test_files_and_markers_are_found_beyond_the_first_page(bucket, folder):
         assert bucket.list("long/a") == []
 
 
-def test_wrong_credentials_are_reported_and_never_shown(bucket, folder):
-    if not isinstance(bucket, (Minio, Azurite)):
-        return  # moto accepts any
-    with watch(bucket, folder, "/wrong", env={"BUCKET_KEY": "canary00"}) as node:
+@pytest.mark.parametrize("kind", [Minio, Azurite])  # moto accepts any
+def test_wrong_credentials_are_reported_and_never_shown(kind, folder):
+    with kind(folder) as bucket, watch(bucket, folder, "/wrong", env={"BUCKET_KEY": "canary00"}) as node:
         node.wait_for(lambda: "refuses the credentials" in node.request("/v1/entities/poll/inbox"), "the refusal")
         assert "canary" not in node.read_log() + node.request("/v1/entities/poll/inbox")
 
