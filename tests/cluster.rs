@@ -302,7 +302,8 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
         world.until_served_by(&names).await;
         stop.send_replace(true);
     };
-    let both = tokio::time::timeout(PATIENCE, async { tokio::join!(sending, changing) }).await;
+    // The longest change restarts each node twice, and each restart may take all the patience.
+    let both = tokio::time::timeout(6 * PATIENCE, async { tokio::join!(sending, changing) }).await;
     let (sent, ()) = both.unwrap_or_else(|_elapsed| panic!("it takes too long\n{}", world.log_tails()));
     say(&format!("{sent} orders, no request failed"));
     assert!(sent > 12, "{sent} orders are no load");
