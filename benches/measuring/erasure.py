@@ -57,4 +57,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    harness.run_main(main)
+    harness.run_main(main, __doc__)

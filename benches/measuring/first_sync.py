@@ -428,4 +428,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    harness.run_main(main)
+    harness.run_main(main, __doc__)

@@ -45,8 +45,10 @@ def parse_seconds(text):
     return sum(int(count) * {"h": 3600, "m": 60}.get(unit, 1) for count, unit in re.findall(r"(\d+)([hms]?)", text))
 
 
-def run_main(main):
-    """Exits with the code that `main` returns, or with the text of its failure."""
+def run_main(main, usage=None):
+    """Exits with the code that `main` returns, or with the text of its failure. A script that gives its usage takes no arguments."""
+    if usage and sys.argv[1:]:
+        sys.exit(usage)
     try:
         sys.exit(main())
     except Failure as error:

@@ -192,11 +192,11 @@ def judge(runs):
 
 
 def main():
-    if sys.argv[1:] or ON not in TITLES or min(BEFORE, SPIKE, RUNS) < 1:
+    if ON not in TITLES or min(BEFORE, SPIKE, RUNS) < 1:
         sys.exit(__doc__)
     runs, rows = zip(*(measure(n == 0 and ON != "restate") for n in range(RUNS)))
     return print_table(TITLES[ON], judge(runs) + rows[0])
 
 
 if __name__ == "__main__":
-    run_main(main)
+    run_main(main, __doc__)
