@@ -222,7 +222,8 @@ async fn a_rolling_upgrade_and_its_rollback_fail_no_request() {
 
 /// Restarts the nodes one by one under load. Each entry of `programs` is one round and names its binary.
 async fn one_after_the_other(programs: &[Option<&str>]) {
-    while_orders_come(async |world| {
+    let rounds = u32::try_from(programs.len()).unwrap();
+    while_orders_come(rounds * PATIENCE, async |world| {
         for program in programs {
             for node in &world.nodes {
                 assert_eq!(node.terminate().await, Some(0), "{}", node.log());
@@ -250,7 +251,7 @@ async fn an_integration_that_is_applied_to_three_nodes_fails_no_request() {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text.replace("title: Salesforce", "title: Customers")).unwrap();
     }
-    while_orders_come(async |world| {
+    while_orders_come(PATIENCE, async |world| {
         let node = &world.nodes[1];
         let apply = ["config", "apply", new.path().to_str().unwrap(), "--yes", "--reason", "a better title"];
         let done = node.command(&apply).into_async().output().await.unwrap();
@@ -264,8 +265,8 @@ async fn an_integration_that_is_applied_to_three_nodes_fails_no_request() {
     .await;
 }
 
-/// Runs `change` on three nodes while orders arrive, and asserts that no request fails.
-async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
+/// Runs `change` on three nodes while orders arrive, and asserts that it ends within `limit` and no request fails.
+async fn while_orders_come(limit: Duration, change: impl AsyncFnOnce(&World)) {
     let seed = crate::support::choose_seed("CLUSTER_SEED");
     let sandbox = sandbox(seed).await;
     let names = ["a", "b", "c"];
@@ -302,8 +303,7 @@ async fn while_orders_come(change: impl AsyncFnOnce(&World)) {
         world.until_served_by(&names).await;
         stop.send_replace(true);
     };
-    // The longest change restarts each node twice, and each restart may take all the patience.
-    let both = tokio::time::timeout(6 * PATIENCE, async { tokio::join!(sending, changing) }).await;
+    let both = tokio::time::timeout(limit, async { tokio::join!(sending, changing) }).await;
     let (sent, ()) = both.unwrap_or_else(|_elapsed| panic!("it takes too long\n{}", world.log_tails()));
     say(&format!("{sent} orders, no request failed"));
     assert!(sent > 12, "{sent} orders are no load");
