@@ -17,6 +17,7 @@ from benches.measuring.whole_orders import build_order
 from tests.kit.node import PROGRAM, Failure, Node, Server, find_port, wait_until
 
 ROLES = {"ada": "admin", "otto": "operator"}
+LEASE_SECONDS = 8
 DURABLE = "--appendonly yes --appendfsync always --aof-load-truncated no"
 
 
@@ -88,7 +89,7 @@ class Site(contextlib.ExitStack):
             "archive.after": "1s",
             "archive.every": "5s",
             "audit.key": f"file:{self.folder}/audit.pem",
-            "journal.lease.ttl": "8s",
+            "journal.lease.ttl": f"{LEASE_SECONDS}s",
             "journal.lease.give_up": "6s",
             "journal.redis.response_timeout": "3s",
         }
@@ -152,6 +153,15 @@ class Site(contextlib.ExitStack):
         if done.returncode not in codes:
             raise Failure(f"syncline {words}: {done.returncode}\n{done.stdout}{done.stderr}")
         return done
+
+    def transfer(self, words, *more):
+        """Moves or restores the store of stopped nodes. As docs/store.md says, a lease that was not released must end first."""
+        done = self.run(words, *more, self.write_settings(), codes=(0, 2))
+        if done.returncode:
+            if "wait until their leases have ended" not in done.stderr:
+                raise Failure(f"syncline {words}: {done.stdout}{done.stderr}")
+            time.sleep(LEASE_SECONDS)
+            self.run(words, *more, self.write_settings())
 
     def report(self, words, *more, codes=(0, 1)):
         done = self.run(words, *more, "--json", codes=codes)

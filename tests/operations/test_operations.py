@@ -96,7 +96,7 @@ class Story:
             self.back_up()
             site.send(self.place_order())
         site.stop()
-        site.run("store restore --replace", self.random.choice(self.backups), site.write_settings())
+        site.transfer("store restore --replace", self.random.choice(self.backups))
         site.start()
         for webhook in self.webhooks:
             site.send(webhook)
@@ -130,7 +130,7 @@ class Story:
         site, target = self.site, "embedded" if self.site.store == "redis" else "redis"
         site.stop()
         site.start_redis()
-        site.run("store move --to", target, site.write_settings())
+        site.transfer("store move --to", target)
         site.store = target
         site.start()
 
