@@ -67,7 +67,9 @@ GROUPS = {
     "browser": Group("the console in Chromium", 13, ("browser",), is_serial=True),
     "package": Group("the Debian package and the tarball", 2, ("package",)),
     "instructions": Group("instructions of a message and an order", 2, ("valgrind",)),
-    "contracts": Group("the API, judged by other people's programs", 3, ("python", "node"), {"contracts": "scripts/contracts"}),
+    "contracts": Group(
+        "the API, judged by other people's programs", 3, ("python", "node", "redis"), {"contracts": "scripts/contracts"}
+    ),
     "described": Group("connectors, judged by the vendors' libraries", 9, ("python",), {"described": "scripts/systems"}),
     "real-sync": Group(
         "two-way sync of a real Vendure and a real Tryton", 6, ("python", "node"), {"real sync": "scripts/real-sync"}
