@@ -44,6 +44,10 @@ export async function prepareAxe(page) {
   return { findAll: () => run(ALL), findColours: () => run(COLOURS) };
 }
 
+// With its script, a page fits its tables in while it is drawn.
+export const draw = (page) =>
+  page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
+
 // How many pixels the page is wider than its window.
 export const measureOverflow = (page) =>
   page.evaluate(() => document.scrollingElement.scrollWidth - document.documentElement.clientWidth);
@@ -53,6 +57,7 @@ export async function inspectPage(page, name) {
   const axe = await prepareAxe(page);
   for (const width of [390, 1280]) {
     await page.setViewportSize({ width, height: 900 });
+    await draw(page);
     if (process.env.PICTURES) await page.screenshot({ path: `${process.env.PICTURES}/${name}-${width}.png`, fullPage: true });
     assert.deepEqual([await measureOverflow(page), await axe.findAll()], [0, []], `${name} at ${width} px`);
   }

@@ -11,7 +11,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
+import { draw, measureOverflow, openBrowser, prepareAxe, signIn } from './driver.mjs';
 
 const { SYNCLINE, PORT, PICTURES, LOCALES = 'en-US,de-DE' } = process.env;
 const ROLES = { anna: 'operator', boris: 'operator', admin: 'admin', viewer: 'viewer' };
@@ -186,7 +186,7 @@ export async function inspect(page, name) {
     await page.setViewportSize({ width, height: 900 });
     for (const [colorScheme, find] of [['dark', axe.findColours], ['light', axe.findAll]]) {
       await page.emulateMedia({ colorScheme });
-      await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
+      await draw(page);
       if (PICTURES) await page.screenshot({ path: join(PICTURES, `${name}-${width}-${colorScheme}.png`), fullPage: true });
       assert.deepEqual([await find(), await measureOverflow(page)], [[], 0]);
     }

@@ -1,6 +1,6 @@
 // Visits every page that the console links to: at each width, light and dark, with its script and without.
 import assert from 'node:assert/strict';
-import { measureOverflow, prepareAxe } from './driver.mjs';
+import { draw, measureOverflow, prepareAxe } from './driver.mjs';
 import { prepareMorning } from './morning.mjs';
 import { play } from './office.mjs';
 
@@ -38,10 +38,6 @@ async function findPages(page) {
 }
 
 const resize = (page, width) => page.setViewportSize({ width, height: 900 });
-
-// With its script, a page fits its tables in while it is drawn.
-const draw = (page) =>
-  page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
 
 async function measure(page, path, width, how) {
   const overflow = await measureOverflow(page);
