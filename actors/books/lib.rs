@@ -10,6 +10,7 @@
 //! rows, and becomes a finding if its sides differ. So the findings of a row add up to its difference, and two of them never cancel out.
 
 mod ageing;
+mod bookkeeper;
 mod changes;
 mod compare;
 mod facts;
@@ -25,6 +26,8 @@ mod report;
 mod rules;
 
 pub use ageing::{AgedDebts, CustomerDebt, age_receivables};
+#[doc(hidden)]
+pub use bookkeeper::{choose_customer, judge_booking};
 pub use changes::LedgerChanges;
 pub use compare::{BookedByHand, LedgerOrder, OrderOutlook, compare, list_ledger_orders};
 pub use facts::TieOutFacts;

@@ -15,6 +15,7 @@ mod mail;
 mod parse;
 mod reconcile;
 mod repeat;
+mod sharing;
 mod steps;
 pub(crate) mod template;
 mod usage;
@@ -54,6 +55,8 @@ pub use mail::{AttachmentTemplate, MailTemplate};
 pub use parse::{parse, parse_kit, parse_with, read, read_with};
 pub use reconcile::{ComparedField, ListRule, ReconcileRule, RepairRule, TakeRule};
 pub use repeat::RepeatGuard;
+#[doc(hidden)]
+pub use sharing::SharingRole;
 pub use steps::{RoleKit, StepDef, StepList, StepTarget};
 pub use template::{BodyTemplate, FormattedBody, FormulaTree, PathPiece, RelativeRequest, RequestTemplate};
 pub use watch::watch_folder;

@@ -12,7 +12,8 @@ pub mod keys;
 pub(crate) const ENVIRONMENTS: &str = "environments";
 
 /// The keys that say what a connector or source is and does. They are the same everywhere, or a test would prove nothing.
-const FIXED: [&str; 7] = ["connector", "source", "owner", "operations", "outcomes", "subscribes", "messages"];
+const FIXED: [&str; 8] =
+    ["connector", "source", "owner", "fills", "operations", "outcomes", "subscribes", "messages"];
 
 /// Returns true if a file is meant as an overlay. Any other may belong to another program, since integrations can be older than the folder.
 pub(crate) fn is_overlay(text: &str) -> bool {

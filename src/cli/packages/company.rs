@@ -29,9 +29,10 @@ pub(super) fn format_today() -> String {
     format!("{:.10}", SystemClock.now().to_string())
 }
 
-/// Returns the roles that a package of processes defines.
+/// Returns the roles of a package of processes that `company.yaml` gives to systems. Those with shared operations are not among them.
 pub(super) fn list_roles(package: &Package) -> Vec<&str> {
-    package.files.keys().filter_map(|path| path.strip_prefix("roles/")?.strip_suffix(".yaml")).collect()
+    let named = package.files.iter().filter(|(_, text)| !text.contains("\nshared:"));
+    named.filter_map(|(path, _)| path.strip_prefix("roles/")?.strip_suffix(".yaml")).collect()
 }
 
 /// Returns the file for a template and its systems, and the roles that these fill.

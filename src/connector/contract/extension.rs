@@ -12,7 +12,7 @@ pub fn merge_extensions<T>(documents: Vec<(YamlNode, T)>, reader: &Reader) -> Ve
         let name = fields.text("extends");
         let parts = ["operations", "checks", "subscribes"].map(|key| (key, fields.optional(key)));
         let outcomes = fields.optional_list("outcomes");
-        let response_max = fields.optional("response_max");
+        let (response_max, fills) = (fields.optional("response_max"), fields.optional("fills"));
         fields.finish();
         let Some(name) = name else { continue };
         let Some((base, _)) = connectors.iter_mut().find(|(node, _)| find_name(node) == Some(&name.value))
@@ -28,6 +28,15 @@ pub fn merge_extensions<T>(documents: Vec<(YamlNode, T)>, reader: &Reader) -> Ve
             if let Some(part) = part {
                 add_entries(base, key, &part);
             }
+        }
+        if let Some(fills) = fills
+            && let Some(first) = find_or_add(base, "fills", fills.node())
+            && first.place != *fills.place()
+        {
+            fills.refuse(
+                format!("the connector has `fills` already, at {}", first.place),
+                "delete one of them",
+            );
         }
         for outcome in outcomes {
             let empty = YamlNode { place: outcome.place().clone(), kind: YamlKind::List(Vec::new()) };

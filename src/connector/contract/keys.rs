@@ -61,6 +61,7 @@ pub static CONNECTOR: KeyTable = KeyTable {
         Key::optional("format", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
         Key::optional("answer", "the [format](#format) of all its operations").or_type("string").table(&FORMAT),
         Key::optional("operations", "[what can be called](#operations); a broker that is only read needs none; `{}` for a [schema registry](formats.md#schema-registry)").by_name().table(&OPERATION),
+        Key::optional("fills", "a role whose [shared operations](roles.md#shared-operations) it gets").members(FILLS),
         Key::optional("outcomes", "[outcomes](#outcomes) of all operations, tried after their own").in_list().table(&OUTCOME),
         Key::optional("strict", "`true`: a 2xx answer without [the declared shape](connectors.md#unexpected-answers) is `unclear`, not a success"),
         Key::optional("checks", "[steps](#steps-of-an-operation) that only read, for `syncline connectors check`").by_name().table(&STEP),
@@ -240,7 +241,7 @@ pub static OPERATION: KeyTable = KeyTable {
             Key::optional("schema", "instead of them, a file below `schemas/`"),
             Key::optional("message", "a Protobuf message's full name; the first by default"),
         ]),
-        Key::optional("idempotency", "how the system detects a repeat: `header` (it honours the `key` that is sent), `natural` (repeating changes nothing), `read` (it changes nothing at all), `harmless` (twice does no harm, as for a message in a chat), `none`. By default `natural` for `GET` and `HEAD`, `header` for `publish`, else `none`"),
+        Key::optional("idempotency", "how the system detects a repeat: `header` (it honours the `key` that is sent), `natural` (repeating changes nothing), `read` (it changes nothing at all), `harmless` (twice does no harm, as for a message in a chat), `none`. By default `natural` for `GET` and `HEAD`, `header` for `publish`, else `none`. With `steps` only `none`: one write needs no `unless`, and each step that calls the operation needs one"),
         Key::optional("calls_table", "with `sql`: the table in which the call is noted, so that it is [applied once](../systems/databases.md#applying-a-write-once)"),
         Key::optional("key_kept", "with `header`: how long the system remembers a key"),
         Key::optional("uncertain", "if a call may or may not have been applied: `probe` (ask first; the default where there is a probe), `resend` (default where repeating is harmless), `hold` (a person decides; default otherwise)"),
@@ -285,6 +286,12 @@ pub static BATCH: KeyTable = KeyTable {
     ],
 };
 
+const FILLS: &[Key] = &[
+    Key::mandatory("role", ""),
+    Key::optional("declares", "words from the role's `declarations`"),
+    Key::optional("without", "the shared operations that it does not offer"),
+];
+
 const ITEM_ANSWER: &[Key] = &[Key::optional("status", ""), Key::optional("body", "")];
 
 /// The keys of a file that extends a connector.
@@ -294,6 +301,7 @@ pub static EXTENSION: KeyTable = KeyTable {
     intro: "Any further file below `connectors/` may add to a connector.",
     keys: &[
         Key::mandatory("extends", "the connector"),
+        Key::optional("fills", "a role whose [shared operations](roles.md#shared-operations) it gets").members(FILLS),
         Key::optional("operations", "more of them").by_name().table(&OPERATION),
         Key::optional("checks", "more of them").by_name().table(&STEP),
         Key::optional("subscribes", "more of them").by_name().table(&SUBSCRIPTION),

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use syncline_actors::process::{Dependency, Process};
+use syncline_connector::contract::SharingRole;
 use syncline_expr::{Expr, Names, Scope};
 use syncline_model::definitions::strip_package;
 use syncline_model::document::parse;
@@ -131,7 +132,16 @@ impl IntegrationDiff {
                 continue;
             }
             let mut reached = reach.find_processes(&edited);
-            let role = root.as_ref().and_then(|root| root.get("role")?.as_text());
+            let role = root
+                .as_ref()
+                .filter(|root| !SharingRole::is_in(root))
+                .and_then(|root| root.get("role")?.as_text());
+            let shared = root.as_ref().and_then(|root| root.get("shared")?.as_map()).unwrap_or_default();
+            let served = was
+                .roles
+                .values()
+                .filter(|one| shared.iter().any(|(name, _)| one.operations.contains_key(name.text.as_str())));
+            reached.extend(served.flat_map(|one| reach.find_callers(&one.name)));
             reached.extend(role.into_iter().flat_map(|role| reach.find_callers(role)));
             let also = self.note_reach(&reached, reach.old);
             let is_stranding =

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use syncline_actors::process::{Catalog, Process, check};
-use syncline_connector::contract::{self, ConnectorDef, OperationDef, ReconcileRule};
+use syncline_connector::contract::{self, ConnectorDef, OperationDef, ReconcileRule, SharingRole};
 use syncline_expr::Expr;
 use syncline_expr::mapping::Mapping;
 use syncline_model::document::{Item, Place, Problem, Spanned};
 
 use super::Loader;
+use super::definitions::read_sharing_roles;
 
 impl Loader<'_> {
     pub(super) fn load_connectors(&mut self) -> BTreeMap<Arc<str>, ConnectorDef> {
@@ -21,8 +22,10 @@ impl Loader<'_> {
                 None => self.unread.extend(["connector"]),
             }
         }
+        let roles = read_sharing_roles(self.files, self.named, self.reader);
         for (node, text) in contract::merge_extensions(documents, self.reader) {
-            let node = self.overlay.apply(node);
+            let mut node = self.overlay.apply(node);
+            SharingRole::fill(&roles, &mut node, self.reader);
             let Some(connector) = contract::parse_with(&Item::root(&node, self.reader), self.protocols)
             else {
                 self.unread.insert("connector");

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use syncline_connector::contract::{self, ConnectorDef, RoleKit};
+use syncline_connector::contract::{self, ConnectorDef, RoleKit, SharingRole};
 use syncline_model::definitions::SharedDefinitions;
 use syncline_model::document::{Item, Place, Problem, Reader, YamlNode};
 
@@ -31,13 +31,30 @@ pub(super) fn read_definitions(
             all.read_functions(&Item::root(&node, reader));
         }
     }
-    for node in read("roles/", &["role"]) {
-        all.read_role(&Item::root(&node, reader));
+    for node in read("roles/", &["role"]).iter().filter(|node| !SharingRole::is_in(node)) {
+        all.read_role(&Item::root(node, reader));
     }
     for node in read(COMPANY, &["roles"]) {
         all.read_company(&Item::root(&node, reader), &list_operations(files));
     }
     all
+}
+
+/// Reads the roles that have shared operations. A file that is no YAML is reported with the other definitions.
+pub(super) fn read_sharing_roles(
+    files: &Files,
+    named: &dyn Fn(&str) -> String,
+    reader: &Reader,
+) -> Vec<SharingRole> {
+    let is_sharing = |file: &str, text: &str| {
+        file.starts_with("roles/")
+            && text.contains("shared")
+            && Reader::default().read(file, text).is_some_and(|node| SharingRole::is_in(&node))
+    };
+    let sharing = files.iter().filter(|(file, text)| is_sharing(file, text));
+    sharing
+        .filter_map(|(file, text)| SharingRole::read(&Item::root(&reader.read(&named(file), text)?, reader)))
+        .collect()
 }
 
 /// Parses a file that names one of `keys`. Any other may belong to another program, since integrations can be older than these folders.
@@ -89,6 +106,7 @@ fn has_key(text: &str, key: &str) -> bool {
 fn list_operations(files: &Files) -> BTreeMap<String, BTreeSet<String>> {
     let reader = Reader::default();
     let mut all: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    let mut fillers = Vec::new();
     for node in files
         .iter()
         .filter(|(file, _)| file.starts_with("connectors/"))
@@ -100,6 +118,13 @@ fn list_operations(files: &Files) -> BTreeMap<String, BTreeSet<String>> {
         };
         let operations = node.get("operations").and_then(YamlNode::as_map).unwrap_or_default();
         all.entry(name.to_owned()).or_default().extend(operations.iter().map(|(key, _)| key.text.clone()));
+        fillers.extend(node.get("fills").map(|fills| (name.to_owned(), fills.clone())));
+    }
+    for role in read_sharing_roles(files, &str::to_owned, &reader) {
+        for (name, fills) in &fillers {
+            let own = all.entry(name.clone()).or_default();
+            own.extend(role.list_given(fills, |operation| own.contains(operation)));
+        }
     }
     all
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use syncline_connector::contract::SharingRole;
 use syncline_model::document::{
     Item, Place, Problem, Problems, Reader, Severity, YamlKey, YamlKind, YamlNode, suggest,
 };
@@ -172,6 +173,7 @@ impl Expander<'_> {
         }
         self.add_own_files();
         let documents: Vec<_> = instances.iter().map(|instance| self.read_documents(instance)).collect();
+        check_filled_roles(&instances, &documents, reader)?;
         let mut of_companies = CompanyNames::default();
         for (instance, documents) in instances.iter().zip(&documents) {
             if instance.package.manifest.per_company {
@@ -330,6 +332,10 @@ impl Expander<'_> {
         if node.get("connector").is_some() {
             instance.package.manifest.copy_only.iter().for_each(|key| remove_key(node, key));
         }
+        // No company names such a role, so one serves them all.
+        if SharingRole::is_in(node) {
+            return self.seen.insert(instance.package.name_file(file.path));
+        }
         if !self.is_for_cases {
             for (_, function) in edit_entries(node, "functions") {
                 remove_key(function, "examples");
@@ -447,6 +453,33 @@ impl Expander<'_> {
             }
         }
     }
+}
+
+/// Reports a system that fills a role which the pinned package of its part does not have yet. Its types would be missing too, and all
+/// those mistakes would hide the cause.
+fn check_filled_roles(
+    instances: &[PackageInstance<'_>],
+    documents: &[InstanceDocuments<'_>],
+    reader: &Reader,
+) -> Option<()> {
+    let all = || {
+        instances.iter().zip(documents).flat_map(|(instance, own)| own.iter().map(move |one| (instance, one)))
+    };
+    let is_defined = |role: &str| {
+        all().any(|(_, (_, node))| SharingRole::is_in(node) && get_text(node, "role") == Some(role))
+    };
+    let lacking = all().find_map(|(instance, (file, node))| {
+        let role = get_text(node.get("fills")?, "role").filter(|role| !is_defined(role))?;
+        Some((instance, role, file.part?))
+    });
+    let Some((instance, role, part)) = lacking else { return Some(()) };
+    let message =
+        format!("`{}` fills the role `{role}`, which this version of `{part}` does not have", instance.name);
+    let fix = format!(
+        "run `syncline update`; if you have ejected `{part}`, copy roles/{role}.yaml and its types from the newest version"
+    );
+    reader.note(Problem::error(instance.place.clone(), "", message).fix(fix));
+    None
 }
 
 fn list_in_use(packages: &PackageSet<'_>, file: &CompanyFile) -> Vec<PackageInUse> {

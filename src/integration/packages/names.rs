@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use syncline_connector::contract::SharingRole;
 use syncline_model::document::{Problem, Reader, YamlNode};
 
 use super::company::CompanyFile;
@@ -76,6 +77,7 @@ impl CompanyNames {
 fn list_defined(documents: &InstanceDocuments<'_>, folder: &str, key: &str) -> Vec<String> {
     let inside =
         documents.iter().filter(|(file, _)| file.inner.starts_with(folder) && file.part != Some(SHARED));
+    let inside = inside.filter(|(_, node)| !SharingRole::is_in(node));
     inside.filter_map(|(_, node)| Some(get_text(node, key)?.to_owned())).collect()
 }
 

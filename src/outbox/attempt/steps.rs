@@ -20,6 +20,7 @@ use syncline_model::value::Value;
 
 use super::probe_label;
 use crate::context::ConnectorContext;
+use crate::shards::ShardView as _;
 use crate::watch::Sighting;
 use crate::work::{ConnectorRules as _, PendingEffect, RunningSteps, StepReport, StepResult, build_outcome};
 
@@ -186,7 +187,7 @@ impl ConnectorContext {
         let next =
             match self.contract.operation(&work.row).filter(|whole| work.is_looking() && !whole.is_read) {
                 Some(whole) => follow_watched_turn(whole, run, turn, now),
-                None => follow_turn(work, run, turn, is_repeat),
+                None => follow_turn(work, run, self.name_restore(work, turn), is_repeat),
             };
         match next {
             Ok(running) => {
@@ -194,6 +195,20 @@ impl ConnectorContext {
             }
             Err(ended) => *ended,
         }
+    }
+
+    /// Names the restore in the failure of a call that may have been made before it, since the system's records may then be the cause.
+    fn name_restore(&self, work: &PendingEffect, mut turn: StepTurn) -> StepTurn {
+        if let StepTurn::Failed(failure) = &mut turn
+            && self.shards.find_doubt(&work.row).is_some()
+        {
+            failure.reason = format!(
+                "{}. Syncline was restored from a backup, so look in {} for what it did before the restore",
+                failure.reason.trim_end_matches('.'),
+                self.contract.title
+            );
+        }
+        turn
     }
 
     /// Returns the time from which reads show whether a write was applied. A system that was slow to answer gets as long again.

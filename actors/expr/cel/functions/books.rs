@@ -1,4 +1,4 @@
-//! The planner of order to cash, and the matching of transfers.
+//! The planner and the bookkeeper of order to cash, and the matching of transfers.
 
 use syncline_model::value::Value;
 
@@ -11,6 +11,18 @@ use super::{Args, Function};
 pub(super) static FUNCTIONS: &[Function] = &[
     Function::new("plan_sale", &[Anything, List, Anything], ValueType::Map, plan_sale),
     Function::new("summarize_sale", &[Anything, List, List], ValueType::List, summarize_sale),
+    Function::new(
+        "choose_customer",
+        &[Anything, Anything, Anything, Anything],
+        ValueType::Map,
+        choose_customer,
+    ),
+    Function::new(
+        "judge_booking",
+        &[Anything, Text, Anything, Anything, Anything],
+        ValueType::Map,
+        judge_booking,
+    ),
     Function::new("read_remittance", &[Text], ValueType::Map, read_remittance),
     Function::new("match_transfer", &[Anything, List], ValueType::Map, match_transfer),
     Function::new("compare_names", &[Text, Text], ValueType::Text, compare_names),
@@ -22,6 +34,27 @@ fn list_values(args: &Args<'_, '_>) -> Result<Vec<Value>, EvalFault> {
 
 fn get_text(value: Option<&Value>) -> &str {
     value.and_then(Value::as_text).unwrap_or_default()
+}
+
+fn choose_customer<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let values = list_values(args)?;
+    let [edition, ledger, buyer, found] = &values[..] else {
+        return Err(args.fault("it takes four arguments"));
+    };
+    spend(found.get("customers").and_then(Value::as_list).map_or(0, <[Value]>::len))?;
+    syncline_books::choose_customer(edition, ledger, buyer, found)
+        .map(Val::Made)
+        .map_err(|why| args.fault(&why))
+}
+
+fn judge_booking<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {
+    let values = list_values(args)?;
+    let [edition, stage, ledger, wanted, answer] = &values[..] else {
+        return Err(args.fault("it takes five arguments"));
+    };
+    spend(wanted.path("order.lines").and_then(Value::as_list).map_or(0, <[Value]>::len))?;
+    let judged = syncline_books::judge_booking(edition, get_text(Some(stage)), ledger, wanted, answer);
+    judged.map(Val::Made).map_err(|why| args.fault(&why))
 }
 
 fn read_remittance<'a>(args: &Args<'_, 'a>) -> EvalResult<'a> {

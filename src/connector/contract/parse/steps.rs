@@ -11,6 +11,7 @@ use syncline_model::value::Value;
 use super::{compile, parse_expr, parse_tree, types};
 use crate::contract::{
     ConnectorDef, Formula, FormulaTree, Idempotency, OperationDef, RoleKit, StepDef, StepList, StepTarget,
+    UncertaintyPolicy,
 };
 use crate::step_cache::StepCache;
 
@@ -52,12 +53,19 @@ impl StepParser<'_, '_> {
             tree.visit_formulas(&mut |formula, _| check_order(&item, formula, &list.steps));
             Some(tree)
         });
-        for (step, called) in list.list_called() {
+        // With `idempotency: none`, the steps that call this operation guard one of its writes.
+        let relies_on_caller = fields.optional_choice("idempotency", &[("none", ())]).is_some();
+        let mut repeated = list.list_called().filter(|(step, called)| may_repeat(step, called));
+        let is_unguarded = relies_on_caller && repeated.next().is_some();
+        for (step, called) in repeated {
             let item =
                 entries.iter().find(|(name, _)| name.value == *step.name).map_or(item, |(_, item)| item);
-            check_repeat(item, step, called);
+            refuse_repeat(item, called);
         }
         let mut operation = OperationDef::from_steps(name.into(), list);
+        if is_unguarded {
+            (operation.idempotency, operation.uncertain) = (Idempotency::None, UncertaintyPolicy::Hold);
+        }
         types::apply(&mut fields, self.connector, &mut operation);
         if let Some(expect) = fields.optional_list("expect").first() {
             expect.refuse("an operation with steps has its `expect` in a step", "move it to the last step");
@@ -256,16 +264,18 @@ fn check_order(item: &Item<'_>, formula: &Formula, earlier: &[StepDef]) {
     }
 }
 
-/// Reports a step that could be applied twice when its operation begins again.
-fn check_repeat(item: &Item<'_>, step: &StepDef, called: &OperationDef) {
+/// Returns true if a step could be applied twice when its operation begins again.
+fn may_repeat(step: &StepDef, called: &OperationDef) -> bool {
     let is_safe = called.idempotency != Idempotency::None && called.key_kept.is_none();
-    if !is_safe && called.probe.is_none() && step.unless.is_none() {
-        item.refuse(
-            format!("after a crash or a lost answer this step could apply `{}` twice", called.name),
-            format!(
-                "look for its result in an earlier step and write `unless` here, or give `{}` a probe",
-                called.name
-            ),
-        );
-    }
+    !is_safe && called.probe.is_none() && step.unless.is_none()
+}
+
+fn refuse_repeat(item: &Item<'_>, called: &OperationDef) {
+    item.refuse(
+        format!("after a crash or a lost answer this step could apply `{}` twice", called.name),
+        format!(
+            "look for its result in an earlier step and write `unless` here, or give `{}` a probe",
+            called.name
+        ),
+    );
 }

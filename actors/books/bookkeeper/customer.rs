@@ -1,0 +1,271 @@
+//! Chooses the customer of an ERP that a buyer is.
+
+use syncline_model::value::{SmolStr, Value};
+
+use super::{Declaration, Ledger, build_result, find_text, open_member};
+use crate::record::PageRecord;
+
+/// The length of the references that order to cash gives to buyers, in hexadecimal digits.
+const MARK_LENGTH: usize = 16;
+
+/// A shorter end of a tax id says too little.
+const ENDING_LENGTH_MIN: usize = 4;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum BuyerKind {
+    Person,
+    /// A firm that a buyer names in a shop. Anybody can type any name.
+    NamedFirm,
+    /// A CRM's account. Its email address is only that of a contact.
+    KeptFirm,
+}
+
+/// A buyer, with texts in the form in which they are compared.
+struct Buyer {
+    kind: BuyerKind,
+    known_id: Option<SmolStr>,
+    mark: SmolStr,
+    name: String,
+    tax_id: String,
+    email: String,
+    postal_code: String,
+}
+
+struct Candidate {
+    id: SmolStr,
+    name: SmolStr,
+    code: Option<SmolStr>,
+    is_archived: bool,
+    is_branch: bool,
+    stands_for: Option<SmolStr>,
+    marks: Vec<SmolStr>,
+    tax_ids: Vec<String>,
+    tax_id_ending: String,
+    emails: Vec<SmolStr>,
+    postal_codes: Vec<String>,
+    hint: Option<Value>,
+}
+
+/// The result of comparing a fact that either side may lack.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Agreement {
+    Same,
+    Different,
+    Unknown,
+}
+
+/// A reason to take a candidate, the weakest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    Email,
+    Name,
+    TaxId,
+    Mark,
+    KnownId,
+}
+
+enum CustomerChoice<'c> {
+    Existing(&'c SmolStr),
+    New,
+    Refused(String),
+}
+
+pub(super) fn choose(
+    ledger: &Ledger,
+    buyer: &PageRecord<'_>,
+    found: &PageRecord<'_>,
+) -> Result<Value, String> {
+    let buyer = Buyer::read(buyer, found);
+    let candidates = found.read_all("customers", Candidate::read)?;
+    let (id, refusal) = match buyer.choose_among(ledger, &candidates) {
+        CustomerChoice::Existing(id) => (Some(id), String::new()),
+        CustomerChoice::New => (None, String::new()),
+        CustomerChoice::Refused(why) => (None, why),
+    };
+    let is_name_taken = candidates.iter().any(|one| !one.is_archived && fold_name(&one.name) == buyer.name);
+    Ok(build_result([
+        ("id", id.map(|id| id.as_str().into())),
+        ("hint", candidates.iter().find(|one| Some(&one.id) == id).and_then(|one| one.hint.clone())),
+        ("is_name_taken", Some(is_name_taken.into())),
+        ("refusal", Some(refusal.into())),
+    ]))
+}
+
+impl Buyer {
+    fn read(buyer: &PageRecord<'_>, found: &PageRecord<'_>) -> Self {
+        let party = open_member(buyer, "customer");
+        Self {
+            kind: match (party.is_set("company"), party.get("id")) {
+                (false, _) => BuyerKind::Person,
+                (true, None) => BuyerKind::NamedFirm,
+                (true, Some(_)) => BuyerKind::KeptFirm,
+            },
+            known_id: find_text(buyer, "known_id"),
+            mark: find_text(found, "mark").unwrap_or_else(|| buyer.read_text("reference")),
+            name: fold_name(&find_text(found, "name").unwrap_or_else(|| party.read_text("name"))),
+            tax_id: compact(&party.read_text("tax_id")),
+            email: party.read_text("email").trim().to_lowercase(),
+            postal_code: compact(&open_member(&party, "address").read_text("postal_code")),
+        }
+    }
+
+    /// Stronger evidence wins, then more of it. Among equals, an active customer wins, and then one that belongs to no other.
+    fn choose_among<'c>(&self, ledger: &Ledger, candidates: &'c [Candidate]) -> CustomerChoice<'c> {
+        let title = &ledger.title;
+        let is_closed =
+            |one: &Candidate| one.is_archived && ledger.declares(Declaration::NoArchivedCustomers);
+        let rank = |one: &'c Candidate| {
+            let evidence = self.list_evidence(one);
+            let least = if is_closed(one) { Evidence::Mark } else { Evidence::Email };
+            (*evidence.first()? >= least).then_some(((evidence, !one.is_archived, !one.is_branch), one))
+        };
+        let ranked: Vec<_> = candidates.iter().filter_map(rank).collect();
+        let top = ranked.iter().map(|(rank, _)| rank).max();
+        let best: Vec<&Candidate> =
+            ranked.iter().filter(|(rank, _)| Some(rank) == top).map(|(_, one)| *one).collect();
+        // The reference of a named firm is made of its name and postal code, so a neighbour of the same name has it too.
+        if top.is_none_or(|(evidence, ..)| evidence.first() < Some(&Evidence::TaxId))
+            && let Some(one) = candidates.iter().find(|one| one.marks.contains(&self.mark))
+        {
+            return CustomerChoice::Refused(format!(
+                "the customer {} has this buyer's name and postal code in {title}, but not the tax id {}. Correct it there or in the order, \
+                 or create a second customer with that tax id",
+                one.describe(),
+                self.tax_id
+            ));
+        }
+        let Some(first) = best.first() else { return CustomerChoice::New };
+        if best.iter().any(|one| one.find_booked_id() != first.find_booked_id()) {
+            let names: Vec<String> = best.iter().map(|one| one.describe()).collect();
+            return CustomerChoice::Refused(format!(
+                "several customers in {title} fit equally well: {}. Merge them there, or archive all but one",
+                names.join(", ")
+            ));
+        }
+        if is_closed(first) && first.stands_for.is_none() {
+            return CustomerChoice::Refused(format!(
+                "the customer {} is archived: restore it in {title}",
+                first.describe()
+            ));
+        }
+        CustomerChoice::Existing(first.find_booked_id())
+    }
+
+    /// Lists the reasons to take a candidate, the strongest first.
+    fn list_evidence(&self, one: &Candidate) -> Vec<Evidence> {
+        let tax_id = self.compare_tax_id(one);
+        let is_other_firm = tax_id == Agreement::Different;
+        let has_name = fold_name(&one.name) == self.name;
+        let is_in_place = match self.compare_postal_code(one) {
+            Agreement::Same => true,
+            Agreement::Different => false,
+            Agreement::Unknown => {
+                self.kind == BuyerKind::KeptFirm
+                    || (self.postal_code.is_empty() && one.postal_codes.is_empty())
+            }
+        };
+        // One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
+        let is_other_buyer = !has_name && one.marks.iter().any(|mark| is_mark(mark) && *mark != self.mark);
+        let has_email = !self.email.is_empty()
+            && one.emails.iter().any(|email| email.trim().to_lowercase() == self.email);
+        let all = [
+            (Evidence::KnownId, self.known_id.as_ref() == Some(&one.id)),
+            (
+                Evidence::Mark,
+                one.marks.contains(&self.mark) && !(is_other_firm && self.kind == BuyerKind::NamedFirm),
+            ),
+            (Evidence::TaxId, tax_id == Agreement::Same),
+            (
+                Evidence::Name,
+                self.kind != BuyerKind::Person && has_name && is_in_place && !one.is_branch && !is_other_firm,
+            ),
+            (
+                Evidence::Email,
+                self.kind != BuyerKind::KeptFirm && has_email && !is_other_buyer && !is_other_firm,
+            ),
+        ];
+        all.into_iter().filter_map(|(evidence, holds)| holds.then_some(evidence)).collect()
+    }
+
+    /// A tax id is the same with and without the letters of its country.
+    fn compare_tax_id(&self, one: &Candidate) -> Agreement {
+        let lacks_country = |long: &str, short: &str| {
+            long.strip_suffix(short).is_some_and(|head| {
+                head.len() == 2 && head.bytes().all(|letter| letter.is_ascii_alphabetic())
+            })
+        };
+        let is_same = |id: &String| {
+            *id == self.tax_id || lacks_country(id, &self.tax_id) || lacks_country(&self.tax_id, id)
+        };
+        let has_ending = one.tax_id_ending.len() >= ENDING_LENGTH_MIN;
+        if self.tax_id.is_empty() || (one.tax_ids.is_empty() && !has_ending) {
+            Agreement::Unknown
+        } else if one.tax_ids.iter().any(is_same) || (has_ending && self.tax_id.ends_with(&one.tax_id_ending))
+        {
+            Agreement::Same
+        } else {
+            Agreement::Different
+        }
+    }
+
+    /// A ZIP code is the same with and without its four further digits.
+    fn compare_postal_code(&self, one: &Candidate) -> Agreement {
+        let extends =
+            |long: &str, short: &str| (long.len(), short.len()) == (9, 5) && long.starts_with(short);
+        let is_same = |code: &String| {
+            *code == self.postal_code || extends(code, &self.postal_code) || extends(&self.postal_code, code)
+        };
+        if self.postal_code.is_empty() || one.postal_codes.is_empty() {
+            Agreement::Unknown
+        } else if one.postal_codes.iter().any(is_same) {
+            Agreement::Same
+        } else {
+            Agreement::Different
+        }
+    }
+}
+
+impl Candidate {
+    fn read(record: &PageRecord<'_>) -> Result<Self, String> {
+        let read_compact = |name| {
+            record.read_texts(name).iter().map(|text| compact(text)).filter(|text| !text.is_empty()).collect()
+        };
+        let id = find_text(record, "id").ok_or("`id` is missing")?;
+        Ok(Self {
+            name: record.read_text("name"),
+            code: find_text(record, "code"),
+            is_archived: record.is_set("is_archived"),
+            is_branch: record.is_set("is_branch"),
+            stands_for: find_text(record, "stands_for").filter(|other| *other != id),
+            marks: record.read_texts("marks"),
+            tax_ids: read_compact("tax_ids"),
+            tax_id_ending: compact(&record.read_text("tax_id_ending")),
+            emails: record.read_texts("emails"),
+            postal_codes: read_compact("postal_codes"),
+            hint: record.get("hint").cloned(),
+            id,
+        })
+    }
+
+    /// Returns the id of the customer that gets its bookings.
+    fn find_booked_id(&self) -> &SmolStr {
+        self.stands_for.as_ref().unwrap_or(&self.id)
+    }
+
+    fn describe(&self) -> String {
+        self.code.as_ref().map_or_else(|| self.name.to_string(), |code| format!("{} ({code})", self.name))
+    }
+}
+
+fn is_mark(text: &str) -> bool {
+    text.len() == MARK_LENGTH && text.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+fn fold_name(name: &str) -> String {
+    name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
+}
+
+/// Returns the letters and digits of a tax id or a postal code, in upper case.
+fn compact(text: &str) -> String {
+    text.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_uppercase).collect()
+}

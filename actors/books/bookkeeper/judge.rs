@@ -1,0 +1,328 @@
+//! Judges a booking at each stage: found, saved, posted, applied. All refusals about bookings are worded here.
+
+use rust_decimal::Decimal;
+use syncline_model::money::MoneyAmount;
+use syncline_model::value::{SmolStr, Value};
+
+use super::booking::{Booking, BookingKind, BookingTarget, FoundBookings, Standing, WantedBooking};
+use super::{Declaration, Ledger, build_result};
+use crate::record::PageRecord;
+
+/// The error is a sentence for a person.
+type Verdict<T = ()> = Result<T, String>;
+
+pub(super) struct BookingJudge {
+    pub(super) ledger: Ledger,
+    pub(super) wanted: WantedBooking,
+}
+
+impl BookingJudge {
+    /// A refusal comes with the stage's other members, since watch mode notes it and continues.
+    pub(super) fn judge_stage(&self, stage: &str, answer: &PageRecord<'_>) -> Result<Value, String> {
+        let refusal = |verdict: Verdict| ("refusal", Some(verdict.err().unwrap_or_default().into()));
+        Ok(match stage {
+            "found" | "listed" => {
+                let found = FoundBookings::read(answer)?;
+                let booking = select_booking(&found);
+                let verdict =
+                    if stage == "found" { self.check_found(&found) } else { self.check_listed(&found) };
+                let must_save =
+                    booking.is_none_or(|one| one.standing == Standing::Draft && !self.wanted.kind.is_money());
+                let adds = build_result([
+                    ("booking", booking.map(|one| one.value.clone())),
+                    ("target", answer.get("target").cloned()),
+                    ("context", answer.get("context").cloned()),
+                ]);
+                build_result([refusal(verdict), ("must_save", Some(must_save.into())), ("adds", Some(adds))])
+            }
+            "saved" | "discarded" => {
+                let booking = Booking::read(answer)?;
+                let is_wrong = self.find_difference(&booking).is_some();
+                let must_discard =
+                    is_wrong && booking.standing == Standing::Posted && self.wanted.kind.is_document();
+                let verdict = self.check_saved(&booking, stage == "discarded");
+                build_result([refusal(verdict), ("must_discard", Some(must_discard.into()))])
+            }
+            "posted" => {
+                let booking = Booking::read(answer)?;
+                build_result([
+                    refusal(self.check_posted(&booking)),
+                    ("rest", self.find_rest(&booking).map(Value::from)),
+                ])
+            }
+            "applied" => build_result([refusal(self.check_applied(&Booking::read(answer)?))]),
+            "lost" => {
+                let found = FoundBookings::read(answer)?;
+                let booking = select_booking(&found).filter(|one| self.is_taken_over(one));
+                let is_note = self.wanted.kind == BookingKind::CreditNote;
+                let adds = build_result([
+                    ("booked", booking.map(|one| one.total.clone().into())),
+                    (
+                        "applied",
+                        booking.filter(|_| is_note).and_then(|one| one.applied.clone()).map(Value::from),
+                    ),
+                ]);
+                build_result([refusal(self.check_search(&found)), ("adds", Some(adds))])
+            }
+            _ => return Err(format!("there is no stage `{stage}`")),
+        })
+    }
+
+    /// Checks all that can be known before anything is written.
+    fn check_found(&self, found: &FoundBookings) -> Verdict {
+        self.check_identity(found)?;
+        let Some(posted) = select_booking(found).filter(|one| one.standing != Standing::Draft) else {
+            self.check_request()?;
+            self.check_declarations()?;
+            if let Some(source) = &found.source
+                && let Some(difference) = self.find_difference(source)
+            {
+                let number = source.number.as_ref().unwrap_or(&source.id);
+                return Err(format!("the sales order {number} {difference}. Correct it there"));
+            }
+            return self
+                .wanted
+                .apply
+                .as_ref()
+                .map_or(Ok(()), |apply| self.check_open(found.target.as_ref(), apply));
+        };
+        match self.find_rest(posted) {
+            Some(rest) if posted.applied.is_some() && rest.amount > Decimal::ZERO => {
+                self.compare(posted, false)?;
+                self.check_open(found.target.as_ref(), &rest)
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    fn check_listed(&self, found: &FoundBookings) -> Verdict {
+        self.check_identity(found)?;
+        select_booking(found).map_or(Ok(()), |booking| self.compare(booking, false))
+    }
+
+    fn check_search(&self, found: &FoundBookings) -> Verdict {
+        if found.is_partial && found.bookings.is_empty() {
+            return Err(format!(
+                "Syncline cannot tell whether the {} {} is booked, since {} cannot be searched in full. Look for it there, and book it by \
+                 hand if it is missing",
+                self.wanted.kind.to_noun(),
+                self.wanted.reference,
+                self.ledger.title
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks that the reference names at most one booking, and that this one is the customer's and still counts.
+    fn check_identity(&self, found: &FoundBookings) -> Verdict {
+        self.check_search(found)?;
+        let live = found.bookings.iter().filter(|one| one.standing != Standing::Cancelled);
+        let names: Vec<&str> = live.map(|one| one.number.as_ref().unwrap_or(&one.id).as_str()).collect();
+        if names.len() > 1 {
+            return Err(format!(
+                "{} has several bookings for the {} {}: {}. Delete those that are too many, or change their reference",
+                self.ledger.title,
+                self.wanted.kind.to_noun(),
+                self.wanted.reference,
+                names.join(", ")
+            ));
+        }
+        let Some(booking) = select_booking(found) else { return Ok(()) };
+        self.check_customer(booking, found.target.as_ref().and_then(|target| target.customer_id.as_ref()))?;
+        self.check_standing(booking)
+    }
+
+    /// A booking with a target may belong to the target's customer.
+    fn check_customer(&self, booking: &Booking, of_target: Option<&SmolStr>) -> Verdict {
+        match (&booking.customer_id, &self.wanted.customer_id) {
+            (Some(booked), Some(wanted)) if booked != wanted && Some(booked) != of_target => Err(format!(
+                "the {} with the reference {} belongs to another customer in {}: correct its customer or its reference there. Two shops \
+                 need different names in company.yaml",
+                self.wanted.kind.to_noun(),
+                self.wanted.reference,
+                self.ledger.title
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// A cancelled sale is reported to its process, and never booked anew.
+    fn check_standing(&self, booking: &Booking) -> Verdict {
+        let (is_sale, title) =
+            (matches!(self.wanted.kind, BookingKind::SalesOrder | BookingKind::Invoice), &self.ledger.title);
+        match booking.standing {
+            Standing::Draft | Standing::Posted => Ok(()),
+            Standing::Cancelled if is_sale => Ok(()),
+            Standing::Cancelled => Err(format!("{} was cancelled in {title}", self.describe(booking))),
+            Standing::Reopened => Err(format!(
+                "{} was reset to a draft in {title}: post or cancel it there",
+                self.describe(booking)
+            )),
+        }
+    }
+
+    /// Checks that the request is consistent.
+    fn check_request(&self) -> Verdict {
+        let WantedBooking { kind, total: Some(total), apply, parts, .. } = &self.wanted else {
+            return Ok(());
+        };
+        let may_be_negative =
+            *kind == BookingKind::OnAccount && !self.ledger.declares(Declaration::NoNegativePayments);
+        if (kind.is_money() || parts.is_some())
+            && (total.amount.is_zero() || (total.amount < Decimal::ZERO && !may_be_negative))
+        {
+            return Err(format!("a {} of {total} cannot be booked", kind.to_noun()));
+        }
+        let is_foreign = |money: &MoneyAmount| money.currency() != total.currency();
+        if let Some(parts) = parts
+            && (parts.iter().any(is_foreign)
+                || parts.iter().map(|part| part.amount).sum::<Decimal>() != total.amount)
+        {
+            return Err(format!("the parts of the credit note do not add up to {total}"));
+        }
+        match apply {
+            Some(apply)
+                if is_foreign(apply) || apply.amount < Decimal::ZERO || apply.amount > total.amount =>
+            {
+                Err(format!("{apply} cannot be applied of {total}"))
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    fn check_declarations(&self) -> Verdict {
+        let (wanted, ledger, title) = (&self.wanted, &self.ledger, &self.ledger.title);
+        if let Some(terms) = wanted.terms.as_ref().filter(|_| ledger.declares(Declaration::NoTerms)) {
+            return Err(format!(
+                "it has the payment terms {terms}, and the connector of {title} books only those of the customer"
+            ));
+        }
+        if wanted.has_liability && ledger.declares(Declaration::NoLiabilities) {
+            return Err(format!(
+                "it has a gift card or a tip, which the connector of {title} cannot book as a liability"
+            ));
+        }
+        if wanted.is_by_gift_card && ledger.declares(Declaration::NoGiftCards) {
+            return Err(format!("the connector of {title} cannot book a payment by gift card"));
+        }
+        Ok(())
+    }
+
+    /// Checks that `amount` can be set against the target.
+    fn check_open(&self, target: Option<&BookingTarget>, amount: &MoneyAmount) -> Verdict {
+        let title = &self.ledger.title;
+        let Some(BookingTarget { number, open, standing, .. }) = target else {
+            if amount.amount.is_zero() || self.ledger.declares(Declaration::Idempotent) {
+                return Ok(());
+            }
+            return Err(format!("{title} does not have the document that {} is for", self.wanted.reference));
+        };
+        match standing {
+            Standing::Cancelled => Err(format!("{number} is cancelled in {title}")),
+            Standing::Draft | Standing::Reopened => Err(format!("{number} is not posted in {title}")),
+            Standing::Posted if open.currency() != amount.currency() => {
+                Err(format!("{number} is in {}, not in {}", open.currency(), amount.currency()))
+            }
+            Standing::Posted if open.amount < amount.amount => {
+                Err(format!("only {open} of {number} are open, not {amount}"))
+            }
+            Standing::Posted => Ok(()),
+        }
+    }
+
+    fn check_saved(&self, booking: &Booking, is_discarded: bool) -> Verdict {
+        // Any other ERP was searched, and may have saved the booking for the successor of a merged customer.
+        if self.ledger.declares(Declaration::Idempotent) {
+            self.check_customer(booking, None)?;
+        }
+        self.check_standing(booking)?;
+        self.compare(booking, is_discarded)
+    }
+
+    fn check_posted(&self, booking: &Booking) -> Verdict {
+        if booking.standing == Standing::Draft {
+            return Err(format!("{} has not posted {}", self.ledger.title, self.describe(booking)));
+        }
+        self.check_standing(booking)?;
+        self.compare(booking, false)?;
+        if self.find_rest(booking).is_some() { Ok(()) } else { self.check_applied(booking) }
+    }
+
+    fn check_applied(&self, booking: &Booking) -> Verdict {
+        let Some(apply) = self.wanted.apply.as_ref().filter(|apply| booking.applied.as_ref() != Some(apply))
+        else {
+            return Ok(());
+        };
+        let applied = booking.applied.clone().unwrap_or_else(|| apply.with_amount(Decimal::ZERO));
+        Err(format!(
+            "{} is posted, but {applied} of it are applied in {}, not {apply}. Correct that there",
+            self.describe(booking),
+            self.ledger.title
+        ))
+    }
+
+    fn compare(&self, booking: &Booking, is_discarded: bool) -> Verdict {
+        let Some(difference) = self.find_difference(booking) else { return Ok(()) };
+        let fate = match booking.standing {
+            _ if is_discarded => "It was deleted again",
+            Standing::Draft | Standing::Reopened => "Correct or delete the draft",
+            Standing::Posted | Standing::Cancelled => "It is still posted: correct it there",
+        };
+        let advice = booking.advice.as_ref().map(|advice| format!(". {}", advice.trim_end_matches('.')));
+        Err(format!("{} {difference}. {fate}{}", self.describe(booking), advice.unwrap_or_default()))
+    }
+
+    /// Says how a booking differs from the wanted one. Some ERPs set the amounts of a cancelled one to zero.
+    fn find_difference(&self, booking: &Booking) -> Option<String> {
+        let (wanted, title) = (&self.wanted, &self.ledger.title);
+        let total = wanted.total.as_ref().filter(|_| booking.standing != Standing::Cancelled)?;
+        let Booking { total: booked, tax: booked_tax, fees: booked_fees, .. } = booking;
+        let amounts = match (&wanted.tax, &wanted.fees) {
+            (Some(tax), _) => ((booked, booked_tax) != (total, tax)).then(|| {
+                format!("has {booked} with {booked_tax} tax in {title}, not {total} with {tax} tax")
+            }),
+            (None, Some(fees)) => ((booked, booked_fees) != (total, fees)).then(|| {
+                format!("has {booked} and fees of {booked_fees} in {title}, not {total} and {fees}")
+            }),
+            (None, None) if wanted.kind.is_document() => {
+                (booked.with_amount(booked.amount - booked_tax.amount) != *total)
+                    .then(|| format!("has {booked} with {booked_tax} tax in {title}, not {total} before tax"))
+            }
+            (None, None) => (booked != total).then(|| format!("has {booked} in {title}, not {total}")),
+        };
+        amounts.or_else(|| {
+            let detail = booking.details.iter().find(|detail| detail.sent != detail.booked)?;
+            Some(format!("has {} as {} in {title}, not {}", detail.booked, detail.what, detail.sent))
+        })
+    }
+
+    /// Returns the amount that is still to be set against the target, if `apply_booking` has work to do.
+    fn find_rest(&self, booking: &Booking) -> Option<MoneyAmount> {
+        let apply = self.wanted.apply.as_ref()?;
+        let Some(applied) = &booking.applied else { return Some(apply.clone()) };
+        let rest = apply.amount - applied.amount;
+        (rest > Decimal::ZERO || (rest.is_zero() && booking.is_unfinished)).then(|| apply.with_amount(rest))
+    }
+
+    /// Returns true if a booking that Syncline does not remember counts as made for this invoice.
+    fn is_taken_over(&self, booking: &Booking) -> bool {
+        let is_elsewhere = self.wanted.kind.is_money()
+            && booking.applied.as_ref().is_some_and(|applied| applied.amount.is_zero());
+        booking.standing == Standing::Posted && !is_elsewhere && self.check_customer(booking, None).is_ok()
+    }
+
+    fn describe(&self, booking: &Booking) -> String {
+        let noun = if booking.standing == Standing::Draft { "draft" } else { self.wanted.kind.to_noun() };
+        format!("the {noun} {}", booking.number.as_ref().unwrap_or(&self.wanted.reference))
+    }
+}
+
+/// Returns the booking that the reference stands for: a cancelled one only if there is no other.
+fn select_booking(found: &FoundBookings) -> Option<&Booking> {
+    found.bookings.iter().min_by_key(|one| match one.standing {
+        Standing::Posted => 0,
+        Standing::Reopened => 1,
+        Standing::Draft => 2,
+        Standing::Cancelled => 3,
+    })
+}
