@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
+use syncline_model::hash::Hash;
 
 use self::process::{Bug, Process};
 use self::shop::Shop;
@@ -23,9 +24,9 @@ enum Ending {
 }
 
 /// Plays one history. The error says how the books are wrong.
-fn play(seed: u64, bug: Option<Bug>) -> Result<(Ending, bool), String> {
+fn play(seed: u64, process: &mut Process) -> Result<(Ending, bool), String> {
     let mut chance = StdRng::seed_from_u64(seed);
-    let (mut shop, mut process) = (Shop::open(&mut chance), Process::new(bug));
+    let mut shop = Shop::open(&mut chance);
     if chance.random_bool(0.1) {
         process.ledger.book_as_clerk(&shop);
         shop.is_unseen_news_unsafe = true;
@@ -67,7 +68,9 @@ fn every_history_ends_in_the_shops_own_balances_or_with_a_question() {
     let mut endings: BTreeMap<(Ending, bool), u64> = BTreeMap::new();
     // The last two have a refund and a return that a restore loses, and then a further invoice for the same goods.
     for seed in (0..HISTORIES).chain([14_726, 16_560]) {
-        *endings.entry(play(seed, None).unwrap_or_else(|why| panic!("seed {seed}: {why}"))).or_default() += 1;
+        *endings
+            .entry(play(seed, &mut Process::new(None)).unwrap_or_else(|why| panic!("seed {seed}: {why}")))
+            .or_default() += 1;
     }
     let count = |ending, was_restored| endings.get(&(ending, was_restored)).copied().unwrap_or_default();
     assert!(count(Ending::Asked, false) * 50 < count(Ending::Right, false), "{endings:?}");
@@ -77,6 +80,30 @@ fn every_history_ends_in_the_shops_own_balances_or_with_a_question() {
 #[test]
 fn the_ledger_notices_each_planted_bug() {
     for bug in [Bug::NoSearch, Bug::TotalAsPayment, Bug::DayOfReading, Bug::GoodsForgotten] {
-        assert!((0..HISTORIES).any(|seed| play(seed, Some(bug)).is_err()), "{bug:?} is not noticed");
+        assert!(
+            (0..HISTORIES).any(|seed| play(seed, &mut Process::new(Some(bug))).is_err()),
+            "{bug:?} is not noticed"
+        );
     }
+}
+
+/// The file has a digest of the plans of each seed, as release 0.4 made them. A change of the planner that alters one needs a new edition.
+/// After a change of the histories alone, `RECORD=1` writes the file again.
+#[test]
+fn the_first_edition_makes_the_plans_of_its_release() {
+    let digest = |seed| {
+        let mut process = Process::new(None);
+        play(seed, &mut process).expect("the books are right");
+        Hash::of(process.plans.as_bytes()).to_string()[..4].to_owned()
+    };
+    let digests: Vec<String> = (0..1_000).map(digest).collect();
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/books/planner/edition-1.txt");
+    if std::env::var_os("RECORD").is_some() {
+        std::fs::write(file, digests.chunks(20).map(|line| line.join(" ") + "\n").collect::<String>())
+            .expect("it can be written");
+    }
+    let recorded = std::fs::read_to_string(file).expect("it is there");
+    let mut recorded = recorded.split_whitespace();
+    let changed = digests.iter().position(|digest| recorded.next() != Some(digest));
+    assert_eq!(changed, None, "the history of this seed has other plans");
 }

@@ -29,6 +29,8 @@ pub(super) type Memory = Vec<Value>;
 pub(super) struct Process {
     pub(super) ledger: Ledger,
     pub(super) memory: Memory,
+    /// All plans so far, as JSON.
+    pub(super) plans: String,
     bug: Option<Bug>,
 }
 
@@ -40,7 +42,7 @@ pub(super) fn change(posting: &Value, name: &str, text: &str) -> Value {
 
 impl Process {
     pub(super) fn new(bug: Option<Bug>) -> Self {
-        Self { ledger: Ledger::default(), memory: Memory::new(), bug }
+        Self { ledger: Ledger::default(), memory: Memory::new(), plans: String::new(), bug }
     }
 
     fn read_facts(&self, shop: &Shop) -> Value {
@@ -74,6 +76,7 @@ impl Process {
         for _ in 0..ROUNDS_MAX {
             let plan =
                 plan_sale(&facts, &Value::list(self.memory.iter().cloned()), &erp).expect("it can be read");
+            self.plans.push_str(&plan.to_json());
             let postings = plan.get("postings").and_then(Value::as_list).expect("it has postings");
             match (&*read_text(&plan, "next"), &*read_text(&plan, "topic")) {
                 ("nothing", _) => return Ok(()),
