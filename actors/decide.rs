@@ -41,6 +41,7 @@ mod owned;
 mod page;
 mod reopen;
 mod revision;
+mod rules;
 mod scope;
 mod send;
 mod splice;
@@ -58,6 +59,8 @@ pub use evidence::{find_changed, find_changed_for_action};
 pub use form::{FormInput, FormRow, HoldForm, OfferedChoice, build_form, preview_corrections};
 pub use history::{DocumentCall, HistorySentence, ToldHistory, tell_history};
 pub use page::{build_action_command, list_actions, list_head};
+#[doc(hidden)]
+pub use rules::foretell_calls;
 use scope::Payload;
 pub use substance::{ActionSubstance, SecondPersonRequest, ValueChange, find_request};
 pub use sync::{
@@ -586,6 +589,9 @@ impl<'a> Draft<'a> {
 
     /// Takes the first transition whose guard holds: those of the current state first, then those valid anywhere.
     fn trigger(&mut self, trigger: &Trigger, payload: &Payload) -> Result<TriggerResult, Rejection> {
+        if let Some(rules) = &self.process.rules {
+            return self.trigger_rules(rules, trigger, payload);
+        }
         if !self.state.has_begun() || self.state.ending.is_some() {
             return Ok(TriggerResult::None);
         }
@@ -686,6 +692,9 @@ impl<'a> Draft<'a> {
         let state =
             process.states.get(&self.state.status).expect("the checker has seen that every target exists");
         self.mark_reached();
+        if let Some(rules) = &process.rules {
+            return self.enter_unruled(rules, state);
+        }
         if state.commit && self.state.steps.iter().any(|step| !step.undone) {
             self.change(Change::Committed);
         }

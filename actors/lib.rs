@@ -7,11 +7,14 @@
 //! Data, expressions and formats are the crates `syncline-model`, `syncline-expr` and `syncline-formats`, whose modules are re-exported
 //! here. A crate that needs nothing else depends on them instead, so that an edit of a decision does not rebuild it.
 
+mod commerce;
 pub mod decide;
+mod payout;
 pub mod people;
 pub mod process;
 pub mod rehearse;
 pub mod reports;
+mod rules;
 pub mod stream;
 #[cfg(test)]
 mod testing;

@@ -49,6 +49,7 @@ pub mod record;
 mod rest;
 pub mod result_form;
 pub mod route;
+pub(crate) mod rules;
 mod version;
 
 pub use dependency::Dependency;
@@ -92,6 +93,9 @@ pub struct Process {
     pub states: BTreeMap<Arc<str>, StateDef>,
     /// Transitions valid in every state that is not an end, except in the states they exclude. Tried after the state's own.
     pub anywhere: BTreeMap<Trigger, Vec<Transition>>,
+    /// The typed rules that decide in place of transitions, if it names any.
+    #[doc(hidden)]
+    pub rules: Option<Arc<rules::BoundRules>>,
     /// Milestones with their time limits, by name.
     pub milestones: BTreeMap<Arc<str>, Milestone>,
     /// The milestone at which an instance is where the process wants it, for figures; `None`: its successful end.

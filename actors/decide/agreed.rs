@@ -147,6 +147,7 @@ impl Draft<'_> {
             ProposedChange::Decide { choice, .. } => collect_choice_reads(self.process, &self.state, choice),
             ProposedChange::Command { name, .. } | ProposedChange::Event { name, .. } => {
                 let (mut ahead, on) = (Lookahead::of(self.process), Trigger::Message(name.clone()));
+                ahead.add_ruled();
                 if let Some((status, def)) = status {
                     let ways = [def.on.get(&on), self.process.anywhere.get(&on)];
                     ways.into_iter().flatten().for_each(|ways| ahead.add_transitions(status, ways));

@@ -127,6 +127,7 @@ impl<'a> Draft<'a> {
                 .collect());
         }
         let mut ahead = Lookahead::of(process);
+        ahead.add_ruled();
         let Some((status, state)) = process.states.get_key_value(&self.state.status) else {
             return Ok(ahead.fields());
         };

@@ -10,10 +10,11 @@ use syncline_model::people::sender;
 use syncline_model::value::{Entries, Value};
 
 use super::by_hand::{is_empty, reject};
-use super::{Draft, Payload};
+use super::{Draft, Payload, TriggerResult};
 use crate::process::field_path::FieldPath;
 use crate::process::form::{ChoiceAction, FormField, HoldChoice, REASON};
 use crate::process::{FieldKind, Hold};
+use crate::rules::RuleInput;
 
 impl<'a> Draft<'a> {
     /// Takes a choice.
@@ -44,7 +45,13 @@ impl<'a> Draft<'a> {
                 self.check_entry(to)?;
                 self.set_by_hand(&exception, &taken.set)?;
                 self.close(by, &exception);
-                self.enter_state(to, &Payload::empty())?;
+                let Some(rules) = &self.process.rules else {
+                    return self.enter_state(to, &Payload::empty()).map(|()| Verdict::Applied);
+                };
+                if self.follow_rules(rules, RuleInput::Answer(to), &Payload::empty())? != TriggerResult::Taken
+                {
+                    return Err(reject(format!("`{}` is not possible now", choice.name)));
+                }
             }
             ChoiceAction::Cancel => self.cancel(by, &exception)?,
             ChoiceAction::Call(effects) => {

@@ -76,8 +76,13 @@ impl Draft<'_> {
         let Some([timer]) = process.states.get(&self.state.status).map(|state| &state.timers[..]) else {
             return;
         };
-        if let [Transition { when: None, to: Some(to), .. }] = &timer.then[..]
-            && let Some(ending) = process.states.get(to).and_then(|state| state.end)
+        let next = match (&process.rules, &timer.then[..]) {
+            (Some(rules), _) => (rules.book.find_end)(&self.state.status),
+            (None, [Transition { when: None, to, .. }]) => to.as_deref(),
+            (None, _) => None,
+        };
+        if let Some((to, def)) = next.and_then(|to| process.states.get_key_value(to))
+            && let Some(ending) = def.end
             && may_end
             && is_resting
         {

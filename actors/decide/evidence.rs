@@ -54,6 +54,7 @@ pub(super) fn collect_choice_reads<'p>(process: &'p Process, state: &State, choi
     let Some(hold) = &def.hold else { return ahead };
     ahead.add_hold(hold);
     ahead.add_form(hold);
+    ahead.add_ruled();
     let choice = hold.choices.iter().find(|known| *known.name == *choice);
     if let Some(choice) = choice.filter(|choice| choice.confirm.is_some()) {
         ahead.add_choice(choice);

@@ -87,7 +87,10 @@ impl Draft<'_> {
             (ExceptionClass::Failure, Some(effect)) if !set.is_null() => {
                 // The system rejected the call and so cannot have acted on it: corrected data go out as a new effect with a new key.
                 self.close(by, exception);
-                self.emit(&effect.name, &Payload::empty())
+                match &self.process.rules {
+                    Some(rules) => self.repeat_ruled(rules, &effect.name),
+                    None => self.emit(&effect.name, &Payload::empty()),
+                }
             }
             (ExceptionClass::Failure, Some(effect)) if *effect.connector == *ENTITY => {
                 self.close(by, exception);

@@ -89,6 +89,7 @@ impl<'a> Draft<'a> {
         let (trigger, payload) = (Trigger::Message(name.clone()), Payload::empty());
         self.state.ending.is_none()
             && (self.process.is_record_message(name)
+                || self.process.rules.is_some()
                 || self.process.list_transitions_for(&self.state.status, &trigger).next().is_some())
             && when
                 .as_ref()

@@ -60,6 +60,11 @@ impl Payload {
         Self { result: outcome.result.clone(), error, ..Self::default() }
     }
 
+    /// Returns the reason why a call has failed.
+    pub(super) fn find_detail(&self) -> Value {
+        self.error.get("detail").cloned().unwrap_or_default()
+    }
+
     /// Presents a person's cancellation as message data with `by` and `reason`.
     pub(super) fn from_cancellation(by: &str, reason: &str) -> Self {
         let data = Value::map([("by", Value::from(by)), ("reason", Value::from(reason))]);
@@ -125,8 +130,12 @@ impl<'d> Draft<'d> {
             entity: LazyVariable::new(self, Self::describe_entity),
             message: MessageVariable { draft: self, payload, value: OnceLock::new() },
             steps: LazyVariable::new(self, Self::list_results),
-            now: LazyVariable::new(self, |draft| Value::from(draft.envelope.at.to_string())),
+            now: LazyVariable::new(self, Self::describe_now),
         }
+    }
+
+    pub(super) fn describe_now(&self) -> Value {
+        Value::from(self.envelope.at.to_string())
     }
 
     pub(super) fn describe_entity(&self) -> Value {
@@ -141,7 +150,7 @@ impl<'d> Draft<'d> {
     }
 
     /// Describes the message whose data is processed. A deferred message keeps its own id and sender, whatever made it take effect.
-    fn describe_message(&self, payload: &Payload) -> Value {
+    pub(super) fn describe_message(&self, payload: &Payload) -> Value {
         let (id, name, source) = match &payload.message {
             Some((id, name)) => (&**id, &**name, &*self.writer),
             None => (&*self.envelope.id, self.envelope.body.name(), &*self.envelope.source),
@@ -160,7 +169,7 @@ impl<'d> Draft<'d> {
             ("source", Value::from(source)),
             ("type", Value::from(name)),
             ("correlation_id", Value::from(&*self.envelope.correlation_id)),
-            ("sender", self.show_sender(&payload.sender)),
+            ("sender", self.show_sender(payload)),
             ("choice", choice),
             ("person", self.find_person().map_or(Value::Null, |person| Value::from(&**person))),
         ])
@@ -182,7 +191,7 @@ impl<'d> Draft<'d> {
     }
 
     /// Returns the id of a sender without the region of the process, as the process itself writes ids.
-    fn show_sender(&self, sender: &Value) -> Value {
+    pub(super) fn show_sender(&self, Payload { sender, .. }: &Payload) -> Value {
         match self.process.region.as_deref().zip(sender.as_text()) {
             Some((region, id)) => Value::from(id.replacen(&format!("/@{region}:"), "/", 1)),
             None => sender.clone(),

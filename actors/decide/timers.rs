@@ -11,6 +11,7 @@ use syncline_model::value::Value;
 use super::{Draft, MILESTONE, Payload};
 use crate::process::parse::read_time;
 use crate::process::{StateDef, Timer, TimerDue};
+use crate::rules::RuleInput;
 
 impl<'a> Draft<'a> {
     /// Sets the timers of a state that is entered.
@@ -101,9 +102,12 @@ impl<'a> Draft<'a> {
         if let Some(milestone) = name.strip_prefix(MILESTONE) {
             return self.mark_missed(milestone);
         }
-        if let Some(timer) = self.find_timer(name) {
-            self.take_first(&timer.then, &Payload::empty())?;
-        }
+        let Some(timer) = self.find_timer(name) else { return Ok(()) };
+        let ruled = self.process.rules.as_ref().and_then(|rules| Some((rules, rules.dues.get(name)?)));
+        match ruled {
+            Some((rules, due)) => self.follow_rules(rules, RuleInput::Due(&due.value), &Payload::empty())?,
+            None => self.take_first(&timer.then, &Payload::empty())?,
+        };
         Ok(())
     }
 

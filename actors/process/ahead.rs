@@ -50,6 +50,15 @@ impl<'p> Lookahead<'p> {
         self.steps.clone()
     }
 
+    /// Adds all fields and the results of all systems if the process has rules, since its file does not say what those read.
+    pub(crate) fn add_ruled(&mut self) {
+        if self.process.rules.is_some() {
+            self.fields.extend(self.process.fields.keys().cloned());
+            let calls = self.process.effects.iter().filter(|(_, def)| def.send.is_none());
+            self.steps.extend(calls.map(|(name, _)| name.to_string()));
+        }
+    }
+
     /// Adds the fields that an expression reads.
     pub(crate) fn add_expr(&mut self, expr: &Expr) {
         self.add_references(expr.references());

@@ -25,6 +25,7 @@ mod owners;
 mod page;
 mod people;
 mod reads;
+mod rules;
 mod search;
 mod types;
 
@@ -32,14 +33,19 @@ mod types;
 pub fn check(process: &Process) -> Vec<Problem> {
     let mut checker = ProcessChecker { process, problems: Vec::new() };
     checker.check_targets();
-    checker.check_reachability();
-    checker.check_starts();
-    checker.check_states();
-    checker.check_failures();
-    checker.check_compensation();
-    checker.check_unused();
-    checker.check_expressions();
-    checker.run_lints();
+    if let Some(rules) = &process.rules {
+        checker.check_rules(rules);
+        checker.check_expressions();
+    } else {
+        checker.check_reachability();
+        checker.check_starts();
+        checker.check_states();
+        checker.check_failures();
+        checker.check_compensation();
+        checker.check_unused();
+        checker.check_expressions();
+        checker.run_lints();
+    }
     checker.check_owners();
     checker.check_masks();
     checker.check_people();
@@ -161,6 +167,7 @@ impl<'p> ProcessChecker<'p> {
             self.require_state(&step.place, key, name);
             let Some(state) = process.states.get(name.as_str()) else { continue };
             let before = earlier.last().filter(|before| process.states.contains_key(before.value.as_str()));
+            let before = before.filter(|_| process.rules.is_none());
             let fault = if state.is_transient() {
                 format!("no entity stays in `{name}`")
             } else if earlier.iter().any(|other| other.value == *name) {
@@ -547,7 +554,9 @@ impl<'p> ProcessChecker<'p> {
         for expr in def.by.iter().flat_map(|by| [&by.0, &by.1]).chain(&def.when).chain(&def.each) {
             self.check_expression(&def.place, &format!("effects.{name}.call"), expr, words);
         }
-        self.check_mapping(&def.place, &format!("effects.{name}.with"), &def.input, words);
+        if self.process.rules.is_none() {
+            self.check_mapping(&def.place, &format!("effects.{name}.with"), &def.input, words);
+        }
         if let Some(send) = &def.send {
             for expr in send.exprs() {
                 self.check_expression(&send.place, &format!("effects.{name}.send"), expr, words);

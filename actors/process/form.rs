@@ -120,7 +120,7 @@ pub struct HeadLine {
 pub enum ChoiceAction {
     /// Writes the corrected data and takes the transitions for `retry`.
     Retry,
-    /// Writes the corrected data and enters a state.
+    /// Writes the corrected data and enters a state. In a process with rules, they get this word as the answer.
     SendOn(Arc<str>),
     /// Cancels the instance, as a cancelling message would.
     Cancel,

@@ -44,6 +44,11 @@ pub static PROCESS: KeyTable = KeyTable {
         Key::mandatory("messages", "[the messages](#messages) that it understands").by_name().table(&MESSAGE),
         Key::mandatory("effects", "[the calls and messages](#effects) that it may send").by_name().table(&EFFECT),
         Key::mandatory("states", "[its states](#states)").by_name().table(&STATE),
+        Key::optional("rules", "the [built-in rules](processes.md#built-in-rules) that decide in place of transitions").members(&[
+            Key::mandatory("use", "`order`, `invoice`, `payment` or `payout`"),
+            Key::mandatory("edition", "a number; rules book the same way as long as it stays"),
+            Key::optional("given", "by name: expressions for the settings, hooks and texts that they ask for").by_name(),
+        ]),
         Key::optional("anywhere", "[transitions](#transitions) that apply in every state, by trigger").by_name().or_list().table(&TRANSITION),
         Key::optional("milestones", "[deadlines](#milestones)").by_name().table(&MILESTONE),
         Key::optional("head", "expressions by label, for [the top of its page](processes.md#a-records-page)").by_name(),
@@ -140,7 +145,8 @@ pub static STATE: KeyTable = KeyTable {
     intro: "In `states`, by name.",
     keys: &[
         Key::optional("set", "fields to set on entry"),
-        Key::optional("call", "effects to send on entry"),
+        Key::optional("call", "effects to send on entry. With `rules`: those that it waits for"),
+        Key::optional("interrupts", "with `rules`: the step of `usual_path` below which its map shows it"),
         Key::optional("always", "transitions that are tried at once").or_list().table(&TRANSITION),
         Key::optional("on", "transitions by [trigger](processes.md#transitions)").by_name().or_list().table(&TRANSITION),
         Key::optional("after", "transitions by time spent in the state: `{4h: …}`").by_name().or_list().table(&TRANSITION),
@@ -170,6 +176,7 @@ pub static TRANSITION: KeyTable = KeyTable {
         Key::optional("call", "effects to send"),
         Key::optional("undo", "expression with the reason: undo every completed step, the last one first"),
         Key::optional("to", "the next state"),
+        Key::optional("due", "with `rules`, in place of all these: the word that a timer passes to them"),
         Key::optional("except", "in `anywhere` only: states in which it does not apply"),
     ],
 };
@@ -216,6 +223,7 @@ pub static CHOICE: KeyTable = KeyTable {
         Key::optional("label", "the text on its button; the API and rules still use its name"),
         Key::optional("retry", "`true`: write the corrected data and try again"),
         Key::optional("to", "write the corrected data and go to this state"),
+        Key::optional("answer", "with `rules`, in place of `to`: write the corrected data and pass them this word"),
         Key::optional("command", "send this command in the person's name; `with` is a mapping of its data"),
         Key::optional("with", "send this command in the person's name; `with` is a mapping of its data"),
         Key::optional("cancel", "`true`: cancel the record"),

@@ -49,10 +49,14 @@ impl Process {
         let mut map: Vec<MapStep> =
             route.iter().map(|name| MapStep { state: name.clone(), below: Vec::new() }).collect();
         for (name, state) in &self.states {
-            if on_route.contains(&**name) || state.is_transient() {
+            if on_route.contains(&**name) || state.is_transient() || (self.rules.is_some() && state.is_bare())
+            {
                 continue;
             }
-            let next = self.find_next_step(name, &on_route);
+            let next = match &self.rules {
+                Some(rules) => rules.interrupts.get(name).map(|step| step.value.as_str()),
+                None => self.find_next_step(name, &on_route),
+            };
             let column = next.and_then(|next| route.iter().position(|step| **step == *next));
             // A state that leads to no step is an end, and is shown in the last column.
             let column = column.unwrap_or_else(|| route.len().saturating_sub(1));
@@ -106,6 +110,15 @@ impl StateDef {
     /// Returns true if an instance never stays in the state.
     pub(super) fn is_transient(&self) -> bool {
         self.always.iter().any(|step| step.when.is_none() && step.to.is_some())
+    }
+
+    /// Returns true if the state declares nothing to wait for. Rules only pass through such a one.
+    fn is_bare(&self) -> bool {
+        self.call.is_empty()
+            && self.timers.is_empty()
+            && self.waits_for.is_empty()
+            && self.hold.is_none()
+            && self.end.is_none()
     }
 
     /// Returns the states to which it leads, without failures and cancellations: the likeliest first.

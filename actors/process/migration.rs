@@ -193,7 +193,7 @@ impl MigrationChecker<'_> {
         let silent: Vec<&str> = old
             .states
             .iter()
-            .filter(|(name, state)| state.end.is_none() && !said(name))
+            .filter(|(name, state)| state.end.is_none() && !state.is_transient() && !said(name))
             .map(|(name, _)| &**name)
             .collect();
         if !silent.is_empty() {

@@ -1,5 +1,6 @@
 //! Compiles a process definition from YAML into a [`Process`] and reports every mistake in its form.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -24,10 +25,12 @@ use crate::process::close::CloseRules;
 use crate::process::dependency::{Dependency, SECTIONS};
 use crate::process::personal::PersonalRules;
 use crate::process::record::{BrakeRule, EditPolicy, MemberRule};
+use crate::process::rules::{BoundRules, has_rules};
 use crate::process::{matching, version};
 
 mod form;
 mod page;
+mod ruled;
 mod send;
 mod timers;
 
@@ -76,7 +79,9 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     let names = names.with_alias(alias.as_deref(), &name.value);
     let messages = node.get("messages").and_then(YamlNode::as_map).unwrap_or_default();
     let messages = messages.iter().map(|(name, _)| name.text.clone()).collect();
-    let parser = ProcessParser { names, kinds: form::list_kinds(&fields), messages };
+    let rules = has_rules(node).then(|| RefCell::new(top.map("rules").and_then(BoundRules::parse)));
+    let parser = ProcessParser { names, kinds: form::list_kinds(&fields), messages, rules };
+    parser.refuse_flow(&mut top, &["anywhere", "record"]);
     let record = top.optional("record").and_then(|item| parser.parse_record(&item));
     let mut process = Process {
         version: version.map_or(1, |version| version.value),
@@ -112,6 +117,7 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         anywhere: parser.parse_triggers(top.optional_entries("anywhere")),
         milestones: parser
             .parse_each(Some(top.optional_entries("milestones")), ProcessParser::parse_milestone),
+        rules: parser.rules.and_then(RefCell::into_inner).map(Arc::new),
         goal: top.optional_text("goal"),
         usual_path: top.texts("usual_path"),
         tables: reader.tables().clone(),
@@ -122,6 +128,9 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
         name: name.value.into(),
     };
     top.finish();
+    if has_rules(node) && process.rules.is_none() {
+        return None;
+    }
     process.protected = ProtectedFields::of(&process);
     process.mask = super::masked_inputs::extend_mask(&process);
     process.set_rests();
@@ -158,6 +167,8 @@ struct ProcessParser {
     kinds: BTreeMap<String, FieldKind>,
     /// The message types, whose names may look like the outcome of an effect.
     messages: BTreeSet<String>,
+    /// Set if the file names rules. They are `None` if it names them wrongly.
+    rules: Option<RefCell<Option<BoundRules>>>,
 }
 
 impl ProcessParser {
@@ -221,8 +232,10 @@ impl ProcessParser {
     #[expect(clippy::unnecessary_wraps, reason = "it is one of the readers that `parse_each` is given")]
     fn parse_effect(&self, fields: &mut Fields<'_>) -> Option<EffectDef> {
         let place = fields.item().place().clone();
+        self.refuse_flow(fields, &["when", "each", "with", "keep", "undo"]);
         let each = self.parse_optional(fields, "each");
-        let names = if each.is_some() { self.names.and("item") } else { self.names.clone() };
+        let names =
+            if each.is_some() || self.rules.is_some() { self.names.and("item") } else { self.names.clone() };
         let send = fields.optional("send").map(|item| self.parse_send(&item, &names));
         let called = if send.is_some() { fields.optional("call") } else { fields.require("call") };
         let by = called.as_ref().filter(|call| call.node().as_map().is_some());
@@ -230,6 +243,8 @@ impl ProcessParser {
         let call = called.filter(|call| call.node().as_map().is_none()).and_then(|call| call.text());
         let input = match fields.optional("with") {
             Some(with) => Self::parse_input(&with, &names),
+            // Rules pass their input as `data`.
+            None if self.rules.is_some() => Expr::compile("data", &names).ok().map(Mapping::expr),
             None => Some(Mapping::map(Vec::<(String, Mapping)>::new())),
         };
         let keep = self.parse_assignments(fields.optional_entries("keep"));
@@ -312,6 +327,8 @@ impl ProcessParser {
         let endings =
             [("completed", Ending::Completed), ("cancelled", Ending::Cancelled), ("failed", Ending::Failed)];
         let call = read_names(fields, "call");
+        self.refuse_flow(fields, &["set", "always", "on", "commit"]);
+        self.parse_interrupts(fields, name);
         let mut state = StateDef {
             set: self.parse_assignments(fields.optional_entries("set")),
             always: fields.optional("always").map(|item| self.parse_transitions(&item)).unwrap_or_default(),
@@ -424,13 +441,13 @@ impl ProcessParser {
         Some(Hold { reason: reason?, missing, owner, owner_by, cause, form, choices })
     }
 
-    #[expect(clippy::unused_self, reason = "it is one of the readers that `parse_each` is given")]
     fn parse_milestone(&self, fields: &mut Fields<'_>) -> Option<Milestone> {
         let place = fields.item().place().clone();
         let reached_in: Vec<Arc<str>> = read_names(fields, "reached_in");
         if reached_in.is_empty() {
             fields.item().refuse("nothing reaches the milestone", "write `reached_in: [STATE]`");
         }
+        self.refuse_flow(fields, &["escalate"]);
         let escalate = read_names(fields, "escalate");
         let counts = fields.optional_text("counts").map(|title| title.value);
         let saves = fields.optional_text("saves").map(|title| title.value);

@@ -11,7 +11,7 @@ impl Process {
     /// Sets [`StateDef::rests`] for each state: true if the state has `waits_for`. If no state of the definition has it, the definition
     /// predates the keyword; then an instance may rest wherever only a message leads on.
     pub(super) fn set_rests(&mut self) {
-        let says = self.declares_waits();
+        let says = self.declares_waits() || self.rules.is_some();
         let anywhere = &self.anywhere;
         for (name, state) in &mut self.states {
             state.rests = if says {

@@ -7,7 +7,7 @@ use syncline_model::definitions::{DataType, ShapeMembers};
 use syncline_model::entity::State;
 use syncline_model::envelope::OutcomeClass;
 
-use super::{BUILTIN, ENTITY, EffectDef, FieldKind, Process, Transition, Trigger};
+use super::{BUILTIN, ENTITY, EffectDef, FieldKind, Process, StateDef, Transition, Trigger};
 
 /// The form for the result of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -66,7 +66,9 @@ impl ResultForm {
         members.sort_by_key(|member| !member.is_required);
         // A call that was applied with other values has a result already.
         let has_result = state.exceptions.get(&exception)?.detail.path("answer.unconfirmed").is_some();
-        Some(Self { is_awaited: !next.is_empty() && !has_result, members })
+        let is_called = |def: &StateDef| process.rules.is_some() && def.call.contains(&effect.name);
+        let is_awaited = !next.is_empty() || process.states.get(&state.status).is_some_and(is_called);
+        Some(Self { is_awaited: is_awaited && !has_result, members })
     }
 }
 

@@ -53,6 +53,9 @@ impl Process {
     /// Returns the states on the shortest path from the start to a successful end that has no failure and no manual decision, without the states
     /// that an instance only passes through. Empty if there is no such path, e.g. for master data. O(size of the definition).
     pub fn list_route(&self) -> Vec<Arc<str>> {
+        if self.rules.is_some() {
+            return self.usual_path.iter().map(|step| step.value.as_str().into()).collect();
+        }
         self.find_route(false).or_else(|| self.find_route(true)).unwrap_or_default()
     }
 

@@ -1,4 +1,6 @@
-//! The attribute [`macro@async_impl`], which shortens the build.
+//! The attribute [`macro@async_impl`], which shortens the build, and the derives of typed rules.
+
+mod derive;
 
 use proc_macro::TokenStream;
 use quote::{format_ident, quote};
@@ -7,6 +9,27 @@ use syn::{
     FnArg, Ident, ImplItem, ImplItemFn, ItemImpl, Lifetime, Receiver, ReturnType, Signature, TypeReference,
     parse_macro_input, parse_quote,
 };
+
+/// Converts a struct to and from a map, or an enum without data to and from a word. Only for the crate `syncline-actors`.
+#[doc(hidden)]
+#[proc_macro_derive(Data, attributes(data))]
+pub fn derive_data(item: TokenStream) -> TokenStream {
+    derive::derive_data(&parse_macro_input!(item))
+}
+
+/// Reads an enum of messages or outcomes. Only for the crate `syncline-actors`.
+#[doc(hidden)]
+#[proc_macro_derive(Incoming, attributes(data))]
+pub fn derive_incoming(item: TokenStream) -> TokenStream {
+    derive::derive_incoming(&parse_macro_input!(item))
+}
+
+/// Writes an enum of calls. Only for the crate `syncline-actors`.
+#[doc(hidden)]
+#[proc_macro_derive(Outgoing, attributes(data))]
+pub fn derive_outgoing(item: TokenStream) -> TokenStream {
+    derive::derive_outgoing(&parse_macro_input!(item))
+}
 
 /// Implements a trait that was declared with `#[async_trait]`, for a type of this crate. The methods must take `self` by reference, and
 /// have no generic parameters.

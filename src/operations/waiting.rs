@@ -34,6 +34,10 @@ impl OperationsService {
 }
 
 fn list_commands<'p>(process: &'p Process, entity: &EntityInfo) -> BTreeSet<&'p str> {
+    // Rules can be asked in any state, like the transitions of `anywhere`.
+    if process.rules.is_some() && entity.ending.is_none() {
+        return process.messages.iter().filter(|(_, def)| def.is_command).map(|(name, _)| &**name).collect();
+    }
     let own = process.states.get(&*entity.status).into_iter().flat_map(|state| state.on.keys());
     let triggers = own.chain(process.anywhere.keys().filter(|_| entity.ending.is_none()));
     let commands = triggers.filter_map(|trigger| match trigger {

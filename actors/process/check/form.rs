@@ -79,7 +79,7 @@ impl ProcessChecker<'_> {
     }
 
     /// Checks the command that a choice sends, and its data.
-    fn check_command(&mut self, place: &Place, path: &str, command: &str, input: &Mapping) {
+    pub(super) fn check_command(&mut self, place: &Place, path: &str, command: &str, input: &Mapping) {
         let process = self.process;
         let commands = process.messages.iter().filter(|(_, def)| def.is_command).map(|(name, _)| &**name);
         self.require_known(place, path, "command", command, &commands.collect::<Vec<_>>());
@@ -158,6 +158,7 @@ impl ProcessChecker<'_> {
         for choice in &hold.choices {
             is_written |= choice.act.takes_corrections();
             match &choice.act {
+                _ if process.rules.is_some() => ahead.add_ruled(),
                 ChoiceAction::Retry => {
                     state
                         .on
@@ -193,6 +194,7 @@ impl ProcessChecker<'_> {
             self.check_expression(place, path, when, FIELDS_ONLY);
         }
         match &choice.act {
+            _ if process.rules.is_some() => {}
             ChoiceAction::Retry if !state.on.contains_key(&Trigger::Retry) => {
                 let message = format!("state `{name}` has no `retry`");
                 self.error(place, path, message, "add `retry: {to: STATE}` under its `on`");

@@ -4,12 +4,17 @@ use std::collections::BTreeMap;
 
 use syncline_expr::Expr;
 use syncline_expr::reads::MemberReads;
+use syncline_model::definitions::DataType;
 use syncline_model::envelope::OutcomeClass;
 
 use crate::process::{Process, Transition, Trigger};
 
 /// Returns the members of `data` that a process reads from `message`, as [`MemberReads::members`] does.
 pub fn list_data_reads(process: &Process, message: &str) -> Option<BTreeMap<String, bool>> {
+    if process.rules.is_some() {
+        let Some(DataType::Shape(shape)) = &process.messages.get(message)?.data else { return None };
+        return Some(shape.iter().map(|(name, member)| (name.to_string(), !member.is_optional)).collect());
+    }
     let mut reads = MemberReads::of("data");
     add_transitions(&mut reads, list_triggered(process, &Trigger::Message(message.into())));
     if let Some(def) = process.messages.get(message) {

@@ -202,7 +202,9 @@ impl ProcessParser {
         let confirm = fields.optional_map("confirm").and_then(|confirm| self.parse_confirmation(confirm));
         let label = fields.optional_text("label").map(|label| label.value).unwrap_or_default();
         let command = fields.optional_text("command");
-        let to = fields.optional_text("to");
+        self.refuse_flow(fields, &["to", "cancel", "call"]);
+        let onward = if self.rules.is_some() { "answer" } else { "to" };
+        let to = fields.optional_text(onward);
         let (retry, cancel) = (read_true(fields, "retry"), read_true(fields, "cancel"));
         let calls = fields.optional("call").is_some();
         let call = read_names(fields, "call");
@@ -211,10 +213,12 @@ impl ProcessParser {
         let told = [command.is_some(), to.is_some(), retry, cancel, calls];
         if told.iter().filter(|told| **told).count() != 1 {
             let message = format!("`{}` must do one thing", name.value);
-            item.refuse(
-                message,
-                "write one of `command: COMMAND`, `retry: true`, `to: STATE`, `cancel: true` and `call: [EFFECT]`",
-            );
+            let others = if self.rules.is_some() {
+                " and `answer: WORD`"
+            } else {
+                ", `to: STATE`, `cancel: true` and `call: [EFFECT]`"
+            };
+            item.refuse(message, format!("write one of `command: COMMAND`, `retry: true`{others}"));
             return None;
         }
         if let Some(with) = with.as_ref().filter(|_| command.is_none()) {
@@ -249,7 +253,12 @@ impl ProcessParser {
             _ => item.text().into_iter().map(|name| (name, None)).collect(),
         };
         // An input is not a field of the entity, even if it has the name of one.
-        let asking = Self { names: self.names.clone(), kinds: BTreeMap::new(), messages: BTreeSet::new() };
+        let asking = Self {
+            names: self.names.clone(),
+            kinds: BTreeMap::new(),
+            messages: BTreeSet::new(),
+            rules: None,
+        };
         let read = |(name, input): (Spanned<String>, Option<Item<'_>>)| {
             let path = FieldPath::parse(&name.value).ok().filter(|_| !name.value.contains(['.', '[', ' ']));
             let Some(path) = path else {

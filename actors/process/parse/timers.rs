@@ -42,7 +42,10 @@ impl ProcessParser {
                 }
             };
             if !reject_short(&due, &text, &item) {
-                let then = self.parse_transitions(&item);
+                let then = match self.rules.as_ref().and_then(|_| item.fields()) {
+                    Some(fields) => self.parse_due(fields, &name),
+                    None => self.parse_transitions(&item),
+                };
                 timers.push(Timer { name: name.into(), due, then, place: text.place });
             }
         }
@@ -57,10 +60,15 @@ impl ProcessParser {
             returns_time(&time, &item).then_some(time)
         });
         let before = fields.optional_duration("before").map_or(Duration::ZERO, |before| before.value);
-        let then = self.read_transition(&mut fields);
-        fields.finish();
+        let then = if self.rules.is_some() {
+            self.parse_due(fields, &name)
+        } else {
+            let then = vec![self.read_transition(&mut fields)];
+            fields.finish();
+            then
+        };
         let due = TimerDue::At { time: time?, before };
-        Some(Timer { name: name.into(), due, then: vec![then], place: item.place().clone() })
+        Some(Timer { name: name.into(), due, then, place: item.place().clone() })
     }
 }
 

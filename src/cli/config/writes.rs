@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
-use syncline_actors::decide::decide;
+use syncline_actors::decide::{decide, foretell_calls};
 use syncline_actors::decision::{Change, Effect};
 use syncline_actors::entity::State;
 use syncline_actors::envelope::{Action, Body, Envelope, Intervention, Migration};
@@ -276,6 +276,14 @@ fn list_next_calls(
     state: &State,
     now: Timestamp,
 ) -> Option<Vec<(String, String)>> {
+    if process.rules.is_some() {
+        return Some(
+            foretell_calls(process, id, state, now)?
+                .iter()
+                .map(|effect| name_call(process, effect))
+                .collect(),
+        );
+    }
     let leads_here = |def: &StateDef| def.always.iter().any(|one| one.to.as_ref() == Some(&state.status));
     let choosers = process.states.iter().filter(|(_, def)| leads_here(def));
     let Some((chooser, _)) = choosers.max_by_key(|(_, def)| def.always.len()) else {

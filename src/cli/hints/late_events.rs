@@ -23,8 +23,8 @@ pub(super) fn find_hints(process: &Process) -> impl Iterator<Item = LintHint> {
             "take the event in that state, or give the state an `after`",
         ),
     ];
-    // Master data has checks of its own for what waits.
-    hints.into_iter().flatten().filter(|_| !process.is_master_data)
+    // Master data has checks of its own for what waits, and rules are not the user's to change.
+    hints.into_iter().flatten().filter(|_| !process.is_master_data && process.rules.is_none())
 }
 
 /// An event that arrives in a state.

@@ -133,8 +133,9 @@ impl Loader<'_> {
             };
             if **target == *XREF {
                 // With further keys, a process could pass a message on in the name of a system or a person.
-                let passes_event = **name == *letter::PASSED
-                    && def.input.keys().is_some_and(|keys| keys.into_keys().eq(["data", "event"]));
+                let has_only_event =
+                    def.input.keys().is_some_and(|keys| keys.into_keys().eq(["data", "event"]));
+                let passes_event = **name == *letter::PASSED && (has_only_event || process.rules.is_some());
                 if *is_command || !(passes_event || LINKING.contains(&&**name)) {
                     let message = format!("a cross-reference does not accept `{name}`");
                     let fix = "write `event: xref.linked` with `{entity: …}`, `event: xref.unlinked`, \

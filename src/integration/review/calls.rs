@@ -134,6 +134,9 @@ fn list_missing(called: &OperationDef, is_given: impl Fn(&str) -> bool) -> Vec<S
 
 /// Returns the effects on any path from the instance's state, whatever its conditions, and those that undo them or its past steps.
 fn list_calls_ahead<'p>(process: &'p Process, state: &'p State) -> BTreeSet<&'p Arc<str>> {
+    if process.rules.is_some() {
+        return process.effects.keys().filter(|_| state.ending.is_none()).collect();
+    }
     let mut calls: BTreeSet<_> = process.milestones.values().flat_map(|one| &one.escalate).collect();
     let (mut entered, mut open) = (BTreeSet::new(), vec![&state.status]);
     while let Some(name) = open.pop() {

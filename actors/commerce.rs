@@ -1,0 +1,168 @@
+//! The data that order, invoice and payment share. The package `commerce` and the roles of order to cash declare the same shapes.
+
+mod letters;
+mod payment_letters;
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_model::value::Value;
+
+pub(crate) use self::letters::{
+    BookedRefund, CreditPurpose, CreditRequest, FirstReading, InvoiceStanding, IssuedInvoice, PaymentOffer,
+    ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment,
+};
+pub(crate) use self::payment_letters::{
+    ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, StatedPayout, UNKNOWN_PAYER,
+};
+use crate::rules::{Data, Kept, Money, Text};
+
+/// An invoice as the ERP has it.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct ErpInvoice {
+    pub(crate) id: Text,
+    pub(crate) number: Text,
+    pub(crate) customer_id: Text,
+    /// The customer's name.
+    pub(crate) customer: Option<Text>,
+    pub(crate) due: Option<Date>,
+    pub(crate) total: Money,
+    pub(crate) tax: Money,
+    /// Zero if it is cancelled.
+    pub(crate) open: Money,
+    /// By the credit notes that the ERP links to it.
+    pub(crate) credited: Option<Money>,
+    /// Settled against an expense, without money and without a credit note.
+    pub(crate) written_off: Option<Money>,
+    pub(crate) discount: Option<CashDiscount>,
+    /// The amount that is booked on it under the reference that the reading has asked for.
+    pub(crate) booked: Option<Money>,
+    /// The part of `booked` that is set against this invoice, if it is a credit note.
+    pub(crate) applied: Option<Money>,
+    pub(crate) cancelled: bool,
+    /// They add up to `total`.
+    pub(crate) parts: Vec<TaxPart>,
+    /// The connector's own notes on an invoice that is just issued, for its payment.
+    pub(crate) hint: Option<Value>,
+}
+
+/// The amount that a customer may deduct when paying in time.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct CashDiscount {
+    pub(crate) until: Date,
+    pub(crate) amount: Money,
+}
+
+/// The share of a document that has one tax rate.
+#[derive(Debug, Clone, PartialEq, Data)]
+pub(crate) struct TaxPart {
+    pub(crate) tax_rate: Option<Decimal>,
+    pub(crate) net: Money,
+    pub(crate) tax: Money,
+    /// True if it has only shipping, and absent otherwise.
+    pub(crate) shipping: Option<bool>,
+    /// The ERP's own account and tax code, which it gets back for a credit note.
+    pub(crate) booking: Option<Value>,
+}
+
+/// Goods on a credit note.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct CreditedGoods {
+    pub(crate) sku: Text,
+    pub(crate) quantity: Decimal,
+    pub(crate) net: Money,
+}
+
+/// A line of a posting. Its amounts are in the posting's currency.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct PostedLine {
+    pub(crate) sku: Option<Text>,
+    pub(crate) quantity: Decimal,
+    pub(crate) net: Option<Decimal>,
+    pub(crate) tax: Option<Decimal>,
+    pub(crate) tax_rate: Option<Decimal>,
+    pub(crate) shipping: Option<bool>,
+    /// The kind of a line that is no revenue, such as a tip.
+    pub(crate) liability: Option<Text>,
+}
+
+/// The lines of a posting, which pass from record to record without a copy.
+pub(crate) type PostedLines = Vec<Kept<PostedLine>>;
+
+/// An invoice that a search of the ERP has found.
+#[derive(Debug, Clone, PartialEq, Data)]
+pub(crate) struct InvoiceMatch {
+    pub(crate) id: Text,
+    pub(crate) number: Text,
+    pub(crate) customer: Option<Text>,
+    pub(crate) open: Money,
+}
+
+/// The way by which money has come. A user's source may name others than these, so it is no enum.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct PaymentChannel(Text);
+
+impl PaymentChannel {
+    /// A shop has taken it at checkout.
+    pub(crate) const SHOP: Self = Self(Text::new_static("shop"));
+    /// A payment provider has reported it.
+    pub(crate) const PROVIDER: Self = Self(Text::new_static("provider"));
+    /// It is on a bank statement.
+    pub(crate) const TRANSFER: Self = Self(Text::new_static("transfer"));
+
+    /// Returns the account of the role `receivables` for its money: the one that the payment names, or else the usual one.
+    pub(crate) fn choose_account(&self, named: Option<&Text>) -> Text {
+        named.cloned().unwrap_or(if *self == Self::TRANSFER { BANK } else { CLEARING })
+    }
+}
+
+impl Data for PaymentChannel {
+    fn decode(value: &Value) -> Result<Self, crate::rules::data::Misfit> {
+        Text::decode(value).map(Self)
+    }
+
+    fn encode(&self) -> Value {
+        self.0.encode()
+    }
+}
+
+/// The account for money at the bank.
+pub(crate) const BANK: Text = Text::new_static("bank");
+/// The account for money that a payment provider holds.
+pub(crate) const CLEARING: Text = Text::new_static("clearing");
+
+/// One booking of a payment on an invoice.
+#[derive(Debug, Clone, Data)]
+pub(crate) struct BookedPayment {
+    /// The id of the payment's record.
+    pub(crate) payment: Text,
+    pub(crate) channel: PaymentChannel,
+    pub(crate) amount: Money,
+    pub(crate) reference: Text,
+    pub(crate) date: Date,
+    pub(crate) account: Option<Text>,
+    pub(crate) provider: Option<Text>,
+}
+
+/// Returns the key of a record for a document's number, as the function `to_key` of the package `commerce` does.
+pub(crate) fn to_key(number: &str) -> Text {
+    let (mut key, mut is_in_gap) = (String::new(), false);
+    for letter in number.trim().chars().filter(|letter| *letter != '#') {
+        let is_kept = letter.is_ascii_alphanumeric() || matches!(letter, '_' | '.' | '-');
+        if is_kept || !is_in_gap {
+            key.push(if is_kept { letter } else { '-' });
+        }
+        is_in_gap = !is_kept;
+    }
+    key.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::to_key;
+
+    #[test]
+    fn a_key_has_one_dash_for_each_run_of_other_characters() {
+        let keys = [" #INV/2026/1", "A /#/ä1", "A-/1"].map(to_key);
+        assert_eq!(keys, ["INV-2026-1", "A-1", "A--1"]);
+    }
+}

@@ -1,0 +1,96 @@
+//! The letters to and from a payment, except those of its invoices. Sender and receiver use the same type.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+
+use super::{InvoiceMatch, PaymentChannel};
+use crate::rules::{Data, Money, Text};
+
+/// Stands for the name of a payer whom the bank does not name, or who does not matter.
+pub(crate) const UNKNOWN_PAYER: Text = Text::new_static("unknown");
+
+/// `payment.received`: money has come in, or with a minus has gone back.
+#[derive(Debug, Data)]
+pub(crate) struct ReceivedPayment {
+    pub(crate) channel: PaymentChannel,
+    pub(crate) payer: Text,
+    pub(crate) text: Text,
+    pub(crate) date: Date,
+    pub(crate) amount: Money,
+    /// The numbers that it may name.
+    pub(crate) invoices: Vec<Text>,
+    /// True if the payer is a payment provider.
+    #[data(sparse)]
+    pub(crate) payout: bool,
+    /// The invoices of the order that reports it.
+    pub(crate) found: Option<Vec<InvoiceMatch>>,
+    /// The payer's own division.
+    pub(crate) shares: Option<Vec<PaymentShare>>,
+    pub(crate) account: Option<Text>,
+    pub(crate) provider: Option<Text>,
+    /// The id of the invoice or order that has it already.
+    pub(crate) booked_in: Option<Text>,
+    /// Stands for the payer's account.
+    pub(crate) payer_key: Option<Text>,
+    /// The reason why it pays nothing until a person says so.
+    pub(crate) doubt: Option<Text>,
+    /// The key of the payment that it takes back.
+    pub(crate) returns: Option<Text>,
+}
+
+impl ReceivedPayment {
+    /// Creates the report of a shop's payment that names no invoice.
+    pub(crate) const fn from_shop(payer: Text, text: Text, date: Date, amount: Money) -> Self {
+        Self {
+            channel: PaymentChannel::SHOP,
+            payer,
+            text,
+            date,
+            amount,
+            invoices: Vec::new(),
+            payout: false,
+            found: None,
+            shares: None,
+            account: None,
+            provider: None,
+            booked_in: None,
+            payer_key: None,
+            doubt: None,
+            returns: None,
+        }
+    }
+}
+
+/// The most that one invoice is offered, in the payment's currency.
+#[derive(Debug, Clone, PartialEq, Data)]
+pub(crate) struct PaymentShare {
+    pub(crate) number: Text,
+    pub(crate) amount: Decimal,
+}
+
+/// `order.claim`: a transfer names an order, and asks for its invoices.
+#[derive(Debug, Data)]
+pub(crate) struct OrderClaim {
+    pub(crate) amount: Money,
+    pub(crate) payer: Text,
+    pub(crate) date: Date,
+}
+
+/// `order.invoiced`: the answer to an [`OrderClaim`].
+#[derive(Debug, Data)]
+pub(crate) struct ClaimedInvoices {
+    pub(crate) numbers: Vec<Text>,
+    /// True if the shop or a carrier collects the money, so that the payer is not the customer.
+    #[data(default)]
+    pub(crate) is_collected: bool,
+}
+
+/// `payout.paid` and `payout.received`: a payout as its provider, a shop or the bank states it.
+#[derive(Debug, Data)]
+pub(crate) struct StatedPayout {
+    pub(crate) amount: Money,
+    pub(crate) date: Date,
+    pub(crate) provider: Option<Text>,
+    pub(crate) fees: Option<Money>,
+    pub(crate) other: Option<Money>,
+}

@@ -1,0 +1,279 @@
+//! A payout of a payment provider. Once the bank has it and its lines add up, it is moved from the clearing account, less the fees.
+//!
+//! ```text
+//! new ─► expected ─► summing ─► booking ─► matched
+//!           └► missing   └► unbooked
+//! ```
+//! `config/packages/order-to-cash/processes/payout.yaml` has its holds and deadlines.
+#![warn(clippy::wildcard_enum_match_arm)]
+
+use jiff::civil::Date;
+
+use crate::commerce::StatedPayout;
+use crate::rules::{
+    Data, GivenSignature, Incoming, Money, Next, Outgoing, Reply, RuleResult, Ruled, Rules, Text, Turn,
+    require,
+};
+
+#[derive(Debug, Data)]
+pub(crate) struct Payout {
+    /// As the bank has it, or else as the provider has reported it.
+    amount: Option<Money>,
+    date: Option<Date>,
+    /// Its payments, less refunds and chargebacks.
+    gross: Option<Money>,
+    fees: Option<Money>,
+    /// The lines that are neither payments nor fees, such as reserves.
+    other: Option<Money>,
+    provider: Option<Text>,
+    /// True if a shop or a person has said what its fees are.
+    #[data(sparse)]
+    is_stated: bool,
+    /// The beginning of the next page of its lines.
+    next: Option<Text>,
+    /// The reason why it is not booked, or has failed.
+    reason: Option<Text>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+pub(crate) enum PayoutStatus {
+    New,
+    Expected,
+    Missing,
+    Summing,
+    Unbooked,
+    Booking,
+    Failed,
+    Matched,
+    BookedByHand,
+    GivenUp,
+}
+
+#[derive(Debug, Incoming)]
+pub(crate) enum PayoutMessage {
+    #[data(name = "payout.paid")]
+    Paid(StatedPayout),
+    /// From its line of the bank statement.
+    #[data(name = "payout.received")]
+    Received(StatedPayout),
+    /// The same, for a payout that is reported already.
+    #[data(name = "payout.confirm")]
+    Confirm { date: Date },
+    #[data(name = "payout.failed")]
+    Failed { reason: Text },
+}
+
+#[derive(Debug, Outgoing)]
+pub(crate) enum PayoutCall {
+    SumLines { id: Text, currency: Text, after: Option<Text> },
+    BookPayout { reference: Text, date: Date, amount: Money, fees: Money, provider: Option<Text> },
+}
+
+#[derive(Debug, Incoming)]
+pub(crate) enum PayoutOutcome {
+    SumLines(Reply<PayoutPage>),
+    BookPayout(Reply),
+}
+
+/// The sums of one page of a payout's lines.
+#[derive(Debug, Data)]
+pub(crate) struct PayoutPage {
+    gross: Money,
+    fees: Money,
+    other: Money,
+    provider: Option<Text>,
+    next: Option<Text>,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum PayoutDue {
+    /// The bank should have it by now.
+    Arrival,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum PayoutAnswer {
+    KeepWaiting,
+    ReadAgain,
+    /// Books it with its fees, whatever its other lines are.
+    Retry,
+    BookedByHand,
+    DealtWith,
+}
+
+mod given {
+    use crate::rules::{Text, given};
+
+    given! {
+        /// Returns the text with which the company's references begin.
+        fn prefix() -> Text;
+        fn can_sum() -> bool;
+        fn can_book() -> bool;
+        fn describe_unknown_fees() -> Text;
+        fn describe_lines(gross: &super::Money, fees: &super::Money, other: &super::Money) -> Text;
+        fn describe_no_booking(fees: &super::Money) -> Text;
+    }
+}
+
+use PayoutStatus::{
+    BookedByHand, Booking, Expected, Failed, GivenUp, Matched, Missing, New, Summing, Unbooked,
+};
+
+impl Rules for Payout {
+    const NAME: &'static str = "payout";
+    const EDITION: u32 = 1;
+    const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
+
+    type Status = PayoutStatus;
+    type Message = PayoutMessage;
+    type Call = PayoutCall;
+    type Outcome = PayoutOutcome;
+    type Due = PayoutDue;
+    type Answer = PayoutAnswer;
+
+    fn on_message(
+        &mut self,
+        status: PayoutStatus,
+        message: PayoutMessage,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        let is_expected = matches!(status, Expected | Missing);
+        match message {
+            PayoutMessage::Paid(stated) if status == New => {
+                self.take(stated);
+                Ok(Next::Enter(Expected))
+            }
+            PayoutMessage::Received(stated) if status == New || is_expected => {
+                self.take(stated);
+                self.read_lines(turn)
+            }
+            PayoutMessage::Confirm { date } if is_expected => {
+                self.date = Some(date);
+                self.read_lines(turn)
+            }
+            PayoutMessage::Failed { reason } if !matches!(status, Summing | Booking) => {
+                self.reason = Some(reason);
+                Ok(Next::Enter(Failed))
+            }
+            PayoutMessage::Received(_) | PayoutMessage::Confirm { .. } => Ok(Next::Guarded),
+            PayoutMessage::Paid(_) | PayoutMessage::Failed { .. } => Ok(Next::OutOfTurn),
+        }
+    }
+
+    fn on_outcome(
+        &mut self,
+        status: PayoutStatus,
+        outcome: PayoutOutcome,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        match outcome {
+            PayoutOutcome::SumLines(Reply::Ok(page)) if status == Summing => {
+                self.add(page)?;
+                if self.next.is_some() { Ok(Next::Enter(Summing)) } else { self.check(turn) }
+            }
+            PayoutOutcome::BookPayout(Reply::Ok(())) if status == Booking => Ok(Next::Enter(Matched)),
+            PayoutOutcome::SumLines(_) | PayoutOutcome::BookPayout(_) => Ok(Next::OutOfTurn),
+        }
+    }
+
+    fn on_due(&mut self, status: PayoutStatus, due: PayoutDue, _: &mut Turn<'_>) -> Ruled<Self> {
+        Ok(match due {
+            PayoutDue::Arrival if status == Expected => Next::Enter(Missing),
+            PayoutDue::Arrival => Next::OutOfTurn,
+        })
+    }
+
+    fn on_answer(&mut self, status: PayoutStatus, answer: PayoutAnswer, turn: &mut Turn<'_>) -> Ruled<Self> {
+        use PayoutAnswer as Answer;
+        Ok(match answer {
+            Answer::KeepWaiting if status == Missing => Next::Enter(Expected),
+            Answer::Retry if status == Unbooked && self.fees.is_some() && given::can_book(turn)? => {
+                Next::Enter(Booking)
+            }
+            Answer::Retry | Answer::ReadAgain if status == Unbooked => self.read_lines(turn)?,
+            Answer::BookedByHand if matches!(status, Missing | Unbooked) => Next::Enter(BookedByHand),
+            Answer::DealtWith if status == Failed => Next::Enter(GivenUp),
+            Answer::KeepWaiting
+            | Answer::ReadAgain
+            | Answer::Retry
+            | Answer::BookedByHand
+            | Answer::DealtWith => Next::OutOfTurn,
+        })
+    }
+
+    fn enter(&self, status: PayoutStatus, turn: &mut Turn<'_>) -> RuleResult<()> {
+        let call = match status {
+            Summing => PayoutCall::SumLines {
+                id: turn.key().into(),
+                currency: require(self.amount.as_ref(), "amount")?.currency().into(),
+                after: self.next.clone(),
+            },
+            Booking => PayoutCall::BookPayout {
+                reference: format!("{}{}", given::prefix(turn)?, turn.key()).into(),
+                date: require(self.date, "date")?,
+                amount: require(self.amount.clone(), "amount")?,
+                fees: require(self.fees.clone(), "fees")?,
+                provider: self.provider.clone(),
+            },
+            New | Expected | Missing | Unbooked | Failed | Matched | BookedByHand | GivenUp => return Ok(()),
+        };
+        turn.call(&call);
+        Ok(())
+    }
+}
+
+impl Payout {
+    fn take(&mut self, stated: StatedPayout) {
+        (self.amount, self.date, self.is_stated) =
+            (Some(stated.amount), Some(stated.date), stated.fees.is_some());
+        self.provider = stated.provider.or(self.provider.take());
+        self.fees = stated.fees.or(self.fees.take());
+        self.other = stated.other.or(self.other.take());
+    }
+
+    /// Finds out what the payout is made of, now that the bank has it.
+    fn read_lines(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        let amount = require(self.amount.as_ref(), "amount")?;
+        if self.is_stated {
+            let other = self.other.get_or_insert_with(|| amount.zero());
+            self.gross = Some(amount.plus(require(self.fees.as_ref(), "fees")?)?.minus(other)?);
+            return self.check(turn);
+        }
+        if !given::can_sum(turn)? {
+            return Ok(self.leave_unbooked(given::describe_unknown_fees(turn)?));
+        }
+        let zero = Some(amount.zero());
+        (self.gross, self.fees, self.other, self.next) = (zero.clone(), zero.clone(), zero, None);
+        Ok(Next::Enter(Summing))
+    }
+
+    fn add(&mut self, page: PayoutPage) -> RuleResult<()> {
+        for (sum, part) in
+            [(&mut self.gross, page.gross), (&mut self.fees, page.fees), (&mut self.other, page.other)]
+        {
+            *sum = Some(part.plus_all(&*sum)?);
+        }
+        self.provider = page.provider.or(self.provider.take());
+        self.next = page.next;
+        Ok(())
+    }
+
+    /// Books the payout if its lines add up.
+    fn check(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        let (gross, fees) = (require(self.gross.as_ref(), "gross")?, require(self.fees.as_ref(), "fees")?);
+        let other = require(self.other.as_ref(), "other")?;
+        let reason = if !other.is_zero() || Some(gross.minus(fees)?) != self.amount {
+            given::describe_lines(turn, gross, fees, other)?
+        } else if given::can_book(turn)? {
+            return Ok(Next::Enter(Booking));
+        } else {
+            given::describe_no_booking(turn, fees)?
+        };
+        Ok(self.leave_unbooked(reason))
+    }
+
+    fn leave_unbooked(&mut self, reason: Text) -> Next<PayoutStatus> {
+        self.reason = Some(reason);
+        Next::Enter(Unbooked)
+    }
+}
