@@ -9,6 +9,7 @@
 
 mod commerce;
 pub mod decide;
+mod payment;
 mod payout;
 pub mod people;
 pub mod process;

@@ -36,6 +36,10 @@ pub use month::BookMonth;
 pub use page::conceal_customers;
 pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
 pub use planner::{plan_sale, summarize_sale};
+#[doc(hidden)]
+pub use remittance::{
+    InvoiceToMatch, NumberGuesses, TransferMatch, TransferToMatch, guess_numbers, match_invoices,
+};
 pub use remittance::{compare_names, match_transfer, read_remittance};
 pub use report::{
     FindingCause, FindingDocument, FindingEffect, FindingGroup, FindingStanding, FindingSubject, RowStatus,

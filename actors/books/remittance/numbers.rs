@@ -33,13 +33,13 @@ pub(super) struct InvoiceMention {
 
 /// The words of a text that may be numbers of invoices.
 #[derive(Debug, Default)]
-pub(super) struct NumberGuesses {
+pub struct NumberGuesses {
     /// Those with letters in front, or after a word for invoice.
-    pub(super) named: Vec<String>,
+    pub named: Vec<String>,
     /// The others, and other spellings.
-    pub(super) others: Vec<String>,
+    pub others: Vec<String>,
     /// The last digits of each.
-    pub(super) endings: Vec<String>,
+    pub endings: Vec<String>,
 }
 
 fn add_new(list: &mut Vec<String>, text: String, most: usize) {

@@ -1,0 +1,346 @@
+//! Money that has come in: by transfer, through the payment provider, or in the shop. It is offered to one invoice after another, and each
+//! books its share. Money that fits no invoice waits for a person, and so does money that goes back without a credit note.
+//!
+//! ```text
+//! new ─► finding ─► offering ─► applied ─► closed
+//!  │        └► claiming, expecting, recalling, suggesting ─► unapplied     it looks further
+//!  ├► finding_payout ─► telling_payout ─► paid_out                         it is a provider's payout
+//!  └► withdrawn                                                            it takes a payment back
+//!
+//! applied ─► releasing, contested, awaiting_credit, awaiting_refund        it is unapplied, disputed or refunded
+//! ```
+//! Nearly every input changes a few fields and then calls [`Payment::advance`], which finds the next thing to do.
+//! `config/packages/order-to-cash/processes/payment.yaml` has the holds, deadlines and texts.
+#![warn(clippy::wildcard_enum_match_arm)]
+
+mod calls;
+mod given;
+mod inputs;
+mod matching;
+mod offers;
+mod payouts;
+mod record;
+mod refunds;
+
+use syncline_model::value::Value;
+
+use self::PaymentStatus::{
+    Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Claiming, Closed, Contested, Expecting,
+    Finding, FindingPayout, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling, Releasing,
+    ReportedTwice, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
+};
+use self::calls::{PaymentCall, PaymentOutcome};
+use self::given::PaymentTrouble;
+use self::inputs::{PaymentAnswer, PaymentDue, PaymentMessage};
+pub(crate) use self::record::Payment;
+use crate::rules::{Data, GivenSignature, Next, Reply, RuleResult, Ruled, Rules, Turn};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+pub(crate) enum PaymentStatus {
+    New,
+    /// Asks the ERP for the invoices that it names.
+    Finding,
+    /// Waits for an invoice to book its share. The invoice may have done so without an answer, so no other gets the money meanwhile.
+    Offering,
+    /// Asks an order that it names for its invoices.
+    Claiming,
+    /// Waits for a shop's order, which names its payment a little later than the provider does.
+    Expecting,
+    /// Asks whose invoices this payer has paid before.
+    Recalling,
+    /// Takes a second look, at the open invoices with its amount or with the last digits of its numbers.
+    Suggesting,
+    Unapplied,
+    BookingOnAccount,
+    Applied,
+    /// Waits for an invoice to give the money back.
+    Releasing,
+    NotReleased,
+    Contested,
+    /// Money has gone back, and its credit note should be on its way.
+    AwaitingCredit,
+    Uncovered,
+    /// A refund is booked, and the provider should report it.
+    AwaitingRefund,
+    NotPaidBack,
+    Withdrawn,
+    ReportedTwice,
+    FindingPayout,
+    TellingPayout,
+    PaidOut,
+    Closed,
+}
+
+impl PaymentStatus {
+    /// Returns true if the payment takes news of its money. In the other states, such messages wait for their turn.
+    const fn is_at_rest(self) -> bool {
+        match self {
+            Expecting | Unapplied | Applied | Contested | AwaitingCredit | Uncovered | AwaitingRefund
+            | NotPaidBack | PaidOut => true,
+            New | Finding | Offering | Claiming | Recalling | Suggesting | BookingOnAccount | Releasing
+            | NotReleased | Withdrawn | ReportedTwice | FindingPayout | TellingPayout | Closed => false,
+        }
+    }
+}
+
+impl Payment {
+    /// Begins to look for what the money is for: when it has arrived, and when a person asks for another try.
+    fn begin_search(&mut self, turn: &mut Turn<'_>) -> Ruled<Self> {
+        if self.amount.is_negative() {
+            return Ok(Next::Enter(Withdrawn));
+        }
+        if self.payouts.is_some() {
+            return self.look_for_payout(turn);
+        }
+        let is_doubted = self.checked && !self.trusted;
+        if !is_doubted && self.found.is_empty() && !self.list_asked_numbers().is_empty() {
+            return Ok(Next::Enter(Finding));
+        }
+        self.advance(turn)
+    }
+
+    /// Goes on with the most urgent thing that is left to do.
+    fn advance(&mut self, turn: &mut Turn<'_>) -> Ruled<Self> {
+        self.count_refunds()?;
+        if self.found.is_empty() {
+            self.shares.clear();
+        }
+        if !self.releasing.is_empty() {
+            return Ok(Next::Enter(Releasing));
+        }
+        // Money that has gone back is offered too, because a shop reports both the payment and its refund.
+        if self.rest.is_positive() && !self.found.is_empty() {
+            return self.offer(turn);
+        }
+        if let Some(order) = self.order.take() {
+            turn.call(&PaymentCall::TellOrder { order });
+        }
+        // A chargeback has a deadline, so it goes before the question of the invoice.
+        if self.dispute.is_some() {
+            return Ok(Next::Enter(Contested));
+        }
+        if self.loose.is_positive() {
+            return self.look_further(turn);
+        }
+        Ok(Next::Enter(match &self.uncovered {
+            Some(uncovered) if uncovered.is_positive() => AwaitingCredit,
+            Some(uncovered) if uncovered.is_negative() && !self.revoked.is_empty() => NotPaidBack,
+            Some(uncovered) if uncovered.is_negative() && self.by_provider => AwaitingRefund,
+            Some(_) | None => Applied,
+        }))
+    }
+
+    /// Tries the next way of finding an invoice for money that is left. The last one ends with a person.
+    fn look_further(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        Ok(Next::Enter(if !self.orders.is_empty() {
+            Claiming
+        } else if !self.of_orders.is_empty() {
+            self.invoices = std::mem::take(&mut self.of_orders);
+            (self.by_orders, self.guesses) = (true, false);
+            Finding
+        } else if !self.waited {
+            Expecting
+        } else if self.payer_key.is_some() && self.taught.is_none() {
+            Recalling
+        } else if given::can_suggest(turn)? {
+            Suggesting
+        } else {
+            return self.take_suggestions(Vec::new(), turn);
+        }))
+    }
+}
+
+impl Rules for Payment {
+    const NAME: &'static str = "payment";
+    const EDITION: u32 = 1;
+    const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
+
+    type Status = PaymentStatus;
+    type Message = PaymentMessage;
+    type Call = PaymentCall;
+    type Outcome = PaymentOutcome;
+    type Due = PaymentDue;
+    type Answer = PaymentAnswer;
+
+    fn start(_: &Value, message: &PaymentMessage) -> RuleResult<Option<Self>> {
+        Ok(if let PaymentMessage::Received(report) = message { Some(Self::new(report)) } else { None })
+    }
+
+    fn on_message(
+        &mut self,
+        status: PaymentStatus,
+        message: PaymentMessage,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        use PaymentMessage as Message;
+        match message {
+            Message::Received(report) if status == New => self.take_first_report(report, turn),
+            Message::Received(report) => self.take_further_report(status, report, turn),
+
+            Message::Taken(taken) if status == Offering => self.take_booking(taken, turn),
+            Message::Invoiced(claimed) if status == Claiming => self.take_claimed(claimed, turn),
+            Message::Invoiced(claimed) if status == Unapplied => self.take_claimed_late(claimed, turn),
+            Message::Invoiced(_) if status.is_at_rest() => Ok(Next::Stay),
+            Message::PayerKnown { customers } if status == Recalling => self.take_taught(customers, turn),
+
+            Message::Apply { shares } if status == Unapplied => self.apply(shares, turn),
+            Message::BookPayout { provider, fees } if status == Unapplied => {
+                self.declare_payout(provider.as_deref(), fees, turn)
+            }
+            Message::Unapply { invoice } if matches!(status, Applied | Unapplied) => {
+                self.unapply(&invoice, turn)
+            }
+            Message::Released(released) if status == Releasing => self.take_release(released, turn),
+            Message::Reopen if status == Applied => self.reopen(turn),
+
+            Message::Refunded(refund) if self.has_heard_of(&refund.id) => Ok(Next::Stay),
+            Message::Refunded(refund) if status.is_at_rest() => self.add_refund(refund, turn),
+            Message::RefundFailed { id } if status.is_at_rest() => self.revoke_refund(id, turn),
+            Message::RefundBooked(booked) if status.is_at_rest() => self.take_booked_refund(&booked, turn),
+            Message::Disputed(dispute) if self.is_known_dispute(&dispute) => Ok(Next::Stay),
+            Message::Disputed(dispute) if status.is_at_rest() => self.take_dispute(dispute, turn),
+
+            Message::Invoiced(_)
+            | Message::Unapply { .. }
+            | Message::Refunded(_)
+            | Message::RefundFailed { .. }
+            | Message::RefundBooked(_)
+            | Message::Disputed(_) => Ok(Next::Guarded),
+            Message::Taken(_)
+            | Message::PayerKnown { .. }
+            | Message::Apply { .. }
+            | Message::BookPayout { .. }
+            | Message::Released(_)
+            | Message::Reopen => Ok(Next::OutOfTurn),
+        }
+    }
+
+    fn on_outcome(
+        &mut self,
+        status: PaymentStatus,
+        outcome: PaymentOutcome,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        use PaymentOutcome as Outcome;
+        if status != outcome.get_waiting_state() {
+            return Ok(Next::OutOfTurn);
+        }
+        // A receiver that ignores a letter never answers it.
+        match outcome {
+            Outcome::FindInvoices(Reply::Ok(found)) => self.take_found(found.invoices, turn),
+            Outcome::SuggestInvoices(Reply::Ok(found)) => self.take_suggestions(found.invoices, turn),
+            Outcome::SuggestInvoices(Reply::Failed(_) | Reply::Dead(_)) => {
+                self.take_suggestions(Vec::new(), turn)
+            }
+            Outcome::Claim(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_order(turn),
+            Outcome::Claim(Reply::Failed(_)) => self.skip_order(turn),
+            Outcome::Recall(Reply::Ok(receipt)) if receipt.is_ignored() => self.take_taught(Vec::new(), turn),
+            Outcome::Recall(Reply::Failed(_)) => self.take_taught(Vec::new(), turn),
+
+            Outcome::Offer(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_ended_invoice(turn),
+            Outcome::BookOnAccount(Reply::Ok(())) => {
+                self.on_account = self.on_account.plus(&self.loose)?;
+                self.rest = self.rest.minus(&self.loose)?;
+                self.advance(turn)
+            }
+            Outcome::Release(Reply::Ok(receipt)) if receipt.is_ignored() => {
+                self.explain(PaymentTrouble::EndedBeforeRelease, "", turn)?;
+                Ok(Next::Enter(NotReleased))
+            }
+
+            Outcome::FindPayouts(Reply::Ok(found)) => self.take_payouts(found, turn),
+            Outcome::TellPayout(Reply::Failed(_)) => self.skip_payout(turn),
+            Outcome::ConfirmPayout(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_shop_payout(turn),
+            Outcome::TellPayout(Reply::Ok(_)) | Outcome::ConfirmPayout(Reply::Ok(_)) => {
+                Ok(self.end_as_payout())
+            }
+
+            Outcome::Claim(Reply::Ok(_))
+            | Outcome::Recall(Reply::Ok(_))
+            | Outcome::Offer(Reply::Ok(_))
+            | Outcome::Release(Reply::Ok(_)) => Ok(Next::Stay),
+            // The other failures open an exception.
+            Outcome::FindInvoices(_)
+            | Outcome::Claim(_)
+            | Outcome::Recall(_)
+            | Outcome::Offer(_)
+            | Outcome::BookOnAccount(_)
+            | Outcome::Release(_)
+            | Outcome::FindPayouts(_)
+            | Outcome::TellPayout(_)
+            | Outcome::ConfirmPayout(_) => Ok(Next::OutOfTurn),
+        }
+    }
+
+    fn on_due(&mut self, status: PaymentStatus, due: PaymentDue, turn: &mut Turn<'_>) -> Ruled<Self> {
+        use PaymentDue as Due;
+        match due {
+            Due::Invoice if status == Claiming => self.give_up_orders(turn),
+            Due::Order if status == Expecting => {
+                self.waited = true;
+                self.advance(turn)
+            }
+            Due::Payer if status == Recalling => self.take_taught(Vec::new(), turn),
+            Due::CreditNote if status == AwaitingCredit => Ok(Next::Enter(Uncovered)),
+            Due::Refund if status == AwaitingRefund => Ok(Next::Enter(NotPaidBack)),
+            Due::End => Ok(Self::find_end(status).map_or(Next::OutOfTurn, Next::Enter)),
+            Due::Invoice | Due::Order | Due::Payer | Due::CreditNote | Due::Refund => Ok(Next::OutOfTurn),
+        }
+    }
+
+    fn on_answer(
+        &mut self,
+        status: PaymentStatus,
+        answer: PaymentAnswer,
+        turn: &mut Turn<'_>,
+    ) -> Ruled<Self> {
+        use PaymentAnswer as Answer;
+        match answer {
+            Answer::Retry if status == Unapplied => self.search_again(turn),
+            Answer::Retry if status == NotReleased => self.end_release(turn),
+            Answer::Retry if status == Contested => {
+                self.dispute = None;
+                self.advance(turn)
+            }
+            Answer::LeaveOnAccount if status == Unapplied => self.leave_on_account(turn),
+            Answer::WriteCreditNote if status == Uncovered => self.ask_for_credit(turn),
+            Answer::BookedByHand if matches!(status, Unapplied | Withdrawn) => self.settle_by_hand(turn),
+            Answer::BookedByHand if matches!(status, Uncovered | NotPaidBack) => self.explain_by_hand(turn),
+            Answer::BookedByHand if status == ReportedTwice => self.advance(turn),
+            Answer::Retry | Answer::LeaveOnAccount | Answer::WriteCreditNote | Answer::BookedByHand => {
+                Ok(Next::OutOfTurn)
+            }
+        }
+    }
+
+    fn enter(&self, status: PaymentStatus, turn: &mut Turn<'_>) -> RuleResult<()> {
+        let call = match status {
+            Finding => PaymentCall::FindInvoices { numbers: self.list_asked_numbers() },
+            Offering => return self.send_offer(turn),
+            Claiming => self.build_claim()?,
+            Recalling => self.build_recall()?,
+            Suggesting => self.build_second_look(),
+            BookingOnAccount => self.build_booking_on_account(turn)?,
+            Releasing => self.build_release()?,
+            FindingPayout => PaymentCall::FindPayouts { amount: self.amount.clone(), date: self.date },
+            TellingPayout => self.build_payout_letter()?,
+            New | Expecting | Unapplied | Applied | NotReleased | Contested | AwaitingCredit | Uncovered
+            | AwaitingRefund | NotPaidBack | Withdrawn | ReportedTwice | PaidOut | Closed => return Ok(()),
+        };
+        turn.call(&call);
+        Ok(())
+    }
+
+    fn reconsider(&mut self, status: PaymentStatus, turn: &mut Turn<'_>) -> Ruled<Self> {
+        if status.is_at_rest() { self.advance(turn) } else { Ok(Next::Stay) }
+    }
+
+    fn find_end(status: PaymentStatus) -> Option<PaymentStatus> {
+        matches!(status, Applied | PaidOut).then_some(Closed)
+    }
+}
+
+/// Removes the first item of a list, if it has any.
+fn drop_first<T>(items: &mut Vec<T>) {
+    items.drain(..items.len().min(1));
+}

@@ -1,0 +1,196 @@
+//! The calls and letters of a payment, and their results.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+use syncline_books::guess_numbers;
+
+use super::PaymentStatus::{
+    self, BookingOnAccount, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing, Suggesting,
+    TellingPayout,
+};
+use super::matching::hash_customer;
+use super::{Payment, given};
+use crate::commerce::{
+    CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, ReleaseRequest, StatedPayout, UNKNOWN_PAYER,
+    to_key,
+};
+use crate::rules::{Data, Incoming, LetterReceipt, Money, Outgoing, Reply, RuleResult, Text, Turn, require};
+
+#[derive(Debug, Outgoing)]
+pub(crate) enum PaymentCall {
+    FindInvoices {
+        numbers: Vec<Text>,
+    },
+    SuggestInvoices {
+        amount: Money,
+        endings: Vec<Text>,
+    },
+    Claim(Text, OrderClaim),
+    /// Asks whose invoices a payer pays.
+    Recall {
+        #[data(receiver)]
+        payer: Text,
+    },
+    Teach {
+        #[data(receiver)]
+        payer: Text,
+        customer: Text,
+    },
+    Forget {
+        #[data(receiver)]
+        payer: Text,
+    },
+    Offer(Text, PaymentOffer),
+    Release(Text, ReleaseRequest),
+    BookOnAccount {
+        reference: Text,
+        customer_id: Text,
+        account: Text,
+        provider: Option<Text>,
+        date: Date,
+        amount: Money,
+        text: Text,
+    },
+    /// Tells the order that has reported the payment that it is booked.
+    TellOrder {
+        #[data(receiver)]
+        order: Text,
+    },
+    AskForCredit(Text, CreditRequest),
+    FindPayouts {
+        amount: Money,
+        date: Date,
+    },
+    /// Begins the payout's record if there is none.
+    TellPayout(Text, StatedPayout),
+    /// Is ignored unless a shop has reported the payout.
+    ConfirmPayout {
+        #[data(receiver)]
+        payout: Text,
+        date: Date,
+    },
+}
+
+#[derive(Debug, Incoming)]
+pub(crate) enum PaymentOutcome {
+    FindInvoices(Reply<FoundInvoices>),
+    SuggestInvoices(Reply<FoundInvoices>),
+    Claim(Reply<LetterReceipt>),
+    Recall(Reply<LetterReceipt>),
+    Offer(Reply<LetterReceipt>),
+    Release(Reply<LetterReceipt>),
+    BookOnAccount(Reply),
+    FindPayouts(Reply<FoundPayouts>),
+    TellPayout(Reply<LetterReceipt>),
+    ConfirmPayout(Reply<LetterReceipt>),
+}
+
+impl PaymentOutcome {
+    /// Returns the only state in which it counts.
+    pub(super) const fn get_waiting_state(&self) -> PaymentStatus {
+        match self {
+            Self::FindInvoices(_) => Finding,
+            Self::SuggestInvoices(_) => Suggesting,
+            Self::Claim(_) => Claiming,
+            Self::Recall(_) => Recalling,
+            Self::Offer(_) => Offering,
+            Self::Release(_) => Releasing,
+            Self::BookOnAccount(_) => BookingOnAccount,
+            Self::FindPayouts(_) => FindingPayout,
+            Self::TellPayout(_) | Self::ConfirmPayout(_) => TellingPayout,
+        }
+    }
+}
+
+#[derive(Debug, Data)]
+pub(crate) struct FoundInvoices {
+    pub(super) invoices: Vec<InvoiceMatch>,
+}
+
+#[derive(Debug, Data)]
+pub(crate) struct FoundPayouts {
+    pub(super) payouts: Vec<FoundPayout>,
+}
+
+#[derive(Debug, Data)]
+pub(super) struct FoundPayout {
+    pub(super) id: Text,
+}
+
+impl Payment {
+    /// Sends the offer to the next invoice. If a person has chosen that invoice, the payer's record learns its customer.
+    pub(super) fn send_offer(&self, turn: &mut Turn<'_>) -> RuleResult<()> {
+        let invoice = self.get_next_invoice()?;
+        let offer = PaymentOffer {
+            id: invoice.id.clone(),
+            reference: format!("{}{}-{}", given::prefix(turn)?, turn.key(), self.offers).into(),
+            channel: self.channel.clone(),
+            account: self.account.clone(),
+            provider: self.provider.clone(),
+            date: self.date,
+            amount: self.compute_offer()?,
+            text: self.text.clone(),
+        };
+        turn.call(&PaymentCall::Offer(to_key(&invoice.number), offer));
+        if self.checked
+            && let (Some(payer), Some(customer)) = (&self.payer_key, &invoice.customer)
+        {
+            turn.call(&PaymentCall::Teach { payer: payer.clone(), customer: hash_customer(customer) });
+        }
+        Ok(())
+    }
+
+    pub(super) fn build_claim(&self) -> RuleResult<PaymentCall> {
+        // A person may allow any payer.
+        let payer = if self.checked { UNKNOWN_PAYER } else { self.payer.clone() };
+        let claim = OrderClaim { amount: self.loose.clone(), payer, date: self.date };
+        Ok(PaymentCall::Claim(require(self.orders.first(), "orders")?.clone(), claim))
+    }
+
+    pub(super) fn build_recall(&self) -> RuleResult<PaymentCall> {
+        Ok(PaymentCall::Recall { payer: require(self.payer_key.clone(), "payer_key")? })
+    }
+
+    pub(super) fn build_second_look(&self) -> PaymentCall {
+        let endings = if self.is_transfer() { guess_numbers(&self.text).endings } else { Vec::new() };
+        PaymentCall::SuggestInvoices {
+            amount: self.loose.clone(),
+            endings: endings.into_iter().map(Text::from).collect(),
+        }
+    }
+
+    pub(super) fn build_booking_on_account(&self, turn: &Turn<'_>) -> RuleResult<PaymentCall> {
+        // The reference has what is on account already, so that a decision that is made again after a restore finds its booking.
+        let before = self.on_account.times(Decimal::ONE_HUNDRED)?.amount.trunc();
+        Ok(PaymentCall::BookOnAccount {
+            reference: format!("{}{}-A{before}", given::prefix(turn)?, turn.key()).into(),
+            customer_id: require(self.customer_id.clone(), "customer_id")?,
+            account: self.channel.choose_account(self.account.as_ref()),
+            provider: self.provider.clone(),
+            date: self.date,
+            amount: self.loose.clone(),
+            text: self.text.clone(),
+        })
+    }
+
+    pub(super) fn build_release(&self) -> RuleResult<PaymentCall> {
+        let invoice = require(self.releasing.first(), "releasing")?;
+        let amount = require(self.applied.get(invoice), "applied")?.clone();
+        Ok(PaymentCall::Release(invoice.clone(), ReleaseRequest { amount }))
+    }
+
+    pub(super) fn build_payout_letter(&self) -> RuleResult<PaymentCall> {
+        let Some(payout) = self.find_next_payout() else {
+            let payout = require(self.shop_payouts.first(), "shop_payouts")?.clone();
+            return Ok(PaymentCall::ConfirmPayout { payout, date: self.date });
+        };
+        let stated = StatedPayout {
+            amount: self.amount.clone(),
+            date: self.date,
+            provider: self.provider.clone(),
+            fees: self.fees.clone(),
+            other: None,
+        };
+        Ok(PaymentCall::TellPayout(payout.clone(), stated))
+    }
+}

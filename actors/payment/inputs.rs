@@ -1,0 +1,69 @@
+//! The messages, timers and choices of a payment.
+
+use rust_decimal::Decimal;
+
+use super::refunds::{Chargeback, ReturnedMoney};
+use crate::commerce::{
+    BookedRefund, ClaimedInvoices, PaymentShare, ReceivedPayment, ReleasedPayment, TakenPayment,
+};
+use crate::rules::{Data, Incoming, Text};
+
+#[derive(Debug, Incoming)]
+#[expect(clippy::large_enum_variant, reason = "there is one at a time, and most are the large one")]
+pub(crate) enum PaymentMessage {
+    /// The shop and the provider may both report one payment, and a statement may be imported twice.
+    #[data(name = "payment.received")]
+    Received(ReceivedPayment),
+    #[data(name = "invoice.taken")]
+    Taken(TakenPayment),
+    #[data(name = "invoice.released")]
+    Released(ReleasedPayment),
+    #[data(name = "order.invoiced")]
+    Invoiced(ClaimedInvoices),
+    /// The customers whose invoices this payer pays.
+    #[data(name = "payer.known")]
+    PayerKnown { customers: Vec<Text> },
+    /// A person divides it among invoices.
+    #[data(name = "payment.apply")]
+    Apply { shares: Vec<PaymentShare> },
+    /// A person says that it is a payout.
+    #[data(name = "payment.book_payout")]
+    BookPayout { provider: Option<Text>, fees: Decimal },
+    /// A person takes it off the invoice with this key, or off `all`.
+    #[data(name = "payment.unapply")]
+    Unapply { invoice: Text },
+    /// A person takes back that it is booked by hand.
+    #[data(name = "payment.reopen")]
+    Reopen,
+    #[data(name = "payment.refunded")]
+    Refunded(ReturnedMoney),
+    #[data(name = "payment.refund_failed")]
+    RefundFailed { id: Text },
+    #[data(name = "payment.refund_booked")]
+    RefundBooked(BookedRefund),
+    #[data(name = "payment.disputed")]
+    Disputed(Chargeback),
+}
+
+/// The thing that should have come by now.
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum PaymentDue {
+    /// The invoice of an order that it names.
+    Invoice,
+    /// The order that names it.
+    Order,
+    /// The answer of its payer's record.
+    Payer,
+    CreditNote,
+    /// The provider's report of a refund.
+    Refund,
+    End,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum PaymentAnswer {
+    Retry,
+    LeaveOnAccount,
+    WriteCreditNote,
+    BookedByHand,
+}

@@ -1,0 +1,80 @@
+//! A line of the bank statement that is a provider's payout. It is told to one payout after another until one takes it; a payout that has
+//! its line refuses a second one.
+
+use jiff::ToSpan as _;
+use rust_decimal::Decimal;
+
+use super::PaymentStatus::{self, Finding, FindingPayout, PaidOut, TellingPayout, Unapplied};
+use super::calls::FoundPayouts;
+use super::{Payment, drop_first, given};
+use crate::rules::{Money, Next, Ruled, Text, Turn};
+
+/// Maximum number of days between a shop's report of a payout and its arrival at the bank.
+const TRANSIT_DAYS_MAX: i64 = 7;
+
+impl Payment {
+    pub(super) fn look_for_payout(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        let days = (0..=TRANSIT_DAYS_MAX).map(|days| self.date.saturating_sub(days.days())).collect();
+        self.shop_payouts = given::list_payout_keys(turn, &self.amount, &days)?;
+        if given::can_find_payouts(turn)? {
+            Ok(Next::Enter(FindingPayout))
+        } else {
+            self.try_next_payout(turn)
+        }
+    }
+
+    pub(super) fn take_payouts(&mut self, found: FoundPayouts, turn: &Turn<'_>) -> Ruled<Self> {
+        self.payouts = Some(found.payouts.into_iter().map(|payout| payout.id).collect());
+        self.try_next_payout(turn)
+    }
+
+    /// Takes a person's word that the whole transfer is a payout that nobody has reported.
+    pub(super) fn declare_payout(
+        &mut self,
+        provider: Option<&str>,
+        fees: Decimal,
+        turn: &Turn<'_>,
+    ) -> Ruled<Self> {
+        if !self.is_transfer() || self.loose != self.amount || fees < Decimal::ZERO {
+            return Ok(Next::Guarded);
+        }
+        (self.payouts, self.shop_payouts) = (Some(vec![turn.key().into()]), Vec::new());
+        self.fees = Some(Money(self.amount.with(fees).exact()?));
+        self.provider =
+            provider.map(str::trim).filter(|name| !name.is_empty()).map(|name| name.to_lowercase().into());
+        Ok(Next::Enter(TellingPayout))
+    }
+
+    pub(super) fn skip_payout(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        drop_first(self.payouts.get_or_insert_default());
+        self.try_next_payout(turn)
+    }
+
+    pub(super) fn skip_shop_payout(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        drop_first(&mut self.shop_payouts);
+        self.try_next_payout(turn)
+    }
+
+    /// Returns the next of the provider's payouts, which are asked before a shop's.
+    pub(super) fn find_next_payout(&self) -> Option<&Text> {
+        self.payouts.as_ref()?.first()
+    }
+
+    /// Without a provider that lists its payouts, a line that fits none may still pay the invoices that it names.
+    fn try_next_payout(&self, turn: &Turn<'_>) -> Ruled<Self> {
+        Ok(Next::Enter(if self.find_next_payout().is_some() || !self.shop_payouts.is_empty() {
+            TellingPayout
+        } else if self.invoices.is_empty() || given::can_find_payouts(turn)? {
+            Unapplied
+        } else {
+            Finding
+        }))
+    }
+
+    /// Leaves the booking to the payout that has taken the line.
+    pub(super) fn end_as_payout(&mut self) -> Next<PaymentStatus> {
+        self.by_hand = self.amount.clone();
+        self.clear_rest();
+        Next::Enter(PaidOut)
+    }
+}
