@@ -9,6 +9,7 @@ mod by_hand;
 mod choice;
 mod owned;
 mod page;
+mod rules;
 mod send;
 mod sync;
 mod timers;
