@@ -156,6 +156,10 @@ hooks:
 
 changes:
   - version: 3
+    note: >-
+      Built-in rules decide for orders, invoices, payments and payouts, and book as before. Running records are migrated without a call. States
+      that a record only passed through, and fields that only served those, are gone.
+  - version: 3
     fixes: money
     note: >-
       A shop got the stock of a mapped product under the ERP's SKU, so it could sell too many. It now gets it under its own SKUs. A corrected
