@@ -40,6 +40,8 @@ MANY_SEEDS = {
     "KILLS": "20",
     "SIGN_IN_KILLS": "5",
 }
+LEDGER = "scripts/systems tests/systems/ledger"
+FAKE_ERPS = "not tryton and not odoo"
 
 GROUPS = {
     "releases": Group("files, stores and interfaces of each release", 2, ("redis",), {"releases": f"{UNITTEST} tests/releases"}),
@@ -71,6 +73,28 @@ GROUPS = {
         "the API, judged by other people's programs", 3, ("python", "node", "redis"), {"contracts": "scripts/contracts"}
     ),
     "described": Group("connectors, judged by the vendors' libraries", 9, ("python",), {"described": "scripts/systems"}),
+    "ledger": Group(
+        "namesakes and restores, on the fake and simulated ERPs",
+        2,
+        ("python",),
+        {"ledger": f"{LEDGER} -m quick -k '{FAKE_ERPS}'"},
+    ),
+    "ledger-fakes": Group(
+        "all situations and histories on those, and 600 orders",
+        12,
+        ("python",),
+        {
+            "situations": f"{LEDGER} -k '{FAKE_ERPS}'",
+            "600 orders": f"env ORDERS=600 {LEDGER} -k 'simulated and midst'",
+        },
+        environment={"HISTORY_SEED": "{seed}"},
+    ),
+    "ledger-real": Group(
+        "all situations and histories, in Tryton and Odoo",
+        25,
+        ("python", "postgres"),
+        {erp: f"{LEDGER} -k {erp}" for erp in ("tryton", "odoo19", "odoo16")},
+    ),
     "real-sync": Group(
         "two-way sync of a real Vendure and a real Tryton", 6, ("python", "node"), {"real sync": "scripts/real sync"}
     ),

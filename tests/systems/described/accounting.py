@@ -1,4 +1,4 @@
-"""Tests for both Xero and QuickBooks, with a company in the UK. The fakes have the same methods."""
+"""Tests for both Xero and QuickBooks, with a company in the UK. The situations of all ERPs are in tests/systems/ledger."""
 
 import copy
 import shutil
@@ -13,8 +13,6 @@ from tests.systems.company import add_rows, set_key
 TODAY = datetime.now(UTC).date().isoformat()
 ANNA = {"name": 'Anna "A" O\'Hara: \\ Co', "email": "anna@example.com", "address": {"street": "1 Quay", "country": "GB"}}
 START = {"cursor": {"since": f"{TODAY}T00:00:00Z"}}
-# The node waits two seconds after each lost answer, so it loses only those for invoices and payments. `verify` loses all.
-LOST = ("/Invoices", "/invoice", "/Payments", "/payment")
 
 
 def pounds(amount):
@@ -106,10 +104,6 @@ class AccountingTests:
         with pytest.raises(Refused, match=r"(?s)no bank account .* for clearing.* of 7 %"):
             company.check()
 
-    def test_the_role_is_verified_with_lost_answers(self, company):
-        company.integration.verify(self.system, *self.options, currency="GBP", country="GB", tax_rate=20)
-        assert company.fake.read_books() == {}
-
     def test_an_awkward_order_is_booked_and_taken_back_to_the_cent(self, company):
         invoice = company.issue(AWKWARD)
         assert company.fake.read_books() == to_books(receivables="1523.67", sales="-1271.55", tax="-252.12")
@@ -139,11 +133,6 @@ class AccountingTests:
         with company.integration.adapt(self.system, hooks=self.hooks):
             assert company.issue(PLAIN)["total"] == pounds(120)
         assert any(b"head-1001" in one.body and b"line-1001" in one.body for one in company.server.requests)
-
-    def test_the_customer_of_a_sync_comes_before_all_rules(self, company):
-        assert company.ensure_customer() != company.customer_id
-        known = company.call("ensure_customer", reference="c-1", customer=ANNA, currency="GBP", known_id=company.customer_id)
-        assert known["id"] == company.customer_id
 
     def test_an_order_without_tax_gets_that_of_the_books(self, company):
         invoice = company.issue(build_order(build_line(3, "100.00")))
@@ -179,32 +168,11 @@ class AccountingTests:
         company.call("book_refund", credit_note_id=note["id"], account="clearing", amount=pounds(120), **same)
         assert company.fake.read_books() == to_books(clearing=-120, sales=100, tax=20)
 
-    def test_money_on_account_and_a_payout_are_booked_once(self, company):
+    def test_references_that_differ_in_letter_case_are_two_payments(self, company):
         payment = {"customer_id": company.customer_id, "account": "clearing", "date": TODAY, "amount": pounds(100)}
-        company.call_twice("book_payment", reference="pi_3MtwBwLkdIwHu7ix28a3tqPa", text="Thanks", **payment)
-        company.call("book_payment", reference="pi_3MtwBwLkdIwHu7ix28a3tqPA", **payment)
-        company.call_twice("book_payout", reference="po_1", date=TODAY, amount=pounds("196.80"), fees=pounds("3.20"))
-        assert company.fake.read_books() == to_books(receivables=-200, bank="196.80", fees="3.20")
-
-    def test_a_payment_in_another_currency_or_above_what_is_open_is_refused(self, company):
-        invoice = company.issue(PLAIN)
-        payment = {"reference": "p", "invoice_id": invoice["id"], "customer_id": invoice["customer_id"], "account": "bank"}
-        for amount in (money(120, "USD"), pounds("120.01")):
-            with pytest.raises(Refused, match="but 120.00 GBP of .* are open"):
-                company.call("book_payment", date=TODAY, amount=amount, **payment)
-        assert "bank" not in company.fake.read_books()
-
-    def test_a_customer_is_found_by_email_but_not_by_name(self, company):
-        anna = company.ensure_customer()
-        assert company.ensure_customer("c-2", {"name": "A. O'Hara", "email": "Anna@example.com"}) == anna
-        namesake = company.ensure_customer("c-3", {"name": ANNA["name"]})
-        assert namesake != anna
-        assert company.ensure_customer("c-3", {"name": ANNA["name"]}) == namesake
-
-    def test_a_company_is_found_by_name_but_not_by_the_email_of_its_contact(self, company):
-        acme = company.ensure_customer("c-1", {"name": "Acme", "email": "consultant@example.com"})
-        assert company.ensure_customer("c-2", {"name": "Acme", "company": True, "email": "ap@example.com"}) == acme
-        assert company.ensure_customer("c-3", {"name": "Globex", "company": True, "email": "consultant@example.com"}) != acme
+        for reference in ("pi_3MtwBwLkdIwHu7ix28a3tqPa", "pi_3MtwBwLkdIwHu7ix28a3tqPA"):
+            company.call("book_payment", reference=reference, **payment)
+        assert company.fake.read_books() == to_books(receivables=-200, clearing=200)
 
     def test_an_invoice_is_found_until_somebody_voids_it(self, company):
         invoice = company.issue(PLAIN)
@@ -223,30 +191,6 @@ class AccountingTests:
     def sign_in(self, node):
         pass
 
-    def test_a_node_books_order_payment_and_refund_though_answers_and_keys_are_lost(self, company, template):
-        handle, cut = company.fake.handle, set()
-
-        def lose_first_answers(request):
-            answer = handle(request)
-            if request.method == "GET" or not request.path.endswith(LOST) or request.path in cut:
-                return answer
-            cut.add(request.path)
-            company.fake.answers.clear()
-            return Server.CUT
-
-        company.fake.handle = lose_first_answers
-        with Node(template[1]) as node:
-            self.sign_in(node)
-            payments = [{"id": "shop-p1", "date": TODAY, "amount": PLAIN["total"]}]
-            report = {"order": PLAIN, "changed_at": f"{TODAY}T00:00:01Z", "shipped": True, "payments": payments}
-            node.send("order/shop-1001", "order.reported", report)
-            books = to_books(clearing=120, sales=-100, tax=-20)
-            wait_for_books(node, company, books)
-            refunds = [{"id": "shop-r1", "date": TODAY, "amount": pounds(30)}]
-            node.send("order/shop-1001", "order.reported", {**report, "changed_at": f"{TODAY}T00:00:02Z", "refunds": refunds})
-            wait_for_books(node, company, to_books(clearing=90, sales=-75, tax=-15))
-            assert node.list_exceptions() == []
-
     def test_a_node_books_the_orders_of_a_day_as_one_summary(self, company):
         set_key(company.integration.folder, "uses", {"order-to-cash": {"settings": {"daily_summary": True}}})
         with Node(company.integration) as node:
@@ -262,23 +206,6 @@ class AccountingTests:
             node.run_program("entity", "send", summary, "summary.post")
             wait_for_books(node, company, to_books(clearing=330, sales=-275, tax=-55))
             assert len(node.read_entity(summary)["fields"]["documents"]) == 1
-
-    def test_a_paid_order_of_a_known_customer_takes_five_requests(self, company, template):
-        def has_polled():
-            [poll] = (one["poll"] for one in node.request("GET", "/v1/sources").body["items"] if one["name"] == "erp")
-            return poll and poll["status"] == "idle" and "run" in poll["fields"]
-
-        with Node(template[1]) as node:
-            self.sign_in(node)
-            node.wait_until(has_polled, "the first poll of the ERP, which is no request of an order")
-            for number in (1, 2):
-                before = len(company.server.requests)
-                payments = [{"id": f"card-{number}", "date": TODAY, "amount": PLAIN["total"]}]
-                report = {"order": PLAIN, "changed_at": f"{TODAY}T00:00:01Z", "shipped": True, "payments": payments}
-                node.send(f"order/shop-{number}", "order.reported", report)
-                node.wait_until(lambda number=number: node.read_entity(f"order/shop-{number}")["status"] == "paid", "paid")
-            wait_for_books(node, company, to_books(clearing=240, sales=-200, tax=-40))
-            assert len(company.server.requests) - before == 5, [one.path for one in company.server.requests[before:]]
 
 
 def wait_for_books(node, company, books):

@@ -16,6 +16,7 @@ from kit import Answer
 
 RATES = {"OUTPUT2": 20, "RROUTPUT": 5, "ZERORATEDOUTPUT": 0, "NONE": 0}
 ACCOUNTS = {"200": "sales", "404": "fees", "090": "bank", "092": "clearing"}
+BOOKINGS = ("Invoices", "CreditNotes", "Payments", "BankTransactions", "BankTransfers")
 
 
 class Invalid(Exception):
@@ -53,6 +54,7 @@ def holds(row, condition):
 class Xero:
     def __init__(self):
         self.rows, self.answers, self.rates = defaultdict(list), {}, dict(RATES)
+        self.allows_override = True
         for code, name in ACCOUNTS.items():
             kind, group = {"sales": ("REVENUE", "REVENUE"), "fees": ("OVERHEADS", "EXPENSE")}.get(name, ("BANK", "ASSET"))
             self.add("Accounts", {"Code": code, "Type": kind, "Class": group, "Status": "ACTIVE", "CurrencyCode": "GBP"})
@@ -153,13 +155,9 @@ class Xero:
         require(code in self.rates and ACCOUNTS.get(line["AccountCode"]) == "sales", "Account and tax rate must be valid")
         require(abs(line.get("TaxAmount", 0)) <= abs(unit), "TaxAmount specified cannot be greater than the UnitAmount")
         net = round_to(round_to(line["Quantity"], 4) * unit)
-        return {
-            "TaxAmount": round_to(net * self.rates[code] / 100),
-            **line,
-            "UnitAmount": unit,
-            "LineAmount": net,
-            "TaxType": code,
-        }
+        own = round_to(net * self.rates[code] / 100)
+        tax = line.get("TaxAmount", own) if self.allows_override else own
+        return {**line, "TaxAmount": tax, "UnitAmount": unit, "LineAmount": net, "TaxType": code}
 
     def settle(self, document, amount):
         member = "AmountDue" if "AmountDue" in document else "RemainingCredit"
@@ -216,23 +214,25 @@ class Xero:
     def void(self, key):
         self.find("Invoices", key).update(Status="VOIDED", AmountDue=0, UpdatedDateUTC=to_time())
 
+    def list_debits(self, kind, row):
+        """Returns the account and the debit of each line that a record posts."""
+        if kind in ("Invoices", "CreditNotes"):
+            sign = (row["Status"] in ("AUTHORISED", "PAID")) * (1 if kind == "Invoices" else -1)
+            return [("receivables", sign * row["Total"]), ("sales", -sign * row["SubTotal"]), ("tax", -sign * row["TotalTax"])]
+        if kind == "Payments":
+            amount = row["Amount"] * (1 if "Invoice" in row else -1)
+            return [(ACCOUNTS[row["Account"]["Code"]], amount), ("receivables", -amount)]
+        if kind == "BankTransactions":
+            amount = row["Total"] * (-1 if row["Type"] == "SPEND" else 1)
+            other = ACCOUNTS.get(row["LineItems"][0].get("AccountCode"), "receivables")
+            return [(ACCOUNTS[row["BankAccount"]["Code"]], amount), (other, -amount)]
+        source, target = (ACCOUNTS[row[side]["Code"]] for side in ("FromBankAccount", "ToBankAccount"))
+        return [(target, row["Amount"]), (source, -row["Amount"])]
+
     def read_books(self):
         """Returns the balances that are not zero; debits are positive."""
         books = Counter()
-
-        def book(debit, credit, amount):
-            books.update({debit: amount})
-            books.subtract({credit: amount})
-
-        for kind, sign in [("Invoices", 1), ("CreditNotes", -1)]:
-            for row in (row for row in self.rows[kind] if row["Status"] in ("AUTHORISED", "PAID")):
-                book("receivables", "sales", sign * row["SubTotal"])
-                book("receivables", "tax", sign * row["TotalTax"])
-        for row in self.rows["Payments"]:
-            book(ACCOUNTS[row["Account"]["Code"]], "receivables", row["Amount"] * (1 if "Invoice" in row else -1))
-        for row in self.rows["BankTransactions"]:
-            other = ACCOUNTS.get(row["LineItems"][0].get("AccountCode"), "receivables")
-            book(ACCOUNTS[row["BankAccount"]["Code"]], other, row["Total"] * (-1 if row["Type"] == "SPEND" else 1))
-        for row in self.rows["BankTransfers"]:
-            book(ACCOUNTS[row["ToBankAccount"]["Code"]], ACCOUNTS[row["FromBankAccount"]["Code"]], row["Amount"])
+        for kind in BOOKINGS:
+            for account, debit in (line for row in self.rows[kind] for line in self.list_debits(kind, row)):
+                books[account] += debit
         return {name: amount for name, amount in books.items() if amount}

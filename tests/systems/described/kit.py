@@ -139,12 +139,14 @@ class Integration:
 
     `urls` has the address of each connector that the test serves. It replaces the vendor's hosts through company.yaml, and
     is the value of its variables that end in `_URL`. Others without a default get a made-up value, unless they are in `env`.
+    With `use` None, the folder is there already.
     """
 
     def __init__(self, folder, use, urls=None, env=None, template="order-to-cash"):
         self.folder = Path(folder)
         self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder.parent), "NO_COLOR": "1"}
-        self.run_program("init", "--template", template, "--use", use, self.folder)
+        if use is not None:
+            self.run_program("init", "--template", template, *(["--use", use] if use else []), self.folder)
         self.packages = self.folder / ".packages"
         for file in sorted([*self.packages.glob("**/sources/*.yaml"), *self.packages.glob("*/connectors/*.yaml")]):
             if file.name.endswith(".test.yaml"):
@@ -246,11 +248,11 @@ class Node(base.Node):
         """Runs a command that talks to this node, such as `source poll NAME`."""
         return self.integration.run_program(*arguments, "--node", self.url, "--token", f"file:{self.data / 'token'}")
 
-    def send(self, entity, event, data):
-        """Sends an event to an entity such as `order/A-1`, as a source would."""
+    def send(self, entity, event, data, event_id=None):
+        """Sends an event to an entity such as `order/A-1`, as a source would. One that is repeated has the same id."""
         cloud_event = {
             "specversion": "1.0",
-            "id": uuid.uuid4().hex,
+            "id": event_id or uuid.uuid4().hex,
             "source": "test",
             "type": event,
             "subject": entity,

@@ -101,15 +101,6 @@ def test_an_existing_customer_is_found_by_tax_id_then_by_email(call, fake, custo
     assert ensure(email="o'brien@acme.example", tax_id="IE1") == fake.list("customer")[3]["id"]
 
 
-def test_a_company_is_found_by_name_but_not_by_the_email_of_its_contact(call, customer):
-    def ensure(name):
-        party = {"name": name, "company": True, "email": "anna@acme.example"}
-        return call("ensure_customer", reference=name, customer=party, currency="EUR")["id"]
-
-    assert ensure("Acme") == customer
-    assert ensure("Globex") != customer
-
-
 def test_an_order_is_booked_fulfilled_and_billed_with_its_tax_as_tax(call, fake, customer):
     booked = call("book_order", reference="A-1", customer_id=customer, order=ORDER)
     record = fake.records[booked["id"]]

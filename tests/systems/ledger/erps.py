@@ -1,0 +1,502 @@
+"""An adapter for each ERP: it starts the ERP, and reads its books without our connector.
+
+Odoo and Tryton are the real programs. The fakes of Xero, QuickBooks and NetSuite prove nothing about their vendors.
+To add an ERP, write a subclass of `Erp`, and name it in `ERPS`.
+"""
+
+import base64
+import contextlib
+import hmac
+import http.client
+import json
+import os
+import re
+import shutil
+import tarfile
+import time
+import urllib.request
+from collections import Counter, defaultdict
+from dataclasses import dataclass
+from decimal import Decimal
+from pathlib import Path
+
+import fake_netsuite
+import fake_quickbooks
+import fake_xero
+import yaml
+from kit import Answer, Integration, Refused, Server, parse_json, to_json
+
+from tests.kit import node as base
+from tests.systems.company import overlay, set_key
+from tests.systems.real import odoo, tryton
+from tests.systems.real.proxy import OWN_HEADERS, name_write
+
+HOME = Path(os.environ.get("SYSTEMS_DIR", base.ROOT / "target/systems"))
+RELEASE = base.ROOT / "tests/releases/fd0b1c2e/init.tar.xz"
+SKU = "WIDGET"
+
+
+@dataclass
+class Document:
+    """A record of the books. Debits are positive, on the accounts receivables, sales, tax, bank, clearing and fees."""
+
+    kind: str  # invoice, credit_note, or other for payments and all the rest
+    postings: dict  # empty for a draft
+    open: Decimal | None = None
+    customer: str | None = None  # its id
+    number: str | None = None  # of an invoice or a credit note
+    details: object = None  # all else that a bookkeeper sees, but for ids, numbers and times
+
+    def __post_init__(self):
+        self.postings = {account: amount for account, amount in sorted(self.postings.items()) if amount}
+
+
+def add_up(postings):
+    """Returns the sum of each account that is not zero, from pairs of account and amount."""
+    sums = Counter()
+    for account, amount in postings:
+        sums[account] += amount
+    return {account: amount for account, amount in sums.items() if amount}
+
+
+def leave_out(value, names):
+    """Returns a record without the members whose names match this pattern, at any depth."""
+    if isinstance(value, dict):
+        return {name: leave_out(member, names) for name, member in value.items() if not re.fullmatch(names, name)}
+    return [leave_out(member, names) for member in value] if isinstance(value, list) else value
+
+
+def forward(request, port):
+    """Passes a request on to a server on loopback."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=300)) as server:
+        headers = {name: value for name, value in request.headers.items() if name not in OWN_HEADERS}
+        server.request(request.method, request.target, request.body, headers)
+        answer = server.getresponse()
+        headers = {name.lower(): value for name, value in answer.getheaders() if name.lower() not in OWN_HEADERS}
+        return Answer(answer.status, answer.read(), headers)
+
+
+class Erp(contextlib.ExitStack):
+    """An ERP with empty books during a `with`. The connector reaches it through `server`, which can lose answers."""
+
+    system: str
+    # The folder that `init` of release 0.4 wrote for it.
+    released: str
+    # The most requests for a paid and shipped order of a known customer.
+    requests_max: int
+    country, currency, rate = "DE", "EUR", 19
+    tax_ids = ("DE136695976", "DE811907980", "DE129273398")
+    shop = "shop"
+    # How many histories of orders test_histories.py plays.
+    histories = 10
+    # Options of the commands that call it without a node.
+    options = ()
+    # After a restore, a call that the backup has waits this long for a request that may still be under way.
+    timeout = "5s"
+    has_drafts = False
+    # The limits that its connector declares.
+    declares = ()
+    # Whether the connector can delete a document that the ERP has posted with other amounts.
+    can_discard = False
+    # The optional operations of `receivables` that book something.
+    optional = ("issue_credit_note", "book_payout")
+
+    def __init__(self, folder):
+        super().__init__()
+        self.folder, self.env = folder, {}
+        self.writes = self.lost = 0
+        self.changes_amounts = False
+        # Gets the number of a write, and says whether its answer is lost after the ERP has carried it out.
+        self.loses_answer = None
+
+    def __enter__(self):
+        with contextlib.ExitStack() as undo:
+            undo.push(self)
+            self.server = self.enter_context(Server(self.serve))
+            self.start()
+            undo.pop_all()
+        return self
+
+    def serve(self, request):
+        answer = self.handle(request)
+        if self.is_write(request):
+            self.writes += 1
+            if self.loses_answer and self.loses_answer(self.writes):
+                self.lost += 1
+                self.forget_keys()
+                return Server.CUT
+        return answer
+
+    def is_write(self, request):
+        """Returns False only for a request that is known to change nothing."""
+        name = name_write(request.method, request.path, request.body)
+        return name and not re.search(r"(token|bearer|suiteql|/(find|list|show)_\w+)$", name)
+
+    def write_integration(self, is_released=False):
+        """Returns an integration with this ERP alone, of today's packages or those of the release."""
+        folder = self.folder / "integration"
+        if is_released:
+            with tarfile.open(RELEASE) as archive:
+                members = [one for one in archive if Path(one.name).parts[:1] == (self.released,)]
+                archive.extractall(self.folder, members, filter="data")
+            (self.folder / self.released).rename(folder)
+        integration = self.open_integration(folder, is_released)
+        # Lost answers must not stop the connector, and no schedule may add requests.
+        overlay(folder, "connectors", self.system, breaker={"failures": 1000}, timeout=self.timeout)
+        overlay(folder, "sources", "erp", poll={"every": "1h"})
+        set_key(folder, "tie_out", {"at": "never"})
+        return integration
+
+    def open_integration(self, folder, is_released):
+        if is_released:
+            self.remove_other_systems(folder)
+        return Integration(folder, None if is_released else self.package, {self.system: self.server.url}, self.env)
+
+    @property
+    def package(self):
+        return self.system
+
+    def remove_other_systems(self, folder):
+        company, lock = yaml.safe_load((folder / "company.yaml").read_text()), folder / "syncline.lock"
+        for other in company["systems"].keys() - {self.system}:
+            shutil.rmtree(folder / ".packages" / other)
+            lock.write_text(re.sub(rf"(?m)^  {other}:.*\n", "", lock.read_text()))
+        set_key(folder, "systems", {self.system: company["systems"][self.system]})
+        set_key(folder, "roles", {role: name if name == self.system else "none" for role, name in company["roles"].items()})
+
+    def call(self, operation, **data):
+        """Calls an operation with a new idempotency key, as a node does after a restore. `Refused` has the reason alone."""
+        try:
+            return self.integration.call(self.system, operation, data, *self.options)
+        except Refused as refusal:
+            if not str(refusal).startswith("{"):
+                raise AssertionError(f"{operation} was not called: {refusal}") from None
+            output, _ = json.JSONDecoder().raw_decode(str(refusal))
+            raise Refused(output["error"]["message"] if "error" in output else output["answer"]["detail"]) from None
+
+    def read_documents(self):
+        """Returns every `Document` by its id."""
+        with self.server.lock:
+            return dict(self.list_documents())
+
+    def read_balances(self):
+        return add_up(posting for document in self.read_documents().values() for posting in document.postings.items())
+
+    def start(self):
+        raise NotImplementedError
+
+    def handle(self, request):
+        raise NotImplementedError
+
+    def list_documents(self):
+        raise NotImplementedError
+
+    def list_customers(self):
+        """Returns the name of each customer by its id."""
+        raise NotImplementedError
+
+    def forget_keys(self):
+        """Lets the ERP's idempotency keys expire."""
+
+    def sign_in(self, node):
+        """Does what a person must do before a node can call the ERP."""
+
+    def deliver(self, node, message_id, report):
+        """Hands a shop's report of an order to a node."""
+        node.send(f"order/{self.shop}-{report['order']['number']}", "order.reported", report, message_id)
+
+    @contextlib.contextmanager
+    def change_amounts(self):
+        """Makes the ERP book other amounts for a sale of 100.00 with 25.00 of tax, during a `with`."""
+        self.changes_amounts = True
+        try:
+            yield
+        finally:
+            self.changes_amounts = False
+
+
+class Fake(Erp):
+    def handle(self, request):
+        self.fake.allows_override = self.fake.honours_override = not self.changes_amounts
+        return self.fake.handle(request)
+
+
+class British(Fake):
+    country, currency, rate = "GB", "GBP", 20
+    tax_ids = ("GB123456782", "GB987654353", "GB555666727")
+
+    def forget_keys(self):
+        self.fake.answers.clear()
+
+
+class Xero(British):
+    system, released, requests_max, has_drafts = "xero", "order-to-cash+woocommerce+xero", 5, True
+    declares = ("no_terms", "no_negative_payments")
+
+    def start(self):
+        self.fake = fake_xero.Xero()
+
+    def list_customers(self):
+        return {row["ContactID"]: row["Name"] for row in self.fake.rows["Contacts"]}
+
+    def list_documents(self):
+        kinds = {"Invoices": "invoice", "CreditNotes": "credit_note"}
+        for kind in fake_xero.BOOKINGS:
+            for row in self.fake.rows[kind]:
+                details = leave_out(row, r"\w+ID|\w+Number|UpdatedDateUTC")
+                rest, customer = row.get("AmountDue", row.get("RemainingCredit")), row.get("Contact", {}).get("ContactID")
+                postings = add_up(self.fake.list_debits(kind, row))
+                yield (
+                    row[kind[:-1] + "ID"],
+                    Document(kinds.get(kind, "other"), postings, rest, customer, row.get(kind[:-1] + "Number"), details),
+                )
+
+
+class QuickBooks(British):
+    system, released, requests_max = "quickbooks", "order-to-cash+salesforce+quickbooks+avalara", 5
+    options, can_discard = ("--access-token", "env:TOKEN"), True
+    declares = ("no_terms", "no_liabilities", "no_gift_cards", "no_negative_payments", "searches_by_customer")
+
+    def start(self):
+        self.fake, self.env = fake_quickbooks.QuickBooks(), {"TOKEN": "token"}
+
+    def sign_in(self, node):
+        node.connect(self.system)
+
+    def list_customers(self):
+        return {row["Id"]: row["DisplayName"] for row in self.fake.rows["Customer"]}
+
+    def list_documents(self):
+        kinds = {"Invoice": "invoice", "CreditMemo": "credit_note"}
+        for kind in (*kinds, "Payment", "Purchase", "JournalEntry"):
+            for row in self.fake.rows[kind]:
+                details = leave_out(row, r"Id|TxnId|DocNumber|PaymentRefNum|SyncToken|MetaData|CustomerRef|EntityRef")
+                customer = row.get("CustomerRef", row.get("EntityRef", {})).get("value")
+                postings = add_up(self.list_debits(kind, row))
+                yield (
+                    row["Id"],
+                    Document(kinds.get(kind, "other"), postings, row.get("Balance"), customer, row.get("DocNumber"), details),
+                )
+
+    def list_debits(self, kind, row):
+        if kind in ("Invoice", "CreditMemo"):
+            sign, total, tax = 1 if kind == "Invoice" else -1, row["TotalAmt"], row["TxnTaxDetail"]["TotalTax"]
+            return [("receivables", sign * total), ("sales", sign * (tax - total)), ("tax", -sign * tax)]
+        if kind == "Payment":
+            return [(row.get("DepositToAccountRef", {}).get("value"), row["TotalAmt"]), ("receivables", -row["TotalAmt"])]
+        if kind == "Purchase":
+            account = row["Line"][0]["AccountBasedExpenseLineDetail"]["AccountRef"]["value"]
+            return [(account, row["TotalAmt"]), (row["AccountRef"]["value"], -row["TotalAmt"])]
+        lines = [(line["JournalEntryLineDetail"], line["Amount"]) for line in row["Line"]]
+        return [(one["AccountRef"]["value"], amount if one["PostingType"] == "Debit" else -amount) for one, amount in lines]
+
+
+class NetSuite(Fake):
+    system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 99, ("book_payout",)
+    declares = ("no_terms", "no_liabilities", "no_gift_cards")
+    accounts = {"1": "bank", "2": "clearing", "3": "fees", "4": "receivables", "5": "sales", "6": "tax"}
+
+    def start(self):
+        self.fake, self.env = fake_netsuite.NetSuite(), fake_netsuite.ENV
+
+    def list_customers(self):
+        return {record["id"]: record["companyName"] for record in self.fake.list("customer")}
+
+    def list_documents(self):
+        for record in (record for record in self.fake.records.values() if record["type"] in fake_netsuite.TYPES):
+            kind = {"invoice": "invoice", "creditMemo": "credit_note"}.get(record["type"], "other")
+            postings = add_up((self.accounts[account], debit) for account, debit in self.fake.list_debits(record))
+            rest, customer = record.get("amountRemaining", record.get("unapplied")), record.get("entity", {}).get("id")
+            details = leave_out(record, r"tranId|changed|entity|customer|doc|createdFrom|taxDetailsReference")
+            # An external id ends with a digest of the reference, which may have an invoice's number.
+            details |= {"id": None, "externalId": record.get("externalId", "")[:-16]}
+            yield record["id"], Document(kind, postings, rest, customer, record["tranId"], details)
+
+
+class Simulated(Erp):
+    """The ERP of `syncline sandbox`, with the template `sandbox`."""
+
+    system, released, requests_max, optional = "accounts", "sandbox", 99, ()
+    secret = base64.b64encode(b"a key for the tests of the books").decode()
+    shop = "webshop"
+
+    def start(self):
+        port = base.find_port()
+        command = [base.PROGRAM, "sandbox", "--listen", f"127.0.0.1:{port}"]
+        self.sandbox = self.enter_context(base.Server(command, self.folder / "sandbox.log", port))
+        self.env = {"SYNCLINE_NOTICE_KEY": self.secret}
+        for name in ("accounts", "office", "webshop", "chat"):
+            self.env[f"SYNCLINE_{name.upper()}_URL"] = f"{self.server.url if name == self.system else self.sandbox.url}/{name}"
+            self.env[f"SYNCLINE_{name.upper()}_SECRET"] = f"whsec_{self.secret}"
+
+    def open_integration(self, folder, is_released):
+        integration = Integration(folder, None if is_released else "", env=self.env, template="sandbox")
+        overlay(folder, "connectors", self.system, limits={"rate": "10000/s"})
+        return integration
+
+    def deliver(self, node, message_id, report):
+        """Sends the simulated shop's webhook."""
+        body, now = to_json({"type": "order.changed", "timestamp": report["changed_at"], "data": report}), int(time.time())
+        signature = base64.b64encode(hmac.digest(base64.b64decode(self.secret), f"{message_id}.{now}.{body}".encode(), "sha256"))
+        headers = {"webhook-id": message_id, "webhook-timestamp": str(now), "webhook-signature": f"v1,{signature.decode()}"}
+        answer = node.request("POST", "/hooks/webshop", body.encode(), headers)
+        assert answer.status < 300, answer.body
+
+    def handle(self, request):
+        # It books what it gets, so the amounts are changed on their way.
+        if self.changes_amounts and self.is_write(request):
+            request.body = re.sub(rb"\b(1?)25(\.0+)?\b", rb"\g<1>19.00", request.body)
+        return forward(request, self.sandbox.port)
+
+    def ask(self, operation, **data):
+        answer = self.sandbox.fetch("POST", f"/accounts/v1/{operation}", data, {"authorization": "Bearer sandbox-secret"})
+        return answer.raise_for_status().json["result"]
+
+    def list_customers(self):
+        """It lists no customers, so these are the ones that have an invoice."""
+        return {one.customer: one.details["customer"]["name"] for _, one in self.list_documents() if one.kind == "invoice"}
+
+    def list_documents(self):
+        page, names = {"next": 0}, {"receivable": "receivables", "revenue": "sales"}
+        while page["next"] is not None:
+            page = self.ask("read_figures", **{"from": "2000-01-01", "until": "2999-01-01", "cursor": str(page["next"])})
+            for entry in page["entries"]:
+                lines = [(names.get(one["account"], one["account"]), Decimal(one["amount"].split()[0])) for one in entry["lines"]]
+                document = Document(
+                    entry["kind"], add_up(lines), number=entry["number"], details=leave_out(entry, "id|number|settles|corrects")
+                )
+                if document.kind != "other":
+                    found = self.ask("read_invoice", id=entry["id"])
+                    document.open, document.customer = Decimal(found["open"].split()[0]), str(found["customer_id"])
+                yield entry["id"], document
+
+
+class Real(Erp):
+    has_drafts, histories, timeout = True, 6, "30s"
+
+    def start(self):
+        self.program, self.port = self.program_class(HOME / self.system, self.folder), base.find_port()
+        self.program.install()
+        self.callback(self.program.stop)
+        self.program.start(self.port)
+        self.program.add_products([{"sku": SKU, "name": "Widget", "stock": 1000, "tax_rate": self.rate}])
+        self.env = self.program.environment(self.server.url)
+
+    def open_integration(self, folder, is_released):
+        integration = super().open_integration(folder, is_released)
+        self.program.configure(folder)
+        return integration
+
+    def handle(self, request):
+        return forward(request, self.port)
+
+
+class Odoo(Real):
+    system, released, requests_max, program_class = "odoo", "order-to-cash+shopify+odoo+stripe", 15, odoo.Erp
+
+    # `change_amounts` needs nothing: it accepts no tax that differs from its own by more than rounding.
+
+    def list_customers(self):
+        rows = self.program.search("res.partner", [["parent_id", "=", False], ["active", "in", [True, False]]], "name")
+        return {str(row["id"]): row["name"] for row in rows}
+
+    def name_accounts(self):
+        kinds = {"asset_receivable": "receivables", "income": "sales"}
+        codes = {"1776": "tax", "4970": "fees"}
+        rows = self.program.search("account.account", [], "code", "account_type")
+        names = {row["id"]: kinds.get(row["account_type"]) or codes.get(row["code"], row["code"]) for row in rows}
+        journals = {"BNK1": "bank", "CLR": "clearing"}
+        return names | {self.program.find_journal(code)["default_account_id"][0]: name for code, name in journals.items()}
+
+    def list_documents(self):
+        search, lines = self.program.search, defaultdict(list)
+        self.accounts = getattr(self, "accounts", None) or self.name_accounts()
+        members = ("account_id", "balance", "amount_residual", "quantity", "product_id", "tax_ids", "date_maturity")
+        for line in search("account.move.line", [], "move_id", *members):
+            lines[line["move_id"][0]].append(line)
+        members = ("move_type", "state", "date", "journal_id", "invoice_origin", "payment_state")
+        for move in search("account.move", [], "name", "commercial_partner_id", "amount_residual", *members):
+            kind = {"out_invoice": "invoice", "out_refund": "credit_note"}.get(move["move_type"], "other")
+            posted = lines[move["id"]] if move["state"] == "posted" else []
+            postings = add_up((self.accounts[line["account_id"][0]], odoo.to_decimal(line["balance"])) for line in posted)
+            rest = None if kind == "other" else odoo.to_decimal(move["amount_residual"])
+            details = {name: move[name] for name in members} | {"lines": leave_out(lines[move["id"]], "id|move_id")}
+            customer = str(move["commercial_partner_id"][0]) if move["commercial_partner_id"] else None
+            yield str(move["id"]), Document(kind, postings, rest, customer, move["name"] or None, details)
+        for payment in search("account.payment", [], "state", "amount", "payment_reference"):
+            yield f"payment {payment['id']}", Document("other", {}, details=leave_out(payment, "id"))
+        for sale in search("sale.order", [], "origin", "state", "amount_total", "invoice_status", "delivery_status"):
+            yield f"sale {sale['id']}", Document("other", {}, details=leave_out(sale, "id"))
+
+
+class Odoo16(Odoo):
+    """The connector for Odoo 16 to 18, against the API that Odoo 19 still has."""
+
+    package, released, program_class = "odoo16", "order-to-cash+hubspot+odoo16+smtp", odoo.Erp16
+
+
+class Tryton(Real):
+    system, released, requests_max, program_class = "tryton", "order-to-cash+vendure+tryton", 23, tryton.Erp
+    accounts = {"1.2.1": "receivables", "4.1.1": "sales", "4.1.2": "sales", "2.2.3": "tax"}
+    accounts |= {"1.1.1": "bank", "1.1.3": "clearing", "5.2.2": "fees"}
+    headers = {}
+
+    def start(self):
+        super().start()
+        password = (self.program.home / "password").read_text()
+        user, session = self.ask("common.db.login", "admin", {"password": password})[:2]
+        self.headers = {"authorization": "Session " + base64.b64encode(f"admin:{user}:{session}".encode()).decode()}
+
+    def handle(self, request):
+        # It takes any tax, so the price is changed on its way.
+        if self.changes_amounts and self.is_write(request):
+            request.body = re.sub(rb'("unit_price":[^}]*?")100\b', rb"\g<1>90", request.body)
+        return super().handle(request)
+
+    def ask(self, method, *parameters):
+        """Calls Tryton as its administrator. The clerk's library would start a program for each call."""
+        body = to_json({"id": 1, "method": method, "params": parameters}).encode()
+        url = f"http://127.0.0.1:{self.port}/{tryton.DATABASE}/rpc/"
+        with base.OPENER.open(urllib.request.Request(url, body, {"content-type": "application/json", **self.headers})) as answer:
+            answer = parse_json(answer.read())
+        assert "result" in answer, answer
+        return answer["result"]
+
+    def search(self, model, *members):
+        def read(value):
+            return Decimal(value["decimal"]) if isinstance(value, dict) and "decimal" in value else value
+
+        rows = self.ask(f"model.{model}.search_read", [], 0, None, [["id", "ASC"]], members, {"company": 1, "active_test": False})
+        return [{name: read(value) for name, value in row.items()} for row in rows]
+
+    def list_customers(self):
+        return {str(row["id"]): row["name"] for row in self.search("party.party", "name")}
+
+    def list_documents(self):
+        lines, moves = defaultdict(list), {}
+        for line in self.search("account.move.line", "move", "account.code", "debit", "credit", "reconciliation"):
+            lines[line["move"]].append((line["account."]["code"], line["debit"] - line["credit"], bool(line["reconciliation"])))
+        for move in self.search("account.move", "state", "date", "description"):
+            posted = lines[move["id"]] if move["state"] == "posted" else []
+            postings = add_up((self.accounts.get(code, code), debit) for code, debit, _ in posted)
+            moves[move["id"]] = Document("other", postings, details=leave_out(move, "id") | {"lines": sorted(lines[move["id"]])})
+        members = ("reference", "description", "state", "invoice_date", "lines.quantity", "lines.amount", "lines.product.code")
+        for row in self.search("account.invoice", "move", "party", "number", "total_amount", "amount_to_pay", *members):
+            kind = "invoice" if row["total_amount"] >= 0 else "credit_note"
+            postings = moves.pop(row["move"]).postings if row["move"] else {}
+            details = leave_out(row, "id|move|party|number")
+            yield str(row["id"]), Document(kind, postings, abs(row["amount_to_pay"]), str(row["party"]), row["number"], details)
+        yield from ((f"move {key}", move) for key, move in moves.items())
+        for sale in self.search("sale.sale", "reference", "state", "total_amount", "invoice_state", "shipment_state"):
+            yield f"sale {sale['id']}", Document("other", {}, details=leave_out(sale, "id"))
+
+
+ERPS = {
+    "xero": Xero,
+    "quickbooks": QuickBooks,
+    "netsuite": NetSuite,
+    "simulated": Simulated,
+    "tryton": Tryton,
+    "odoo19": Odoo,
+    "odoo16": Odoo16,
+}

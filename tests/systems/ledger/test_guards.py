@@ -1,0 +1,41 @@
+"""The node's own guards hold for the bookkeeper's steps: watch mode, and the word about a restore."""
+
+import copy
+import shutil
+
+from shop import Site, build_buyer, build_order
+
+from tests.systems.company import overlay
+
+
+def test_watch_mode_writes_nothing_and_finds_what_another_has_booked(erp, tmp_path):
+    booked, lost = (build_order(erp, build_buyer(erp)) for _ in range(2))
+    with Site(erp, erp.integration) as site:
+        site.report_paid(booked)
+        site.wait_for_rest([booked])
+    watching, before = copy.copy(erp.integration), erp.read_documents()
+    watching.folder = shutil.copytree(erp.integration.folder, tmp_path / "integration")
+    overlay(watching.folder, "connectors", erp.system, mode="watch", watch={"within": "1s"})
+    customers = erp.list_customers()
+    with Site(erp, watching) as site:
+        for order in (booked, lost):
+            site.report_paid(order)
+        site.wait_until(lambda: site.read_order(booked).get("status") == "paid", "the booked order to be found")
+        site.wait_until(lambda: "ensure_customer" in site.run_program("connectors", "report"), "the missing customer")
+    assert (erp.read_documents(), erp.list_customers()) == (before, customers)
+
+
+def test_a_refusal_after_a_restore_names_the_restore(erp):
+    order = build_order(erp, build_buyer(erp))
+    with Site(erp, erp.integration) as site:
+        site.back_up()
+        site.report(order, shipped=True)
+        site.wait_for_rest([order])
+        site.restore()
+        before = erp.read_documents()
+        # The same order with other amounts meets the invoice that the restore has made Syncline forget.
+        site.report(build_order(erp, order["customer"], order["number"], quantity=2), shipped=True)
+        site.wait_for_rest([order])
+        print([one["summary"] for one in site.list_questions()])
+        assert any("restored from a backup" in one["summary"] for one in site.list_questions())
+    assert erp.read_documents() == before
