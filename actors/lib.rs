@@ -9,6 +9,7 @@
 
 mod commerce;
 pub mod decide;
+mod invoice;
 mod payment;
 mod payout;
 pub mod people;

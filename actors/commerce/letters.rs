@@ -50,8 +50,9 @@ pub(crate) struct StandingChange {
 }
 
 /// How an invoice stands.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Data)]
 pub(crate) enum InvoiceStanding {
+    #[default]
     Open,
     Paid,
     Credited,

@@ -1,0 +1,209 @@
+//! The inputs and calls of an invoice, by the names in its file.
+
+use jiff::civil::Date;
+use rust_decimal::Decimal;
+
+use super::InvoiceStatus::{
+    self, CreditRefused, Disputed, Miscredited, NoLink, NotReversed, OtherInvoice, PaymentRefused, RefundDue,
+    Unpaid, Unreadable,
+};
+use crate::commerce::{
+    BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice, PaymentOffer,
+    ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment, TaxPart,
+};
+use crate::rules::{Data, Incoming, Kept, Money, Outgoing, Reply, Text};
+
+#[derive(Debug, Incoming)]
+#[expect(clippy::large_enum_variant, reason = "there is one at a time, on the stack")]
+pub(crate) enum InvoiceMessage {
+    #[data(name = "invoice.issued")]
+    Issued(IssuedInvoice),
+    /// From the ERP.
+    #[data(name = "invoice.changed")]
+    Changed {
+        id: Text,
+        #[data(default)]
+        paid: bool,
+    },
+    #[data(name = "invoice.pay")]
+    Pay(PaymentOffer),
+    #[data(name = "invoice.release")]
+    Release(ReleaseRequest),
+    #[data(name = "invoice.credit_due")]
+    CreditDue(CreditRequest),
+    #[data(name = "invoice.credit")]
+    Credit(CreditCommand),
+    #[data(name = "invoice.write_off")]
+    WriteOff { reason: Text },
+    #[data(name = "invoice.dispute")]
+    Dispute { reason: Text },
+    #[data(name = "invoice.debit_failed")]
+    DebitFailed,
+}
+
+/// A person's credit note: of an amount, of a quantity of one line, or else of all that is left.
+#[derive(Debug, Data)]
+pub(crate) struct CreditCommand {
+    pub(super) amount: Option<Decimal>,
+    pub(super) reason: Option<Text>,
+    /// Counts from 1.
+    pub(super) line: Option<Text>,
+    pub(super) quantity: Option<Decimal>,
+}
+
+#[derive(Debug, Outgoing)]
+pub(crate) enum InvoiceCall {
+    Read {
+        id: Text,
+        reference: Option<Text>,
+        amount: Option<Money>,
+        expected: Option<Money>,
+    },
+    TellOrder(Text, StandingChange),
+    BookPayment {
+        reference: Text,
+        customer_id: Text,
+        invoice_id: Text,
+        account: Text,
+        provider: Option<Text>,
+        date: Date,
+        amount: Money,
+        text: Text,
+    },
+    AnswerPayment(Text, TakenPayment),
+    DeclinePayment(Text, TakenPayment),
+    ReversePayment {
+        reference: Text,
+        invoice_id: Text,
+        date: Date,
+        amount: Money,
+    },
+    AnswerRelease(Text, ReleasedPayment),
+    WriteCredit {
+        reference: Text,
+        invoice_id: Text,
+        customer_id: Text,
+        date: Date,
+        reason: Text,
+        parts: Vec<TaxPart>,
+        total: Money,
+        apply: Money,
+        goods: Option<Vec<CreditedGoods>>,
+        purpose: Option<CreditPurpose>,
+    },
+    RefundTax {
+        reference: Text,
+        document: Text,
+        date: Date,
+        amount: Money,
+        total: Money,
+    },
+    PayBack {
+        reference: Text,
+        payment: Text,
+        amount: Money,
+    },
+    BookRefund {
+        reference: Text,
+        credit_note_id: Text,
+        customer_id: Text,
+        account: Text,
+        provider: Option<Text>,
+        date: Date,
+        amount: Money,
+    },
+    ExplainRefund(Text, BookedRefund),
+    CreateLink {
+        reference: Text,
+        invoice: Text,
+        amount: Money,
+    },
+    ShowLink {
+        invoice_id: Text,
+        url: Text,
+    },
+    CloseLink {
+        id: Text,
+    },
+    Collect {
+        reference: Text,
+        invoice: Text,
+        amount: Money,
+        mandate: Text,
+    },
+    AskForPayment {
+        to: Text,
+        subject: Text,
+        text: Text,
+    },
+}
+
+#[derive(Debug, Incoming)]
+#[expect(clippy::large_enum_variant, reason = "there is one at a time, on the stack")]
+pub(crate) enum InvoiceOutcome {
+    Read(Reply<Kept<ErpInvoice>>),
+    BookPayment(Reply),
+    ReversePayment(Reply),
+    WriteCredit(Reply<WrittenCreditNote>),
+    PayBack(Reply),
+    BookRefund(Reply),
+    CreateLink(Reply<CreatedLink>),
+    Collect(Reply),
+}
+
+/// A credit note as the ERP has booked it.
+#[derive(Debug, Data)]
+pub(crate) struct WrittenCreditNote {
+    pub(super) id: Text,
+    pub(super) total: Money,
+    pub(super) tax: Money,
+}
+
+#[derive(Debug, Data)]
+pub(crate) struct CreatedLink {
+    pub(super) id: Text,
+    pub(super) url: Text,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum InvoiceDue {
+    Debit,
+    /// The debit should have brought a payment by now.
+    DebitResult,
+    Reminder,
+    End,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(crate) enum InvoiceAnswer {
+    Retry,
+    Deleted,
+    SecondSettled,
+    LeaveUnapplied,
+    Reversed,
+    ReverseAgain,
+    LeaveApplied,
+    ConfirmCredit,
+    CreditedByHand,
+    Corrected,
+    Transferred,
+    LeaveOnAccount,
+    LinkAgain,
+}
+
+impl InvoiceAnswer {
+    /// Returns the states whose holds take it.
+    pub(super) const fn list_holds(self) -> &'static [InvoiceStatus] {
+        match self {
+            Self::Retry => &[Unreadable, PaymentRefused, CreditRefused, NoLink, Disputed, Unpaid],
+            Self::Deleted => &[Unreadable],
+            Self::SecondSettled => &[OtherInvoice],
+            Self::LeaveUnapplied => &[PaymentRefused],
+            Self::Reversed | Self::ReverseAgain | Self::LeaveApplied => &[NotReversed],
+            Self::ConfirmCredit | Self::CreditedByHand => &[CreditRefused],
+            Self::Corrected => &[Miscredited],
+            Self::Transferred | Self::LeaveOnAccount => &[RefundDue],
+            Self::LinkAgain => &[NoLink],
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Books the payments of an invoice, and takes them back when a person unapplies one.
+
+use jiff::civil::Date;
+
+use super::InvoiceStatus::{self, NotReversed, Paying, Reversing};
+use super::messages::InvoiceCall;
+use super::{Invoice, given};
+use crate::commerce::{
+    BookedPayment, ErpInvoice, PaymentChannel, PaymentOffer, ReleasedPayment, TakenPayment,
+};
+use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn, require};
+
+/// The money that a payment offers, until the invoice has answered.
+#[derive(Debug, Data)]
+pub(super) struct OfferedPayment {
+    /// The id of the payment's record.
+    payment: Text,
+    pub(super) reference: Text,
+    channel: PaymentChannel,
+    account: Option<Text>,
+    provider: Option<Text>,
+    date: Date,
+    pub(super) amount: Money,
+    text: Text,
+}
+
+/// A payment that a person unapplies. It gets back only what the ERP has taken off the invoice.
+#[derive(Debug, Data)]
+pub(super) struct PaymentRelease {
+    payment: Text,
+    amount: Money,
+    /// The part that is reversed.
+    done: Money,
+}
+
+/// Answers a payment that is meant for another invoice with the same number.
+pub(super) fn decline_other_invoice(turn: &mut Turn<'_>) -> Ruled<Invoice> {
+    let answer = TakenPayment { amount: None, customer_id: None, why: given::describe_duplicate(turn)? };
+    let payment = require(turn.sender(), "offer.payment")?;
+    turn.call(&InvoiceCall::DeclinePayment(payment, answer));
+    Ok(Next::Stay)
+}
+
+impl Invoice {
+    fn offer(&self) -> RuleResult<&OfferedPayment> {
+        require(self.offer.as_ref(), "offer")
+    }
+
+    pub(super) fn note_offer(
+        &mut self,
+        offer: PaymentOffer,
+        turn: &mut Turn<'_>,
+    ) -> RuleResult<InvoiceStatus> {
+        let PaymentOffer { id, reference, channel, account, provider, date, amount, text } = offer;
+        let payment = require(turn.sender(), "offer.payment")?;
+        if !self.offered_by.contains(&payment) {
+            self.offered_by.push(payment.clone());
+        }
+        self.id = Some(id);
+        self.offer =
+            Some(OfferedPayment { payment, reference, channel, account, provider, date, amount, text });
+        if self.fresh_until.is_some_and(|until| turn.now() < until) {
+            return self.choose_next(turn);
+        }
+        Ok(self.read_again())
+    }
+
+    /// Takes of an offer what is open, or what the ERP has under its reference since before a restore. `None` if nothing is to be booked.
+    pub(super) fn serve_offer(&mut self, turn: &mut Turn<'_>) -> RuleResult<Option<InvoiceStatus>> {
+        let Some(OfferedPayment { amount: offered, .. }) = &self.offer else { return Ok(None) };
+        let most = self.erp()?.booked.as_ref().unwrap_or(self.open()?);
+        if offered.currency() == most.currency() && offered.is_positive() && most.is_positive() {
+            self.taken = Some(offered.least(most)?);
+            return Ok(Some(Paying));
+        }
+        self.answer_offer(Some(offered.zero()), self.describe_rest(turn)?, turn);
+        Ok(None)
+    }
+
+    pub(super) fn build_payment(&self) -> RuleResult<InvoiceCall> {
+        let offer = self.offer()?;
+        Ok(InvoiceCall::BookPayment {
+            reference: offer.reference.clone(),
+            customer_id: self.erp()?.customer_id.clone(),
+            invoice_id: self.id()?,
+            account: offer.channel.choose_account(offer.account.as_ref()),
+            provider: offer.provider.clone(),
+            date: offer.date,
+            amount: require(self.taken.clone(), "taken")?,
+            text: offer.text.clone(),
+        })
+    }
+
+    pub(super) fn finish_payment(&mut self, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {
+        let (offer, taken) = (self.offer()?, require(self.taken.clone(), "taken")?);
+        self.payments.push(BookedPayment {
+            payment: offer.payment.clone(),
+            channel: offer.channel.clone(),
+            amount: taken.clone(),
+            reference: offer.reference.clone(),
+            date: offer.date,
+            account: offer.account.clone(),
+            provider: offer.provider.clone(),
+        });
+        self.answer_offer(Some(taken), self.describe_rest(turn)?, turn);
+        Ok(self.read_again())
+    }
+
+    /// Hands back an offer that the ERP has refused.
+    pub(super) fn leave_unapplied(&mut self, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {
+        self.answer_offer(Some(self.offer()?.amount.zero()), require(self.trouble.clone(), "trouble")?, turn);
+        self.choose_next(turn)
+    }
+
+    fn describe_rest(&self, turn: &Turn<'_>) -> RuleResult<Text> {
+        given::describe_rest(turn, &self.erp()?.number, self.standing()?, self.open()?, &self.offer()?.amount)
+    }
+
+    /// Tells the payment what was taken of its offer, which ends the offer.
+    pub(super) fn answer_offer(&mut self, amount: Option<Money>, why: Text, turn: &mut Turn<'_>) {
+        let Some(offer) = self.offer.take() else { return };
+        let customer_id = self.erp.as_ref().map(|erp| erp.customer_id.clone());
+        turn.call(&InvoiceCall::AnswerPayment(offer.payment, TakenPayment { amount, customer_id, why }));
+    }
+
+    pub(super) fn note_release(&mut self, amount: Money, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {
+        let payment = require(turn.sender(), "release.payment")?;
+        self.release = Some(PaymentRelease { payment, done: amount.zero(), amount });
+        Ok(self.read_again())
+    }
+
+    /// Reverses the bookings of a payment that is unapplied, one at a time. `None` if nothing is left to reverse, or may be.
+    pub(super) fn serve_release(&mut self, turn: &mut Turn<'_>) -> RuleResult<Option<InvoiceStatus>> {
+        let Some(release) = &self.release else { return Ok(None) };
+        let why = if release.done == release.amount {
+            Text::default()
+        } else if self.is_bound(release)? {
+            given::describe_bound_payment(turn)?
+        } else if given::can_reverse(turn)? {
+            return Ok(Some(Reversing));
+        } else {
+            return Ok(Some(self.hold(NotReversed, given::describe_no_reversal(turn)?)));
+        };
+        self.answer_release(why, turn);
+        Ok(None)
+    }
+
+    /// Returns true if a refund, a credit note or a cancellation has claimed the money.
+    fn is_bound(&self, release: &PaymentRelease) -> RuleResult<bool> {
+        let own = self.sum_payments(|one| one.payment == release.payment)?;
+        Ok(own != release.amount.minus(&release.done)?
+            || self.sum_payments(|_| true)?.compare(&self.find_creditable(self.erp()?)?)?.is_gt())
+    }
+
+    /// Returns the newest booking of the payment that is being unapplied.
+    fn find_next_reversal(&self) -> RuleResult<&BookedPayment> {
+        let release = require(self.release.as_ref(), "release")?;
+        require(self.payments.iter().rfind(|one| one.payment == release.payment), "payments")
+    }
+
+    pub(super) fn build_reversal(&self) -> RuleResult<InvoiceCall> {
+        let BookedPayment { reference, date, amount, .. } = self.find_next_reversal()?.clone();
+        Ok(InvoiceCall::ReversePayment { reference, invoice_id: self.id()?, date, amount })
+    }
+
+    /// Believes a person's reversal once the ERP shows it. It may also have been made before the payment was unapplied here.
+    pub(super) fn check_reversal(&mut self, erp: &ErpInvoice, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {
+        let unpaid = self.find_creditable(erp)?.minus(&self.sum_payments(|_| true)?)?;
+        let expected = self.open()?.least(&unpaid)?.plus(&self.find_next_reversal()?.amount)?;
+        if erp.open.compare(&expected)?.is_ge() {
+            return self.finish_reversal();
+        }
+        Ok(self.hold(NotReversed, given::describe_missing_reversal(turn, &erp.open)?))
+    }
+
+    pub(super) fn finish_reversal(&mut self) -> RuleResult<InvoiceStatus> {
+        let reversed = self.find_next_reversal()?.clone();
+        let release = require(self.release.as_mut(), "release")?;
+        release.done = release.done.plus(&reversed.amount)?;
+        self.payments.retain(|one| one.reference != reversed.reference);
+        Ok(self.read_again())
+    }
+
+    /// Gives up a reversal. The invoice is read again, because the person may have changed it in the ERP.
+    pub(super) fn leave_applied(&mut self, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {
+        self.stale = true;
+        self.answer_release(Text::default(), turn);
+        self.choose_next(turn)
+    }
+
+    fn answer_release(&mut self, why: Text, turn: &mut Turn<'_>) {
+        let Some(PaymentRelease { payment, done, .. }) = self.release.take() else { return };
+        turn.call(&InvoiceCall::AnswerRelease(payment, ReleasedPayment { amount: done, why }));
+    }
+}
