@@ -30,6 +30,11 @@ hooks:
 
 changes:
   - version: 3
+    fixes: money
+    note: >-
+      Two firms of one name were booked on one contact, and after a restore a payment could be booked twice. Xero now has the bookkeeper's
+      rules. An invoice of another contact under Syncline's reference, or a voided credit note, waits for a person.
+  - version: 3
     note: The advice of `connectors check` says what the account needs, instead of naming a file of the package.
   - version: 2
     note: An invoice has its contact's terms and, if the order states no tax, its tax type. An order with tax waits if that type has none.

@@ -100,11 +100,11 @@ shared:
       money: {when: has(input.account), unless: "!steps.plan.must_save", call: save_money, with: steps.request}
       entry: {when: "input.kind in ['payout', 'entry']", unless: "!steps.plan.must_save", call: save_entry, with: steps.request}
       saved: {result: "coalesce(steps.sale, steps.credit, steps.money, steps.entry, steps.request.booking)"}
-      compared: {result: "judge_booking(1, 'saved', steps.ledger, input, steps.saved)"}
-      discarded: {unless: "!steps.compared.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
+      amounts: {result: "judge_booking(1, 'saved', steps.ledger, input, steps.saved)"}
+      discarded: {unless: "!steps.amounts.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
       same:
         expect:
-          - that: "steps.compared.refusal == ''"
+          - that: "steps.amounts.refusal == ''"
             else: "judge_booking(1, default(steps.discarded.is_discarded, false) ? 'discarded' : 'saved', steps.ledger, input, steps.saved).refusal"
       posted: {unless: "steps.saved.standing != 'draft'", call: post_booking, with: "merge(steps.request, {'booking': steps.saved})"}
       booking: {result: "coalesce(steps.posted, steps.saved)"}

@@ -179,28 +179,119 @@ functions:
     returns: list
     is: "rows.filter(row, default(row.Reference, '') == reference && default(row.Status, '') != 'DELETED')"
 
-  xero_is_draft:
-    takes: {document: map}
-    returns: bool
-    is: "document.Status in ['DRAFT', 'SUBMITTED']"
-
-  # True if a document has this total and tax. If the tax is null, it is Xero's to compute, and comes on top.
-  xero_has_amounts:
-    takes: {document: map, total: money, tax?: money}
-    returns: bool
-    is: >-
-      document.CurrencyCode == total.currency
-      && (tax == null ? document.Total - document.TotalTax == total.amount : document.Total == total.amount && document.TotalTax == tax.amount)
-
-  xero_is_same:
-    takes: {booked: map, line: line}
-    returns: bool
-    is: "default(booked.LineAmount, 0) == line.net.amount && (!has(line.tax) || default(booked.TaxAmount, 0) == line.tax.amount)"
-
-  xero_amounts:
-    takes: {document: map}
+  xero_collection:
+    takes: {kind: text}
     returns: text
-    is: "string(document.Total) + ' ' + document.CurrencyCode + ' with ' + string(document.TotalTax) + ' tax'"
+    is: "{'invoice': 'Invoices', 'credit_note': 'CreditNotes', 'on_account': 'BankTransactions', 'payment': 'Payments', 'refund': 'Payments'}[kind]"
+
+  xero_type:
+    takes: {kind: text}
+    returns: text
+    is: "kind == 'invoice' ? 'ACCREC' : 'ACCRECCREDIT'"
+
+  xero_customer:
+    takes: {row: map}
+    returns: ledger_customer
+    is:
+      id: row.ContactID
+      name: "row.Name.replace(' (' + default(row.ContactNumber, '') + ')', '')"
+      is_archived: "row.ContactStatus != 'ACTIVE'"
+      stands_for?: row.MergedToContactID
+      marks: "[default(row.ContactNumber, '')]"
+      tax_ids: "[default(row.TaxNumber, '')]"
+      emails: "[default(row.EmailAddress, '')]"
+      postal_codes: "default(row.Addresses, []).map(one, default(one.PostalCode, ''))"
+      hint: {defaults: xero_defaults(row)}
+
+  # An invoice, a credit note, a payment or an overpayment. Xero applies a payment when it is made.
+  xero_booking:
+    takes: {row: map, wanted: map}
+    returns: ledger_booking
+    let:
+      currency: "coalesce(row.CurrencyCode, wanted.total.currency)"
+      status: "default(row.Status, '')"
+      standing: "status in ['DRAFT', 'SUBMITTED'] ? 'draft' : status == 'VOIDED' ? 'cancelled' : 'posted'"
+      allocated: "default(row.Allocations, []).map(one, one.Invoice.InvoiceID == default(wanted.target_id, '') && !default(one.IsDeleted, false), one.Amount)"
+    is:
+      id: "coalesce(row.PaymentID, row.BankTransactionID, row.CreditNoteID, row.InvoiceID)"
+      number: "coalesce(row.CreditNoteNumber, row.InvoiceNumber, null)"
+      standing: standing
+      customer_id?: row.Contact.ContactID
+      total: "money(coalesce(row.Total, row.Amount), currency)"
+      tax: "money(default(row.TotalTax, 0), currency)"
+      applied: "money(has(row.PaymentID) ? row.Amount : sum(allocated), currency)"
+      invoice: >-
+        wanted.kind != 'invoice' || standing == 'draft' ? null
+        : merge(xero_invoice(row), {'hint': {'InvoiceNumber': row.InvoiceNumber, 'CurrencyCode': currency, 'AmountDue': row.AmountDue}})
+
+  xero_target:
+    takes: {row: map}
+    returns: ledger_target
+    let:
+      status: "default(row.Status, '')"
+    is:
+      number: "coalesce(row.InvoiceNumber, row.CreditNoteNumber)"
+      open: "money(coalesce(row.AmountDue, row.RemainingCredit), row.CurrencyCode)"
+      customer_id?: row.Contact.ContactID
+      standing: "status in ['DRAFT', 'SUBMITTED'] ? 'draft' : status in ['VOIDED', 'DELETED'] ? 'cancelled' : 'posted'"
+
+  # It counts as a draft while one of its two records is missing.
+  xero_payout:
+    takes: {transfer?: map, charge?: map, wanted: map}
+    returns: ledger_booking
+    is:
+      id: "coalesce(transfer.BankTransferID, wanted.reference)"
+      standing: "transfer == null && wanted.total != 0 || charge == null && wanted.fees != 0 ? 'draft' : 'posted'"
+      total: "money(default(transfer.Amount, 0) * (wanted.total < 0 ? -1 : 1), wanted.total.currency)"
+      fees: "money(charge == null ? 0 : charge.Type == 'SPEND' ? charge.Total : -charge.Total, wanted.total.currency)"
+      hint: {transfer?: transfer, charge?: charge}
+
+  xero_draft:
+    takes: {wanted: map, lines: list}
+    returns: map
+    is:
+      InvoiceID?: "wanted.kind == 'invoice' ? default(wanted.booking.id, null) : null"
+      CreditNoteID?: "wanted.kind == 'invoice' ? null : default(wanted.booking.id, null)"
+      Type: xero_type(wanted.kind)
+      Status: "'DRAFT'"
+      Reference: "xero_reference(wanted.reference, 255)"
+      Contact: {ContactID: wanted.customer_id}
+      Date: wanted.date
+      CurrencyCode: wanted.total.currency
+      LineAmountTypes: "'Exclusive'"
+      LineItems: lines
+
+  xero_line_details:
+    takes: {order: order, booked: list}
+    returns: list
+    is: >-
+      flatten(order.lines.transformList(i, line, [{'what': 'the amount of line ' + string(i + 1), 'sent': line.net.amount, 'booked': default(booked[i].LineAmount, 0)}]
+      + (has(line.tax) ? [{'what': 'the tax of line ' + string(i + 1), 'sent': line.tax.amount, 'booked': default(booked[i].TaxAmount, 0)}] : [])))
+
+  xero_payment:
+    takes: {wanted: map, account: text}
+    returns: map
+    is:
+      Invoice?: "wanted.kind == 'payment' ? {'InvoiceID': wanted.target_id} : null"
+      CreditNote?: "wanted.kind == 'refund' ? {'CreditNoteID': wanted.target_id} : null"
+      Account: {Code: account}
+      Date: wanted.date
+      Amount: wanted.total.amount
+      Reference: "xero_reference(wanted.reference, 255)"
+
+  xero_overpayment:
+    takes: {wanted: map, account: text}
+    returns: map
+    is:
+      Type: "'RECEIVE-OVERPAYMENT'"
+      Contact: {ContactID: wanted.customer_id}
+      BankAccount: {Code: account}
+      Date: wanted.date
+      CurrencyCode: wanted.total.currency
+      LineAmountTypes: "'NoTax'"
+      LineItems:
+        - Description: "('[' + xero_reference(wanted.reference, 255) + '] ' + default(wanted.text, '')).substring(0, 4000).trim()"
+          LineAmount: wanted.total.amount
 
   xero_invoice_change:
     takes: {row: map}
