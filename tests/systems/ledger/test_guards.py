@@ -8,6 +8,13 @@ from shop import Site, build_buyer, build_order
 from tests.systems.company import overlay
 
 
+def list_findings(site):
+    return [
+        site.read_entity(one["id"])["fields"]
+        for one in site.list_all("entities/watch_finding")
+    ]
+
+
 def test_watch_mode_writes_nothing_and_finds_what_another_has_booked(erp, tmp_path):
     booked, lost = (build_order(erp, build_buyer(erp)) for _ in range(2))
     with Site(erp, erp.integration) as site:
@@ -15,13 +22,22 @@ def test_watch_mode_writes_nothing_and_finds_what_another_has_booked(erp, tmp_pa
         site.wait_for_rest([booked])
     watching, before = copy.copy(erp.integration), erp.read_documents()
     watching.folder = shutil.copytree(erp.integration.folder, tmp_path / "integration")
-    overlay(watching.folder, "connectors", erp.system, mode="watch", watch={"within": "1s"})
+    overlay(
+        watching.folder, "connectors", erp.system, mode="watch", watch={"within": "1s"}
+    )
     customers = erp.list_customers()
     with Site(erp, watching) as site:
         for order in (booked, lost):
             site.report_paid(order)
-        site.wait_until(lambda: site.read_order(booked).get("status") == "paid", "the booked order to be found")
-        site.wait_until(lambda: "ensure_customer" in site.run_program("connectors", "report"), "the missing customer")
+        site.wait_until(
+            lambda: site.read_order(booked).get("status") == "paid",
+            "the booked order to be found",
+        )
+        site.wait_until(
+            lambda: "is not done" in str(list_findings(site)),
+            "the missing customer to be noted",
+        )
+        assert site.read_order(lost)["status"] != "paid"
     assert (erp.read_documents(), erp.list_customers()) == (before, customers)
 
 
@@ -34,8 +50,12 @@ def test_a_refusal_after_a_restore_names_the_restore(erp):
         site.restore()
         before = erp.read_documents()
         # The same order with other amounts meets the invoice that the restore has made Syncline forget.
-        site.report(build_order(erp, order["customer"], order["number"], quantity=2), shipped=True)
+        site.report(
+            build_order(erp, order["customer"], order["number"], quantity=2),
+            shipped=True,
+        )
         site.wait_for_rest([order])
-        print([one["summary"] for one in site.list_questions()])
-        assert any("restored from a backup" in one["summary"] for one in site.list_questions())
+        assert any(
+            "restored from a backup" in one["summary"] for one in site.list_questions()
+        )
     assert erp.read_documents() == before
