@@ -139,7 +139,8 @@ class Erp(contextlib.ExitStack):
             with tarfile.open(RELEASE) as archive:
                 members = [one for one in archive if Path(one.name).parts[:1] == (self.released,)]
                 archive.extractall(self.folder, members, filter="data")
-            (self.folder / self.released).rename(folder)
+            # Equal files of the archive are hard links, so the edit of a table would change its package too.
+            shutil.copytree(self.folder / self.released, folder)
         integration = self.open_integration(folder, is_released)
         # Lost answers must not stop the connector, and no schedule may add requests.
         overlay(folder, "connectors", self.system, breaker={"failures": 1000}, timeout=self.timeout)
@@ -272,11 +273,8 @@ class QuickBooks(British):
             for row in self.fake.rows[kind]:
                 details = leave_out(row, r"Id|TxnId|DocNumber|PaymentRefNum|SyncToken|MetaData|CustomerRef|EntityRef")
                 customer = row.get("CustomerRef", row.get("EntityRef", {})).get("value")
-                postings = add_up(self.list_debits(kind, row))
-                yield (
-                    row["Id"],
-                    Document(kinds.get(kind, "other"), postings, row.get("Balance"), customer, row.get("DocNumber"), details),
-                )
+                postings, number = add_up(self.list_debits(kind, row)), row["DocNumber"] if kind in kinds else None
+                yield row["Id"], Document(kinds.get(kind, "other"), postings, row.get("Balance"), customer, number, details)
 
     def list_debits(self, kind, row):
         if kind in ("Invoice", "CreditMemo"):
@@ -292,7 +290,7 @@ class QuickBooks(British):
 
 
 class NetSuite(Fake):
-    system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 99, ("book_payout",)
+    system, released, requests_max, optional = "netsuite", "order-to-cash+netsuite", 28, ("book_payout",)
     declares = ("no_terms", "no_liabilities", "no_gift_cards")
     accounts = {"1": "bank", "2": "clearing", "3": "fees", "4": "receivables", "5": "sales", "6": "tax"}
 
@@ -316,7 +314,7 @@ class NetSuite(Fake):
 class Simulated(Erp):
     """The ERP of `syncline sandbox`, with the template `sandbox`."""
 
-    system, released, requests_max, optional = "accounts", "sandbox", 99, ()
+    system, released, requests_max, optional = "accounts", "sandbox", 5, ()
     secret = base64.b64encode(b"a key for the tests of the books").decode()
     shop = "webshop"
 
