@@ -1,5 +1,5 @@
 package: quickbooks
-version: 2
+version: 3
 kind: system
 about: Invoices, payments, customers and items in QuickBooks Online.
 fills: [receivables]
@@ -29,6 +29,16 @@ hooks:
     default: "{}"
 
 changes:
+  - version: 3
+    fixes: money
+    note: >-
+      It follows the rules that all ERPs share. Two firms of one name are kept apart by their postal codes and tax ids, and after a restore
+      a payment or a credit memo is found by its reference.
+  - version: 3
+    fixes: money
+    note: >-
+      An invoice gets the order's shipping address also if the order has no billing address. Before, a US company's automated sales tax
+      did not see it.
   - version: 2
     note: It books daily summaries, in the US only those without sales tax.
   - version: 2

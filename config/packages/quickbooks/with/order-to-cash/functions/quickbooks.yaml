@@ -1,4 +1,4 @@
-# Queries, references and settings of QuickBooks Online.
+# Queries, references, settings and records of QuickBooks Online.
 
 functions:
   quickbooks_setting:
@@ -6,16 +6,13 @@ functions:
     returns: text
     is: "lookup('quickbooks', name, 'value')"
 
-  # The row of tables/quickbooks.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
-  quickbooks_row:
-    takes: {account: text, booking: map}
-    returns: text
-    is: "name_clearing(table('quickbooks'), account, account == 'clearing' ? default(booking.provider, null) : null)"
-
+  # The name of the account for `bank`, `clearing` or `fees`.
   quickbooks_account:
-    takes: {name: text, currency: text}
+    takes: {use: text, request: map}
     returns: text
-    is: "coalesce(lookup('quickbooks', name + '_' + currency, 'value'), lookup('quickbooks', name, 'value'), '(the row ' + name + ')')"
+    let:
+      name: "name_clearing(table('quickbooks'), use, use == 'clearing' ? default(request.provider, null) : null)"
+    is: "coalesce(lookup('quickbooks', name + '_' + request.total.currency, 'value'), lookup('quickbooks', name, 'value'), '(the row ' + name + ')')"
 
   quickbooks_quote:
     takes: {text: text}
@@ -27,6 +24,14 @@ functions:
     takes: {field: text, texts: [text]}
     returns: text
     is: "field + ' in (' + distinct(texts).map(text, quickbooks_quote(text)).join(', ') + ')'"
+
+  # Conditions that have up to `most` of the texts each.
+  quickbooks_filters:
+    takes: {field: text, texts: [text], most: number}
+    returns: [text]
+    is: >-
+      index_by(distinct(texts).transformList(i, text, {'batch': int(i / most), 'text': text}), 'batch')
+      .transformList(batch, members, quickbooks_in(field, members.map(one, one.text)))
 
   # A reference in the 21 characters that numbers of documents and payments may have.
   quickbooks_short:
@@ -40,18 +45,71 @@ functions:
     returns: text
     is: "'[Syncline ' + urlencode(reference) + ']'"
 
-  # Notes cannot be searched, so a document is looked for among the customer's of the last two weeks.
-  quickbooks_recent:
-    takes: {customer_id: text, day: date}
-    returns: text
-    is: "'CustomerRef = ' + quickbooks_quote(customer_id) + ' and TxnDate >= ' + quickbooks_quote(date(add_days(day, -14)))"
+  # The references in a note.
+  quickbooks_marks:
+    takes: {note: text}
+    returns: [text]
+    is: "note.contains('[Syncline ') ? regex.extractAll(note, r'\\[Syncline ([^\\] ]+)\\]').map(mark, urldecode(mark)) : []"
 
-  # Names have no colons, tabs or line breaks.
-  quickbooks_name:
+  quickbooks_entity:
+    takes: {kind: text}
+    returns: text
+    is: "default({'invoice': 'Invoice', 'credit_note': 'CreditMemo', 'refund': 'Purchase', 'payout': 'JournalEntry'}[kind], 'Payment')"
+
+  # Notes cannot be searched. So a record is looked for by its number, or among the customer's of the last two weeks. Without a date, a
+  # payment is among those of the invoice, and null means that it has none.
+  quickbooks_filter:
+    takes: {entity: text, request: map, target?: map}
+    returns?: text
+    is: >-
+      entity in ['Purchase', 'JournalEntry'] ? 'DocNumber = ' + quickbooks_quote(quickbooks_short(request.reference))
+      : entity == 'Payment' && !has(request.date) ? quickbooks_linked_payments(target)
+      : 'CustomerRef = ' + quickbooks_quote(coalesce(target.CustomerRef.value, request.customer_id))
+        + ' and TxnDate >= ' + quickbooks_quote(date(add_days(coalesce(request.date, target.TxnDate), -14)))
+
+  quickbooks_linked_payments:
+    takes: {invoice: map}
+    returns?: text
+    let:
+      ids: "default(invoice.LinkedTxn, []).map(link, link.TxnType == 'Payment', link.TxnId)"
+    is: "size(ids) == 0 ? null : quickbooks_in('Id', ids)"
+
+  # A buyer's name, which has no colons, tabs or line breaks, and the name that they get if it is taken.
+  quickbooks_names:
+    takes: {buyer: map}
+    returns: [text]
+    let:
+      texts: >-
+        [buyer.customer.name, quickbooks_short(buyer.reference)].map(text, regex.replace(text, r'[:\s]+', ' ').substring(0, 70).trim())
+    is: "[texts[0], texts[0] + ' (' + texts[1] + ' ' + buyer.currency + ')']"
+
+  # A name without the reference and currency that a namesake gets.
+  quickbooks_plain_name:
     takes: {name: text}
     returns: text
-    is: >-
-      regex.replace(name, r'[:\s]+', ' ').substring(0, 70).trim()
+    is: "name.endsWith(')') ? regex.replace(name, r' \\([^ ()]+ [A-Z]{3}\\)$', '') : name"
+    examples:
+      - {name: Acme (c-1 EUR), is: Acme}
+      - {name: Acme (UK), is: Acme (UK)}
+
+  quickbooks_in_currency:
+    takes: {rows: list, currency: text}
+    returns: list
+    is: "rows.filter(row, default(row.CurrencyRef.value, currency) == currency)"
+
+  # QuickBooks shows the last five characters of a tax id.
+  quickbooks_candidate:
+    takes: {row: map}
+    returns: ledger_customer
+    is:
+      id: row.Id
+      name: quickbooks_plain_name(row.DisplayName)
+      code: row.Id
+      is_branch?: row.Job
+      marks: "quickbooks_marks(default(row.Notes, ''))"
+      tax_id_ending?: "size(default(row.PrimaryTaxIdentifier, '')) < 5 ? null : row.PrimaryTaxIdentifier.substring(size(row.PrimaryTaxIdentifier) - 5)"
+      emails?: [row.PrimaryEmailAddr.Address]
+      postal_codes: "[default(row.BillAddr.PostalCode, ''), default(row.ShipAddr.PostalCode, '')].filter(code, code != '')"
 
   quickbooks_address:
     takes: {address: address}
@@ -71,18 +129,18 @@ functions:
     returns: map
     is: "{'Amount': amount, 'LinkedTxn': [{'TxnType': kind, 'TxnId': id}]}"
 
-  # The amount that a payment applies to one document.
+  # The amount that a payment applies to the document with this id, or without one to all credit memos.
   quickbooks_applied:
-    takes: {payment: map, kind: text, id?: text}
+    takes: {payment: map, id?: text}
     returns: number
     is: >-
-      sum(default(payment.Line, []).map(line, line.LinkedTxn.exists(link, link.TxnType == kind && (id == null || link.TxnId == id)), line.Amount))
+      sum(default(payment.Line, []).map(line, default(line.LinkedTxn, []).exists(link, id == null ? link.TxnType == 'CreditMemo' : link.TxnId == id), line.Amount))
 
   # Voiding sets all amounts to zero, and says so in the note.
   quickbooks_is_voided:
     takes: {document: map}
     returns: bool
-    is: "document.TotalAmt == 0 && default(document.PrivateNote, '').startsWith('Voided')"
+    is: "default(document.TotalAmt, 0) == 0 && default(document.PrivateNote, '').startsWith('Voided')"
 
   quickbooks_number:
     takes: {document: map}
@@ -97,3 +155,51 @@ functions:
       number: quickbooks_number(invoice)
       customer: "default(invoice.CustomerRef.name, null)"
       open: "money(invoice.Balance, invoice.CurrencyRef.value)"
+
+  quickbooks_invoice:
+    takes: {setup: quickbooks_setup, row: map, credited: number}
+    returns: invoice
+    is: >-
+      merge(quickbooks_match(row), {'customer_id': row.CustomerRef.value, 'due': default(row.DueDate, null), 'cancelled': quickbooks_is_voided(row),
+      'total': money(row.TotalAmt, row.CurrencyRef.value), 'tax': money(quickbooks_tax(row), row.CurrencyRef.value),
+      'credited': money(credited, row.CurrencyRef.value), 'parts': quickbooks_parts(setup, row)})
+
+  quickbooks_invoice_members:
+    takes: {order: order, day: date}
+    returns: map
+    let:
+      memo: "'Order ' + order.number + (has(order.purchase_order) ? ', your order ' + order.purchase_order : '')"
+      due: "date(add_days(day, int(quickbooks_setting('days_to_pay'))))"
+    is: "merge({'DueDate': due, 'CustomerMemo': {'value': memo.substring(0, 300)}}, invoice_values(order))"
+
+  # `payments` are those that may apply it to the request's target.
+  quickbooks_booking:
+    takes: {row: map, request: map, payments: list}
+    returns: ledger_booking
+    is:
+      id: row.Id
+      number: quickbooks_number(row)
+      standing: "quickbooks_is_voided(row) ? 'cancelled' : 'posted'"
+      customer_id: "coalesce(row.CustomerRef.value, row.EntityRef.value, null)"
+      total: "money(row.TotalAmt, row.CurrencyRef.value)"
+      tax?: "request.kind in ['invoice', 'credit_note'] ? money(quickbooks_tax(row), row.CurrencyRef.value) : null"
+      applied: "money(sum(payments.map(one, quickbooks_applied(one, default(request.target_id, '')))), row.CurrencyRef.value)"
+      hint: {is_untouched: "row.SyncToken == '0' && size(default(row.LinkedTxn, [])) == 0 && default(row.Balance, 0) == row.TotalAmt"}
+
+  quickbooks_target:
+    takes: {row: map}
+    returns: ledger_target
+    is:
+      number: quickbooks_number(row)
+      standing: "quickbooks_is_voided(row) ? 'cancelled' : 'posted'"
+      customer_id: row.CustomerRef.value
+      open: "money(coalesce(row.RemainingCredit, row.Balance), row.CurrencyRef.value)"
+
+  quickbooks_payout:
+    takes: {row: map, accounts: list}
+    returns: ledger_booking
+    let:
+      debits: >-
+        row.Line.map(line, has(line.JournalEntryLineDetail), {'id': line.JournalEntryLineDetail.AccountRef.value,
+        'debit': line.JournalEntryLineDetail.PostingType == 'Debit' ? line.Amount : -line.Amount})
+    is: "merge(sum_payout_debits(debits, accounts, row.CurrencyRef.value), {'id': row.Id, 'number': quickbooks_number(row), 'standing': 'posted'})"

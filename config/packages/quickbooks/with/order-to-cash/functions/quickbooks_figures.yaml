@@ -62,13 +62,6 @@ functions:
     examples:
       - {rows: [{ColData: [{id: "35"}, {value: ""}, {value: "46.00"}]}, {Summary: {}}], ids: ["35"], is: -46}
 
-  quickbooks_id_filters:
-    takes: {ids: [text]}
-    returns: [text]
-    is: >-
-      index_by(distinct(ids).transformList(i, id, {'batch': int(i / 200), 'id': id}), 'batch')
-      .transformList(batch, members, quickbooks_in('Id', members.map(one, one.id)))
-
   # The mark in a private note also gives its reference alone. Unless the company numbers its sales itself, their numbers are only a count
   # that begins at 1001, as the orders of many shops do.
   quickbooks_references:
@@ -76,7 +69,7 @@ functions:
     returns: [text]
     let:
       note: "default(row.PrivateNote, '')"
-      marks: "note.contains('[Syncline ') ? regex.extractAll(note, r'\\[Syncline ([^\\] ]+)\\]').map(mark, urldecode(mark)) : []"
+      marks: quickbooks_marks(note)
       is_sale: "kind in ['Invoice', 'SalesReceipt', 'CreditMemo', 'RefundReceipt']"
       number: "size(marks) == 0 && (!is_sale || chart.has_own_numbers) ? default(row.DocNumber, '') : ''"
       others: >-
@@ -85,15 +78,6 @@ functions:
     is: >-
       distinct(marks + [note, number, default(row.CustomerMemo.value, ''), default(row.PaymentRefNum, ''), default(row.PONumber, '')] + others)
       .filter(text, text != '')
-
-  # A name without the reference and currency that `ensure_customer` adds to that of a namesake.
-  quickbooks_plain_name:
-    takes: {name: text}
-    returns: text
-    is: "name.endsWith(')') ? regex.replace(name, r' \\([^ ()]+ [A-Z]{3}\\)$', '') : name"
-    examples:
-      - {name: Acme (c-1 EUR), is: Acme}
-      - {name: Acme (UK), is: Acme (UK)}
 
   # An entry without its lines.
   quickbooks_head:

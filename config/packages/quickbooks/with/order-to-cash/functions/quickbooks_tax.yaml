@@ -111,18 +111,14 @@ functions:
     returns: number
     is: "default(document.TxnTaxDetail.TotalTax, 0)"
 
-  quickbooks_rate_tax:
-    takes: {document: map, id: text}
-    returns: number
-    is: "sum(default(document.TxnTaxDetail.TaxLine, []).map(line, default(line.TaxLineDetail.TaxRateRef.value, '') == id, default(line.Amount, 0)))"
-
-  # True if a document has this total and tax. A `tax` of null comes on top.
-  quickbooks_has_amounts:
-    takes: {document: map, total: money, tax?: money}
-    returns: bool
+  # The tax of each rate that was sent in `taxing`, beside the document's.
+  quickbooks_rate_details:
+    takes: {taxing: map, document: map}
+    returns: list
     is: >-
-      document.CurrencyRef.value == total.currency && (tax == null ? document.TotalAmt - quickbooks_tax(document) == total.amount
-      : document.TotalAmt == total.amount && quickbooks_tax(document) == tax.amount)
+      default(taxing.TxnTaxDetail.TaxLine, []).map(sent, {'what': 'the tax of ' + string(sent.TaxLineDetail.TaxPercent) + ' %', 'sent': sent.Amount,
+      'booked': sum(default(document.TxnTaxDetail.TaxLine, [])
+        .map(line, default(line.TaxLineDetail.TaxRateRef.value, '') == sent.TaxLineDetail.TaxRateRef.value, default(line.Amount, 0)))})
 
   # The lines of an invoice, added up by tax code and shipping, with the ids of the code's rates.
   quickbooks_groups:
@@ -186,8 +182,3 @@ functions:
     takes: {rates: [quickbooks_rate]}
     returns: number
     is: "sum(rates.map(rate, rate.percent))"
-
-  quickbooks_describe_amounts:
-    takes: {row: map}
-    returns: text
-    is: "quickbooks_number(row) + ' has ' + string(row.TotalAmt) + ' ' + row.CurrencyRef.value + ' with ' + string(quickbooks_tax(row)) + ' tax'"

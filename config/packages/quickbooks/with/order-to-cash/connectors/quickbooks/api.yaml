@@ -35,27 +35,16 @@ operations:
     query: {sourcecurrencycode: input.currency, asofdate: input.date, minorversion: "75"}
     result: {rate: body.ExchangeRate.Rate}
 
-  # Returns the record whose private note has this reference, or null.
+  # Returns the records whose private note has this reference.
   find_marked:
     steps:
-      all:
-        call: query
-        with: {kind: input.kind, where: input.where}
-        result:
-          count: size(result.rows)
-          marked: "result.rows.filter(row, default(row.PrivateNote, '').contains(quickbooks_mark(input.reference)))"
-      one:
-        expect:
-          - that: "size(steps.all.marked) > 0 || steps.all.count < 1000"
-            else: "'the customer has too many recent records of the kind ' + input.kind + ' to tell whether ' + input.reference + ' is among them'"
-          - that: "size(steps.all.marked) <= 1"
-            else: "'several records of the kind ' + input.kind + ' have the note ' + quickbooks_mark(input.reference) + ': take it out of the copies'"
-    result: {row: "(steps.all.marked + [null])[0]"}
+      all: {call: query, with: {kind: input.kind, where: input.where}, result: result.rows}
+      marked: {result: "steps.all.filter(row, default(row.PrivateNote, '').contains(quickbooks_mark(input.reference)))"}
+    result: {rows: steps.marked, is_partial: "size(steps.marked) == 0 && size(steps.all) == 1000"}
 
   find_account:
     steps:
-      supported: {expect: [{that: "input.account != 'gift_card'", else: "'this connector cannot book a payment by gift card'"}]}
-      name: {result: "quickbooks_account(input.account, input.currency)"}
+      name: {result: "quickbooks_account(input.use, input.request)"}
       found:
         call: query
         cache: 10m
@@ -115,106 +104,77 @@ operations:
         : default(code.SalesTaxRateList.TaxRateDetail, []).map(one, {'id': one.TaxRateRef.value,
           'percent': default(steps.rates[one.TaxRateRef.value][0].RateValue, 0)})})
 
-  find_invoice:
+  # Reads an invoice or a credit memo.
+  find_document:
     steps:
       found:
         call: query
-        with: {kind: "'Invoice'", where: "'Id = ' + quickbooks_quote(input.id)"}
+        with: {kind: input.kind, where: "'Id = ' + quickbooks_quote(input.id)"}
         expect:
           - that: "size(result.rows) == 1"
-            else: "'QuickBooks has no invoice with the id ' + input.id + '. Its audit log says who deleted it; a voided one would count as cancelled'"
+            else: >-
+              'QuickBooks has no ' + (input.kind == 'Invoice' ? 'invoice' : 'credit memo') + ' with the id ' + input.id
+              + '. Its audit log says who deleted it; a voided one would count as cancelled'
     result: "steps.found.rows[0]"
 
-  # Turns a record into the role's invoice. Credit memos are applied to it by payments.
-  describe_invoice:
+  # Creates a record with the date, the currency and the reference of the bookkeeper's `request`.
+  save_booking:
+    idempotency: none
     steps:
-      ids: {result: "default(input.row.LinkedTxn, []).map(link, link.TxnType == 'Payment', link.TxnId)"}
-      credits:
-        when: "size(steps.ids) > 0"
-        call: query
-        with: {kind: "'Payment'", where: "quickbooks_in('Id', steps.ids)"}
-        result: "result.rows.map(row, math.least(quickbooks_applied(row, 'CreditMemo', null), quickbooks_applied(row, 'Invoice', input.row.Id)))"
-      amounts:
-        result:
-          customer_id: input.row.CustomerRef.value
-          due: "default(input.row.DueDate, null)"
-          total: "money(input.row.TotalAmt, input.row.CurrencyRef.value)"
-          tax: "money(quickbooks_tax(input.row), input.row.CurrencyRef.value)"
-          credited: "money(sum(default(steps.credits, [])), input.row.CurrencyRef.value)"
-          cancelled: quickbooks_is_voided(input.row)
-          parts: "quickbooks_parts(input.setup, input.row)"
-    result: "merge(quickbooks_match(input.row), steps.amounts)"
-
-  # Posts an invoice or a credit memo of these `lines`, unless `found` is it. There are no drafts: one that comes out with other amounts is
-  # deleted at once, unless somebody has changed or paid it.
-  post_document:
-    steps:
-      found: {result: "default(input.found, null)"}
-      place: {result: "input.setup.is_us && input.place.country == '' ? {'country': 'US'} : input.place"}
-      lines: {when: "steps.found == null", result: "quickbooks_code_lines(input.setup, steps.place, input.lines)"}
-      taxed: {result: "default(steps.lines, []).filter(line, line.code == 'TAX')"}
-      code:
-        when: "size(steps.taxed) > 0"
-        result: "coalesce(input.code, quickbooks_tax_code(input.setup, steps.place, default(steps.taxed[0].tax_rate, 0)), null)"
-      is_coded: {result: "!input.setup.uses_tax || default(steps.lines, []).all(line, line.code != null)"}
-      uncoded: {when: "!steps.is_coded", result: "steps.lines.filter(line, line.code == null)[0]"}
-      taxable:
-        when: "steps.found == null"
-        expect:
-          - that: "!steps.taxed.exists(line, has(line.country))"
-            else: "'in the US, QuickBooks takes the sales tax of one address for a document, so it cannot book a summary with tax: turn daily_summary off'"
-          - that: "input.setup.uses_tax || default(input.tax, 0) == 0"
-            else: "'there is tax of ' + input.tax + ', but the company has not set up tax'"
-          - that: "size(steps.taxed) == 0 || steps.code != null || default(input.tax, 0) == 0"
-            else: "'the company has no default tax code: name one in tables/quickbooks_taxes.csv, with the country ' + steps.place.country + ' and the rate *'"
-          - that: "steps.is_coded || default(input.tax, null) != null || !is_taxed_as_at_home(quickbooks_tax_rows(input.setup), steps.place)"
-            else: "'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'"
-          - that: steps.is_coded
-            else: >-
-              describe_missing_tax('tables/quickbooks_taxes.csv', quickbooks_tax_rows(input.setup), quickbooks_place(steps.uncoded, steps.place),
-              default(steps.uncoded.tax_rate, 0)) + ', or names no tax code that exists'
-      currency: {when: "steps.found == null", call: read_currency, with: {currency: input.total.currency, date: input.record.TxnDate}}
-      taxing: {when: "steps.found == null", result: "quickbooks_taxing(input.setup, steps.lines, default(input.tax, null), steps.code)"}
+      currency: {call: read_currency, with: {currency: input.request.total.currency, date: input.request.date}}
       created:
-        unless: "steps.found != null"
         call: save
         with:
           kind: input.kind
-          revision: input.setup.revision
-          record: "merge(merge(input.record, steps.currency), merge(steps.taxing, {'Line': steps.lines.map(line, quickbooks_line(line))}))"
-      row: {result: "coalesce(steps.created.row, steps.found)"}
-      is_right:
-        result: >-
-          quickbooks_is_voided(steps.row) || quickbooks_has_amounts(steps.row, input.total, default(input.tax, null))
-          && default(steps.taxing.TxnTaxDetail.TaxLine, []).all(line, quickbooks_rate_tax(steps.row, line.TaxLineDetail.TaxRateRef.value) == line.Amount)
-      deleted:
-        when: "steps.row.SyncToken == '0' && size(default(steps.row.LinkedTxn, [])) == 0 && steps.row.Balance == steps.row.TotalAmt"
-        unless: steps.is_right
-        call: save
-        with: {kind: input.kind, operation: "'delete'", record: {Id: steps.row.Id, SyncToken: steps.row.SyncToken}}
-      compared:
-        expect:
-          - that: steps.is_right
-            else: >-
-              'sent ' + input.total + (default(input.tax, null) == null ? ' before tax' : ' with ' + input.tax + ' tax') + ', but '
-              + quickbooks_describe_amounts(steps.row) + ', or other tax by rate. ' + (steps.deleted == null ? 'It is still posted' : 'It was deleted again')
-    result: steps.row
+          revision?: input.revision
+          record: "merge(merge(steps.currency, {'TxnDate': input.request.date, 'PrivateNote': quickbooks_mark(input.request.reference)}), input.record)"
+    result: steps.created.row
 
-  # Sets a credit memo against an invoice or an expense, by a payment of nothing (Intuit, "Manage linked transactions").
-  apply_credit:
+  # Creates an invoice or a credit memo of these `lines` and further `members`, and returns its booking.
+  save_document:
+    idempotency: none
     steps:
-      currency: {call: read_currency, with: {currency: input.amount.currency, date: input.date}}
-      earlier:
-        call: find_marked
-        with: {kind: "'Payment'", where: "quickbooks_recent(input.customer_id, input.date)", reference: input.reference}
-        result: result.row
-      applied:
-        unless: "steps.earlier != null"
-        call: save
+      setup: {call: read_setup}
+      is_invoice: {result: "input.request.kind == 'invoice'"}
+      tax: {result: "default(input.request.tax, null)"}
+      place: {result: "steps.setup.is_us && input.place.country == '' ? {'country': 'US'} : input.place"}
+      lines: {result: "quickbooks_code_lines(steps.setup, steps.place, input.lines)"}
+      taxed: {result: "steps.lines.filter(line, line.code == 'TAX')"}
+      code:
+        when: "size(steps.taxed) > 0"
+        result: "coalesce(input.code, quickbooks_tax_code(steps.setup, steps.place, default(steps.taxed[0].tax_rate, 0)), null)"
+      uncoded: {when: steps.setup.uses_tax, result: "default(steps.lines.filter(line, line.code == null)[0], null)"}
+      possible:
+        expect:
+          - that: "steps.is_invoice || !steps.setup.applies_credits"
+            else: "'QuickBooks would apply the credit to the oldest invoice: turn off \"Automatically apply credits\" in its advanced settings'"
+          - that: "!steps.taxed.exists(line, has(line.country))"
+            else: "'in the US, QuickBooks takes the sales tax of one address for a document, so it cannot book a summary with tax: turn daily_summary off'"
+          - that: "steps.setup.uses_tax || default(steps.tax, 0) == 0"
+            else: "'there is tax of ' + steps.tax + ', but the company has not set up tax'"
+          - that: "size(steps.taxed) == 0 || steps.code != null || default(steps.tax, 0) == 0"
+            else: "'the company has no default tax code: name one in tables/quickbooks_taxes.csv, with the country ' + steps.place.country + ' and the rate *'"
+          - that: "steps.uncoded == null || steps.tax != null || !is_taxed_as_at_home(quickbooks_tax_rows(steps.setup), steps.place)"
+            else: "'the order has no tax, and the service that tables/quickbooks.csv names has no tax code'"
+          - that: steps.uncoded == null
+            else: >-
+              describe_missing_tax('tables/quickbooks_taxes.csv', quickbooks_tax_rows(steps.setup), quickbooks_place(steps.uncoded, steps.place),
+              default(steps.uncoded.tax_rate, 0)) + ', or names no tax code that exists'
+      taxing: {result: "quickbooks_taxing(steps.setup, steps.lines, steps.tax, steps.code)"}
+      record:
+        result:
+          CustomerRef: {value: "default(input.request.target.customer_id, input.request.customer_id)"}
+          DocNumber?: "!steps.setup.has_own_numbers ? null : steps.is_invoice ? 'AUTO_GENERATE' : quickbooks_short(input.request.reference)"
+          Line: "steps.lines.map(line, quickbooks_line(line))"
+      row:
+        call: save_booking
         with:
-          kind: "'Payment'"
-          record: >-
-            merge(steps.currency, {'CustomerRef': {'value': input.customer_id}, 'TxnDate': input.date, 'TotalAmt': 0,
-            'PrivateNote': quickbooks_mark(input.reference),
-            'Line': [quickbooks_link(input.kind, input.id, input.amount.amount), quickbooks_link('CreditMemo', input.credit_id, input.amount.amount)]})
-    result: "coalesce(steps.applied.row, steps.earlier)"
+          kind: quickbooks_entity(input.request.kind)
+          request: input.request
+          revision: steps.setup.revision
+          record: "merge(merge(steps.record, steps.taxing), input.members)"
+      hint: {result: "steps.row.transformMap(name, value, name in ['Id', 'DocNumber', 'CurrencyRef', 'Balance'], value)"}
+      invoice:
+        when: steps.is_invoice
+        result: "merge(quickbooks_invoice(steps.setup, steps.row, 0), {'hint': merge(steps.hint, {'CustomerRef': steps.record.CustomerRef})})"
+    result: "merge(quickbooks_booking(steps.row, input.request, []), {'invoice': steps.invoice, 'details': quickbooks_rate_details(steps.taxing, steps.row)})"

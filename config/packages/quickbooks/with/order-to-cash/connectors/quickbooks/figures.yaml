@@ -83,12 +83,12 @@ operations:
       by_memo: {result: "index_by(steps.offsets, 'memo')"}
       by_target: {result: "index_by(steps.offsets, 'target')"}
       memos:
-        each: "quickbooks_id_filters(steps.offsets.map(one, !one.is_refund, one.memo))"
+        each: "quickbooks_filters('Id', steps.offsets.map(one, !one.is_refund, one.memo), 200)"
         call: query
         with: {kind: "'CreditMemo'", where: "item + ' and ' + input.days"}
         result: "result.rows.filter(row, row.TotalAmt - row.RemainingCredit == sum(steps.by_memo[row.Id].map(one, one.amount)))"
       expenses:
-        each: "quickbooks_id_filters(steps.offsets.map(one, one.is_refund, one.target))"
+        each: "quickbooks_filters('Id', steps.offsets.map(one, one.is_refund, one.target), 200)"
         call: query
         with: {kind: "'Purchase'", where: "item + ' and ' + input.days"}
         result: "result.rows.filter(row, size(row.Line) == 1 && row.TotalAmt == sum(steps.by_target[row.Id].map(one, one.amount)))"

@@ -10,26 +10,28 @@ cases:
       order:
         number: "1001"
         date: "2025-11-24"
-        customer: {name: Acme, address: {country: GB}}
+        customer: {name: Acme}
+        ship_to: {country: GB}
         lines: [{sku: MUG, description: Mug, quantity: 3, unit_price: 33.333333 GBP, net: 100.00 GBP, tax: 20.00 GBP, tax_rate: 20}]
         tax: 20.00 GBP
         total: 120.00 GBP
     calls:
-      - {step: setup.company, answer: {body: {QueryResponse: {CompanyInfo: [{Country: GB}]}}}}
-      - {step: setup.preferences, answer: {body: {QueryResponse: {Preferences: [{TaxPrefs: {UsingSalesTax: true}}]}}}}
-      - {step: setup.items, answer: {body: {QueryResponse: {Item: [{Id: "1", FullyQualifiedName: Services, Type: Service}]}}}}
-      - step: setup.codes
+      - {step: booked.found.found.all, answer: {body: {QueryResponse: {}}}}
+      - {step: booked.sale.saved.setup.company, answer: {body: {QueryResponse: {CompanyInfo: [{Country: GB}]}}}}
+      - {step: booked.sale.saved.setup.preferences, answer: {body: {QueryResponse: {Preferences: [{TaxPrefs: {UsingSalesTax: true}}]}}}}
+      - {step: booked.sale.saved.setup.items, answer: {body: {QueryResponse: {Item: [{Id: "1", FullyQualifiedName: Services, Type: Service}]}}}}
+      - step: booked.sale.saved.setup.codes
         answer:
           body: {QueryResponse: {TaxCode: [{Id: "3", Name: 20.0% S, SalesTaxRateList: {TaxRateDetail: [{TaxRateRef: {value: "4"}}]}}]}}
-      - {step: setup.rates, answer: {body: {QueryResponse: {TaxRate: [{Id: "4", RateValue: 20}]}}}}
-      - {step: found.all, answer: {body: {QueryResponse: {}}}}
-      - step: posted.currency.preferences
+      - {step: booked.sale.saved.setup.rates, answer: {body: {QueryResponse: {TaxRate: [{Id: "4", RateValue: 20}]}}}}
+      - step: booked.sale.saved.row.currency.preferences
         answer:
           body: {QueryResponse: {Preferences: [{CurrencyPrefs: {HomeCurrency: {value: GBP}}}]}}
-      - step: posted.created
+      - step: booked.sale.saved.row.created
         request:
           path: /invoice
           body:
+            ShipAddr: {Country: GB}
             GlobalTaxCalculation: TaxExcluded
             Line: [{Amount: 100.00, SalesItemLineDetail: {Qty: 3, UnitPrice: 33.33333, TaxCodeRef: {value: "3"}}}]
             TxnTaxDetail: {TotalTax: 20.00, TaxLine: [{Amount: 20.00, TaxLineDetail: {NetAmountTaxable: 100.00}}]}
@@ -50,17 +52,26 @@ cases:
     operation: book_payout
     input: {reference: po_1, date: "2025-11-24", amount: 97.10 GBP, fees: 2.90 GBP}
     calls:
-      - {step: found.all, answer: {body: {QueryResponse: {}}}}
-      - {step: currency.preferences, answer: {body: {QueryResponse: {Preferences: [{CurrencyPrefs: {HomeCurrency: {value: GBP}}}]}}}}
-      - {step: lines.1.found, answer: {body: {QueryResponse: {Account: [{Id: "31"}]}}}}
-      - {step: lines.2.found, answer: {body: {QueryResponse: {Account: [{Id: "32"}]}}}}
-      - {step: lines.3.found, answer: {body: {QueryResponse: {Account: [{Id: "33"}]}}}}
-      - step: created
+      - {step: booked.found.found.all, answer: {body: {QueryResponse: {}}}}
+      - {step: booked.found.accounts.1.found, answer: {body: {QueryResponse: {Account: [{Id: "31"}]}}}}
+      - {step: booked.found.accounts.2.found, answer: {body: {QueryResponse: {Account: [{Id: "32"}]}}}}
+      - {step: booked.found.accounts.3.found, answer: {body: {QueryResponse: {Account: [{Id: "33"}]}}}}
+      - step: booked.entry.saved.currency.preferences
+        answer: {body: {QueryResponse: {Preferences: [{CurrencyPrefs: {HomeCurrency: {value: GBP}}}]}}}
+      - step: booked.entry.saved.created
         request:
           body:
             Line:
               - {Amount: 97.10, JournalEntryLineDetail: {PostingType: Debit, AccountRef: {value: "31"}}}
               - {Amount: 2.90, JournalEntryLineDetail: {PostingType: Debit, AccountRef: {value: "32"}}}
               - {Amount: 100.00, JournalEntryLineDetail: {PostingType: Credit, AccountRef: {value: "33"}}}
-        answer: {body: {JournalEntry: {Id: "60", Line: [{Amount: 97.10}, {Amount: 2.90}, {Amount: 100.00}]}}}
+        answer:
+          body:
+            JournalEntry:
+              Id: "60"
+              CurrencyRef: {value: GBP}
+              Line:
+                - {Amount: 97.10, JournalEntryLineDetail: {PostingType: Debit, AccountRef: {value: "31"}}}
+                - {Amount: 2.90, JournalEntryLineDetail: {PostingType: Debit, AccountRef: {value: "32"}}}
+                - {Amount: 100.00, JournalEntryLineDetail: {PostingType: Credit, AccountRef: {value: "33"}}}
     result: {id: "60"}
