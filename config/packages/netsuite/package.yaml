@@ -26,6 +26,12 @@ hooks:
 
 changes:
   - version: 3
+    fixes: money
+    note: >-
+      It follows the rules that all ERPs share. Two firms of one name are kept apart by their postal codes and tax ids, as are a buyer and
+      their firm with one email address. After a restore, a payment or a credit memo is found by its reference. A payment above what is open
+      of its invoice is refused.
+  - version: 3
     note: The advice of `connectors check` says what the account needs, instead of naming a file of the package.
   - version: 2
     fixes: money

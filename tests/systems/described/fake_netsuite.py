@@ -36,7 +36,9 @@ COLUMNS = {
     "account": "id acctnumber fullname isinactive accttype",
     "item": "id itemid isinactive itemtype",
     "salesTaxItem": "id name taxtype isinactive",
-    "customer": "id companyname email defaulttaxreg isinactive isperson firstname lastname",
+    "customer": "id companyname email defaulttaxreg isinactive entityid externalid defaultbillingaddress parent "
+    "isperson firstname lastname",
+    "entityaddress": "nkey zip",
     "trans": "id type tranid status entity currency foreigntotal foreignamountunpaid posting voided lastmodifieddate "
     "trandate memo otherrefnum externalid",
     "transactionLine": "trans id mainline taxline kitcomponent createdfrom itemtype fulfillable isclosed quantity "
@@ -279,7 +281,11 @@ class NetSuite:
         yield from (("salesTaxItem", id_, name, 1, "F") for id_, name in self.tax_codes.items())
         for one in self.list("customer"):
             tax_id = one["taxRegistration"]["items"][0]["taxRegistrationNumber"] if "taxRegistration" in one else None
-            yield "customer", one["id"], one.get("companyName"), one.get("email"), tax_id, to_flag(one.get("isInactive"))
+            keys = f"C{one['id']}", one.get("externalId"), one["id"], one.get("parent", {}).get("id")
+            yield "customer", one["id"], one.get("companyName"), one.get("email"), tax_id, to_flag(one.get("isInactive")), *keys
+            for line in one.get("addressBook", {"items": []})["items"][:1]:
+                # Bytes keep SQLite from reading a postal code as a number.
+                yield "entityaddress", one["id"], line["addressBookAddress"].get("zip", "").encode() or None
             yield "customerSubsidiaryRelationship", one["id"], get_subsidiary(one)
         for one in (one for one in self.records.values() if one["type"] in TYPES):
             id_, status, source = one["id"], one["status"]["id"], one.get("createdFrom", {}).get("id")

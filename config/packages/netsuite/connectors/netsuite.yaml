@@ -21,7 +21,7 @@
 # check netsuite`, then `verify`, in a sandbox account first. The transformations, and most fields of customers, invoices, credit memos,
 # payments and refunds, were read in copies of Oracle's REST API Browser. Not checked: other fields, the queries, the texts of errors, limits,
 # and all that NetSuite does on saving. Least certain: that tax details may refer to lines that are new in the same request, that an
-# invoice takes over the tax details of its sales order, and the search by tax id.
+# invoice takes over the tax details of its sales order, and the search for customers.
 
 connector: netsuite
 title: NetSuite
@@ -50,4 +50,47 @@ outcomes:
   - {when: "status == 400 && netsuite_error(body).contains('Record has been changed')", is: busy, detail: somebody else has just saved the record}
   - {when: "status in [400, 403, 404, 405, 422]", is: failed, detail: netsuite_error(body)}
 
-operations: {}
+operations:
+  # Returns up to 1000 rows of a SuiteQL query. Columns have names in lower case, values are texts, and those that are null are left out.
+  query_page:
+    method: POST
+    path: /services/rest/query/v1/suiteql
+    query: {limit: "default(input.limit, 1000)"}
+    headers: {Prefer: "'transient'"}
+    body: {q: input.sql}
+    idempotency: read
+    outcomes:
+      - {when: "status == 200", is: ok, result: {rows: body.items, more: body.hasMore}}
+
+  query:
+    steps:
+      page:
+        call: query_page
+        with: {sql: input.sql}
+        expect: [{that: "!result.more", else: "'NetSuite has more than 1000 rows for ' + input.sql.substring(0, 200)"}]
+    result: {rows: steps.page.rows}
+
+  # `what` names the row for people.
+  select_one:
+    steps:
+      found:
+        call: query
+        with: {sql: input.sql}
+        expect: [{that: "size(result.rows) == 1", else: "'NetSuite has no ' + input.what + ', or several'"}]
+    result: {row: "steps.found.rows[0]"}
+
+  read:
+    method: GET
+    path: "/services/rest/record/v1/{input.type}/{input.id}"
+    query: {expandSubResources: "true"}
+    outcomes:
+      - {when: "status == 200 && has(body.id)", is: ok, result: {record: body}}
+
+  # Null clears a field.
+  update_record:
+    method: PATCH
+    path: "/services/rest/record/v1/{input.type}/{input.id}"
+    body: input.values
+    idempotency: natural
+    outcomes:
+      - {when: "status == 204", is: ok, result: {}}

@@ -1,10 +1,27 @@
-# Errors and subsidiaries of a NetSuite account.
+# Errors, values of queries, and subsidiaries of a NetSuite account.
 
 functions:
   netsuite_error:
     takes: {body: any}
     returns: text
     is: "default(body['o:errorDetails'], []).map(error, error.detail).join(' ')"
+
+  # A text in SuiteQL.
+  netsuite_text:
+    takes: {text: text}
+    returns: text
+    is: >-
+      "'" + text.replace("'", "''") + "'"
+
+  # A query may give a half as `.5`.
+  netsuite_number:
+    takes: {value: any}
+    returns: number
+    let:
+      text: string(value)
+    is: "dec(text.startsWith('.') ? '0' + text : text.replace('-.', '-0.'))"
+    examples:
+      - {value: "-.5", is: -0.5}
 
   # External ids are unique in the whole account, so those of a further system include its name.
   netsuite_own:

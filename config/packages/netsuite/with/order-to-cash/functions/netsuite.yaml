@@ -12,16 +12,13 @@ functions:
     returns?: map
     is: "netsuite_setting(name) == '' ? null : {'id': netsuite_setting(name)}"
 
-  # The row of tables/netsuite.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
-  netsuite_row:
-    takes: {account: text, booking: map}
-    returns: text
-    is: "name_clearing(table('netsuite'), account, account == 'clearing' ? default(booking.provider, null) : null)"
-
+  # The number or name of the account for `bank`, `clearing` or `fees`.
   netsuite_account:
-    takes: {name: text, currency: text}
+    takes: {use: text, request: map}
     returns: text
-    is: "netsuite_setting(netsuite_setting(name + '_' + currency) == '' ? name : name + '_' + currency)"
+    let:
+      name: "name_clearing(table('netsuite'), use, use == 'clearing' ? default(request.provider, null) : null)"
+    is: "coalesce(or_null(netsuite_setting(name + '_' + request.total.currency)), netsuite_setting(name))"
 
   netsuite_item_name:
     takes: {line: line}
@@ -48,17 +45,16 @@ functions:
     is: >-
       'syncline-' + kind + '-' + regex.replace(reference, '[^A-Za-z0-9_-]+', '-').substring(0, 40) + '-' + sha256(netsuite_own(reference)).substring(0, 16)
 
-  netsuite_tax_id:
-    takes: {customer: party}
-    returns: text
-    is: "regex.replace(default(customer.tax_id, '').upper(), '[^A-Z0-9]', '')"
-
-  # A text in SuiteQL.
-  netsuite_text:
-    takes: {text: text}
-    returns: text
-    is: >-
-      "'" + text.replace("'", "''") + "'"
+  # The type of record for a kind of booking, and its name in external ids.
+  netsuite_kind:
+    takes: {kind: text}
+    returns: map
+    let:
+      types: >-
+        {'sales_order': 'salesOrder', 'invoice': 'invoice', 'credit_note': 'creditMemo', 'refund': 'customerRefund', 'payout': 'journalEntry'}
+    is:
+      type: "default(types[kind], 'customerPayment')"
+      key: "default({'sales_order': 'order', 'credit_note': 'credit', 'on_account': 'payment'}[kind], kind)"
 
   # Lists for `IN`, of at most 500 texts each. NetSuite allows 1000, and as many rows in an answer.
   netsuite_lists:
@@ -67,14 +63,6 @@ functions:
     is: >-
       index_by(texts.transformList(position, text, {'list': int(position / 500), 'text': netsuite_text(text)}), 'list')
       .transformList(number, members, '(' + members.map(member, member.text).join(', ') + ')')
-
-  # A query may give a half as `.5`.
-  netsuite_number:
-    takes: {value: any}
-    returns: number
-    is: "dec(regex.replace(string(value).replace('-.', '-0.'), '^[.]', '0.'))"
-    examples:
-      - {value: "-.5", is: -0.5}
 
   netsuite_money:
     takes: {value: any, currency: text}
@@ -146,22 +134,48 @@ functions:
     is:
       items: "[amount == 0 ? {'doc': {'id': id}, 'apply': false} : {'doc': {'id': id}, 'apply': true, 'amount': amount.amount}]"
 
-  # How much of a payment or credit memo is applied to this transaction.
-  netsuite_applied:
-    takes: {record: map, id: text}
-    returns: number
-    is: "sum(default(record.apply.items, []).map(line, default(line.apply, false) && line.doc.id == id, line.amount))"
-
-  # How a sales order differs from its order; empty if it does not.
-  netsuite_difference:
-    takes: {record: map, order: order}
-    returns: text
+  # This and the next three take a result of `read_transaction`.
+  netsuite_booking:
+    takes: {record: map, request: map}
+    returns: ledger_booking
     let:
-      tax: "default(record.taxTotal, 0)"
-      is_equal: "has(order.tax) ? record.total == order.total.amount && tax == order.tax.amount : record.total - tax == order.total.amount"
+      applied: "default(record.apply.items, []).map(line, default(line.apply, false) && line.doc.id == default(request.target_id, ''), line.amount)"
+    is:
+      id: record.id
+      number?: record.tranId
+      standing: "default(record.status.id, '') in ['V', 'Voided'] ? 'cancelled' : 'posted'"
+      customer_id: "coalesce(record.customer.id, record.entity.id, null)"
+      total: "netsuite_money(coalesce(record.payment, record.total), record.symbol)"
+      tax: "netsuite_money(default(record.taxTotal, 0), record.symbol)"
+      applied: "netsuite_money(sum(applied), record.symbol)"
+
+  netsuite_target:
+    takes: {record: map}
+    returns: ledger_target
+    let:
+      standing: "netsuite_booking(record, {}).standing"
+    is:
+      number: record.tranId
+      standing: standing
+      customer_id: record.entity.id
+      open: "netsuite_money(standing == 'cancelled' ? 0 : coalesce(record.unapplied, record.amountRemaining), record.symbol)"
+
+  netsuite_invoice:
+    takes: {record: map, credited: number}
+    returns: invoice
+    let:
+      booking: "netsuite_booking(record, {})"
     is: >-
-      is_equal ? '' : record.tranId + ' has ' + string(record.total) + ', of which ' + string(tax) + ' are tax, but the order has ' + order.total
-      + (has(order.tax) ? ', of which ' + order.tax + ' are tax' : ' before tax') + ': correct it in NetSuite'
+      {'id': record.id, 'number': record.tranId, 'customer_id': record.entity.id, 'customer': default(record.entity.refName, null),
+      'due': default(record.dueDate, null), 'total': booking.total, 'tax': booking.tax, 'open': netsuite_target(record).open,
+      'credited': netsuite_money(credited, record.symbol), 'cancelled': booking.standing == 'cancelled', 'parts': netsuite_parts(record)}
+
+  netsuite_payout:
+    takes: {record: map, accounts: list}
+    returns: ledger_booking
+    let:
+      debits: "record.line.items.map(line, {'id': line.account.id, 'debit': default(line.debit, 0) - default(line.credit, 0)})"
+    is: "merge(sum_payout_debits(debits, accounts, record.symbol), {'id': record.id, 'number': default(record.tranId, null), 'standing': 'posted'})"
 
   # The lines of an invoice, each with its tax details and a `group` that is the same for lines with the same codes and rates.
   netsuite_taxed_lines:
@@ -191,9 +205,10 @@ functions:
 
   # One part for each set of tax codes, and one for shipping, handling and a discount that somebody has entered below the lines.
   netsuite_parts:
-    takes: {invoice: map, currency: text}
+    takes: {invoice: map}
     returns: [part]
     let:
+      currency: invoice.symbol
       parts: "index_by(netsuite_taxed_lines(invoice), 'group').transformList(group, lines, netsuite_part(lines, currency))"
       tax: "netsuite_money(default(invoice.taxTotal, 0), currency)"
     is: >-
@@ -209,17 +224,40 @@ functions:
       : " AND EXISTS (SELECT s.id FROM transactionLine s WHERE s.transaction = t.id AND s.mainline = 'T' AND s.subsidiary = "
         + string(int(netsuite_setting('subsidiary'))) + ')'
 
+  # Searches by tax id, also without its country, by email address and by a company's name; null if the buyer has none of them.
+  # The tables are those of the customer sync.
   netsuite_customer_query:
-    returns: text
+    takes: {buyer: party}
+    returns?: text
+    let:
+      tax_id: "regex.replace(default(buyer.tax_id, '').upper(), '[^A-Z0-9]', '')"
+      compact: "\"REGEXP_REPLACE(UPPER(BUILTIN.DF(r.defaulttaxreg)), '[^A-Z0-9]', '')\""
+      terms: >-
+        [[compact, tax_id], [compact, regex.replace(tax_id, '^[A-Z]{2}', '')], ['LOWER(r.email)', default(buyer.email, '').lower()],
+        ['LOWER(r.companyname)', default(buyer.company, false) ? buyer.name.substring(0, 83).lower() : '']]
+        .map(term, term[1] != '', term[0] + ' = ' + netsuite_text(term[1]))
     is: >-
-      "SELECT id FROM customer WHERE isinactive = 'F'" + netsuite_customers_of(netsuite_setting('subsidiary'), 'id')
+      size(terms) == 0 ? null : 'SELECT r.id, r.entityid, r.externalid, r.companyname, r.email, r.parent, BUILTIN.DF(r.defaulttaxreg) AS taxid, a.zip'
+      + " FROM customer r LEFT JOIN entityaddress a ON a.nkey = r.defaultbillingaddress WHERE r.isinactive = 'F' AND (" + terms.join(' OR ') + ')'
+      + netsuite_customers_of(netsuite_setting('subsidiary'), 'r.id')
 
-  netsuite_describe_stranger:
-    takes: {number: text, reference: text}
-    returns: text
-    is: >-
-      number + ' has the external id of ' + reference + ', but belongs to another customer in NetSuite: correct its customer or its external id '
-      + 'there. Two shops need different names in company.yaml'
+  netsuite_candidate:
+    takes: {row: map}
+    returns: ledger_customer
+    is:
+      id: row.id
+      name: "coalesce(row.companyname, row.entityid)"
+      code?: row.entityid
+      is_branch: has(row.parent)
+      marks: "[netsuite_key_reference(default(row.externalid, ''))]"
+      tax_ids?: [row.taxid]
+      emails?: [row.email]
+      postal_codes?: [row.zip]
+
+  netsuite_currencies:
+    takes: {customer: map}
+    returns: [text]
+    is: "[customer.currency.id] + default(customer.currencyList.items, []).map(one, one.currency.id)"
 
   netsuite_invoice_query:
     returns: text

@@ -141,15 +141,11 @@ functions:
     returns: text
     is: "\"SELECT id, itemid FROM item WHERE itemtype NOT IN ('InvtPart', 'Assembly') AND id > \" + string(int(after)) + ' ORDER BY id'"
 
-  # A query may give a half as `.5`. Unlike `netsuite_money`, this never rounds.
+  # Unlike `netsuite_money`, this never rounds.
   netsuite_exact:
     takes: {value: any, currency: text}
     returns: money
-    let:
-      text: string(value)
-    is: "money(text.startsWith('.') ? '0' + text : text.replace('-.', '-0.'), currency)"
-    examples:
-      - {value: "-.5", currency: EUR, is: -0.50 EUR}
+    is: "money(netsuite_number(value), currency)"
 
   # An external id of Syncline gives the reference within it (see `netsuite_key`); a receipt's is that of its order.
   netsuite_key_reference:

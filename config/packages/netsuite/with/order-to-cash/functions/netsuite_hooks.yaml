@@ -2,25 +2,13 @@
 # The amounts are also compared after saving, so a field that these lists lack cannot change them unnoticed.
 
 functions:
-  netsuite_check_sales_order_hooks:
-    takes: {order: order}
+  # `hook` has given the `values` of a sales order or an invoice. `own` is the field that only this type of document has.
+  netsuite_check_hooks:
+    takes: {hook: text, values: map, own: text, order: order}
     returns: text
-    is: >-
-      netsuite_check_line_hook(order) + check_hook('sales_order_values', sales_order_values(order),
-      ['externalId', 'entity', 'subsidiary', 'currency', 'exchangeRate', 'tranDate', 'item', 'taxDetails', 'taxDetailsOverride',
-       'discountItem', 'discountRate', 'shippingCost', 'handlingCost', 'orderStatus'])
-
-  netsuite_check_invoice_hooks:
-    takes: {order: order}
-    returns: text
-    is: >-
-      netsuite_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
-      ['externalId', 'entity', 'subsidiary', 'currency', 'exchangeRate', 'tranDate', 'item', 'taxDetails', 'taxDetailsOverride',
-       'discountItem', 'discountRate', 'shippingCost', 'handlingCost', 'createdFrom'])
-
-  netsuite_check_line_hook:
-    takes: {order: order}
-    returns: text
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order),
-      ['item', 'line', 'orderLine', 'quantity', 'units', 'price', 'rate', 'amount', 'grossAmt', 'taxDetailsReference', 'isClosed']))).join('')
+    let:
+      head: >-
+        ['externalId', 'entity', 'subsidiary', 'currency', 'exchangeRate', 'tranDate', 'item', 'taxDetails', 'taxDetailsOverride',
+         'discountItem', 'discountRate', 'shippingCost', 'handlingCost', own]
+      of_line: "['item', 'line', 'orderLine', 'quantity', 'units', 'price', 'rate', 'amount', 'grossAmt', 'taxDetailsReference', 'isClosed']"
+    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook(hook, values, head)"

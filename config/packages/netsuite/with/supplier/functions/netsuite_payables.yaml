@@ -11,21 +11,6 @@ functions:
     returns?: map
     is: "id == null ? null : {'id': id}"
 
-  # A text in SuiteQL.
-  netsuite_quote:
-    takes: {text: text}
-    returns: text
-    is: >-
-      "'" + text.replace("'", "''") + "'"
-
-  # A query may give a half as `.5`. The sign of a value depends on the type of its transaction, so it is left out.
-  netsuite_magnitude:
-    takes: {value: any}
-    returns: number
-    is: "dec(regex.replace(string(value).replace('-', ''), '^[.]', '0.'))"
-    examples:
-      - {value: "-.5", is: 0.5}
-
   netsuite_mark:
     takes: {reference: text}
     returns: text
@@ -96,7 +81,7 @@ functions:
       vendor_id: row.entity
       number: "default(row.tranid, '')"
       date: row.dated
-      total: "money(round(netsuite_magnitude(row.foreigntotal), decimals(row.symbol)) * (is_credit ? -1 : 1), row.symbol)"
+      total: "money(round(abs(netsuite_number(row.foreigntotal)), decimals(row.symbol)) * (is_credit ? -1 : 1), row.symbol)"
       is_open: "is_posted && !is_settled"
       cancelled: cancelled
       is_draft: "!cancelled && !is_posted"
@@ -123,7 +108,7 @@ functions:
   netsuite_add_up:
     takes: {rows: list, column: text}
     returns: number
-    is: "sum(rows.map(row, netsuite_magnitude(default(row[column], 0))))"
+    is: "sum(rows.map(row, abs(netsuite_number(default(row[column], 0)))))"
 
   # A list in SuiteQL: the transactions that were created from those of another list.
   netsuite_created_from:

@@ -1,36 +1,10 @@
 # The requests that the roles are made of, and the searches that they share.
 #
-# Each record that Syncline creates has an external id, which NetSuite accepts only once. Every operation first looks for it.
+# Each record that Syncline creates has an external id, which NetSuite accepts only once.
 
 extends: netsuite
 
 operations:
-  # Returns up to 1000 rows of a SuiteQL query. Columns have names in lower case, values are texts, and those that are null are left out.
-  query_page:
-    method: POST
-    path: /services/rest/query/v1/suiteql
-    query: {limit: "default(input.limit, 1000)"}
-    headers: {Prefer: "'transient'"}
-    body: {q: input.sql}
-    idempotency: read
-    outcomes:
-      - {when: "status == 200", is: ok, result: {rows: body.items, more: body.hasMore}}
-
-  query:
-    steps:
-      page:
-        call: query_page
-        with: {sql: input.sql}
-        expect: [{that: "!result.more", else: "'NetSuite has more than 1000 rows for ' + input.sql.substring(0, 200)"}]
-    result: {rows: steps.page.rows}
-
-  read:
-    method: GET
-    path: "/services/rest/record/v1/{input.type}/{input.id}"
-    query: {expandSubResources: "true"}
-    outcomes:
-      - {when: "status == 200 && has(body.id)", is: ok, result: {record: body}}
-
   # `id` is null if no record has this external id.
   find:
     method: GET
@@ -54,74 +28,93 @@ operations:
     body: input.values
     result: {id: "last(headers.location.split('/'))"}
 
-  update:
-    method: PATCH
-    path: "/services/rest/record/v1/{input.type}/{input.id}"
-    body: input.values
-    idempotency: natural
-    outcomes:
-      - {when: "status == 204", is: ok, result: {}}
+  # Returns a transaction with the `symbol` of its currency. If that is the given `currency`, it need not be asked for.
+  read_transaction:
+    steps:
+      record:
+        call: read
+        with: {type: netsuite_kind(input.kind).type, id: input.id}
+        expect:
+          - that: "input.kind != 'invoice' || !(default(result.record.approvalStatus.id, '2') in ['1', '3'])"
+            else: "'the invoice ' + result.record.tranId + ' is not approved'"
+        result: result.record
+      other:
+        when: "steps.record.currency.id != default(input.currency.id, '')"
+        call: query
+        with: {sql: "'SELECT symbol FROM currency WHERE id = ' + string(int(steps.record.currency.id))"}
+    result: "merge(steps.record, {'symbol': coalesce(steps.other.rows[0].symbol, input.currency.symbol)})"
+
+  # Returns the transaction of this kind and reference, in a list that may be empty.
+  find_transaction:
+    steps:
+      found: {call: find, with: {type: netsuite_kind(input.kind).type, key: "netsuite_key(netsuite_kind(input.kind).key, input.reference)"}}
+      record: {when: steps.found.id != null, call: read_transaction, with: "merge(input, steps.found)"}
+    result: {records: "steps.record == null ? [] : [steps.record]"}
+
+  # Creates the transaction of a `request`, from its `origin` if it has one, and reads it back.
+  save_transaction:
+    idempotency: none
+    steps:
+      kind: {result: netsuite_kind(input.request.kind)}
+      new:
+        result:
+          type: steps.kind.type
+          values: "merge(input.values, {'externalId': netsuite_key(steps.kind.key, input.request.reference), 'tranDate': input.request.date})"
+      derived: {when: has(input.origin), call: transform, with: "merge(input.origin, steps.new)"}
+      created: {unless: steps.derived != null, call: create, with: steps.new}
+      saved:
+        call: read_transaction
+        with: {kind: input.request.kind, id: "coalesce(steps.derived, steps.created).id", currency: input.request.context.currency}
+    result: steps.saved
 
   find_currency:
     steps:
       found:
-        call: query
-        with: {sql: "\"SELECT id FROM currency WHERE isinactive = 'F' AND symbol = \" + netsuite_text(input.code)"}
-        expect:
-          - that: "size(result.rows) == 1"
-            else: "'NetSuite has ' + string(size(result.rows)) + ' active currencies with the ISO code ' + input.code"
-    result: {id: "steps.found.rows[0].id"}
+        call: select_one
+        with:
+          what: "'active currency with the ISO code ' + input.code"
+          sql: "\"SELECT id FROM currency WHERE isinactive = 'F' AND symbol = \" + netsuite_text(input.code)"
+    result: {id: steps.found.row.id, symbol: input.code}
 
   find_account:
     steps:
       found:
-        call: query
+        call: select_one
         with:
-          sql: >-
-            "SELECT id FROM account WHERE isinactive = 'F' AND " + netsuite_text(input.name) + " IN (acctnumber, fullname)"
-        expect:
-          - that: "size(result.rows) == 1"
-            else: "'NetSuite has ' + string(size(result.rows)) + ' active accounts with the number or name ' + input.name"
-    result: {id: "steps.found.rows[0].id"}
+          what: "'active account with the number or name ' + input.name"
+          sql: "\"SELECT id FROM account WHERE isinactive = 'F' AND \" + netsuite_text(input.name) + ' IN (acctnumber, fullname)'"
+    result: steps.found.row
 
-  # Returns the id of each item by its name.
-  find_items:
+  # Returns the active rows of a table by their names, which are in `column`.
+  find_named:
     steps:
-      names: {result: distinct(input.names)}
       pages:
-        each: netsuite_lists(steps.names)
+        each: netsuite_lists(distinct(input.names))
         call: query
-        with: {sql: "\"SELECT id, itemid FROM item WHERE isinactive = 'F' AND itemid IN \" + item"}
+        with: {sql: "input.select + \" WHERE isinactive = 'F' AND \" + input.column + ' IN ' + item"}
         result: result.rows
-      items: {result: "index_by(flatten(steps.pages), 'itemid')"}
-      unclear: {result: "steps.names.filter(name, size(default(steps.items[name], [])) != 1)"}
+      rows: {result: "index_by(flatten(steps.pages), input.column)"}
+      unclear: {result: "distinct(input.names).filter(name, size(default(steps.rows[name], [])) != 1)"}
       complete:
         expect:
           - that: "size(steps.unclear) == 0"
-            else: "'NetSuite has no active item, or several, with the name ' + steps.unclear.join(', ').substring(0, 500)"
-    result: {ids: "steps.items.transformMap(name, rows, rows[0].id)"}
+            else: "'NetSuite has no active ' + input.what + ', or several, with the name ' + steps.unclear.join(', ').substring(0, 500)"
+    result: {rows: steps.rows}
 
-  # Returns the `code` and `type` of each tax code by its name.
+  find_items:
+    steps:
+      found: {call: find_named, with: {what: "'item'", select: "'SELECT id, itemid FROM item'", column: "'itemid'", names: input.names}}
+    result: {ids: "steps.found.rows.transformMap(name, rows, rows[0].id)"}
+
   find_tax_codes:
     steps:
-      names: {result: distinct(input.names)}
-      pages:
-        each: netsuite_lists(steps.names)
-        call: query
-        with: {sql: "\"SELECT id, name, taxtype FROM salesTaxItem WHERE isinactive = 'F' AND name IN \" + item"}
-        result: result.rows
-      codes: {result: "index_by(flatten(steps.pages), 'name')"}
-      unclear: {result: "steps.names.filter(name, size(default(steps.codes[name], [])) != 1)"}
-      complete:
-        expect: [{that: "size(steps.unclear) == 0", else: "'NetSuite has no active tax code, or several, with the name ' + steps.unclear.join(', ')"}]
-    result: {codes: "steps.codes.transformMap(name, rows, {'code': rows[0].id, 'type': rows[0].taxtype})"}
+      found: {call: find_named, with: {what: "'tax code'", select: "'SELECT id, name, taxtype FROM salesTaxItem'", column: "'name'", names: input.names}}
+    result: {codes: "steps.found.rows.transformMap(name, rows, {'code': rows[0].id, 'type': rows[0].taxtype})"}
 
   # Returns the fields of a sales order or an invoice for an order. The order's tax overrides NetSuite's, line by line.
   prepare_sale:
     steps:
       place: {result: tax_place(input.order)}
-      terms: {expect: [{that: "refuse_terms(input.order) == ''", else: refuse_terms(input.order)}]}
-      liabilities: {expect: [{that: "refuse_liabilities(input.order) == ''", else: refuse_liabilities(input.order)}]}
       rates:
         result: "has(input.order.tax) ? distinct(input.order.lines.map(line, line.tax_rate)) : []"
       mapped:
@@ -130,7 +123,6 @@ operations:
             else: >-
               describe_missing_tax('tables/netsuite_taxes.csv', table('netsuite_taxes'), steps.place,
               steps.rates.filter(rate, netsuite_tax_name(steps.place, rate) == null)[0])
-      currency: {call: find_currency, with: {code: input.order.total.currency}}
       items: {call: find_items, with: {names: "input.order.lines.map(line, netsuite_item_name(line))"}}
       taxes: {call: find_tax_codes, with: {names: "steps.rates.map(rate, netsuite_tax_name(steps.place, rate))"}}
       codes:
@@ -139,7 +131,7 @@ operations:
       entity: {id: input.customer_id}
       subsidiary?: netsuite_link('subsidiary')
       location?: netsuite_link('location')
-      currency: {id: steps.currency.id}
+      currency: {id: input.context.currency.id}
       memo: "'Order ' + input.order.number"
       otherRefNum?: "has(input.order.purchase_order) ? input.order.purchase_order.substring(0, 45) : null"
       billingAddress?: "has(input.order.customer.address) ? netsuite_address(input.order.customer.address, input.order.customer.name) : null"

@@ -5,29 +5,29 @@ extends: netsuite
 operations:
   book_order:
     steps:
-      hooks: {expect: [{that: "netsuite_check_sales_order_hooks(input.order) == ''", else: "netsuite_check_sales_order_hooks(input.order)"}]}
-      key: {result: "netsuite_key('order', input.reference)"}
-      size: {expect: [{that: "size(input.order.lines) <= 1000", else: "'the order has more than 1000 lines'"}]}
-      known: {call: find, with: {type: "'salesOrder'", key: steps.key}, result: result.id}
-      sale: {when: "steps.known == null", call: prepare_sale, with: {customer_id: input.customer_id, order: input.order}}
-      created:
-        unless: "steps.known != null"
-        call: create
-        with:
-          type: "'salesOrder'"
-          # The status B is "approved".
-          values: >-
-            merge(steps.sale, merge({'externalId': steps.key, 'tranDate': input.order.date, 'orderStatus': {'id': 'B'}}, sales_order_values(input.order)))
-      order:
-        call: read
-        with: {type: "'salesOrder'", id: "coalesce(steps.known, steps.created.id)"}
+      lack:
+        result: >-
+          netsuite_check_hooks('sales_order_values', sales_order_values(input.order), 'orderStatus', input.order)
+          + refuse_terms(input.order) + refuse_liabilities(input.order)
+      possible:
         expect:
-          - that: "steps.known == null || result.record.entity.id == input.customer_id"
-            else: "netsuite_describe_stranger(result.record.tranId, input.reference)"
-          - that: "netsuite_difference(result.record, input.order) == ''"
-            else: "'the sales order ' + netsuite_difference(result.record, input.order)"
-        result: {id: result.record.id, number: result.record.tranId}
-    result: steps.order
+          - {that: "steps.lack == ''", else: steps.lack}
+          - {that: "size(input.order.lines) <= 1000", else: "'the order has more than 1000 lines'"}
+      currency: {call: find_currency, with: {code: input.order.total.currency}}
+      request:
+        result: >-
+          merge(input, {'kind': 'sales_order', 'date': input.order.date, 'total': input.order.total, 'tax': default(input.order.tax, null),
+          'context': {'currency': steps.currency}})
+      found: {call: find_transaction, with: {kind: "'sales_order'", reference: input.reference, currency: steps.currency}, result: result.records}
+      sale: {when: "size(steps.found) == 0", call: prepare_sale, with: steps.request}
+      created:
+        unless: "size(steps.found) > 0"
+        call: save_transaction
+        # The status B is "approved".
+        with: {request: steps.request, values: "merge(merge(steps.sale, {'orderStatus': {'id': 'B'}}), sales_order_values(input.order))"}
+      order: {result: "netsuite_booking(coalesce(steps.created, steps.found[0]), steps.request)"}
+      compared: {call: compare_booking, with: {wanted: steps.request, bookings: [steps.order]}}
+    result: {id: steps.order.id, number: steps.order.number}
 
   # An item fulfilment of all that nobody has fulfilled yet.
   deliver_order:
@@ -57,7 +57,7 @@ operations:
         result: "default(result.record.shipStatus.id, 'C')"
       shipped:
         unless: "steps.status == null || steps.status == 'C'"
-        call: update
+        call: update_record
         with: {type: "'itemFulfillment'", id: "coalesce(steps.known, steps.created.id)", values: {shipStatus: {id: "'C'"}}}
       complete:
         when: "size(steps.open) > 0"
@@ -78,7 +78,7 @@ operations:
         result: "result.lines.filter(line, !line.closed && (line.goods || line.billed < line.quantity))"
       closed:
         unless: "size(steps.open) == 0"
-        call: update
+        call: update_record
         with: {type: "'salesOrder'", id: input.id, values: {item: {items: "steps.open.map(line, {'line': line.line, 'isClosed': true})"}}}
     result: {}
 
@@ -119,6 +119,6 @@ operations:
             item: {items: "steps.open.map(line, merge(netsuite_move(line.line, line.quantity - line.moved), {'restock': true}))"}
       closed:
         unless: "default(steps.lines, []).all(line, line.closed)"
-        call: update
+        call: update_record
         with: {type: "'returnAuthorization'", id: steps.id, values: {item: {items: "steps.lines.map(line, {'line': line.line, 'isClosed': true})"}}}
     result: {}

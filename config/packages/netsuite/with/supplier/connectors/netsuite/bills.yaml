@@ -19,21 +19,21 @@ operations:
   read_bills:
     steps:
       found:
-        call: select_rows
+        call: query
         with:
           sql: >-
             "SELECT t.id, t.type, t.tranid, t.externalid, t.entity, t.status, t.posting, t.voided, t.foreigntotal, c.symbol,"
             + " TO_CHAR(t.trandate, 'YYYY-MM-DD') AS dated, TO_CHAR(t.closedate, 'YYYY-MM-DD') AS closed FROM transaction t"
             + " JOIN currency c ON c.id = t.currency WHERE t.type IN ('VendBill', 'VendCred') AND " + (has(input.id) ? 't.id = ' + string(int(input.id))
-            : '(t.externalid = ' + netsuite_quote(netsuite_mark(input.reference)) + ' OR t.entity = ' + string(int(input.vendor_id))
-            + ' AND t.trandate >= TO_DATE(' + netsuite_quote(input.since) + ", 'YYYY-MM-DD')" + netsuite_of_buyer('t') + ')') + ' ORDER BY t.id'
+            : '(t.externalid = ' + netsuite_text(netsuite_mark(input.reference)) + ' OR t.entity = ' + string(int(input.vendor_id))
+            + ' AND t.trandate >= TO_DATE(' + netsuite_text(input.since) + ", 'YYYY-MM-DD')" + netsuite_of_buyer('t') + ')') + ' ORDER BY t.id'
         expect:
-          - that: "!has(input.id) || result.rows.all(row, row.type == 'VendCred' || !row.status.endsWith('B') || has(row.closed) || netsuite_magnitude(row.foreigntotal) == 0)"
+          - that: "!has(input.id) || result.rows.all(row, row.type == 'VendCred' || !row.status.endsWith('B') || has(row.closed) || netsuite_number(row.foreigntotal) == 0)"
             else: "'NetSuite has it as paid, and does not say when'"
         result: result.rows
       unapplied:
         when: "has(input.id) && steps.found.exists(row, row.type == 'VendCred')"
-        call: get_record
+        call: read
         with: {type: "'vendorCredit'", id: input.id}
         result: result.record.unapplied
       bills: {result: "steps.found.map(row, netsuite_to_bill(row, input.reference, steps.unapplied))"}
@@ -49,10 +49,10 @@ operations:
           what: "'approved purchase order ' + input.number"
           sql: >-
             "SELECT t.id FROM transaction t WHERE t.type = 'PurchOrd' AND t.status NOT IN ('A', 'C', 'PurchOrd:A', 'PurchOrd:C') AND t.tranid = "
-            + netsuite_quote(input.number) + netsuite_of_buyer('t')
+            + netsuite_text(input.number) + netsuite_of_buyer('t')
         result: "'(' + result.row.id + ')'"
       rows:
-        call: select_rows
+        call: query
         with:
           sql: >-
             'SELECT t.id, t.type, t.posting, l.id AS line, l.createdfrom, i.itemid, l.quantity, l.quantityshiprecv, l.fulfillable, l.foreignamount'
@@ -62,7 +62,7 @@ operations:
             + ' OR l.createdfrom IN ' + netsuite_created_from(steps.head) + ' OR l.createdfrom IN ' + netsuite_created_from(netsuite_created_from(steps.head)) + ')'
         result: result.rows
       ordered: {result: "index_by(steps.rows.filter(row, row.type == 'PurchOrd'), 'line')"}
-      order: {call: get_record, with: {type: "'purchaseOrder'", id: "regex.replace(steps.head, '[()]', '')"}, result: result.record}
+      order: {call: read, with: {type: "'purchaseOrder'", id: "regex.replace(steps.head, '[()]', '')"}, result: result.record}
       lines:
         each: "default(steps.order.item.items, []).filter(line, has(line.quantity))"
         expect:
@@ -86,7 +86,7 @@ operations:
     steps:
       found:
         call: select_one
-        with: {what: "'active tax code ' + input.name", sql: "\"SELECT id, taxtype FROM salesTaxItem WHERE isinactive = 'F' AND name = \" + netsuite_quote(input.name)"}
+        with: {what: "'active tax code ' + input.name", sql: "\"SELECT id, taxtype FROM salesTaxItem WHERE isinactive = 'F' AND name = \" + netsuite_text(input.name)"}
     result: steps.found.row
 
   # Returns the values of a new bill, or those of a credit, whose amounts are positive.
@@ -111,12 +111,12 @@ operations:
         call: select_one
         with:
           what: "'active currency ' + input.bill.total.currency"
-          sql: "\"SELECT id FROM currency WHERE isinactive = 'F' AND symbol = \" + netsuite_quote(input.bill.total.currency)"
+          sql: "\"SELECT id FROM currency WHERE isinactive = 'F' AND symbol = \" + netsuite_text(input.bill.total.currency)"
         result: result.row.id
       accounts:
         each: "distinct(input.bill.lines.map(line, !has(line.sku), line.account))"
         call: select_one
-        with: {what: "'active account ' + item", sql: "\"SELECT id FROM account WHERE isinactive = 'F' AND acctnumber = \" + netsuite_quote(item)"}
+        with: {what: "'active account ' + item", sql: "\"SELECT id FROM account WHERE isinactive = 'F' AND acctnumber = \" + netsuite_text(item)"}
         result: {code: item, id: result.row.id}
       purchase:
         when: has(input.bill.order)
@@ -176,13 +176,13 @@ operations:
     steps:
       type: {result: "input.bill.total.amount < 0 ? 'vendorCredit' : 'vendorBill'"}
       found:
-        call: select_rows
-        with: {sql: "\"SELECT id FROM transaction WHERE type IN ('VendBill', 'VendCred') AND externalid = \" + netsuite_quote(netsuite_mark(input.reference))"}
+        call: query
+        with: {sql: "\"SELECT id FROM transaction WHERE type IN ('VendBill', 'VendCred') AND externalid = \" + netsuite_text(netsuite_mark(input.reference))"}
         result: "default(result.rows[0].id, null)"
       values: {when: "steps.found == null", call: prepare_bill, with: input}
       currencies:
         when: "steps.found == null"
-        call: get_record
+        call: read
         with: {type: "'vendor'", id: input.vendor_id}
         result: "[result.record.currency.id] + default(result.record.currencyList.items, []).map(one, one.currency.id)"
       added:
@@ -191,7 +191,7 @@ operations:
         with: {type: "'vendor'", id: input.vendor_id, values: {currencyList: {items: [{currency: steps.values.currency}]}}}
       created: {unless: "steps.found != null", call: create_record, with: {type: steps.type, values: steps.values}}
       saved:
-        call: get_record
+        call: read
         with: {type: steps.type, id: "coalesce(steps.found, steps.created.id)"}
         expect:
           - that: "result.record.total == abs(input.bill.total.amount)"
@@ -202,11 +202,11 @@ operations:
 
   set_off_credit:
     steps:
-      note: {call: get_record, with: {type: "'vendorCredit'", id: input.note_id}, result: result.record}
+      note: {call: read, with: {type: "'vendorCredit'", id: input.note_id}, result: result.record}
       is_done: {result: "steps.note.unapplied == 0 || default(steps.note.apply.items, []).exists(line, line.apply && line.doc.id == input.bill_id)"}
       bill:
         when: "!steps.is_done"
-        call: select_rows
+        call: query
         with: {sql: "'SELECT t.currency, t.foreignamountunpaid' + netsuite_open_bills() + ' AND t.id = ' + string(int(input.bill_id))"}
         expect: [{that: "result.rows.all(row, row.currency == steps.note.currency.id)", else: "'its credit note is in another currency'"}]
         result: "default(result.rows[0], null)"
@@ -216,10 +216,10 @@ operations:
         with:
           type: "'vendorCredit'"
           id: input.note_id
-          values: {apply: {items: [{doc: {id: input.bill_id}, apply: true, amount: "math.least(steps.note.unapplied, netsuite_magnitude(steps.bill.foreignamountunpaid))"}]}}
+          values: {apply: {items: [{doc: {id: input.bill_id}, apply: true, amount: "math.least(steps.note.unapplied, abs(netsuite_number(steps.bill.foreignamountunpaid)))"}]}}
       kept:
         when: "steps.bill != null"
-        call: get_record
+        call: read
         with: {type: "'vendorCredit'", id: input.note_id}
         expect:
           - that: "default(result.record.apply.items, []).exists(line, line.apply && line.doc.id == input.bill_id)"

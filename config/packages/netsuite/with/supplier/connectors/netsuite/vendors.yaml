@@ -34,7 +34,7 @@ checks:
     fix: Install the SuiteApp Electronic Bank Payments, and give the role the permissions Bills and Find Transaction.
 
   payment file formats:
-    call: select_rows
+    call: query
     with: {sql: "'SELECT id FROM currency'"}
     expect:
       - that: "['iban_format', 'routing_format'].exists(name, netsuite_payables_setting(name) != null)"
@@ -48,40 +48,6 @@ checks:
     fix: Write the names of your tax codes for purchases into tables/netsuite_purchase_taxes.csv.
 
 operations:
-  # Columns have names in lower case, values are texts, and those that are null are left out.
-  select_page:
-    method: POST
-    path: /services/rest/query/v1/suiteql
-    query: {limit: "1000"}
-    headers: {Prefer: "'transient'"}
-    body: {q: input.sql}
-    idempotency: read
-    result: {rows: body.items, more: body.hasMore}
-
-  select_rows:
-    steps:
-      page:
-        call: select_page
-        with: {sql: input.sql}
-        expect: [{that: "!result.more", else: "'NetSuite has more than 1000 rows for ' + input.sql.substring(0, 200)"}]
-    result: {rows: steps.page.rows}
-
-  # `what` names the row for people.
-  select_one:
-    steps:
-      found:
-        call: select_rows
-        with: {sql: input.sql}
-        expect: [{that: "size(result.rows) == 1", else: "'NetSuite has no ' + input.what + ', or several'"}]
-    result: {row: "steps.found.rows[0]"}
-
-  get_record:
-    method: GET
-    path: "/services/rest/record/v1/{input.type}/{input.id}"
-    query: {expandSubResources: "true"}
-    outcomes:
-      - {when: "status == 200 && has(body.id)", is: ok, result: {record: body}}
-
   put_record:
     method: PUT
     path: "/services/rest/record/v1/{input.type}/eid:{input.key}"
@@ -93,7 +59,7 @@ operations:
   read_bank_details:
     steps:
       found:
-        call: select_rows
+        call: query
         with:
           sql: >-
             'SELECT id, isinactive, custrecord_2663_parent_vendor AS vendor, custrecord_2663_entity_iban AS iban, custrecord_2663_entity_bank_no AS bank_no,'
@@ -104,7 +70,7 @@ operations:
   read_open_bills:
     steps:
       found:
-        call: select_rows
+        call: query
         with: {sql: "'SELECT t.id, t.paymenthold, t.' + netsuite_bank_fields().join(', t.') + netsuite_open_bills() + ' AND t.entity = ' + string(int(input.id))"}
     result: steps.found
 
@@ -112,12 +78,12 @@ operations:
     steps:
       digits: {result: "or_null(regex.replace(default(input.tax_id, ''), '^[A-Z]{2}', ''))"}
       found:
-        call: select_rows
+        call: query
         with:
           sql: >-
             'SELECT v.id, v.externalid, NVL(v.companyname, v.entityid) AS name, BUILTIN.DF(v.defaulttaxreg) AS taxid FROM vendor v WHERE (v.externalid = '
-            + netsuite_quote(netsuite_mark(input.reference)) + ' OR INSTR(LOWER(NVL(v.companyname, v.entityid)), ' + netsuite_quote(input.name.lower()) + ') = 1'
-            + (steps.digits == null ? '' : " OR INSTR(REGEXP_REPLACE(UPPER(BUILTIN.DF(v.defaulttaxreg)), '[^A-Z0-9]', ''), " + netsuite_quote(steps.digits) + ') > 0')
+            + netsuite_text(netsuite_mark(input.reference)) + ' OR INSTR(LOWER(NVL(v.companyname, v.entityid)), ' + netsuite_text(input.name.lower()) + ') = 1'
+            + (steps.digits == null ? '' : " OR INSTR(REGEXP_REPLACE(UPPER(BUILTIN.DF(v.defaulttaxreg)), '[^A-Z0-9]', ''), " + netsuite_text(steps.digits) + ') > 0')
             + ')' + netsuite_of_buyer('v') + ' ORDER BY v.id'
         result: result.rows
       details: {when: "size(steps.found) > 0", call: read_bank_details, with: {ids: "steps.found.map(row, row.id)"}, result: "index_by(result.rows, 'vendor')"}
@@ -130,10 +96,10 @@ operations:
     steps:
       marked:
         when: "!has(input.id)"
-        call: select_rows
-        with: {sql: "'SELECT id FROM vendor WHERE externalid = ' + netsuite_quote(netsuite_mark(input.reference))"}
+        call: query
+        with: {sql: "'SELECT id FROM vendor WHERE externalid = ' + netsuite_text(netsuite_mark(input.reference))"}
         result: "default(result.rows[0].id, null)"
-      old: {when: has(input.id), call: get_record, with: {type: "'vendor'", id: input.id}, result: result.record}
+      old: {when: has(input.id), call: read, with: {type: "'vendor'", id: input.id}, result: result.record}
       new: {result: "input.values.transformMap(name, value, !has(input.id) || name in input.changed, value)"}
       tax_ids: {result: "default(steps.old.taxRegistration.items, []).map(one, regex.replace(one.taxRegistrationNumber.upper(), '[^A-Z0-9]', ''))"}
       is_tax_new: {result: "has(steps.new.tax_id) && !(steps.new.tax_id in steps.tax_ids)"}
@@ -146,7 +112,7 @@ operations:
       category:
         when: has(steps.new.organisation)
         call: select_one
-        with: {what: "'vendor category ' + steps.new.organisation", sql: "'SELECT id FROM vendorCategory WHERE name = ' + netsuite_quote(steps.new.organisation)"}
+        with: {what: "'vendor category ' + steps.new.organisation", sql: "'SELECT id FROM vendorCategory WHERE name = ' + netsuite_text(steps.new.organisation)"}
       address: {result: {addr1?: steps.new.street, zip?: steps.new.postal_code, city?: steps.new.city, country?: netsuite_to_link(steps.new.country)}}
       billing: {result: "(default(steps.old.addressBook.items, []).map(line, line.defaultBilling, {'internalId': line.internalId}) + [{'defaultBilling': true}])[0]"}
       values:
@@ -228,7 +194,7 @@ operations:
   list_payable_vendors:
     steps:
       page:
-        call: select_page
+        call: query_page
         with:
           sql: >-
             'SELECT DISTINCT t.entity' + netsuite_open_bills() + " AND NVL(t.paymenthold, 'F') = 'F' AND t.entity > " + string(int(input.cursor)) + ' ORDER BY t.entity'

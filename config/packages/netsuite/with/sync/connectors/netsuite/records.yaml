@@ -32,12 +32,3 @@ operations:
       found: "status == 200 && has(body.id)"
       absent: "status == 404 && default(body['o:errorDetails'][0]['o:errorCode'], '').startsWith('NONEXISTENT')"
       result: {id: body.id}
-
-  # Null clears a field.
-  update_record:
-    method: PATCH
-    path: "/services/rest/record/v1/{input.type}/{input.id}"
-    body: input.values
-    idempotency: natural
-    outcomes:
-      - {when: "status == 204", is: ok, result: {}}

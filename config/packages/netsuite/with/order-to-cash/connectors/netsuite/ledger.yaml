@@ -1,0 +1,188 @@
+# NetSuite as a ledger. It posts a transaction when it is saved, and has no drafts.
+
+extends: netsuite
+fills: {role: ledger, declares: [no_terms, no_liabilities, no_gift_cards, no_archived_customers], without: [find_customer, issue_credit_note]}
+
+operations:
+  # The customer with the id or the external id comes before all others, so they are not searched for then.
+  find_candidates:
+    steps:
+      key: {result: "netsuite_key('customer', input.reference)"}
+      marked: {when: "!has(input.known_id)", call: find, with: {type: "'customer'", key: steps.key}, result: result.id}
+      own:
+        when: "has(input.known_id) || steps.marked != null"
+        call: read
+        with: {type: "'customer'", id: "default(input.known_id, steps.marked)"}
+        result:
+          id: result.record.id
+          name: "coalesce(result.record.companyName, result.record.entityId)"
+          is_archived?: result.record.isInactive
+          marks: "steps.marked == null ? [] : [steps.key]"
+          tax_ids: "default(result.record.taxRegistration.items, []).map(one, has(one.taxRegistrationNumber), one.taxRegistrationNumber)"
+          hint: {currencies: netsuite_currencies(result.record)}
+      query: {when: steps.own == null, result: netsuite_customer_query(input.customer)}
+      others: {when: steps.query != null, call: query, with: {sql: steps.query}, result: "result.rows.map(row, netsuite_candidate(row))"}
+    result: {mark: steps.key, name: "input.customer.name.substring(0, 83)", customers: "steps.own != null ? [steps.own] : default(steps.others, [])"}
+
+  save_customer:
+    steps:
+      currency: {call: find_currency, with: {code: input.currency}}
+      created:
+        call: create
+        with:
+          type: "'customer'"
+          values:
+            externalId: "netsuite_key('customer', input.reference)"
+            isPerson: false
+            companyName: "input.customer.name.substring(0, 83)"
+            email?: input.customer.email
+            subsidiary?: netsuite_link('subsidiary')
+            currency: {id: steps.currency.id}
+            addressBook?: >-
+              !has(input.customer.address) ? null : {'items': [{'defaultBilling': true, 'defaultShipping': true,
+              'addressBookAddress': netsuite_address(input.customer.address, input.customer.name)}]}
+            taxRegistration?: >-
+              !has(input.customer.tax_id) || !has(input.customer.address.country) ? null
+              : {'items': [{'nexusCountry': {'id': input.customer.address.country}, 'taxRegistrationNumber': input.customer.tax_id}]}
+    result: {id: steps.created.id}
+
+  # NetSuite refuses an order in a currency that its customer lacks.
+  prepare_customer_account:
+    steps:
+      currency: {call: find_currency, with: {code: input.currency}}
+      read: {when: "!has(input.hint)", call: read, with: {type: "'customer'", id: input.id}, result: netsuite_currencies(result.record)}
+      added:
+        unless: "steps.currency.id in coalesce(steps.read, input.hint.currencies)"
+        call: update_record
+        with: {type: "'customer'", id: input.id, values: {currencyList: {items: [{currency: {id: steps.currency.id}}]}}}
+    result: {}
+
+  find_bookings:
+    steps:
+      currency: {when: has(input.total), call: find_currency, with: {code: input.total.currency}}
+      found: {call: find_transaction, with: {kind: input.kind, reference: input.reference, currency: steps.currency}}
+      target:
+        when: has(input.apply)
+        call: read_transaction
+        with: {kind: "input.kind == 'refund' ? 'credit_note' : 'invoice'", id: input.target_id, currency: steps.currency}
+      source:
+        when: "size(steps.found.records) == 0 && has(input.sales_order_id)"
+        call: read_transaction
+        with: {kind: "'sales_order'", id: input.sales_order_id, currency: steps.currency}
+        # A merge of customers since the order was booked must not stop its invoice.
+        result: "merge(netsuite_booking(result, {'kind': 'sales_order'}), {'customer_id': null})"
+      accounts:
+        each: "input.kind == 'payout' ? list_payout_debits(input) : []"
+        call: find_account
+        with: {name: "netsuite_account(item.use, input)"}
+        result: "merge(item, result)"
+    result:
+      bookings: "steps.found.records.map(record, input.kind == 'payout' ? netsuite_payout(record, steps.accounts) : netsuite_booking(record, input))"
+      target?: "steps.target == null ? null : netsuite_target(steps.target)"
+      source?: steps.source
+      context: {currency: steps.currency, accounts: steps.accounts, parts?: "has(input.parts) ? netsuite_parts(steps.target) : null"}
+
+  # Each line of a sales order is named, so that NetSuite does not leave out those that are not shipped yet.
+  save_sale:
+    steps:
+      lack: {result: "netsuite_check_hooks('invoice_values', invoice_values(input.order), 'createdFrom', input.order)"}
+      hooks: {expect: [{that: "steps.lack == ''", else: steps.lack}]}
+      billed:
+        when: has(input.sales_order_id)
+        call: read_lines
+        with: {id: input.sales_order_id}
+        expect:
+          - that: "result.lines.all(line, line.billed == 0 && !line.closed)"
+            else: "'somebody has billed or closed lines of the sales order in NetSuite: undo that'"
+        result: {item: {items: "result.lines.map(line, {'orderLine': line.line, 'quantity': line.quantity})"}}
+      sale: {when: steps.billed == null, call: prepare_sale, with: input}
+      saved:
+        call: save_transaction
+        with:
+          request: input
+          origin?: {from: "'salesOrder'", id: input.sales_order_id}
+          values: "merge(coalesce(steps.billed, steps.sale), invoice_values(input.order))"
+    result: "merge(netsuite_booking(steps.saved, input), {'invoice': netsuite_invoice(steps.saved, 0)})"
+
+  # The lines have the item `credit_item`, so that no goods return to stock. A part without tax codes takes those of the invoice's part
+  # with the same rate.
+  save_credit:
+    steps:
+      parts:
+        result: >-
+          input.parts.map(part, part.net != 0 || part.tax != 0, merge(part, {'booking': coalesce(part.booking,
+          input.context.parts.filter(own, has(own.booking) && own.tax_rate == default(part.tax_rate, null))[0].booking, [])}))
+      taxed:
+        expect:
+          - that: "steps.parts.all(part, part.tax == 0 || size(part.booking) > 0)"
+            else: "'the credit note has tax at a rate that its invoice does not have'"
+      item_id: {call: find_items, with: {names: "[netsuite_setting('credit_item')]"}, result: "result.ids[netsuite_setting('credit_item')]"}
+      saved:
+        call: save_transaction
+        with:
+          request: input
+          origin: {from: "'invoice'", id: input.target_id, replace: "'item,taxDetails'"}
+          values:
+            memo: "input.reason.substring(0, 999)"
+            item:
+              items: >-
+                steps.parts.transformList(position, part,
+                merge(netsuite_line(steps.item_id, input.reason, 1, part.net), {'taxDetailsReference': netsuite_line_name(position)}))
+            taxDetailsOverride: true
+            taxDetails: {items: "flatten(steps.parts.transformList(position, part, netsuite_tax_details(position, part)))"}
+            autoApply: false
+            # Left alone, NetSuite applies all that it can. An invoice that is paid is not in the list.
+            apply?: "input.target.open == 0 ? null : netsuite_apply(input.target_id, input.apply)"
+    result: "netsuite_booking(steps.saved, input)"
+
+  save_money:
+    steps:
+      account: {call: find_account, with: {name: "netsuite_account(input.account, input)"}}
+      is_refund: {result: "input.kind == 'refund'"}
+      payment:
+        result:
+          customer: {id: "default(input.target.customer_id, input.customer_id)"}
+          subsidiary?: netsuite_link('subsidiary')
+          currency: {id: input.context.currency.id}
+          payment: input.total.amount
+          autoApply: false
+      refund: {result: {paymentOption?: netsuite_link('refund_method'), toBePrinted: false}}
+      both:
+        result:
+          account: {id: steps.account.id}
+          memo: "default(input.text, input.reference).substring(0, 999)"
+          apply?: "has(input.target_id) ? netsuite_apply(input.target_id, input.total) : null"
+      saved:
+        call: save_transaction
+        with:
+          request: input
+          origin?: "steps.is_refund ? {'from': 'creditMemo', 'id': input.target_id} : null"
+          values: "merge(steps.is_refund ? steps.refund : steps.payment, steps.both)"
+      detail: {result: {what: "'the id of its account'", sent: steps.account.id, booked: "default(steps.saved.account.id, '')"}}
+    result: "merge(netsuite_booking(steps.saved, input), {'details': steps.is_refund ? [] : [steps.detail]})"
+
+  # A journal entry. If the account wants those approved, it waits there for that.
+  save_entry:
+    steps:
+      saved:
+        call: save_transaction
+        with:
+          request: input
+          values:
+            subsidiary?: netsuite_link('subsidiary')
+            currency: {id: input.context.currency.id}
+            memo: "('Payout ' + input.reference).substring(0, 999)"
+            line: {items: "input.context.accounts.map(one, merge({'account': {'id': one.id}}, one.debit > 0 ? {'debit': one.debit} : {'credit': -one.debit}))"}
+    result: "netsuite_payout(steps.saved, input.context.accounts)"
+
+  show_invoice:
+    steps:
+      invoice: {call: read_transaction, with: {kind: "'invoice'", id: input.id}}
+      credits:
+        call: query
+        with:
+          sql: >-
+            "SELECT t.id, t.foreigntotal FROM transaction t JOIN transactionLine l ON l.transaction = t.id AND l.mainline = 'T'"
+            + " WHERE t.type = 'CustCred' AND t.voided = 'F' AND l.createdfrom = " + string(int(input.id))
+        result: "sum(result.rows.map(row, abs(netsuite_number(row.foreigntotal))))"
+    result: "netsuite_invoice(steps.invoice, steps.credits)"
