@@ -1,18 +1,21 @@
-//! The simulated ERP for order to cash. Its API is the roles `receivables` and `sales_orders`: `POST /v1/OPERATION` takes that operation's
-//! input, and answers with `{"result": …}`. A known reference books nothing again, and is a violation if its amount differs.
+//! The simulated ERP for order to cash. Its API is the roles themselves: `POST /v1/OPERATION` takes that operation's input, and answers with
+//! `{"result": …}`. A known reference books nothing again, and is a violation if its amount differs.
+//!
+//! Below `/v1`, customers and bookings have the shapes of the role `receivables`, which the folders of earlier releases use. Below `/v2`,
+//! they have those of the role `ledger`.
 
 mod amounts;
+mod buyers;
 mod customers;
 mod documents;
 mod stock;
-
-use std::collections::HashMap;
 
 use http::Method;
 use serde_json::{Value as Json, json};
 use syncline_actors::value::Value;
 
 pub(super) use self::amounts::{add_up_by_rate, list, read_money, read_number, read_text};
+use self::buyers::BuyerTable;
 pub(super) use self::customers::CustomerTable;
 use self::documents::{PostedDocuments, list_taxes};
 use self::stock::SalesOrders;
@@ -21,8 +24,10 @@ use super::call::{
     RecordSet, RepeatBehaviour, System, VendorCall, VendorOperation, VendorOutcome, VendorReply,
 };
 
-const READS: [&str; 7] = [
+const READS: [&str; 9] = [
     "list_taxes",
+    "find_candidates",
+    "find_bookings",
     "read_invoice",
     "find_documents",
     "find_invoices",
@@ -30,7 +35,8 @@ const READS: [&str; 7] = [
     "list_receivables",
     "read_figures",
 ];
-const WRITES: [&str; 11] = [
+const WRITES: [&str; 12] = [
+    "add_customer",
     "ensure_customer",
     "issue_invoice",
     "credit_invoice",
@@ -52,27 +58,42 @@ type ErpAnswer = Result<Json, String>;
 
 #[derive(Debug, Default)]
 pub(super) struct SimulatedErp {
-    /// The ids of the customers that orders have created, by their references. They take no part in the customer sync.
-    customers: HashMap<String, usize>,
+    buyers: BuyerTable,
     synced: CustomerTable,
     documents: PostedDocuments,
     orders: SalesOrders,
 }
 
+/// Returns the members of a booking that the role `receivables` has.
+fn to_receivables(mut booking: Json) -> Json {
+    if booking.get("invoice").is_some() {
+        booking["invoice"].take()
+    } else if booking.get("tax").is_some() {
+        json!({"id": booking["id"], "number": booking["number"], "total": booking["total"], "tax": booking["tax"]})
+    } else {
+        json!({"id": booking["id"]})
+    }
+}
+
 impl SimulatedErp {
     fn answer(&mut self, operation: &str, call: &VendorCall) -> ErpAnswer {
         let (input, at) = (&call.body, call.at);
+        let is_ledger = call.path.first().is_some_and(|version| version == "v2");
         match operation {
             "list_taxes" => Ok(json!({"taxes": list_taxes()})),
+            "find_candidates" => Ok(json!({"customers": self.buyers.search(input)})),
+            "ensure_customer" if is_ledger => Ok(json!({"customers": self.buyers.search_or_add(input)})),
             "ensure_customer" if call.text("known_id").is_some() => Ok(json!({"id": call.text("known_id")})),
-            "ensure_customer" => {
-                let next = self.customers.len();
-                Ok(json!({"id": self.customers.entry(read_text(input, "reference")).or_insert(next)}))
+            "ensure_customer" | "add_customer" => Ok(json!({"id": self.buyers.add(input)})),
+            "find_bookings" => self.documents.find_bookings(input),
+            "issue_invoice" | "credit_invoice" | "book_payment" | "book_refund" => {
+                let booking = match operation {
+                    "issue_invoice" => self.documents.issue_invoice(input, at),
+                    "credit_invoice" => self.documents.credit_invoice(input, at),
+                    _ => self.documents.book_money(input, at),
+                }?;
+                Ok(if is_ledger { booking } else { to_receivables(booking) })
             }
-            "issue_invoice" => self.documents.issue_invoice(input, at),
-            "credit_invoice" => self.documents.credit_invoice(input, at),
-            "book_payment" => self.documents.book_money(input, "invoice_id", at),
-            "book_refund" => self.documents.book_money(input, "credit_note_id", at),
             "read_invoice" => self.documents.read_invoice(&read_text(input, "id")),
             "find_invoices" => Ok(self.documents.find_invoices(list(input, "numbers"))),
             "list_receivables" => Ok(self.documents.list_receivables()),
@@ -80,9 +101,8 @@ impl SimulatedErp {
             "find_documents" => {
                 let sale = read_text(input, "reference");
                 let documents = [self.orders.find(&sale), self.documents.find(&sale)].concat();
-                Ok(
-                    json!({"documents": documents, "customer_id": self.customers.get(&read_text(input, "buyer.reference"))}),
-                )
+                let customer_id = input.path("buyer").and_then(|buyer| self.buyers.find_own(buyer));
+                Ok(json!({"documents": documents, "customer_id": customer_id}))
             }
             "book_order" => self.orders.book(input),
             "read_figures" => Ok(self.read_figures(input)),
@@ -103,7 +123,7 @@ impl SimulatedErp {
     }
 
     fn count_changes(&self) -> usize {
-        self.customers.len() + self.documents.entries.len() + self.orders.changes
+        self.buyers.count() + self.documents.entries.len() + self.orders.changes
     }
 }
 
@@ -112,7 +132,7 @@ impl System for SimulatedErp {
         if let Some(operation) = CustomerTable::find_operation(call) {
             return Some(operation);
         }
-        let (&Method::POST, ["v1", wanted]) = (&call.method, &call.parts()[..]) else { return None };
+        let (&Method::POST, ["v1" | "v2", wanted]) = (&call.method, &call.parts()[..]) else { return None };
         let all = READS
             .map(|name| (name, RepeatBehaviour::Read))
             .into_iter()

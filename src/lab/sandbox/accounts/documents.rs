@@ -33,12 +33,27 @@ struct PostedDocument {
     credited: Decimal,
 }
 
+/// An invoice, a credit note, a payment or a refund.
+#[derive(Debug)]
+struct Booking {
+    number: String,
+    customer_id: String,
+    amount: MoneyAmount,
+    /// The number of the document that `applied` is set against; empty if there is none.
+    target: String,
+    applied: Decimal,
+}
+
+/// Returns the number of the document that a request is for, under its name in either role; empty if there is none.
+fn read_target(input: &Value) -> String {
+    ["target_id", "invoice_id", "credit_note_id"].map(|member| read_text(input, member)).concat()
+}
+
 #[derive(Debug, Default)]
 pub(super) struct PostedDocuments {
     /// By their numbers, which are also their ids.
     by_number: HashMap<String, PostedDocument>,
-    /// The number and the amount of everything that is posted.
-    by_reference: BTreeMap<String, (String, MoneyAmount)>,
+    by_reference: BTreeMap<String, Booking>,
     /// Each change of an invoice, and whether it has left the invoice paid. A change is listed the same whenever it is asked for.
     changes: Vec<(Timestamp, String, bool)>,
     pub(super) entries: Vec<Json>,
@@ -80,38 +95,105 @@ impl PostedDocuments {
         self.by_number.get(number).ok_or_else(|| format!("there is no document {number}"))
     }
 
-    /// Returns the number of what is posted under the input's reference.
-    fn find_known(&mut self, input: &Value, amount: &MoneyAmount) -> Option<String> {
-        let (number, known) = self.by_reference.get(&read_text(input, "reference"))?;
-        self.violation =
-            (known != amount).then(|| format!("{number} has {known}, and was sent again with {amount}"));
-        Some(number.clone())
+    /// Returns a booking as the role `ledger` has it. One that is set against the input's target is not another customer's.
+    fn describe(&self, booking: &Booking, input: &Value) -> ErpAnswer {
+        let number = booking.number.as_str();
+        let mut described = json!({"id": number, "number": number, "standing": "posted", "total": booking.amount.to_string()});
+        let target = read_target(input);
+        if target.is_empty() || target != booking.target {
+            described["customer_id"] = json!(booking.customer_id);
+        }
+        if !target.is_empty() {
+            let applied = if target == booking.target { booking.applied } else { Decimal::ZERO };
+            described["applied"] = json!(booking.amount.with_amount(applied).to_string());
+        }
+        if let Some(document) = self.by_number.get(number) {
+            described["tax"] = json!(document.write(document.sum_tax()));
+        }
+        if number.starts_with("INV") {
+            described["invoice"] = self.read_invoice(number)?;
+        }
+        Ok(described)
     }
 
-    /// Adds an entry, and returns its number.
-    fn post(&mut self, series: &str, input: &Value, amount: &MoneyAmount, mut entry: Json) -> String {
-        let (number, reference) =
-            (format!("{series}-{:06}", self.entries.len() + 1), read_text(input, "reference"));
+    /// Returns the booking of the input's kind and reference, and its target.
+    pub(super) fn find_bookings(&self, input: &Value) -> ErpAnswer {
+        let series = match read_text(input, "kind").as_str() {
+            "invoice" => "INV",
+            "credit_note" => "CN",
+            _ => "PAY",
+        };
+        let bookings = match self.by_reference.get(&read_text(input, "reference")) {
+            Some(booking) if booking.number.starts_with(series) => vec![self.describe(booking, input)?],
+            _ => Vec::new(),
+        };
+        let number = read_target(input);
+        if number.is_empty() {
+            return Ok(json!({"bookings": bookings}));
+        }
+        let target = self.get(&number)?;
+        let target =
+            json!({"number": number, "open": target.write(target.open), "customer_id": target.customer_id});
+        Ok(json!({"bookings": bookings, "target": target}))
+    }
+
+    /// Returns what is posted under the input's reference. It must be of this series.
+    fn find_known(&mut self, series: &str, input: &Value, amount: &MoneyAmount) -> Option<ErpAnswer> {
+        let booking = self.by_reference.get(&read_text(input, "reference"))?;
+        let (number, known) = (&booking.number, &booking.amount);
+        if !number.starts_with(series) {
+            return Some(Err(format!("{number} has this reference already")));
+        }
+        self.violation =
+            (known != amount).then(|| format!("{number} has {known}, and was sent again with {amount}"));
+        Some(self.describe(booking, input))
+    }
+
+    fn choose_number(&self, series: &str) -> String {
+        format!("{series}-{:06}", self.entries.len() + 1)
+    }
+
+    /// Adds an entry, and returns its booking.
+    fn post(
+        &mut self,
+        number: String,
+        input: &Value,
+        amount: MoneyAmount,
+        applied: Decimal,
+        mut entry: Json,
+    ) -> ErpAnswer {
+        let reference = read_text(input, "reference");
         entry["id"] = json!(number);
         entry["number"] = json!(number);
         entry["day"] = json!(read_text(input, "date"));
         entry["references"] = json!([reference]);
         self.entries.push(entry);
-        self.by_reference.insert(reference, (number.clone(), amount.clone()));
-        number
+        let booking = Booking {
+            number,
+            customer_id: read_text(input, "customer_id"),
+            amount,
+            target: read_target(input),
+            applied,
+        };
+        let described = self.describe(&booking, input);
+        self.by_reference.insert(reference, booking);
+        described
     }
 
     /// Takes `amount` off what is open of a document. `credited` is the total of the credit note that does so, or zero.
     fn settle(
         &mut self,
         number: &str,
-        amount: Decimal,
+        amount: &MoneyAmount,
         credited: Decimal,
         at: Timestamp,
     ) -> Result<(), String> {
-        let document = self.by_number.get_mut(number).filter(|document| document.open >= amount);
-        let document = document.ok_or_else(|| format!("{number} does not have {amount} open"))?;
-        document.open -= amount;
+        let document =
+            self.by_number.get_mut(number).ok_or_else(|| format!("there is no document {number}"))?;
+        if document.total.with_amount(amount.amount) != *amount || document.open < amount.amount {
+            return Err(format!("only {} of {number} are open, not {amount}", document.write(document.open)));
+        }
+        document.open -= amount.amount;
         document.credited += credited;
         let is_paid = document.open.is_zero() && document.credited.is_zero();
         self.changes.extend(number.starts_with("INV").then(|| (at, number.to_owned(), is_paid)));
@@ -120,8 +202,8 @@ impl PostedDocuments {
 
     pub(super) fn issue_invoice(&mut self, input: &Value, at: Timestamp) -> ErpAnswer {
         let total = read_money(input, "order.total")?;
-        if let Some(number) = self.find_known(input, &total) {
-            return self.read_invoice(&number);
+        if let Some(known) = self.find_known("INV", input, &total) {
+            return known;
         }
         let invoice = PostedDocument {
             reference: read_text(input, "reference"),
@@ -132,34 +214,21 @@ impl PostedDocuments {
             parts: add_up_by_rate(list(input, "order.lines"))?,
             open: total.amount,
             credited: Decimal::ZERO,
-            total,
+            total: total.clone(),
         };
         let entry = json!({"kind": "invoice", "customer": {"name": invoice.customer}, "lines": invoice.list_lines(Decimal::ONE)?});
-        let number = self.post("INV", input, &invoice.total, entry);
+        let number = self.choose_number("INV");
         self.by_number.insert(number.clone(), invoice);
         self.changes.push((at, number.clone(), false));
-        self.read_invoice(&number)
+        self.post(number, input, total, Decimal::ZERO, entry)
     }
 
     pub(super) fn credit_invoice(&mut self, input: &Value, at: Timestamp) -> ErpAnswer {
         let total = read_money(input, "total")?;
-        let number = match self.find_known(input, &total) {
-            Some(number) => number,
-            None => self.post_credit_note(input, total, at)?,
-        };
-        let note = self.get(&number)?;
-        Ok(
-            json!({"id": number, "number": number, "total": note.total.to_string(), "tax": note.write(note.sum_tax())}),
-        )
-    }
-
-    fn post_credit_note(
-        &mut self,
-        input: &Value,
-        total: MoneyAmount,
-        at: Timestamp,
-    ) -> Result<String, String> {
-        let (corrects, applied) = (read_text(input, "invoice_id"), read_money(input, "apply")?.amount);
+        if let Some(known) = self.find_known("CN", input, &total) {
+            return known;
+        }
+        let (corrects, applied) = (read_target(input), read_money(input, "apply")?);
         let invoice = self.get(&corrects)?;
         if invoice.credited + total.amount > invoice.total.amount {
             return Err(format!("{corrects} has less than {total} left to credit"));
@@ -171,32 +240,34 @@ impl PostedDocuments {
             day: read_text(input, "date"),
             country: invoice.country.clone(),
             parts: add_up_by_rate(list(input, "parts"))?,
-            open: total.amount - applied,
+            open: total.amount - applied.amount,
             credited: Decimal::ZERO,
-            total,
+            total: total.clone(),
         };
         let lines = note.list_lines(Decimal::NEGATIVE_ONE)?;
-        self.settle(&corrects, applied, note.total.amount, at)?;
+        self.settle(&corrects, &applied, note.total.amount, at)?;
         let entry = json!({"kind": "credit_note", "corrects": corrects, "customer": {"name": note.customer}, "lines": lines});
-        let number = self.post("CN", input, &note.total, entry);
+        let number = self.choose_number("CN");
         self.by_number.insert(number.clone(), note);
-        Ok(number)
+        self.post(number, input, total, applied.amount, entry)
     }
 
-    /// Books money for the document that the input names under `member`: in for an invoice, and out for a credit note.
-    pub(super) fn book_money(&mut self, input: &Value, member: &str, at: Timestamp) -> ErpAnswer {
-        let (amount, settles) = (read_money(input, "amount")?, read_text(input, member));
-        if let Some(number) = self.find_known(input, &amount) {
-            return Ok(json!({"id": number}));
+    /// Books money: in for an invoice or on account, and out for a credit note.
+    pub(super) fn book_money(&mut self, input: &Value, at: Timestamp) -> ErpAnswer {
+        let amount = read_money(input, "total").or_else(|_| read_money(input, "amount"))?;
+        if let Some(known) = self.find_known("PAY", input, &amount) {
+            return known;
         }
+        let settles = read_target(input);
         if !settles.is_empty() {
-            self.settle(&settles, amount.amount, Decimal::ZERO, at)?;
+            self.settle(&settles, &amount, Decimal::ZERO, at)?;
         }
         let received = if settles.starts_with("CN") { -amount.amount } else { amount.amount };
         let write = |value| amount.with_amount(value).to_string();
         let account = read_text(input, "account").replace("gift_card", "gift_cards");
         let lines = json!([{"account": account, "amount": write(received)}, {"account": "receivable", "amount": write(-received), "settles": settles}]);
-        Ok(json!({"id": self.post("PAY", input, &amount, json!({"kind": "other", "lines": lines}))}))
+        let (number, applied) = (self.choose_number("PAY"), amount.amount);
+        self.post(number, input, amount, applied, json!({"kind": "other", "lines": lines}))
     }
 
     pub(super) fn read_invoice(&self, number: &str) -> ErpAnswer {
@@ -228,7 +299,8 @@ impl PostedDocuments {
 
     /// Returns the invoices of a sale.
     pub(super) fn find(&self, sale: &str) -> Vec<Json> {
-        let to_found = |(number, _): &(String, MoneyAmount)| {
+        let to_found = |booking: &Booking| {
+            let number = &booking.number;
             let one = self.by_number.get(number)?;
             Some(json!({
                 "kind": "invoice", "id": number, "number": number, "reference": one.reference, "customer_id": one.customer_id, "date": one.day,
@@ -262,9 +334,8 @@ impl PostedDocuments {
                 ]),
             )
         };
-        let to_amount = |(reference, (_, amount)): (&String, &(String, MoneyAmount))| {
-            (reference.clone(), amount.amount.into())
-        };
+        let to_amount =
+            |(reference, booking): (&String, &Booking)| (reference.clone(), booking.amount.amount.into());
         RecordSet::from([
             ("document", self.by_number.iter().map(to_document).collect()),
             ("reference", self.by_reference.iter().map(to_amount).collect()),

@@ -8,7 +8,7 @@ checks:
 operations:
   read_customer: {method: POST, path: /v1/read_customer, body: {id: input.id}, idempotency: read, result: body.result}
   list_customers: {method: POST, path: /v1/list_customers, body: {since?: cursor_since(input)}, idempotency: read, result: body.result}
-  save_customer:
+  store_customer:
     method: POST
     path: /v1/save_customer
     body:
@@ -22,7 +22,7 @@ subscribes:
   customer:
     read: read_customer
     list: list_customers
-    operation: save_customer
+    operation: store_customer
     with:
       key: entity.key
       name: customer.name
