@@ -1,10 +1,20 @@
 package: odoo16
-version: 2
+version: 3
 kind: system
 about: Sales orders, invoices, payments, customers and items in Odoo 16 to 18.
 based_on: odoo
 
 changes:
+  - version: 3
+    fixes: money
+    note: >-
+      A contact with another tax id than the buyer's is no longer taken for its name or email address. Before, two firms of one name could
+      share a contact.
+  - version: 3
+    note: >-
+      The bookkeeper of `order-to-cash` chooses customers and compares bookings, so refusals have new words. A payment above what is open of
+      its invoice is refused; before, the rest stayed on the customer's account. A cancelled sales order no longer stops another one with
+      the same source.
   - version: 2
     fixes: money
     note: >-

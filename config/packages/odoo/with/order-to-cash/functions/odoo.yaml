@@ -69,14 +69,6 @@ functions:
     examples:
       - {order: {number: "1001", purchase_order: PO-7}, is: 1001 / PO-7}
 
-  odoo_vat:
-    takes: {tax_id?: any}
-    returns?: text
-    is: "or_null(regex.replace(default(or_null(tax_id), '').upper(), '[ .-]', ''))"
-    examples:
-      - {tax_id: de 123.456-789, is: DE123456789}
-      - {tax_id: false, is: null}
-
   # The terms of a domain of which one must hold.
   odoo_any:
     takes: {terms: list}
@@ -92,35 +84,17 @@ functions:
     is: >-
       text.replace('\\', '\\\\').replace('%', '\\%').replace('_', '\\_')
 
-  # How well a contact fits; below 4 it does not. Reference, tax id and email (a company's name instead) count in this order.
-  # Then an active one wins, then one that belongs to no other.
-  odoo_score:
-    takes: {row: map, reference: text, customer: party}
-    returns: number
-    let:
-      vat: "odoo_vat(default(customer.tax_id, null))"
-      is_namesake: >-
-        row.id == row.commercial_partner_id[0] && default(or_null(row.name), '').lower() == customer.name.trim().lower()
-        && (has(customer.id) || default(or_null(default(row.zip, null)), '') == default(customer.address.postal_code, ''))
-      is_firm: "default(customer.company, false)"
-      # One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
-      is_other: "default(or_null(row.ref), '').matches('^[0-9a-f]{16}$') && default(or_null(row.name), '').lower() != customer.name.trim().lower()"
-      has_email: "!is_other && or_null(row.email_normalized) != null && row.email_normalized.lower() == default(customer.email, '').trim().lower()"
-    is: >-
-      (row.ref == reference ? 32 : 0) + (vat != null && odoo_vat(row.vat) == vat ? 16 : 0) + (is_firm && is_namesake ? 8 : 0)
-      + (has_email && !(is_firm && has(customer.id)) ? 4 : 0) + (row.active ? 2 : 0) + (odoo_id(row.parent_id) == null ? 1 : 0)
-
   # A domain for the contacts that may be a customer.
   odoo_buyer_domain:
     takes: {reference: text, customer: party}
     returns: list
     let:
-      vat: "odoo_vat(default(customer.tax_id, null))"
+      vat: "regex.replace(default(customer.tax_id, '').upper(), '[ .-]', '')"
       email: "default(customer.email, '').trim()"
       by_name: >-
         (default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]] : [])
         + (email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : [])
-    is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != null ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
+    is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
 
   odoo_address_domain:
     takes: {address: address, name: text}
@@ -221,39 +195,9 @@ functions:
       ['move_id', 'account_id', 'partner_id', 'currency_id', 'display_type', 'tax_ids', 'tax_line_id', 'group_tax_id', 'amount_currency',
       'price_unit', 'quantity', 'discount', 'discount_date', 'discount_amount_currency']
 
-  odoo_order_fields:
-    returns: [text]
-    is: "['name', 'state', 'amount_untaxed', 'currency_id', 'partner_id']"
-
   odoo_sold_fields:
     returns: [text]
     is: "['product_id', 'product_uom_qty', 'price_unit', odoo_names().sale_taxes]"
-
-  odoo_payment_fields:
-    returns: [text]
-    is: "['state', 'amount', 'currency_id', 'payment_type', 'partner_id']"
-
-  # The journal item of a new invoice on its customer's account, as `read_receivables` would find it, without names.
-  odoo_new_debt:
-    takes: {row: map}
-    returns: map
-    is:
-      id: row.id
-      move_id: "[row.move_id[0]]"
-      account_id: "[row.account_id[0]]"
-      partner_id: "[row.partner_id[0]]"
-      currency_id: row.currency_id
-      balance: null
-      amount_currency: row.amount_currency
-      amount_residual_currency: row.amount_currency
-      matched_debit_ids: "[]"
-      matched_credit_ids: "[]"
-
-  # The answer of a search for one document, if the order's own search has found none.
-  odoo_none_if_new:
-    takes: {input: map}
-    returns?: map
-    is: "default(input.hint.is_new, false) ? {'row': null} : null"
 
   # The journal items of an invoice or a credit note, with the signs that the document shows.
   odoo_items:
@@ -501,20 +445,6 @@ functions:
       tracking: "or_null(default(transfer.carrier_tracking_ref, null))"
       goods: "moves.map(move, skus[string(move.product_id[0])] != null, {'sku': skus[string(move.product_id[0])], 'quantity': move[odoo_names().moved]})"
 
-  odoo_receivable:
-    takes: {row: map}
-    returns: map
-    is:
-      id: row.id
-      move: "row.move_id[0]"
-      account: "row.account_id[0]"
-      partner: "row.partner_id[0]"
-      currency_id: "row.currency_id[0]"
-      balance: row.balance
-      matches: "row.matched_debit_ids + row.matched_credit_ids"
-      amount: "odoo_money(row.amount_currency, row.currency_id[1])"
-      open: "odoo_money(row.amount_residual_currency, row.currency_id[1])"
-
   odoo_rate_values:
     takes: {rate: map, tax_ids: any, accounts: any}
     returns: map
@@ -539,11 +469,6 @@ functions:
       product_id: "row.product_id[0]"
       tax_ids: "row[odoo_names().sale_taxes]"
       sale_line: row.id
-
-  odoo_open_invoices:
-    takes: {currency: text}
-    returns: list
-    is: "[['move_type', '=', 'out_invoice'], ['state', '=', 'posted'], ['currency_id.name', '=', currency], ['amount_residual', '>', 0]]"
 
   # The automatic fiscal positions that fit a place, apart from their postal codes.
   odoo_position_domain:

@@ -8,15 +8,10 @@ operations:
   read_deliveries:
     steps:
       order: {call: read_order_lines, with: {id: input.id}}
-      moves:
-        call: search
-        with:
-          model: "'stock.move'"
-          domain: "[['picking_id.sale_id', '=', int(input.id)], ['state', '!=', 'cancel']]"
-          fields: "['picking_id', 'picking_code', 'state', 'product_id', 'origin_returned_move_id', odoo_names().moved]"
-        result: {out: "result.rows.filter(row, row.origin_returned_move_id == false)", all: result.rows}
-      sent: {result: "steps.moves.out.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
-      back: {result: "steps.moves.all.filter(move, move.state == 'done' && move.picking_code == 'incoming' && move.origin_returned_move_id != false)"}
+      found: {call: read_moves, with: {id: input.id}}
+      out: {result: "steps.found.moves.filter(move, move.origin_returned_move_id == false)"}
+      sent: {result: "steps.out.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"}
+      back: {result: "steps.found.moves.filter(move, move.state == 'done' && move.picking_code == 'incoming' && move.origin_returned_move_id != false)"}
       known:
         when: "size(steps.sent) > 0"
         call: ask
@@ -33,7 +28,7 @@ operations:
       skus: {call: read_skus, with: {ids: "(steps.sent + steps.order.goods).map(one, one.product_id[0])"}}
     result:
       id: input.id
-      complete: "steps.moves.out.all(move, move.state == 'done')"
+      complete: "steps.out.all(move, move.state == 'done')"
       skus: "steps.skus.transformList(id, sku, sku != null, sku)"
       shipments: >-
         default(steps.transfers.rows, []).map(row, odoo_shipment(row, steps.sent.filter(move, move.picking_id[0] == row.id), steps.skus))

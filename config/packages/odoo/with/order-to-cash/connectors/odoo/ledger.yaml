@@ -1,349 +1,341 @@
-# Posting and reconciling, which invoices, credit notes, payments and refunds share.
+# Odoo's Invoicing or Accounting app as a ledger. Everything is saved as a draft first.
+#
+# Syncline's reference is a contact's Reference, the Source Document of an invoice or credit note, and a payment's Payment Reference.
+# tables/odoo_taxes.csv says which sales tax a country and rate are booked with: `code` is its English name, and empty for none. The rate `*` takes any
+# amount of tax, as a tax engine gives it. `account` is the code of a revenue account; if it is empty, the product's is used.
+# Due dates follow the customer's payment terms.
+#
+# A hint says that Odoo had nothing of the order (`is_new`), and has its `customer`, its new `sale`, or the `debts` of its new invoice.
 
 extends: odoo
+fills: {role: ledger, without: [find_customer]}
 
 operations:
-  # Returns the invoice or credit note that has this reference as its source document. A draft that somebody has cancelled does not count.
-  find_document:
+  find_candidates:
     steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
       found:
+        when: "!has(input.known_id)"
         call: search
         with:
-          model: "'account.move'"
-          domain: >-
-            [['move_type', '=', input.type], ['invoice_origin', '=', input.reference], '|', ['state', '!=', 'cancel'], ['posted_before', '=', true]]
-          fields: "['name', 'state', 'posted_before', 'amount_total', 'amount_tax', 'currency_id', 'reversed_entry_id', 'partner_id']"
-        expect:
-          - that: size(result.rows) <= 1
-            else: "'Odoo has several documents with the source ' + input.reference + ': delete the drafts that are too many'"
-          - that: "result.rows.all(row, row.state != 'draft' || !row.posted_before)"
-            else: "result.rows[0].name + ' was reset to draft in Odoo: post or cancel it there'"
-    result: {row: "size(steps.found.rows) > 0 ? steps.found.rows[0] : null"}
+          model: "'res.partner'"
+          domain: "odoo_buyer_domain(input.reference, input.customer)"
+          fields: "['ref', 'vat', 'name', 'zip', 'email_normalized', 'active', 'commercial_partner_id', 'property_account_position_id']"
+    result:
+      customers: "has(input.known_id) ? [{'id': input.known_id, 'name': input.customer.name}] : steps.found.rows.map(row, odoo_candidate(row))"
 
-  # Odoo would move an entry of a locked period to a later day (`_get_accounting_date` in account_move.py). A payment has no tax.
-  confirm_period:
+  save_customer:
     steps:
-      fields:
-        result: >-
-          odoo_version() < 18 ? ['fiscalyear_lock_date', 'period_lock_date'] + (input.is_taxed ? ['tax_lock_date'] : [])
-          : ['user_fiscalyear_lock_date', 'user_hard_lock_date'] + (input.is_taxed ? ['user_tax_lock_date', 'user_sale_lock_date'] : [])
-      locks:
-        when: "is_past(input.date, now, company_zone())"
-        call: search
-        with: {model: "'res.company'", domain: "company_id() == 0 ? [] : [['id', '=', company_id()]]", fields: steps.fields}
-        result: "flatten(result.rows.map(row, steps.fields.map(name, row[name] != false && row[name] >= input.date, row[name])))"
-      open:
-        expect:
-          - that: "size(default(steps.locks, [])) == 0"
-            else: "'the books are locked in Odoo up to ' + steps.locks[0] + ', and its day is ' + input.date"
-    result: {}
+      address: {call: convert_address, with: {address: "default(input.customer.address, {})"}}
+      created:
+        call: create
+        with:
+          model: "'res.partner'"
+          values: >-
+            merge(steps.address, {'name': input.customer.name, 'ref': input.reference, 'email': default(input.customer.email, false),
+            'vat': default(input.customer.tax_id, false), 'customer_rank': 1,
+            'is_company': has(input.customer.tax_id) || default(input.customer.company, false)})
+    result: {id: steps.created.id}
 
-  # Posts the lines of `order` as a document of `type`, unless there is one.
-  post_document:
+  find_bookings:
+    steps:
+      company: {when: odoo_relies_on_user(), call: confirm_company}
+      documents:
+        when: "input.kind in ['invoice', 'credit_note']"
+        call: list_documents
+        known: "default(input.hint.is_new, false) ? {'bookings': []} : null"
+        with: input
+      invoice:
+        when: "has(input.parts)"
+        call: show_invoice
+        with: {id: input.target_id, expected: "input.total * 0"}
+        result:
+          number: result.number
+          open: result.open
+          customer_id: result.customer_id
+          standing: "result.cancelled ? 'cancelled' : 'posted'"
+          hint: {parts: result.parts}
+      money: {when: "input.kind in ['payment', 'on_account', 'refund']", call: list_payments, with: input}
+      payouts: {when: "input.kind == 'payout'", call: list_payouts, with: input}
+      target: {result: "coalesce(steps.invoice, steps.money.target, null)"}
+      named:
+        call: follow_contacts
+        with:
+          bookings: "coalesce(steps.documents, steps.money, steps.payouts).bookings"
+          customer_id: "has(input.apply) && steps.target != null ? steps.target.customer_id : default(input.customer_id, null)"
+    result: {bookings: steps.named.bookings, target?: steps.target}
+
+  save_sale:
     steps:
       hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
-      company: {when: odoo_relies_on_user(), call: confirm_company}
-      found: {call: find_document, with: {type: input.type, reference: input.reference}, known: odoo_none_if_new(input)}
-      ours:
-        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
-        call: confirm_customer
-        with: {kind: "input.type == 'out_invoice' ? 'invoice' : 'credit note'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
-      is_posted: {result: "default(steps.found.row.posted_before, false)"}
+      is_new: {result: "!has(input.booking)"}
       is_part: {result: "default(input.is_part, false)"}
-      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: true}}
+      period: {when: steps.is_new, call: confirm_period, with: {date: input.date, is_taxed: true}}
       resolved:
-        when: "!steps.is_posted"
         call: resolve_lines
         with:
           order: input.order
           sales_order_id?: "steps.is_part ? null : input.sales_order_id"
           part_of?: "steps.is_part ? input.sales_order_id : null"
           hint?: input.hint
-      terms: {when: "steps.found.row == null && has(input.order.terms)", call: find_terms, with: {name: input.order.terms}}
-      currency:
-        when: steps.found.row == null
-        call: find_currency
-        with: {code: input.order.total.currency}
-      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
-      position:
-        when: "steps.customer != null && !has(input.sales_order_id)"
-        call: confirm_position
-        with: {position: steps.customer.position, lines: steps.resolved.lines, order: input.order}
-      ship_to:
-        unless: steps.found.row != null
-        call: ensure_ship_to
-        with: {customer_id: steps.customer.id, order: input.order, hint?: input.hint}
+      currency: {when: steps.is_new, call: find_currency, with: {code: input.total.currency}}
+      heading: {when: steps.is_new, call: resolve_heading, with: "merge(input, steps.resolved)"}
       values:
-        when: "steps.found.row == null"
+        when: steps.is_new
         result:
-          move_type: input.type
+          move_type: odoo_move_type(input.kind)
           invoice_origin: input.reference
           ref: odoo_order_text(input.order)
-          partner_id: int(steps.customer.id)
-          partner_shipping_id: steps.ship_to.id
+          partner_id: int(steps.heading.customer.id)
+          partner_shipping_id: steps.heading.ship_to
           currency_id: steps.currency.id
           invoice_date: input.date
-          invoice_payment_term_id?: steps.terms.id
+          invoice_payment_term_id?: steps.heading.terms
           invoice_line_ids: "steps.resolved.lines.map(line, [0, 0, odoo_invoice_line(line)])"
-      created:
-        unless: steps.found.row != null
-        call: save
+      saved:
+        call: save_draft
         with:
-          model: "'account.move'"
-          values: "merge(steps.values, invoice_values(input.order))"
-          fields: "['state']"
-          lines: "'line_ids'"
-          line_fields: odoo_ledger_fields()
-      lines: {when: "default(steps.created.lines, null) != null", result: "steps.created.lines.filter(row, row.display_type in ['product', 'tax', 'rounding', 'payment_term'])"}
-      posted:
-        unless: steps.is_posted
-        call: post_draft
-        with:
-          type: input.type
-          reference: input.reference
-          net: "input.order.total - default(input.order.tax, 0)"
-          taxes: "has(input.order.tax) ? odoo_wanted(steps.resolved.lines) : []"
-          lines?: steps.lines
-    result:
-      id: "steps.is_posted ? steps.found.row.id : steps.posted.id"
-      is_new: steps.created != null
-      lines: "steps.created == null || steps.posted.is_adjusted ? null : steps.lines"
+          wanted: input
+          values?: "steps.is_new ? merge(steps.values, invoice_values(input.order)) : null"
+          taxes: "has(input.tax) ? odoo_wanted(steps.resolved.lines) : []"
+    result: steps.saved
 
-  # Reads by reference, so that a second draft shows: a call that timed out may have been committed late.
-  read_draft:
+  save_credit:
     steps:
-      found:
-        call: search
-        known: "default(input.lines, null) == null ? null : {'rows': input.lines.filter(row, row.display_type != 'payment_term')}"
-        with:
-          model: "'account.move.line'"
-          domain: >-
-            [['parent_state', '=', 'draft'], ['move_id.move_type', '=', input.type], ['move_id.invoice_origin', '=', input.reference],
-             ['display_type', 'in', ['product', 'tax', 'rounding']]]
-          fields: odoo_ledger_fields()
+      is_new: {result: "!has(input.booking)"}
+      bookings:
+        each: input.parts
         expect:
-          - that: "size(distinct(result.rows.map(row, row.move_id[0]))) == 1"
-            else: "'Odoo has no draft with the source ' + input.reference + ', or several'"
-          - that: "result.rows[0].currency_id[1] == input.net.currency"
-            else: "'the draft ' + input.reference + ' is in ' + result.rows[0].currency_id[1] + ', not in ' + input.net.currency"
-      items: {result: "odoo_items(steps.found.rows, input.type, input.net.currency)"}
-      net: {result: "sum(steps.items.filter(item, item.tax == null).map(item, item.amount))"}
-      same:
-        expect:
-          - that: steps.net == input.net
-            else: >-
-              'the draft ' + input.reference + ' has ' + steps.net + ' without tax, not ' + input.net + '. A tax may be included in prices, or '
-              + 'Odoo has too few decimals for a quantity or its price (Settings, Technical, Decimal Accuracy). Correct or delete the draft'
-    result:
-      id: "steps.found.rows[0].move_id[0]"
-      tax: "money(0, input.net.currency) + sum(steps.items.filter(item, item.tax != null).map(item, item.amount))"
-      rows: steps.found.rows
-      differences: "odoo_differences(steps.items, input.taxes, input.net.currency)"
-
-  # Posts a draft if it has `net`, after setting its tax to `taxes`, as a clerk does who edits the tax below the lines.
-  # With no `taxes`, Odoo's own stay.
-  post_draft:
-    steps:
-      draft:
-        call: read_draft
-        with: input
-        expect:
-          - that: >-
-              result.differences.all(one, size(one.items) > 0 && (one.slack == null || abs(to_minor(one.tax - one.booked)) <= one.slack))
-            else: >-
-              'on the draft ' + input.reference + ', Odoo computes a tax of '
-              + result.differences.map(one, '' + one.booked + ' instead of ' + one.tax).join(', and ')
-              + ', which cannot be corrected as rounding. Correct or delete the draft'
-      adjusted:
-        when: size(steps.draft.differences) > 0
-        call: write
-        with:
-          model: "'account.move'"
-          ids: "[steps.draft.id]"
-          values:
-            line_ids: >-
-              steps.draft.differences.map(one, [1, one.items[0].id,
-              {'amount_currency': (one.items[0].amount + one.tax - one.booked).amount * (input.type == 'out_invoice' ? -1 : 1)}])
-              + (odoo_version() < 19 ? [] : flatten(steps.draft.differences.map(one, odoo_pin_tax(one, steps.draft.rows))))
-      again:
-        when: steps.adjusted != null
-        call: read_draft
-        with: "merge(input, {'lines': null})"
-      final: {result: "default(steps.again, steps.draft)"}
-      exact:
-        when: size(input.taxes) > 0
-        expect:
-          - that: "size(steps.final.differences) == 0 && steps.final.tax == sum(input.taxes.map(one, one.tax))"
-            else: "'the draft ' + input.reference + ' has ' + steps.final.tax + ' of tax, not ' + sum(input.taxes.map(one, one.tax))"
-      posted:
-        unless: steps.final == null                   # reading it has failed if it is no draft
-        call: run
-        with: {model: "'account.move'", method: "'action_post'", ids: "[steps.final.id]"}
-    result: {id: steps.final.id, is_adjusted: steps.adjusted != null}
-
-  # Returns the posted journal items on the customer's account that fit a domain. `open` is negative where the customer is owed money.
-  read_receivables:
-    steps:
-      found:
-        call: search
-        known: "has(input.rows) ? {'rows': input.rows} : null"
-        with:
-          model: "'account.move.line'"
-          domain: "input.domain + [['account_id.account_type', '=', 'asset_receivable'], ['parent_state', '=', 'posted']]"
-          fields: >-
-            ['move_id', 'account_id', 'partner_id', 'currency_id', 'balance', 'amount_currency', 'amount_residual_currency',
-             'matched_debit_ids', 'matched_credit_ids']
-          order: "'date_maturity, id'"
-    result:
-      items: "steps.found.rows.map(row, odoo_receivable(row))"
-
-  # Posts a payment, which goes out if `amount` is negative, and reconciles it with what is open of `document_id`.
-  # The rest stays on the customer's account.
-  book_money:
-    steps:
-      company: {when: odoo_relies_on_user(), call: confirm_company}
-      type: {result: "input.amount < 0 ? 'outbound' : 'inbound'"}
-      found:
-        call: find_payment
-        known: "default(input.hint.debts, null) == null ? null : {'row': null}"
-        with: {reference: input.reference, amount: input.amount}
-      document:
-        when: has(input.document_id)
-        call: read_receivables
-        with: {domain: "[['move_id', '=', int(input.document_id)]]", rows?: input.hint.debts}
-        expect:
-          - that: "size(result.items) > 0 || default(steps.found.row.state, 'draft') != 'draft'"
-            else: "'the document that ' + input.reference + ' pays is not posted in Odoo'"
-          - that: "result.items.all(one, one.amount.currency == input.amount.currency)"
-            else: "'the document that ' + input.reference + ' pays is in ' + result.items[0].amount.currency + ', not in ' + input.amount.currency"
-      ours:
-        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(default(steps.document.items[0].partner, input.customer_id))"
-        call: confirm_customer
-        with: {kind: "'payment'", reference: input.reference, row: steps.found.row, customer_id: "default(steps.document.items[0].partner, input.customer_id)"}
-      period: {when: "steps.found.row == null", call: confirm_period, with: {date: input.date, is_taxed: false}}
-      currency:
-        when: "steps.found.row == null && steps.document == null"
-        call: find_currency
-        with: {code: input.amount.currency}
-      method:
-        when: steps.found.row == null
-        call: find_method
-        with: {account: input.account, provider?: input.provider, type: steps.type}
-      debt: {result: "default(steps.document.items[0], {})"}
+          - that: "has(item.booking) || input.target.hint.parts.exists(own, default(own.tax_rate, -1) == default(item.tax_rate, -1))"
+            else: "input.target.number + ' does not have all the tax rates of the credit note'"
+        result: "has(item.booking) ? item.booking : input.target.hint.parts.filter(own, default(own.tax_rate, -1) == default(item.tax_rate, -1))[0].booking"
+      period: {when: steps.is_new, call: confirm_period, with: {date: input.date, is_taxed: true}}
+      skus: {result: "default(input.goods, []).map(one, one.sku) + input.parts.map(part, has(part.shipping), odoo_setting('shipping_product'))"}
+      sold: {when: "steps.is_new && size(steps.skus) > 0", call: read_sold, with: {id: input.target_id, skus: steps.skus}}
+      lines:
+        result: >-
+          flatten(input.parts.transformList(i, part, part.net != 0 || part.tax != 0,
+          odoo_part_lines(part, steps.bookings[i], default(input.goods, []), default(steps.sold.rows, []))))
+      currency: {when: steps.is_new, call: find_currency, with: {code: input.total.currency}}
+      code: {result: "has(input.purpose) ? default(lookup('odoo', input.purpose + '_account', 'value'), '') : ''"}
+      account:
+        when: "steps.is_new && steps.code != ''"
+        call: find_accounts
+        with: {codes: "[steps.code]"}
+        result: "result[steps.code][0].id"
       values:
-        when: steps.found.row == null
+        when: steps.is_new
+        result:
+          move_type: "'out_refund'"
+          invoice_origin: input.reference
+          ref: "input.target.number + ', ' + input.reason"
+          partner_id: int(input.target.customer_id)
+          currency_id: steps.currency.id
+          invoice_date: input.date
+          invoice_payment_term_id: false
+          invoice_line_ids: >-
+            steps.lines.map(line, [0, 0, merge({'name': input.reason, 'account_id': default(steps.account, line.account_id), 'quantity': line.quantity,
+            'price_unit': line.price, 'tax_ids': [[6, 0, line.tax_ids]]}, default(line.values, {}))])
+      saved: {call: save_draft, with: {wanted: input, values?: steps.values, taxes: odoo_wanted(steps.lines)}}
+    result: steps.saved
+
+  save_money:
+    steps:
+      type: {result: "input.kind == 'refund' || input.total < 0 ? 'outbound' : 'inbound'"}
+      period: {call: confirm_period, with: {date: input.date, is_taxed: false}}
+      currency: {when: "!has(input.target)", call: find_currency, with: {code: input.total.currency}}
+      method: {call: find_method, with: {account: input.account, provider?: input.provider, type: steps.type}}
+      values:
         result:
           payment_type: steps.type
           partner_type: "'customer'"
-          partner_id: "default(steps.debt.partner, int(input.customer_id))"
-          destination_account_id?: steps.debt.account
-          currency_id: "coalesce(steps.debt.currency_id, steps.currency.id)"
-          amount: abs(input.amount.amount)
+          partner_id: "int(default(input.target.customer_id, input.customer_id))"
+          destination_account_id?: input.target.hint.account
+          currency_id: "coalesce(input.target.hint.currency_id, steps.currency.id)"
+          amount: abs(input.total.amount)
           date: input.date
           journal_id: steps.method.journal
           payment_method_line_id: steps.method.id
           payment_reference: input.reference
       created:
-        unless: steps.found.row != null
         call: save
         with:
           model: "'account.payment'"
           fields: odoo_payment_fields()
           values: "merge(steps.values, {odoo_names().memo: default(or_null(default(input.text, null)), input.reference)})"
-      draft:
-        when: steps.created != null
-        call: find_payment
-        with: {reference: input.reference, amount: input.amount, row?: steps.created.row}
-      payment: {result: "default(steps.draft, steps.found).row"}
+      found: {call: list_payments, with: {kind: input.kind, reference: input.reference, row?: steps.created.row}}
+      only: {call: compare_booking, with: {wanted: {kind: input.kind, reference: input.reference}, bookings: steps.found.bookings}}
+    result: steps.only.booking
+
+  # A payout is a journal entry in the clearing journal. Each amount has its own pair of items, so that it balances in the company's currency too.
+  save_entry:
+    steps:
+      is_new: {result: "!has(input.booking)"}
+      clearing: {call: find_method, with: {account: "'clearing'", provider?: input.provider, type: "'inbound'"}}
+      bank: {call: find_method, with: {account: "'bank'", type: "input.total < 0 ? 'outbound' : 'inbound'"}}
+      fees: {when: "input.fees != 0", call: find_accounts, with: {codes: "[odoo_setting('fees_account')]"}}
+      currency: {call: find_currency, with: {code: input.total.currency}}
+      items:
+        result: >-
+          [['Payout', steps.bank.account, input.total], ['Payout', steps.clearing.account, -input.total]] + (input.fees == 0 ? []
+          : [['Fees', steps.fees[odoo_setting('fees_account')][0].id, input.fees], ['Fees', steps.clearing.account, -input.fees]])
+      created:
+        when: steps.is_new
+        call: create
+        with:
+          model: "'account.move'"
+          values:
+            move_type: "'entry'"
+            ref: input.reference
+            date: input.date
+            journal_id: steps.clearing.journal
+            currency_id: steps.currency.id
+            line_ids: >-
+              steps.items.map(one, [0, 0, merge({'name': one[0], 'account_id': one[1], 'currency_id': steps.currency.id, 'amount_currency': one[2].amount,
+              'tax_ids': [[6, 0, []]]}, steps.currency.own ? {'balance': one[2].amount} : {})])
+      found: {call: list_payouts, with: input}
+      only: {call: compare_booking, with: {wanted: {kind: input.kind, reference: input.reference}, bookings: steps.found.bookings}}
+    result: steps.only.booking
+
+  post_booking:
+    steps:
       posted:
-        unless: "steps.payment.state != 'draft'"
         call: run
-        with: {model: "'account.payment'", method: "'action_post'", ids: "[steps.payment.id]"}
-      booked:
+        with: {model: "has(input.account) ? 'account.payment' : 'account.move'", method: "'action_post'", ids: "[int(input.booking.id)]"}
+      invoice:
+        when: "input.kind == 'invoice'"
+        call: show_invoice
+        with: {id: input.booking.id, hint: "has(input.booking.hint) ? merge(input.booking.hint, {'is_new': default(input.hint.is_new, false)}) : null"}
+        result: {standing: "'posted'", number: result.number, total: result.total, tax: result.tax, invoice: result}
+      note:
+        when: "input.kind == 'credit_note'"
+        call: list_documents
+        with: {kind: input.kind, reference: input.reference}
+        result: "result.bookings.filter(one, one.id == input.booking.id)[0]"
+      payment:
+        when: has(input.account)
         call: read_receivables
-        with: {domain: "[['payment_id', '=', steps.payment.id]]"}
-        expect:
-          - that: "size(result.items) == 1 && result.items[0].amount == -input.amount"
-            else: "'the payment ' + input.reference + ' has not put ' + input.amount + ' on the account of the customer'"
-        result: "result.items[0]"
-      open: {result: "default(steps.document.items, []).filter(one, one.open.amount * input.amount.amount > 0).map(one, one.id)"}
-      reconciled:
-        unless: "size(steps.booked.matches) > 0 || size(steps.open) == 0"
-        call: run
-        with: {model: "'account.move.line'", method: "'reconcile'", ids: "steps.open + [steps.booked.id]"}
-    result: {id: steps.payment.id}
+        with: {payments: "[int(input.booking.id)]", moves: "has(input.target_id) ? [int(input.target_id)] : []"}
+        result: "odoo_posted_payment(input.booking, result.items, input)"
+    result: "merge(input.booking, coalesce(steps.invoice, steps.note, steps.payment, {'standing': 'posted'}))"
 
-  find_payment:
+  # Odoo's reconciling takes as much as it can, so a smaller amount is matched directly.
+  # Posting would set all it can of a credit note against the invoice that it names, so the note is linked only now.
+  apply_booking:
     steps:
+      id: {result: int(input.booking.id)}
+      target: {result: int(input.target_id)}
+      linked:
+        when: "default(input.booking.is_unfinished, false)"
+        call: write
+        with: {model: "'account.move'", ids: "[steps.id]", values: {reversed_entry_id: steps.target}}
       found:
-        call: search
-        known: "has(input.row) ? {'rows': [input.row]} : null"
-        with:
-          model: "'account.payment'"
-          domain: "[['partner_type', '=', 'customer'], ['payment_reference', '=', input.reference]]"
-          fields: odoo_payment_fields()
-        expect:
-          - that: size(result.rows) <= 1
-            else: "'Odoo has several payments with the reference ' + input.reference + ': delete the drafts that are too many'"
-          - that: "result.rows.all(row, !(row.state in ['cancel', 'canceled', 'rejected']))"
-            else: "'the payment ' + input.reference + ' was cancelled in Odoo'"
-          - that: >-
-              result.rows.all(row, row.currency_id[1] == input.amount.currency
-              && odoo_money(row.payment_type == 'inbound' ? row.amount : -row.amount, input.amount.currency) == input.amount)
-            else: "'the payment ' + input.reference + ' in Odoo is not one of ' + input.amount"
-    result: {row: "size(steps.found.rows) > 0 ? steps.found.rows[0] : null"}
-
-  # Sets `amount` of a credit note against an invoice. Odoo's reconciling takes as much as it can, so a smaller amount is matched directly.
-  apply_credit:
-    steps:
-      found: {call: read_receivables, with: {domain: "[['move_id', 'in', [input.note, input.invoice]]]"}}
-      credit: {result: "steps.found.items.filter(one, one.move == input.note)[0]"}
-      debts: {result: "steps.found.items.filter(one, one.move == input.invoice)"}
-      is_done: {result: "steps.debts.exists(debt, debt.matches.exists(id, id in steps.credit.matches))"}
-      most: {result: "math.least(-steps.credit.open.amount, sum(steps.debts.map(debt, debt.open.amount)))"}
-      larger: {result: "steps.debts.filter(debt, debt.open > input.amount)"}
-      possible:
-        when: "!steps.is_done"
-        expect:
-          - that: "steps.most == input.amount.amount || steps.most > input.amount.amount && size(steps.larger) > 0"
-            else: "'the credit note is posted, but ' + input.amount + ' of it cannot be set against the invoice: reconcile them in Odoo'"
+        when: input.rest > 0
+        call: read_receivables
+        known: "default(input.booking.hint.items, null) != null ? input.booking.hint : null"
+        with: {payments: "has(input.account) ? [steps.id] : []", moves: "has(input.account) ? [steps.target] : [steps.target, steps.id]"}
+        result: "result.items.filter(one, one.standing == 'posted' && one.open != 0)"
+      own: {result: "default(steps.found, []).filter(one, one.move != steps.target)"}
+      debts: {result: "default(steps.found, []).filter(one, one.move == steps.target)"}
+      most: {result: "math.least(abs(sum(steps.own.map(one, one.open.amount))), abs(sum(steps.debts.map(debt, debt.open.amount))))"}
+      larger: {result: "steps.debts.filter(debt, debt.open > input.rest)"}
       reconciled:
-        unless: "steps.is_done || steps.most != input.amount.amount"
+        unless: "steps.most == 0 || steps.most != input.rest.amount"
         call: run
-        with:
-          model: "'account.move.line'"
-          method: "'reconcile'"
-          ids: "steps.debts.filter(debt, debt.open > 0).map(debt, debt.id) + [steps.credit.id]"
+        with: {model: "'account.move.line'", method: "'reconcile'", ids: "(steps.debts + steps.own).map(one, one.id)"}
       matched:
-        unless: "steps.is_done || steps.most == input.amount.amount"
+        unless: "steps.most <= input.rest.amount || size(steps.larger) == 0"
         call: create
         with:
           model: "'account.partial.reconcile'"
           values:
             debit_move_id: "steps.larger[0].id"
-            credit_move_id: steps.credit.id
-            debit_amount_currency: input.amount.amount
-            credit_amount_currency: input.amount.amount
-            amount: "round(input.amount / steps.larger[0].amount * steps.larger[0].balance, 6)"
-    result: {}
+            credit_move_id: "steps.own[0].id"
+            debit_amount_currency: input.rest.amount
+            credit_amount_currency: input.rest.amount
+            amount: "round(input.rest / steps.larger[0].amount * steps.larger[0].balance, 6)"
+    result:
+      applied: "steps.reconciled == null && steps.matched == null ? input.apply - input.rest : input.apply"
+      hint?: "default(input.hint.is_new, false) ? {'is_new': true} : null"
 
-  find_payout:
+  # With a `hint`, the invoice has just been created.
+  show_invoice:
     steps:
       found:
         call: search
         with:
-          model: "'account.move.line'"
+          model: "'account.move'"
           domain: >-
-            [['move_id.ref', '=', input.reference], ['journal_id.code', 'in', odoo_money_journals('clearing').map(row, row.value)], ['payment_id', '=', false],
-             ['move_id.statement_line_id', '=', false]]
-          fields: "['move_id', 'parent_state', 'amount_currency', 'balance', 'currency_id']"
+            ['|', '&', ['id', '=', int(input.id)], ['move_type', '=', 'out_invoice'],
+             '&', '&', ['reversed_entry_id', '=', int(input.id)], ['move_type', '=', 'out_refund'], ['state', '=', 'posted']]
+          fields: >-
+            ['name', 'state', 'posted_before', 'partner_id', 'invoice_partner_display_name', 'invoice_date_due', 'currency_id',
+             'amount_total', 'amount_tax', 'amount_residual', 'invoice_payment_term_id']
         expect:
-          - that: "result.rows.all(row, row.parent_state != 'cancel')"
-            else: "'the entry ' + input.reference + ' was cancelled in Odoo'"
-          - that: >-
-              size(result.rows) == 0
-              || result.rows.all(row, row.currency_id[1] == input.amount.currency && (row.balance != 0 || abs(row.amount_currency) < 1))
-              && result.rows.map(row, odoo_money(row.amount_currency, input.amount.currency))
-              == [input.amount, -input.amount] + (input.fees == 0 ? [] : [input.fees, -input.fees])
-            else: "'the entry ' + input.reference + ' in Odoo is there twice, or does not have ' + input.amount + ' and fees of ' + input.fees"
-    result: {row: "size(steps.found.rows) > 0 ? {'id': steps.found.rows[0].move_id[0], 'state': steps.found.rows[0].parent_state} : null"}
+          - that: "result.rows.exists(row, row.id == int(input.id) && row.posted_before)"
+            else: "'Odoo has no posted invoice with the id ' + string(input.id)"
+      row: {result: "steps.found.rows.filter(row, row.id == int(input.id))[0]"}
+      currency: {result: "steps.row.currency_id[1]"}
+      # A payment does not change the lines. `edition` is not sent, and tells an invoice that was edited from its cached lines.
+      lines:
+        call: search
+        known: "default(input.hint.lines, null) == null ? null : {'rows': input.hint.lines}"
+        cache: 10m
+        with:
+          model: "'account.move.line'"
+          domain: "[['move_id', '=', int(input.id)], ['display_type', 'in', ['product', 'tax', 'rounding', 'payment_term']]]"
+          fields: odoo_ledger_fields()
+          edition: "[steps.row.amount_total, steps.row.amount_tax, steps.row.invoice_date_due]"
+        result: result.rows
+      parts:
+        result: "odoo_parts(odoo_items(steps.lines.filter(row, default(row.display_type, '') != 'payment_term'), 'out_invoice', steps.currency), steps.currency)"
+      early: {result: "steps.lines.filter(row, default(row.discount_date, false) != false && row.discount_amount_currency > 0)"}
+      # Only `included` lowers the tax with the payment (account_payment_term.py). Odoo 16 has that field elsewhere.
+      discount:
+        when: "size(steps.early) == 1 && odoo_version() >= 17"
+        call: search
+        cache: 10m
+        with:
+          model: "'account.payment.term'"
+          domain: "[['id', '=', odoo_id(steps.row.invoice_payment_term_id)], ['early_pay_discount_computation', '=', 'included']]"
+          fields: "['id']"
+        result: >-
+          size(result.rows) == 0 ? null
+          : {'until': steps.early[0].discount_date, 'amount': odoo_money(steps.row.amount_total - steps.early[0].discount_amount_currency, steps.currency)}
+      written_off:
+        when: "steps.row.state == 'posted' && steps.row.amount_residual < default(input.expected.amount, steps.row.amount_total) - 0.0001"
+        call: search
+        with:
+          model: "'account.partial.reconcile'"
+          domain: >-
+            [['debit_move_id.move_id', '=', int(input.id)], ['credit_move_id.journal_id.type', '=', 'general'],
+             ['credit_move_id.move_id.line_ids.account_id.account_type', '=like', 'expense%']]
+          fields: "['debit_amount_currency']"
+        result: "size(result.rows) == 0 ? null : odoo_money(sum(result.rows.map(row, row.debit_amount_currency)), steps.currency)"
+      taxes:
+        call: search
+        cache: 10m
+        with:
+          model: "'account.tax'"
+          domain: "[['id', 'in', flatten(steps.parts.map(part, part.booking.taxes))], ['active', 'in', [true, false]]]"
+          fields: "['name', 'amount', 'amount_type']"
+      whole:
+        expect:
+          - that: "sum(steps.parts.map(part, part.net + part.tax)) == odoo_money(steps.row.amount_total, steps.currency)"
+            else: "'the lines of ' + steps.row.name + ' do not add up to its total'"
+    result:
+      hint?: {is_new: input.hint.is_new, debts: "steps.lines.map(row, row.display_type == 'payment_term', odoo_new_debt(row))"}
+      discount?: steps.discount
+      written_off?: steps.written_off
+      id: steps.row.id
+      number: steps.row.name
+      customer_id: "steps.row.partner_id[0]"
+      customer: or_null(steps.row.invoice_partner_display_name)
+      due: or_null(steps.row.invoice_date_due)
+      total: "odoo_money(steps.row.amount_total, steps.currency)"
+      tax: "odoo_money(steps.row.amount_tax, steps.currency)"
+      open: "odoo_money(steps.row.state == 'cancel' ? 0 : steps.row.amount_residual, steps.currency)"
+      credited: >-
+        money(0, steps.currency) + sum(steps.found.rows.filter(row, row.id != steps.row.id).map(row, odoo_money(row.amount_total, row.currency_id[1])))
+      cancelled: "steps.row.state == 'cancel'"
+      parts: "steps.parts.map(part, merge(part, {'tax_rate': odoo_rate(part.booking.taxes, steps.taxes.rows)}))"

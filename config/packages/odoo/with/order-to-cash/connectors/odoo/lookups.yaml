@@ -148,6 +148,18 @@ operations:
               {'type': 'delivery', 'parent_id': int(input.customer_id), 'name': default(input.order.ship_to.name, input.order.customer.name)})
     result: {id: "coalesce(steps.created.id, steps.found.rows[0].id, int(input.customer_id))"}
 
+  # Returns the contact, the delivery address and the terms of a new document with these `lines`. A sales order has had its taxes checked.
+  resolve_heading:
+    steps:
+      terms: {when: has(input.order.terms), call: find_terms, with: {name: input.order.terms}}
+      customer: {call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
+      position:
+        when: "!has(input.sales_order_id)"
+        call: confirm_position
+        with: {position: steps.customer.position, lines: input.lines, order: input.order}
+      ship_to: {call: ensure_ship_to, with: {customer_id: steps.customer.id, order: input.order, hint?: input.hint}}
+    result: {customer: steps.customer, ship_to: steps.ship_to.id, terms?: steps.terms.id}
+
   # Returns the order's lines with Odoo's ids. With `sales_order_id`, products and taxes are those of the sales order.
   # `tax_ids` is null where Odoo chooses the taxes.
   resolve_lines:

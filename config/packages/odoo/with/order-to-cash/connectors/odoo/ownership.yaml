@@ -1,4 +1,4 @@
-# Makes sure that a document which is found by its reference or number belongs to this company, and to the right customer.
+# Tells to which company and which customer a document belongs that is found by its reference or number.
 
 extends: odoo
 
@@ -16,17 +16,19 @@ operations:
               + ': give the system ' + system_name() + ' one of these ids as its setting company_id in company.yaml'
     result: {}
 
-  # For a document that names another contact than `customer_id`. That is right after a merge, and for a person or address of the customer.
-  confirm_customer:
+  # Gives `customer_id` to the `bookings` that name another contact of that customer: the survivor of a merge, a person or an address.
+  follow_contacts:
     steps:
-      customer: {call: find_survivor, with: {id: string(input.customer_id)}}
-      ids: {result: "distinct([int(steps.customer.id), default(odoo_id(input.row.partner_id), 0)])"}
+      others: {result: "input.bookings.map(one, has(one.customer_id) && one.customer_id != input.customer_id, int(one.customer_id))"}
+      customer: {when: size(steps.others) > 0, call: find_survivor, with: {id: input.customer_id}}
       same:
+        when: size(steps.others) > 0
         call: search
-        with: {model: "'res.partner'", domain: "[['id', 'in', steps.ids], ['active', 'in', [true, false]]]", fields: "['commercial_partner_id']"}
-        expect:
-          - that: "size(result.rows) == size(steps.ids) && size(distinct(result.rows.map(row, row.commercial_partner_id[0]))) == 1"
-            else: >-
-              'the ' + input.kind + ' with the reference ' + input.reference + ' belongs to another customer in Odoo: correct its customer or '
-              + 'its reference there. Two shops need different names in company.yaml'
-    result: {}
+        with:
+          model: "'res.partner'"
+          domain: "[['id', 'in', steps.others + [int(steps.customer.id)]], ['active', 'in', [true, false]]]"
+          fields: "['commercial_partner_id']"
+        result: >-
+          cel.bind(own, result.rows.map(row, string(row.id) == steps.customer.id, row.commercial_partner_id[0]),
+          result.rows.map(row, row.commercial_partner_id[0] in own, string(row.id)))
+    result: {bookings: "input.bookings.map(one, default(one.customer_id, '') in default(steps.same, []) ? merge(one, {'customer_id': input.customer_id}) : one)"}

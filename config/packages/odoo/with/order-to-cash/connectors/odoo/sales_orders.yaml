@@ -11,88 +11,62 @@ operations:
     steps:
       hooks: {expect: [{that: "odoo_check_sales_order_hooks(input.order) == ''", else: "odoo_check_sales_order_hooks(input.order)"}]}
       company: {when: odoo_relies_on_user(), call: confirm_company}
-      found: {call: find_order, with: {reference: input.reference}, known: odoo_none_if_new(input)}
-      ours:
-        when: "steps.found.row != null && odoo_id(steps.found.row.partner_id) != int(input.customer_id)"
-        call: confirm_customer
-        with: {kind: "'sales order'", reference: input.reference, row: steps.found.row, customer_id: input.customer_id}
-      resolved:
-        when: steps.found.row == null
-        call: resolve_lines
-        with: {order: input.order}
-      currency:
-        when: steps.found.row == null
-        call: find_currency
-        with: {code: input.order.total.currency}
+      wanted: {result: {kind: "'sales_order'", reference: input.reference, customer_id: input.customer_id, total: "input.order.total - default(input.order.tax, 0)"}}
+      found: {call: find_order, with: {wanted: steps.wanted, rows?: "default(input.hint.is_new, false) ? [] : null"}}
+      is_new: {result: "!has(steps.found.booking)"}
+      resolved: {when: steps.is_new, call: resolve_lines, with: {order: input.order}}
+      currency: {when: steps.is_new, call: find_currency, with: {code: input.order.total.currency}}
       price_list:
-        when: steps.found.row == null
+        when: steps.is_new
         call: search
         cache: 10m
         with: {model: "'product.pricelist'", domain: "[['currency_id', '=', steps.currency.id]]", fields: "['id']", order: "'sequence, id'", limit: 1}
         expect:
           - that: "size(result.rows) == 1 || steps.currency.own"
             else: "'Odoo has no price list in ' + input.order.total.currency + ': create one under Sales, Products, Pricelists'"
-      customer: {when: steps.found.row == null, call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
-      position:
-        when: "steps.customer != null"
-        call: confirm_position
-        with: {position: steps.customer.position, lines: steps.resolved.lines, order: input.order}
-      ship_to:
-        unless: steps.found.row != null
-        call: ensure_ship_to
-        with: {customer_id: steps.customer.id, order: input.order}
-      terms: {when: "steps.found.row == null && has(input.order.terms)", call: find_terms, with: {name: input.order.terms}}
+      heading: {when: steps.is_new, call: resolve_heading, with: "merge(input, steps.resolved)"}
       values:
-        when: "steps.found.row == null"
+        when: steps.is_new
         result:
           origin: input.reference
-          payment_term_id?: steps.terms.id
+          payment_term_id?: steps.heading.terms
           client_order_ref: odoo_order_text(input.order)
-          partner_id: int(steps.customer.id)
-          partner_shipping_id: steps.ship_to.id
+          partner_id: int(steps.heading.customer.id)
+          partner_shipping_id: steps.heading.ship_to
           pricelist_id: "default(steps.price_list.rows[0].id, false)"
           order_line: >-
             cel.bind(taxes, odoo_names().sale_taxes, steps.resolved.lines.map(line, [0, 0, merge(merge(
               {'name': line.name, 'product_id': line.product_id, 'product_uom_qty': line.quantity, 'price_unit': line.price, 'discount': 0},
               line.tax_ids == null ? {} : {taxes: [[6, 0, line.tax_ids]]}), line.values)]))
       created:
-        unless: steps.found.row != null
+        unless: "!steps.is_new"
         call: save
         with:
           model: "'sale.order'"
           values: "merge(steps.values, sales_order_values(input.order))"
-          fields: odoo_order_fields()
+          fields: odoo_document_fields()
           lines: "'order_line'"
           line_fields: odoo_sold_fields()
       draft:
         when: steps.created != null
         call: find_order
-        known: "has(steps.created.row) ? steps.created : null"
-        with: {reference: input.reference}
-      order: {result: "default(steps.draft, steps.found).row"}
-      net: {result: "odoo_money(steps.order.amount_untaxed, steps.order.currency_id[1])"}
-      same:
-        expect:
-          - that: "steps.net.currency == input.order.total.currency && steps.net == input.order.total - default(input.order.tax, 0)"
-            else: >-
-              steps.order.name + ' has ' + steps.net + ' without tax, not ' + (input.order.total - default(input.order.tax, 0))
-              + '. A tax may be included in prices, or Odoo has too few decimals for a quantity or its price (Settings, Technical, '
-              + 'Decimal Accuracy). Correct or delete the quotation'
+        with: {wanted: "merge(steps.wanted, {'customer_id': steps.heading.customer.id})", rows?: "has(steps.created.row) ? [steps.created.row] : null"}
+      order: {result: "default(steps.draft, steps.found).booking"}
       confirmed:
-        unless: "!(steps.order.state in ['draft', 'sent'])"
+        unless: "steps.order.standing != 'draft'"
         call: run
-        with: {model: "'sale.order'", method: "'action_confirm'", ids: "[steps.order.id]"}
+        with: {model: "'sale.order'", method: "'action_confirm'", ids: "[int(steps.order.id)]"}
       dated:                                          # confirming sets the date to now
-        when: "input.order.date != date(now) && steps.order.state != 'cancel'"
+        when: "input.order.date != date(now) && steps.order.standing != 'cancelled'"
         call: write
-        with: {model: "'sale.order'", ids: "[steps.order.id]", values: {date_order: "input.order.date + ' 12:00:00'"}}
+        with: {model: "'sale.order'", ids: "[int(steps.order.id)]", values: {date_order: "input.order.date + ' 12:00:00'"}}
       sale:
         when: "default(steps.created.lines, null) != null"
-        result: {id: steps.order.id, ship_to: steps.ship_to.id, lines: "steps.created.lines.map(row, merge(row, {'product_id': [row.product_id[0]]}))"}
+        result: {id: int(steps.order.id), ship_to: steps.heading.ship_to, lines: "steps.created.lines.map(row, merge(row, {'product_id': [row.product_id[0]]}))"}
     result:
       id: steps.order.id
-      number: steps.order.name
-      hint: {is_new: "default(input.hint.is_new, false)", customer?: steps.customer, sale?: steps.sale}
+      number: steps.order.number
+      hint: {is_new: "default(input.hint.is_new, false)", customer?: steps.heading.customer, sale?: steps.sale}
 
   # A warehouse may pick, pack and ship in up to three transfers, each of which waits for the one before.
   deliver_order:

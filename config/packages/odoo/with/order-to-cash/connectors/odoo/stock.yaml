@@ -3,18 +3,17 @@
 extends: odoo
 
 operations:
+  # Returns the sales order that is `wanted`, if there is one. `rows` are those with its reference, if they are known.
   find_order:
     steps:
       found:
         call: search
-        with:
-          model: "'sale.order'"
-          domain: "[['origin', '=', input.reference]]"
-          fields: odoo_order_fields()
-        expect:
-          - that: size(result.rows) <= 1
-            else: "'Odoo has several sales orders with the source ' + input.reference + ': delete the quotations that are too many'"
-    result: {row: "size(steps.found.rows) > 0 ? steps.found.rows[0] : null"}
+        known: "has(input.rows) ? {'rows': input.rows} : null"
+        with: {model: "'sale.order'", domain: "[['origin', '=', input.wanted.reference]]", fields: odoo_document_fields()}
+        result: "result.rows.map(row, merge(odoo_document(row), {'advice': odoo_net_advice()}))"
+      named: {call: follow_contacts, with: {bookings: steps.found, customer_id: input.wanted.customer_id}}
+      judged: {call: compare_booking, with: {wanted: input.wanted, bookings: steps.named.bookings}}
+    result: steps.judged
 
   # `goods` are the lines that are delivered from stock.
   read_order_lines:

@@ -21,8 +21,8 @@ cases:
           body: {jsonrpc: "2.0", result: [{id: 4, name: 19%, amount: 19.0, amount_type: percent, price_include: false}]}
       - {step: currency.found, answer: {body: {jsonrpc: "2.0", result: [{id: 1, is_current_company_currency: true, date: false}]}}}
       - {step: price_list, answer: {body: {jsonrpc: "2.0", result: []}}}
-      - {step: customer.found, answer: {body: {jsonrpc: "2.0", result: [{id: 7}]}}}
-      - {step: position.detected.found, answer: {body: {jsonrpc: "2.0", result: []}}}
+      - {step: heading.customer.found, answer: {body: {jsonrpc: "2.0", result: [{id: 7}]}}}
+      - {step: heading.position.detected.found, answer: {body: {jsonrpc: "2.0", result: []}}}
       - step: created
         request:
           body:
@@ -42,7 +42,7 @@ cases:
         answer: {body: {jsonrpc: "2.0", result: [50]}}
       - step: draft.found
         answer:
-          body: {jsonrpc: "2.0", result: [{id: 50, name: S00050, state: draft, amount_untaxed: 100.0, currency_id: [1, EUR], partner_id: [7, Acme]}]}
+          body: {jsonrpc: "2.0", result: [{id: 50, name: S00050, state: draft, amount_total: 119.0, amount_tax: 19.0, currency_id: [1, EUR], partner_id: [7, Acme]}]}
       - {step: confirmed, answer: {body: {jsonrpc: "2.0", result: true}}}
     result: {id: "50", number: S00050}
 
@@ -61,8 +61,8 @@ cases:
     calls:
       - step: found.found
         answer:
-          body: {jsonrpc: "2.0", result: [{id: 50, name: S00050, state: draft, amount_untaxed: 99.99, currency_id: [1, EUR], partner_id: [7, Acme]}]}
-    failed: S00050 has 99.99 EUR without tax, not 100.00 EUR
+          body: {jsonrpc: "2.0", result: [{id: 50, name: S00050, state: draft, amount_total: 118.99, amount_tax: 19.0, currency_id: [1, EUR], partner_id: [7, Acme]}]}
+    failed: S00050 has 118.99 EUR with 19.00 EUR tax in Odoo, not 100.00 EUR before tax
 
   - name: an error of Odoo's own is final
     operation: cancel_order
