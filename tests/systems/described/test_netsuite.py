@@ -143,24 +143,25 @@ def test_an_order_that_netsuite_would_book_otherwise_is_not_billed(call, fake, c
     with pytest.raises(Refused, match="with the name GONE"):
         call("book_order", reference="A-1", customer_id=customer, order=ORDER | {"lines": [ORDER["lines"][0] | {"sku": "GONE"}]})
     fake.honours_override = False
-    with pytest.raises(Refused, match="but the order has 1092.91 EUR"):
+    with pytest.raises(Refused, match="in NetSuite, not 1092.91 EUR"):
         call("book_order", reference="A-1", customer_id=customer, order=ORDER)
     (record,) = fake.list("salesOrder")
-    with pytest.raises(Refused, match="but the order has 1092.91 EUR"):
+    with pytest.raises(Refused, match="in NetSuite, not 1092.91 EUR"):
         call("issue_invoice", reference="A-1", customer_id=customer, date=DAY, order=ORDER, sales_order_id=record["id"])
     assert not fake.list("invoice")
 
 
-def test_invoices_are_found_and_too_much_money_stays_on_the_account(call, fake, customer):
+def test_invoices_are_found_and_references_that_differ_in_case_are_two_payments(call, fake, customer):
     invoice = add_invoice(fake, customer, "0.50")
     match = [{"id": invoice["id"], "number": invoice["tranId"], "customer": "ACME", "open": money("0.50")}]
     numbers = [f"X'{number}" for number in range(1200)] + [invoice["tranId"].lower()]
     assert (
         call("find_invoices", numbers=numbers)["invoices"] == call("suggest_invoices", amount=money("0.50"))["invoices"] == match
     )
-    data = {"customer_id": customer, "account": "clearing", "date": DAY, "amount": money("2.00"), "invoice_id": invoice["id"]}
+    data = {"customer_id": customer, "account": "clearing", "date": DAY, "amount": money("0.25"), "invoice_id": invoice["id"]}
     payments = [fake.records[call("book_payment", reference=reference, **data)["id"]] for reference in ("pi_a", "pi_A")]
-    assert [(one["account"]["id"], one["unapplied"]) for one in payments] == [("2", Decimal("1.50")), ("2", 2)]
+    assert [(one["account"]["id"], one["unapplied"]) for one in payments] == [("2", 0)] * 2
+    assert fake.records[invoice["id"]]["amountRemaining"] == 0
 
 
 def test_the_poll_misses_neither_a_busy_second_nor_a_payment(call, fake, customer):

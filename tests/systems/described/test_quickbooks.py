@@ -55,7 +55,7 @@ class TestQuickBooks(AccountingTests):
 
     def test_an_invoice_with_other_tax_is_deleted(self, company):
         company.fake.allows_override = False
-        with pytest.raises(Refused, match="sent 1523.67 GBP .* It was deleted again"):
+        with pytest.raises(Refused, match="251.72 as the tax of 20 % .* It was deleted again"):
             company.issue(AWKWARD)
         assert company.fake.read_books() == {}
         with pytest.raises(Refused, match="who deleted it"):
