@@ -208,11 +208,10 @@ functions:
     takes: {invoice: map}
     returns: [part]
     let:
-      currency: invoice.symbol
-      parts: "index_by(netsuite_taxed_lines(invoice), 'group').transformList(group, lines, netsuite_part(lines, currency))"
-      tax: "netsuite_money(default(invoice.taxTotal, 0), currency)"
+      parts: "index_by(netsuite_taxed_lines(invoice), 'group').transformList(group, lines, netsuite_part(lines, invoice.symbol))"
+      tax: "netsuite_money(default(invoice.taxTotal, 0), invoice.symbol)"
     is: >-
-      parts + [{'net': netsuite_money(invoice.total, currency) - tax - sum(parts.map(part, part.net)), 'tax': tax - sum(parts.map(part, part.tax))}]
+      parts + [{'net': netsuite_money(invoice.total, invoice.symbol) - tax - sum(parts.map(part, part.net)), 'tax': tax - sum(parts.map(part, part.tax))}]
       .filter(rest, rest.net != 0 || rest.tax != 0)
 
   # A further condition of a query: the transaction `t` belongs to the subsidiary, which its lines name (fivetran/dbt_netsuite,
@@ -253,11 +252,6 @@ functions:
       tax_ids?: [row.taxid]
       emails?: [row.email]
       postal_codes?: [row.zip]
-
-  netsuite_currencies:
-    takes: {customer: map}
-    returns: [text]
-    is: "[customer.currency.id] + default(customer.currencyList.items, []).map(one, one.currency.id)"
 
   netsuite_invoice_query:
     returns: text

@@ -19,7 +19,7 @@ operations:
           is_archived?: result.record.isInactive
           marks: "steps.marked == null ? [] : [steps.key]"
           tax_ids: "default(result.record.taxRegistration.items, []).map(one, has(one.taxRegistrationNumber), one.taxRegistrationNumber)"
-          hint: {currencies: netsuite_currencies(result.record)}
+          hint: {currency: result.record.currency, currencyList?: result.record.currencyList}
       query: {when: steps.own == null, result: netsuite_customer_query(input.customer)}
       others: {when: steps.query != null, call: query, with: {sql: steps.query}, result: "result.rows.map(row, netsuite_candidate(row))"}
     result: {mark: steps.key, name: "input.customer.name.substring(0, 83)", customers: "steps.own != null ? [steps.own] : default(steps.others, [])"}
@@ -50,9 +50,10 @@ operations:
   prepare_customer_account:
     steps:
       currency: {call: find_currency, with: {code: input.currency}}
-      read: {when: "!has(input.hint)", call: read, with: {type: "'customer'", id: input.id}, result: netsuite_currencies(result.record)}
+      read: {when: "!has(input.hint)", call: read, with: {type: "'customer'", id: input.id}}
+      customer: {result: "coalesce(steps.read.record, input.hint)"}
       added:
-        unless: "steps.currency.id in coalesce(steps.read, input.hint.currencies)"
+        unless: "steps.currency.id in [steps.customer.currency.id] + default(steps.customer.currencyList.items, []).map(one, one.currency.id)"
         call: update_record
         with: {type: "'customer'", id: input.id, values: {currencyList: {items: [{currency: {id: steps.currency.id}}]}}}
     result: {}
