@@ -348,7 +348,7 @@ class CopiedFilesTests(LaterReleaseTests):
                 ["sends other content with read", "has other fields: dispute, fresh_until, links, mandate, unconfirmed"],
                 ["sends other content with read", "has other fields: fresh_until, links, mandate, unconfirmed"],
             ],
-            "payment 3": [
+            "payment 4": [
                 ["has other fields: guesses, orders, passed, trusted"],
                 [
                     "sends other content with find_invoices",
@@ -363,7 +363,7 @@ class CopiedFilesTests(LaterReleaseTests):
         orders.transfer(site, "unpaid", "10.00")
         [waiting] = wait_until(lambda: site.get("/v1/exceptions")["items"])
         self.assertIn("`payment.received` waits", waiting["summary"])
-        site.require("migrate", "payment.2-3", "--apply", "--reason", "a test")
+        site.require("migrate", "payment.2-4", "--apply", "--reason", "a test")
         self.check_orders_end(site, recorded)
 
     def test_a_folder_is_updated_on_a_running_node_and_all_but_its_orders_are_migrated(self) -> None:

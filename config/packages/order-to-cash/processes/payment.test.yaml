@@ -115,7 +115,7 @@ cases:
   - name: a transfer that is taken back is left to a person
     steps:
       - {when: payment.received, data: {amount: -119 EUR}, then: {calls: [], exceptions: [{summary: 119.00 EUR went back to Ada}]}}
-      - {decide: It is booked by hand, reason: reversed, then: {state: applied, fields: {by_hand: -119 EUR, rest: 0 EUR, uncovered: 0 EUR}}}
+      - {decide: It is booked by hand, reason: reversed, then: {state: applied, fields: {by_hand: -119 EUR, rest: 0 EUR, uncovered: null}}}
 
   - name: the shop reports a payment and its refund before the provider does
     steps:

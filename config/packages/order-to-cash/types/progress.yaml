@@ -61,25 +61,6 @@ types:
     written_off?: money
     mark?: {text: text, from: number}
 
-  payment_progress:
-    amount: money
-    payer: text
-    date: date
-    channel: text
-    text: text
-    invoices: [text]
-    guesses?: bool
-    trusted?: bool
-    taught?: [text]
-    passed?: [text]
-    found: [invoice_match]
-    shares: [payment_share]
-    applied: map
-    rest: money
-    returns: [{id: text, amount: money, date: date}]
-    explained: money
-    transferred?: money
-
   booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text, provider?: text}
   payment_share: {number: text, amount: number}
   payment_loss: {payment: text, amount: money}
