@@ -29,7 +29,7 @@ pub fn choose_customer(
     let zone = TimeZone::UTC;
     let [ledger, buyer, found] =
         [ledger, buyer, found].map(|value| PageRecord { value, system: 0, zone: &zone });
-    customer::choose(&Ledger::read(&ledger), &buyer, &found)
+    customer::choose(&LedgerProfile::read(&ledger), &buyer, &found)
 }
 
 /// Judges an ERP's `answer` about the booking that is `wanted`, at one stage of its way. The result has `refusal`, which is empty if all is
@@ -49,8 +49,10 @@ pub fn judge_booking(
     let zone = TimeZone::UTC;
     let [ledger, wanted, answer] =
         [ledger, wanted, answer].map(|value| PageRecord { value, system: 0, zone: &zone });
-    let judge =
-        judge::BookingJudge { ledger: Ledger::read(&ledger), wanted: booking::WantedBooking::read(&wanted)? };
+    let judge = judge::BookingJudge {
+        ledger: LedgerProfile::read(&ledger),
+        wanted: booking::WantedBooking::read(&wanted)?,
+    };
     judge.judge_stage(stage, &answer)
 }
 
@@ -77,12 +79,12 @@ enum Declaration {
 }
 
 /// The ERP in which the booking is made.
-struct Ledger {
+struct LedgerProfile {
     title: SmolStr,
     declarations: Vec<Declaration>,
 }
 
-impl Ledger {
+impl LedgerProfile {
     /// Leaves out the declarations that change no judgement. `lint` has refused those that the role does not have.
     fn read(record: &PageRecord<'_>) -> Self {
         let read_declaration = |word: &SmolStr| match word.as_str() {

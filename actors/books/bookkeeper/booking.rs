@@ -115,7 +115,7 @@ impl WantedBooking {
 }
 
 /// A booking in an ERP.
-pub(super) struct Booking {
+pub(super) struct LedgerBooking {
     /// As the connector gave it, for the steps that follow.
     pub(super) value: Value,
     pub(super) id: SmolStr,
@@ -138,7 +138,7 @@ pub(super) struct BookingDetail {
     pub(super) booked: DetailValue,
 }
 
-impl Booking {
+impl LedgerBooking {
     pub(super) fn read(record: &PageRecord<'_>) -> Result<Self, String> {
         let total = record.read_money("total")?;
         let read_part = |name| record.get(name).map(|_| record.read_part(name, &total)).transpose();
@@ -202,10 +202,10 @@ pub(super) struct BookingTarget {
 
 /// The result of `find_bookings`.
 pub(super) struct FoundBookings {
-    pub(super) bookings: Vec<Booking>,
+    pub(super) bookings: Vec<LedgerBooking>,
     pub(super) is_partial: bool,
     pub(super) target: Option<BookingTarget>,
-    pub(super) source: Option<Booking>,
+    pub(super) source: Option<LedgerBooking>,
 }
 
 impl FoundBookings {
@@ -221,10 +221,10 @@ impl FoundBookings {
         };
         let open = |name| record.get(name).map(|_| open_member(record, name));
         Ok(Self {
-            bookings: record.read_all("bookings", Booking::read)?,
+            bookings: record.read_all("bookings", LedgerBooking::read)?,
             is_partial: record.is_set("is_partial"),
             target: open("target").map(read_target).transpose()?,
-            source: open("source").as_ref().map(Booking::read).transpose()?,
+            source: open("source").as_ref().map(LedgerBooking::read).transpose()?,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use syncline_model::value::{SmolStr, Value};
 
-use super::{Declaration, Ledger, build_result, find_text, open_member};
+use super::{Declaration, LedgerProfile, build_result, find_text, open_member};
 use crate::record::PageRecord;
 
 /// The length of the references that order to cash gives to buyers, in hexadecimal digits.
@@ -21,7 +21,7 @@ enum BuyerKind {
 }
 
 /// A buyer, with texts in the form in which they are compared.
-struct Buyer {
+struct WantedCustomer {
     kind: BuyerKind,
     known_id: Option<SmolStr>,
     mark: SmolStr,
@@ -31,7 +31,7 @@ struct Buyer {
     postal_code: String,
 }
 
-struct Candidate {
+struct LedgerCustomer {
     id: SmolStr,
     name: SmolStr,
     code: Option<SmolStr>,
@@ -48,7 +48,7 @@ struct Candidate {
 
 /// The result of comparing a fact that either side may lack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Agreement {
+enum FactMatch {
     Same,
     Different,
     Unknown,
@@ -56,7 +56,7 @@ enum Agreement {
 
 /// A reason to take a candidate, the weakest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Evidence {
+enum MatchReason {
     Email,
     Name,
     TaxId,
@@ -71,12 +71,12 @@ enum CustomerChoice<'c> {
 }
 
 pub(super) fn choose(
-    ledger: &Ledger,
+    ledger: &LedgerProfile,
     buyer: &PageRecord<'_>,
     found: &PageRecord<'_>,
 ) -> Result<Value, String> {
-    let buyer = Buyer::read(buyer, found);
-    let candidates = found.read_all("customers", Candidate::read)?;
+    let buyer = WantedCustomer::read(buyer, found);
+    let candidates = found.read_all("customers", LedgerCustomer::read)?;
     let (id, refusal) = match buyer.choose_among(ledger, &candidates) {
         CustomerChoice::Existing(id) => (Some(id), String::new()),
         CustomerChoice::New => (None, String::new()),
@@ -91,7 +91,7 @@ pub(super) fn choose(
     ]))
 }
 
-impl Buyer {
+impl WantedCustomer {
     fn read(buyer: &PageRecord<'_>, found: &PageRecord<'_>) -> Self {
         let party = open_member(buyer, "customer");
         Self {
@@ -110,21 +110,25 @@ impl Buyer {
     }
 
     /// Stronger evidence wins, then more of it. Among equals, an active customer wins, and then one that belongs to no other.
-    fn choose_among<'c>(&self, ledger: &Ledger, candidates: &'c [Candidate]) -> CustomerChoice<'c> {
+    fn choose_among<'c>(
+        &self,
+        ledger: &LedgerProfile,
+        candidates: &'c [LedgerCustomer],
+    ) -> CustomerChoice<'c> {
         let title = &ledger.title;
         let is_closed =
-            |one: &Candidate| one.is_archived && ledger.declares(Declaration::NoArchivedCustomers);
-        let rank = |one: &'c Candidate| {
+            |one: &LedgerCustomer| one.is_archived && ledger.declares(Declaration::NoArchivedCustomers);
+        let rank = |one: &'c LedgerCustomer| {
             let evidence = self.list_evidence(one);
-            let least = if is_closed(one) { Evidence::Mark } else { Evidence::Email };
+            let least = if is_closed(one) { MatchReason::Mark } else { MatchReason::Email };
             (*evidence.first()? >= least).then_some(((evidence, !one.is_archived, !one.is_branch), one))
         };
         let ranked: Vec<_> = candidates.iter().filter_map(rank).collect();
         let top = ranked.iter().map(|(rank, _)| rank).max();
-        let best: Vec<&Candidate> =
+        let best: Vec<&LedgerCustomer> =
             ranked.iter().filter(|(rank, _)| Some(rank) == top).map(|(_, one)| *one).collect();
         // The reference of a named firm is made of its name and postal code, so a neighbour of the same name has it too.
-        if top.is_none_or(|(evidence, ..)| evidence.first() < Some(&Evidence::TaxId))
+        if top.is_none_or(|(evidence, ..)| evidence.first() < Some(&MatchReason::TaxId))
             && let Some(one) = candidates.iter().find(|one| one.marks.contains(&self.mark))
         {
             return CustomerChoice::Refused(format!(
@@ -152,14 +156,14 @@ impl Buyer {
     }
 
     /// Lists the reasons to take a candidate, the strongest first.
-    fn list_evidence(&self, one: &Candidate) -> Vec<Evidence> {
+    fn list_evidence(&self, one: &LedgerCustomer) -> Vec<MatchReason> {
         let tax_id = self.compare_tax_id(one);
-        let is_other_firm = tax_id == Agreement::Different;
+        let is_other_firm = tax_id == FactMatch::Different;
         let has_name = fold_name(&one.name) == self.name;
         let is_in_place = match self.compare_postal_code(one) {
-            Agreement::Same => true,
-            Agreement::Different => false,
-            Agreement::Unknown => {
+            FactMatch::Same => true,
+            FactMatch::Different => false,
+            FactMatch::Unknown => {
                 self.kind == BuyerKind::KeptFirm
                     || (self.postal_code.is_empty() && one.postal_codes.is_empty())
             }
@@ -169,18 +173,18 @@ impl Buyer {
         let has_email = !self.email.is_empty()
             && one.emails.iter().any(|email| email.trim().to_lowercase() == self.email);
         let all = [
-            (Evidence::KnownId, self.known_id.as_ref() == Some(&one.id)),
+            (MatchReason::KnownId, self.known_id.as_ref() == Some(&one.id)),
             (
-                Evidence::Mark,
+                MatchReason::Mark,
                 one.marks.contains(&self.mark) && !(is_other_firm && self.kind == BuyerKind::NamedFirm),
             ),
-            (Evidence::TaxId, tax_id == Agreement::Same),
+            (MatchReason::TaxId, tax_id == FactMatch::Same),
             (
-                Evidence::Name,
+                MatchReason::Name,
                 self.kind != BuyerKind::Person && has_name && is_in_place && !one.is_branch && !is_other_firm,
             ),
             (
-                Evidence::Email,
+                MatchReason::Email,
                 self.kind != BuyerKind::KeptFirm && has_email && !is_other_buyer && !is_other_firm,
             ),
         ];
@@ -188,7 +192,7 @@ impl Buyer {
     }
 
     /// A tax id is the same with and without the letters of its country.
-    fn compare_tax_id(&self, one: &Candidate) -> Agreement {
+    fn compare_tax_id(&self, one: &LedgerCustomer) -> FactMatch {
         let lacks_country = |long: &str, short: &str| {
             long.strip_suffix(short).is_some_and(|head| {
                 head.len() == 2 && head.bytes().all(|letter| letter.is_ascii_alphabetic())
@@ -199,33 +203,33 @@ impl Buyer {
         };
         let has_ending = one.tax_id_ending.len() >= ENDING_LENGTH_MIN;
         if self.tax_id.is_empty() || (one.tax_ids.is_empty() && !has_ending) {
-            Agreement::Unknown
+            FactMatch::Unknown
         } else if one.tax_ids.iter().any(is_same) || (has_ending && self.tax_id.ends_with(&one.tax_id_ending))
         {
-            Agreement::Same
+            FactMatch::Same
         } else {
-            Agreement::Different
+            FactMatch::Different
         }
     }
 
     /// A ZIP code is the same with and without its four further digits.
-    fn compare_postal_code(&self, one: &Candidate) -> Agreement {
+    fn compare_postal_code(&self, one: &LedgerCustomer) -> FactMatch {
         let extends =
             |long: &str, short: &str| (long.len(), short.len()) == (9, 5) && long.starts_with(short);
         let is_same = |code: &String| {
             *code == self.postal_code || extends(code, &self.postal_code) || extends(&self.postal_code, code)
         };
         if self.postal_code.is_empty() || one.postal_codes.is_empty() {
-            Agreement::Unknown
+            FactMatch::Unknown
         } else if one.postal_codes.iter().any(is_same) {
-            Agreement::Same
+            FactMatch::Same
         } else {
-            Agreement::Different
+            FactMatch::Different
         }
     }
 }
 
-impl Candidate {
+impl LedgerCustomer {
     fn read(record: &PageRecord<'_>) -> Result<Self, String> {
         let read_compact = |name| {
             record.read_texts(name).iter().map(|text| compact(text)).filter(|text| !text.is_empty()).collect()

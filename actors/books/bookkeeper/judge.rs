@@ -4,22 +4,22 @@ use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
-use super::booking::{Booking, BookingKind, BookingTarget, FoundBookings, Standing, WantedBooking};
-use super::{Declaration, Ledger, build_result};
+use super::booking::{BookingKind, BookingTarget, FoundBookings, LedgerBooking, Standing, WantedBooking};
+use super::{Declaration, LedgerProfile, build_result};
 use crate::record::PageRecord;
 
 /// The error is a sentence for a person.
-type Verdict<T = ()> = Result<T, String>;
+type BookingCheck<T = ()> = Result<T, String>;
 
 pub(super) struct BookingJudge {
-    pub(super) ledger: Ledger,
+    pub(super) ledger: LedgerProfile,
     pub(super) wanted: WantedBooking,
 }
 
 impl BookingJudge {
     /// A refusal comes with the stage's other members, since watch mode notes it and continues.
     pub(super) fn judge_stage(&self, stage: &str, answer: &PageRecord<'_>) -> Result<Value, String> {
-        let refusal = |verdict: Verdict| ("refusal", Some(verdict.err().unwrap_or_default().into()));
+        let refusal = |verdict: BookingCheck| ("refusal", Some(verdict.err().unwrap_or_default().into()));
         Ok(match stage {
             "found" | "listed" => {
                 let found = FoundBookings::read(answer)?;
@@ -36,7 +36,7 @@ impl BookingJudge {
                 build_result([refusal(verdict), ("must_save", Some(must_save.into())), ("adds", Some(adds))])
             }
             "saved" | "discarded" => {
-                let booking = Booking::read(answer)?;
+                let booking = LedgerBooking::read(answer)?;
                 let is_wrong = self.find_difference(&booking).is_some();
                 let must_discard =
                     is_wrong && booking.standing == Standing::Posted && self.wanted.kind.is_document();
@@ -44,13 +44,13 @@ impl BookingJudge {
                 build_result([refusal(verdict), ("must_discard", Some(must_discard.into()))])
             }
             "posted" => {
-                let booking = Booking::read(answer)?;
+                let booking = LedgerBooking::read(answer)?;
                 build_result([
                     refusal(self.check_posted(&booking)),
                     ("rest", self.find_rest(&booking).map(Value::from)),
                 ])
             }
-            "applied" => build_result([refusal(self.check_applied(&Booking::read(answer)?))]),
+            "applied" => build_result([refusal(self.check_applied(&LedgerBooking::read(answer)?))]),
             "lost" => {
                 let found = FoundBookings::read(answer)?;
                 let booking = select_booking(&found).filter(|one| self.is_taken_over(one));
@@ -69,7 +69,7 @@ impl BookingJudge {
     }
 
     /// Checks all that can be known before anything is written.
-    fn check_found(&self, found: &FoundBookings) -> Verdict {
+    fn check_found(&self, found: &FoundBookings) -> BookingCheck {
         self.check_identity(found)?;
         let Some(posted) = select_booking(found).filter(|one| one.standing != Standing::Draft) else {
             self.check_request()?;
@@ -95,12 +95,12 @@ impl BookingJudge {
         }
     }
 
-    fn check_listed(&self, found: &FoundBookings) -> Verdict {
+    fn check_listed(&self, found: &FoundBookings) -> BookingCheck {
         self.check_identity(found)?;
         select_booking(found).map_or(Ok(()), |booking| self.compare(booking, false))
     }
 
-    fn check_search(&self, found: &FoundBookings) -> Verdict {
+    fn check_search(&self, found: &FoundBookings) -> BookingCheck {
         if found.is_partial && found.bookings.is_empty() {
             return Err(format!(
                 "Syncline cannot tell whether the {} {} is booked, since {} cannot be searched in full. Look for it there, and book it by \
@@ -114,7 +114,7 @@ impl BookingJudge {
     }
 
     /// Checks that the reference names at most one booking, and that this one is the customer's and still counts.
-    fn check_identity(&self, found: &FoundBookings) -> Verdict {
+    fn check_identity(&self, found: &FoundBookings) -> BookingCheck {
         self.check_search(found)?;
         let live = found.bookings.iter().filter(|one| one.standing != Standing::Cancelled);
         let names: Vec<&str> = live.map(|one| one.number.as_ref().unwrap_or(&one.id).as_str()).collect();
@@ -133,7 +133,7 @@ impl BookingJudge {
     }
 
     /// A booking with a target may belong to the target's customer.
-    fn check_customer(&self, booking: &Booking, of_target: Option<&SmolStr>) -> Verdict {
+    fn check_customer(&self, booking: &LedgerBooking, of_target: Option<&SmolStr>) -> BookingCheck {
         match (&booking.customer_id, &self.wanted.customer_id) {
             (Some(booked), Some(wanted)) if booked != wanted && Some(booked) != of_target => Err(format!(
                 "the {} with the reference {} belongs to another customer in {}: correct its customer or its reference there. Two shops \
@@ -147,7 +147,7 @@ impl BookingJudge {
     }
 
     /// A cancelled sale is reported to its process, and never booked anew.
-    fn check_standing(&self, booking: &Booking) -> Verdict {
+    fn check_standing(&self, booking: &LedgerBooking) -> BookingCheck {
         let (is_sale, title) =
             (matches!(self.wanted.kind, BookingKind::SalesOrder | BookingKind::Invoice), &self.ledger.title);
         match booking.standing {
@@ -162,7 +162,7 @@ impl BookingJudge {
     }
 
     /// Checks that the request is consistent.
-    fn check_request(&self) -> Verdict {
+    fn check_request(&self) -> BookingCheck {
         let WantedBooking { kind, total: Some(total), apply, parts, .. } = &self.wanted else {
             return Ok(());
         };
@@ -190,7 +190,7 @@ impl BookingJudge {
         }
     }
 
-    fn check_declarations(&self) -> Verdict {
+    fn check_declarations(&self) -> BookingCheck {
         let (wanted, ledger, title) = (&self.wanted, &self.ledger, &self.ledger.title);
         if let Some(terms) = wanted.terms.as_ref().filter(|_| ledger.declares(Declaration::NoTerms)) {
             return Err(format!(
@@ -209,7 +209,7 @@ impl BookingJudge {
     }
 
     /// Checks that `amount` can be set against the target.
-    fn check_open(&self, target: Option<&BookingTarget>, amount: &MoneyAmount) -> Verdict {
+    fn check_open(&self, target: Option<&BookingTarget>, amount: &MoneyAmount) -> BookingCheck {
         let title = &self.ledger.title;
         let Some(BookingTarget { number, open, standing, .. }) = target else {
             if amount.amount.is_zero() || self.ledger.declares(Declaration::Idempotent) {
@@ -230,7 +230,7 @@ impl BookingJudge {
         }
     }
 
-    fn check_saved(&self, booking: &Booking, is_discarded: bool) -> Verdict {
+    fn check_saved(&self, booking: &LedgerBooking, is_discarded: bool) -> BookingCheck {
         // Any other ERP was searched, and may have saved the booking for the successor of a merged customer.
         if self.ledger.declares(Declaration::Idempotent) {
             self.check_customer(booking, None)?;
@@ -239,7 +239,7 @@ impl BookingJudge {
         self.compare(booking, is_discarded)
     }
 
-    fn check_posted(&self, booking: &Booking) -> Verdict {
+    fn check_posted(&self, booking: &LedgerBooking) -> BookingCheck {
         if booking.standing == Standing::Draft {
             return Err(format!("{} has not posted {}", self.ledger.title, self.describe(booking)));
         }
@@ -248,7 +248,7 @@ impl BookingJudge {
         if self.find_rest(booking).is_some() { Ok(()) } else { self.check_applied(booking) }
     }
 
-    fn check_applied(&self, booking: &Booking) -> Verdict {
+    fn check_applied(&self, booking: &LedgerBooking) -> BookingCheck {
         let Some(apply) = self.wanted.apply.as_ref().filter(|apply| booking.applied.as_ref() != Some(apply))
         else {
             return Ok(());
@@ -261,7 +261,7 @@ impl BookingJudge {
         ))
     }
 
-    fn compare(&self, booking: &Booking, is_discarded: bool) -> Verdict {
+    fn compare(&self, booking: &LedgerBooking, is_discarded: bool) -> BookingCheck {
         let Some(difference) = self.find_difference(booking) else { return Ok(()) };
         let fate = match booking.standing {
             _ if is_discarded => "It was deleted again",
@@ -273,10 +273,10 @@ impl BookingJudge {
     }
 
     /// Says how a booking differs from the wanted one. Some ERPs set the amounts of a cancelled one to zero.
-    fn find_difference(&self, booking: &Booking) -> Option<String> {
+    fn find_difference(&self, booking: &LedgerBooking) -> Option<String> {
         let (wanted, title) = (&self.wanted, &self.ledger.title);
         let total = wanted.total.as_ref().filter(|_| booking.standing != Standing::Cancelled)?;
-        let Booking { total: booked, tax: booked_tax, fees: booked_fees, .. } = booking;
+        let LedgerBooking { total: booked, tax: booked_tax, fees: booked_fees, .. } = booking;
         let amounts = match (&wanted.tax, &wanted.fees) {
             (Some(tax), _) => ((booked, booked_tax) != (total, tax)).then(|| {
                 format!("has {booked} with {booked_tax} tax in {title}, not {total} with {tax} tax")
@@ -297,7 +297,7 @@ impl BookingJudge {
     }
 
     /// Returns the amount that is still to be set against the target, if `apply_booking` has work to do.
-    fn find_rest(&self, booking: &Booking) -> Option<MoneyAmount> {
+    fn find_rest(&self, booking: &LedgerBooking) -> Option<MoneyAmount> {
         let apply = self.wanted.apply.as_ref()?;
         let Some(applied) = &booking.applied else { return Some(apply.clone()) };
         let rest = apply.amount - applied.amount;
@@ -305,20 +305,20 @@ impl BookingJudge {
     }
 
     /// Returns true if a booking that Syncline does not remember counts as made for this invoice.
-    fn is_taken_over(&self, booking: &Booking) -> bool {
+    fn is_taken_over(&self, booking: &LedgerBooking) -> bool {
         let is_elsewhere = self.wanted.kind.is_money()
             && booking.applied.as_ref().is_some_and(|applied| applied.amount.is_zero());
         booking.standing == Standing::Posted && !is_elsewhere && self.check_customer(booking, None).is_ok()
     }
 
-    fn describe(&self, booking: &Booking) -> String {
+    fn describe(&self, booking: &LedgerBooking) -> String {
         let noun = if booking.standing == Standing::Draft { "draft" } else { self.wanted.kind.to_noun() };
         format!("the {noun} {}", booking.number.as_ref().unwrap_or(&self.wanted.reference))
     }
 }
 
 /// Returns the booking that the reference stands for: a cancelled one only if there is no other.
-fn select_booking(found: &FoundBookings) -> Option<&Booking> {
+fn select_booking(found: &FoundBookings) -> Option<&LedgerBooking> {
     found.bookings.iter().min_by_key(|one| match one.standing {
         Standing::Posted => 0,
         Standing::Reopened => 1,

@@ -3,7 +3,7 @@
 
 use syncline_model::document::{Item, Place, Reader, Spanned, YamlKey, YamlKind, YamlNode, suggest};
 
-type Entries = Vec<(YamlKey, YamlNode)>;
+type YamlEntries = Vec<(YamlKey, YamlNode)>;
 
 /// A role that gives operations to each connector that fills it. `company.yaml` does not name it.
 #[doc(hidden)]
@@ -12,7 +12,7 @@ pub struct SharingRole {
     name: Spanned<String>,
     declarations: Vec<String>,
     operations: Vec<WantedOperation>,
-    shared: Entries,
+    shared: YamlEntries,
 }
 
 /// An operation that the connector writes.
@@ -21,7 +21,7 @@ struct WantedOperation {
     name: String,
     is_optional: bool,
     is_guarded: bool,
-    types: Entries,
+    types: YamlEntries,
 }
 
 impl SharingRole {
@@ -118,7 +118,7 @@ impl SharingRole {
     }
 
     /// Gives the connector's operations the role's types and guards. Returns the names of those that it lacks.
-    fn add_types(&self, operations: &mut Entries, fills: &Item<'_>) -> Vec<&str> {
+    fn add_types(&self, operations: &mut YamlEntries, fills: &Item<'_>) -> Vec<&str> {
         let (mut lacking, mut missing) = (Vec::new(), Vec::new());
         for wanted in &self.operations {
             let Some((_, own)) = operations.iter_mut().find(|(name, _)| name.text == wanted.name) else {
