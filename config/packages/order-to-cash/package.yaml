@@ -157,6 +157,10 @@ hooks:
 changes:
   - version: 3
     note: >-
+      One bookkeeper chooses the customer, and finds and compares each booking, for every ERP that fills the role `ledger`. `connectors verify`
+      also tests namesakes, repeated bookings and the look-up by reference.
+  - version: 3
+    note: >-
       Built-in rules decide for orders, invoices, payments and payouts, and book as before. Running records are migrated without a call. States
       that a record only passed through, and fields that only served those, are gone.
   - version: 3

@@ -47,7 +47,7 @@ operations:
   # Sets `rest` of the posted `booking` against its target, and returns all that is applied then. `book_payment` returns its `hint`.
   apply_booking: {optional: true, guarded: true, input: ledger_request, returns: {applied: money, hint?: map}}
 
-  # Deletes a posted invoice or credit note that has come out wrong, unless somebody has used or changed it.
+  # Deletes an invoice or credit note that was just posted with other amounts, unless somebody has used or changed it.
   discard_booking: {optional: true, guarded: true, input: ledger_request, returns: {is_discarded: bool}}
 
   show_invoice: {input: {id: text, expected?: money, hint?: map}, returns: invoice}
@@ -101,7 +101,8 @@ shared:
       entry: {when: "input.kind in ['payout', 'entry']", unless: "!steps.plan.must_save", call: save_entry, with: steps.request}
       saved: {result: "coalesce(steps.sale, steps.credit, steps.money, steps.entry, steps.request.booking)"}
       amounts: {result: "judge_booking(1, 'saved', steps.ledger, input, steps.saved)"}
-      discarded: {unless: "!steps.amounts.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
+      # One that was found may be right for an earlier form of its order, and its customer may have it already.
+      discarded: {when: steps.plan.must_save, unless: "!steps.amounts.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
       same:
         expect:
           - that: "steps.amounts.refusal == ''"

@@ -1,4 +1,4 @@
-# The books of what customers owe: an ERP or an accounting system.
+# The books of what customers owe: an ERP or an accounting system. A connector that fills the role `ledger` gets the operations that book.
 #
 # Each `reference` is unique, and stays the same when a call is repeated. An operation that gets a known reference completes what is
 # missing and returns the same result. Amounts are booked exactly as given, tax as tax; if the system would book others, the operation
@@ -15,8 +15,8 @@ leaves: [reference, id, number, numbers, endings, customer_id, invoice_id, sales
          provider, purpose, sku, liability, terms, url]
 
 operations:
-  # Takes the customer that has this reference, else this tax id, else this email address (for a `company`: this name, in any letter case), and
-  # creates one if there is none. Fails if several fit equally well. Changes no existing customer's data.
+  # Takes the customer that has this reference, else this tax id, else this name if it is a `company`, else this email address, and creates
+  # one if there is none. A namesake with another postal code or tax id is another customer. Fails if several fit equally well.
   # `known_id` is the customer that the customer sync keeps in this system. It comes before all of these rules.
   ensure_customer:
     input: {reference: text, customer: party, currency: text, known_id?: text}
@@ -34,8 +34,8 @@ operations:
     input: {reference: text, customer_id: text, date: date, order: order, sales_order_id?: text, is_part?: bool, hint?: map}
     returns: invoice
 
-  # With `reference`, which is that of a payment of `amount` or else of a credit note, it may say what is `booked` under it. A restore has
-  # then lost that booking, and it is taken over. Otherwise a person is asked. Unless `expected` or more is open, it may say what is `written_off`.
+  # With `reference`, which is that of a payment of `amount` or else of a credit note, it says what is `booked` under it. A restore has then
+  # lost that booking, and it is taken over. Unless `expected` or more is open, it may say what is `written_off`.
   read_invoice:
     input: {id: text, reference?: text, amount?: money, expected?: money, hint?: map}
     returns: invoice
@@ -116,7 +116,7 @@ operations:
     input: {invoice_id: text, url: text}
     returns: {}
 
-# `syncline connectors verify` runs these steps. They leave a customer with a balance of zero.
+# `syncline connectors verify` runs these steps. They leave three customers with a balance of zero. Each booking is made twice, as after a restore.
 verify:
   sample: {currency: EUR, country: DE, tax_rate: 19}
   steps:
@@ -129,7 +129,20 @@ verify:
       call: find_customer
       with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
       expect: [{that: "default(result.id, '') == steps.customer.id", else: "'the customer is not found again'"}]
-    invoice:
+    namesakes:
+      each: "[['-A', '10115'], ['-B', '80331'], ['-C', '10115']]"
+      call: ensure_customer
+      with:
+        reference: "input.run + item[0]"
+        customer: {name: "'Syncline firm ' + input.run", company: true, address: "merge(steps.order.ship_to, {'postal_code': item[1]})"}
+        currency: input.currency
+      result: result.id
+    apart:
+      expect:
+        - {that: "steps.namesakes[0] != steps.namesakes[1]", else: "'two firms of one name with different postal codes are booked on one customer'"}
+        - {that: "steps.namesakes[0] == steps.namesakes[2]", else: "'a firm is not found by its name and postal code'"}
+    invoices:
+      each: "[1, 2]"
       call: issue_invoice
       with: {reference: input.run, customer_id: steps.customer.id, date: input.today, order: steps.order}
       expect:
@@ -137,6 +150,7 @@ verify:
           else: "'sent ' + steps.order.total + ' with ' + steps.order.tax + ' tax; booked ' + result.total + ' with ' + result.tax + ', ' + result.open + ' open'"
         - that: "sum(result.parts.map(part, part.net + part.tax)) == result.total"
           else: "'the parts do not add up to the total'"
+    invoice: {result: "steps.invoices[0]"}
     found:
       call: find_invoices
       with: {numbers: "[steps.invoice.number, 'NO-SUCH-0']"}
@@ -154,7 +168,8 @@ verify:
     polled:
       call: list_changed_invoices
       with: {cursor: {since: "string(add_days(input.today, -1))"}}
-    payment:
+    payments:
+      each: "[default(steps.invoice.hint, null), null]"
       call: book_payment
       with:
         reference: "input.run + '-P'"
@@ -163,14 +178,16 @@ verify:
         date: input.today
         amount: "money(10, input.currency)"
         invoice_id: steps.invoice.id
-        hint?: steps.invoice.hint
+        hint?: item
     partly_paid:
       call: read_invoice
-      with: {id: steps.invoice.id}
+      with: {id: steps.invoice.id, reference: "input.run + '-P'", amount: steps.invoice.total}
       expect:
+        - {that: "default(result.booked, 0) == money(10, input.currency)", else: "'the payment is not found by its reference, so a restore could book it twice'"}
         - that: "result.open == result.total - money(10, input.currency)"
           else: "result.open + ' of ' + result.total + ' are open after a payment of 10'"
-    credit_note:
+    credit_notes:
+      each: "[1, 2]"
       call: credit_invoice
       with:
         reference: "input.run + '-C'"
@@ -184,16 +201,22 @@ verify:
       expect:
         - that: "result.total == steps.invoice.total && result.tax == steps.invoice.tax"
           else: "'credited ' + result.total + ' with ' + result.tax + ' tax, not the whole invoice'"
-    refund:
+    refunds:
+      each: "[1, 2]"
       call: book_refund
       with:
         reference: "input.run + '-R'"
-        credit_note_id: steps.credit_note.id
+        credit_note_id: steps.credit_notes[0].id
         customer_id: steps.customer.id
         account: "'bank'"
         date: input.today
         amount: "money(10, input.currency)"
     settled:
       call: read_invoice
-      with: {id: steps.invoice.id}
-      expect: [{that: "result.open == 0", else: "result.open + ' are open after the credit note'"}]
+      with: {id: steps.invoice.id, reference: "input.run + '-C'"}
+      expect:
+        - {that: "result.open == 0", else: "result.open + ' are open after the credit note'"}
+        - {that: "default(result.booked, 0) == result.total && default(result.applied, 0) == steps.partly_paid.open", else: "'the credit note is not found by its reference'"}
+    once:
+      each: "[steps.invoices, steps.payments, steps.credit_notes, steps.refunds]"
+      expect: [{that: "item[0].id == item[1].id", else: "'a booking was made twice: ' + item[0].id + ' and ' + item[1].id"}]
