@@ -157,6 +157,14 @@ impl RollbackLog {
         effect.id.idempotency_key(entity) + &self.find_suffix(entity, effect)
     }
 
+    /// Returns true if the entity's shard had gone back before `at`, and nobody had confirmed that yet.
+    #[doc(hidden)]
+    pub fn was_unconfirmed(&self, entity: &EntityId, at: Timestamp) -> bool {
+        let was_open =
+            |rollback: &Rollback| rollback.at <= at && rollback.confirmed.is_none_or(|end| at <= end);
+        self.0.read().iter().any(|rollback| rollback.covers(entity.shard()) && was_open(rollback))
+    }
+
     /// Returns how the effect of `row` may have been applied in a lost time, if it may.
     pub fn find_doubt(&self, row: &OutboxRow) -> Option<RollbackDoubt> {
         let mut doubt = None;

@@ -192,7 +192,10 @@ impl api::Operate for OperationsService {
             shown.idempotency_key = self.overrides.rollbacks.make_key(id, effect);
             shown.last = advice.reword(&shown.last, AdviceSubject::Connector(&effect.connector));
         }
-        entity.exceptions.iter_mut().for_each(|exception| advice.reword_exception(exception));
+        for exception in &mut entity.exceptions {
+            advice.reword_exception(exception);
+            self.name_restore(exception);
+        }
         Ok(entity)
     }
 
@@ -722,6 +725,7 @@ impl OperationsService {
         }
         for exception in &mut shown {
             self.deployments.advice.reword_exception(exception);
+            self.name_restore(exception);
         }
         shown
     }

@@ -6,9 +6,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use syncline_actors::decision::ExceptionClass;
-use syncline_actors::id::ShardId;
+use syncline_actors::id::{EntityId, ShardId};
 use syncline_actors::letter::ENTITY;
 use syncline_actors::rights::ActionKind;
+use syncline_actors::time::Timestamp;
 use syncline_api::{self as api, Principal, Refusal};
 use syncline_host::UPKEEP;
 use syncline_journal::{self as journal, ExceptionFilter};
@@ -114,6 +115,21 @@ impl OperationsService {
         );
         self.audit_operation(who, ("confirm", "a restore"), &ask.reason).await;
         Ok(())
+    }
+
+    /// Names the restore in a question that arose before its confirmation. A person's answer could repeat a booking of the lost time.
+    pub(super) fn name_restore(&self, exception: &mut api::ExceptionInfo) {
+        let opened_at = exception.opened_at.as_deref().and_then(Timestamp::parse);
+        if exception.class == ExceptionClass::Hold.word()
+            && let Some((entity, at)) = EntityId::parse(&exception.entity).ok().zip(opened_at)
+            && entity.kind() != UPKEEP
+            && self.overrides.rollbacks.was_unconfirmed(&entity, at)
+        {
+            exception.summary = format!(
+                "{}. Syncline was restored from a backup, so first check whether this was settled before the restore",
+                exception.summary.trim_end_matches('.')
+            );
+        }
     }
 
     /// Counts the open exceptions about calls of the lost time, and those about forks.

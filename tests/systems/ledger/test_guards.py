@@ -3,7 +3,7 @@
 import copy
 import shutil
 
-from shop import Site, build_buyer, build_order
+from shop import Site, build_buyer, build_order, make_reference
 
 from tests.systems.company import overlay
 
@@ -59,3 +59,21 @@ def test_a_refusal_after_a_restore_names_the_restore(erp):
             "restored from a backup" in one["summary"] for one in site.list_questions()
         )
     assert erp.read_documents() == before
+
+
+def test_a_transfer_that_fits_no_invoice_after_a_restore_names_the_restore(erp):
+    with Site(erp, erp.integration) as site:
+
+        def ask_about_transfer():
+            line = make_reference()
+            site.import_transfer(line, "77.13", "A stranger", "Thank you")
+            site.wait_for_rest([])
+            [question] = (one["summary"] for one in site.list_questions() if one["entity"] == f"payment/{line}")
+            return question
+
+        site.back_up()
+        assert "restore" not in ask_about_transfer()
+        site.restore()
+        assert "restored from a backup" in ask_about_transfer()
+        site.run_program("store", "confirm-restore", "--reason", "The bank has sent all again")
+        assert "restore" not in ask_about_transfer()
