@@ -108,6 +108,8 @@ impl PaymentChannel {
     pub(crate) const PROVIDER: Self = Self(Text::new_static("provider"));
     /// It is on a bank statement.
     pub(crate) const TRANSFER: Self = Self(Text::new_static("transfer"));
+    /// A shop has taken it before the go-live.
+    pub(crate) const EARLIER: Self = Self(Text::new_static("earlier"));
 
     /// Returns the account of the role `receivables` for its money: the one that the payment names, or else the usual one.
     pub(crate) fn choose_account(&self, named: Option<&Text>) -> Text {

@@ -10,6 +10,7 @@
 mod commerce;
 pub mod decide;
 mod invoice;
+mod order;
 mod payment;
 mod payout;
 pub mod people;

@@ -49,6 +49,11 @@ pub(crate) trait Rules: Data + Named {
         Ok(Some(Self::decode(fields)?))
     }
 
+    /// Returns the fields of a record that [`Self::start`] cannot read yet, with a fact of `message` that must not be lost.
+    fn note_early(_fields: &Value, _message: Self::Message, _turn: &Turn<'_>) -> RuleResult<Option<Value>> {
+        Ok(None)
+    }
+
     /// Takes an event or a command.
     fn on_message(
         &mut self,

@@ -35,6 +35,11 @@ pub use keys::RULE_KEYS;
 pub use month::BookMonth;
 pub use page::conceal_customers;
 pub use plan::{READ_FIGURES, ReadingPeriod, SystemPart, TieOutPlan, TieOutSystem};
+#[doc(hidden)]
+pub use planner::{
+    ErpView, FoundDocument, LineGroup, LineKind, NetAndTax, PostingKind, QuestionTopic, SaleBooks, SaleFacts,
+    SaleLine, SalePlan, SalePosting, SaleQuestion,
+};
 pub use planner::{plan_sale, summarize_sale};
 #[doc(hidden)]
 pub use remittance::{

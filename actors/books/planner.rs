@@ -25,9 +25,13 @@ mod summary;
 
 use syncline_model::value::Value;
 
-use self::books::{PostingKind, SaleBooks, SalePosting};
-use self::sale::{ErpView, SaleFacts};
+pub use self::books::{PostingKind, SaleBooks, SalePosting};
+pub use self::lines::{LineGroup, LineKind, NetAndTax, SaleLine};
+pub use self::sale::{ErpView, FoundDocument, SaleFacts};
 pub use self::summary::summarize_sale;
+
+/// The newest edition of the planner's rules. A change that books differently is a branch on the edition, which a sale keeps for life.
+const EDITION: u32 = 1;
 
 /// Maximum number of postings of one sale.
 const POSTINGS_MAX: usize = 2_000;
@@ -41,8 +45,9 @@ struct SalePlanner<'p> {
 }
 
 /// The next step of a sale.
+#[doc(hidden)]
 #[derive(Debug)]
-enum SalePlan {
+pub enum SalePlan {
     /// The ERP must be searched for documents of the sale.
     Search,
     /// The customer's id in the ERP is needed.
@@ -59,18 +64,20 @@ enum SalePlan {
     Rest,
 }
 
+#[doc(hidden)]
 #[derive(Debug)]
-struct SaleQuestion {
-    topic: QuestionTopic,
+pub struct SaleQuestion {
+    pub topic: QuestionTopic,
     /// The same for all sales with this question.
-    cause: &'static str,
+    pub cause: &'static str,
     /// Continues "order 1001 …".
-    reason: String,
+    pub reason: String,
 }
 
 /// The topics differ in their answers.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum QuestionTopic {
+pub enum QuestionTopic {
     /// A change that a person books.
     Change,
     /// Stock that a person books.
@@ -93,19 +100,37 @@ impl SalePlan {
     }
 }
 
-/// Returns the next step for a sale. `config/packages/order-to-cash/types/plan.yaml` has the shapes of the arguments and the result.
-///
-/// Takes O(n log n) for n lines, and O(n²) for n payments, refunds and postings.
+/// Returns the next step for a sale under edition 1. It takes and returns values, for the processes that plan in expressions.
 ///
 /// # Errors
 /// The member that cannot be read, or that the sale has more than 2,000 postings.
 pub fn plan_sale(facts: &Value, books: &Value, erp: &Value) -> Result<Value, String> {
     let sale = convert::read_sale(facts)?;
-    let (books, erp) = (convert::read_books(books)?, convert::read_erp(erp)?);
-    if books.0.len() > POSTINGS_MAX {
-        return Err(format!("the order has more than {POSTINGS_MAX} postings: book the rest of it by hand"));
+    let plan = sale.plan(1, &convert::read_books(books)?, &convert::read_erp(erp)?)?;
+    Ok(convert::write_plan(&plan, &sale))
+}
+
+fn check_edition(edition: u32) -> Result<(), String> {
+    if (1..=EDITION).contains(&edition) {
+        return Ok(());
     }
-    Ok(convert::write_plan(&SalePlanner { sale: &sale, books: &books, erp: &erp }.plan(), &sale, facts))
+    Err(format!("this program plans only up to edition {EDITION}"))
+}
+
+impl SaleFacts {
+    /// Returns the sale's next step. Takes O(n log n) for n lines, and O(n²) for n payments, refunds and postings.
+    ///
+    /// # Errors
+    /// The edition is unknown, or the sale has more than 2,000 postings.
+    pub fn plan(&self, edition: u32, books: &SaleBooks, erp: &ErpView) -> Result<SalePlan, String> {
+        check_edition(edition)?;
+        if books.0.len() > POSTINGS_MAX {
+            return Err(format!(
+                "the order has more than {POSTINGS_MAX} postings: book the rest of it by hand"
+            ));
+        }
+        Ok(SalePlanner { sale: self, books, erp }.plan())
+    }
 }
 
 impl SalePlanner<'_> {

@@ -218,9 +218,11 @@ impl Surroundings for DraftSurroundings<'_, '_> {
         self.read_message("reference")
     }
 
-    fn find_result(&self, effect: &str) -> Option<&Value> {
+    fn find_result(&self, effect: &str) -> Option<Value> {
         let mut steps = self.draft.state.steps.iter().rev();
-        steps.find(|step| !step.undone && *step.name == *effect).map(|step| &step.result)
+        let result = &steps.find(|step| !step.undone && *step.name == *effect)?.result;
+        let role = self.draft.process.effects.get(effect).and_then(|def| def.role.as_ref());
+        role.map_or_else(|| Some(result.clone()), |role| role.contract.returns.fit(result).ok())
     }
 
     fn evaluate(&self, name: &str, arguments: &[(&str, Value)]) -> RuleResult<Value> {

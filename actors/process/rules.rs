@@ -8,12 +8,18 @@ use syncline_expr::{Names, reading};
 use syncline_model::document::{Fields, Place, Spanned, YamlNode, suggest};
 
 use crate::invoice::Invoice;
+use crate::order::Order;
 use crate::payment::Payment;
 use crate::payout::Payout;
 use crate::rules::RuleBook;
 
 /// The rules of this program.
-static BOOKS: &[RuleBook] = &[RuleBook::of::<Invoice>(), RuleBook::of::<Payment>(), RuleBook::of::<Payout>()];
+static BOOKS: &[RuleBook] = &[
+    RuleBook::of::<Order>(),
+    RuleBook::of::<Invoice>(),
+    RuleBook::of::<Payment>(),
+    RuleBook::of::<Payout>(),
+];
 
 /// The answer of a choice with `retry: true`.
 pub(crate) const RETRY: &str = "retry";

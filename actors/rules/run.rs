@@ -105,7 +105,10 @@ fn run<R: Rules>(
     let mut record;
     let next = if let RuleInput::Start(name, data) = input {
         let message = read_message(name, data)?;
-        let Some(started) = R::start(fields, &message)? else { return Ok(Ruling::refuse(Next::OutOfTurn)) };
+        let Some(started) = R::start(fields, &message)? else {
+            let stay = |fields| Ruling { fields, ..Ruling::refuse(Next::Stay) };
+            return Ok(R::note_early(fields, message, &turn)?.map_or(Ruling::refuse(Next::OutOfTurn), stay));
+        };
         record = started;
         record.on_message(status, message, &mut turn)?
     } else {
@@ -116,6 +119,7 @@ fn run<R: Rules>(
             }
             RuleInput::Outcome(name, reply) => {
                 let outcome = R::Outcome::decode(name, reply)?.ok_or_else(|| report_unknown(name))?;
+                turn.result = reply.get("ok").cloned();
                 record.on_outcome(status, outcome, &mut turn)?
             }
             RuleInput::Due(due) => record.on_due(status, parse_word(due)?, &mut turn)?,

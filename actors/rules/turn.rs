@@ -58,8 +58,8 @@ pub(crate) trait Surroundings {
     /// Returns a short text that stands for the input, and is the same when a sender repeats it after a restore.
     fn message_reference(&self) -> Text;
 
-    /// Returns the newest result of an effect.
-    fn find_result(&self, effect: &str) -> Option<&Value>;
+    /// Returns the newest result of an effect, in the type of its role.
+    fn find_result(&self, effect: &str) -> Option<Value>;
 
     /// Evaluates one of the file's `given`.
     fn evaluate(&self, name: &str, arguments: &[(&str, Value)]) -> RuleResult<Value>;
@@ -68,13 +68,15 @@ pub(crate) trait Surroundings {
 /// The handling of one input. It has the methods of [`Surroundings`] too.
 pub(crate) struct Turn<'t> {
     surroundings: &'t dyn Surroundings,
+    /// The input, if it is the result of a call that has succeeded.
+    pub(crate) result: Option<Value>,
     pub(super) calls: Vec<EncodedCall>,
     pub(super) passed: Vec<&'static str>,
 }
 
 impl<'t> Turn<'t> {
     pub(super) fn new(surroundings: &'t dyn Surroundings) -> Self {
-        Self { surroundings, calls: Vec::new(), passed: Vec::new() }
+        Self { surroundings, result: None, calls: Vec::new(), passed: Vec::new() }
     }
 
     /// Makes a call, or sends a letter.

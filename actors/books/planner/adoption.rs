@@ -4,7 +4,7 @@ use jiff::ToSpan as _;
 use jiff::civil::Date;
 use syncline_model::value::SmolStr;
 
-use super::books::{PostingKind, SalePosting};
+use super::books::{PostingKind, SaleBooks, SalePosting};
 use super::difference::{OrderDifference, find_difference};
 use super::lines::{SaleLine, add_up};
 use super::sale::FoundDocument;
@@ -18,6 +18,13 @@ struct UnbilledLines {
     lines: Vec<SaleLine>,
     set_off: Vec<SaleLine>,
     edition: SmolStr,
+}
+
+impl SaleBooks {
+    /// Returns true if a person has had all of a sale from before the go-live booked.
+    pub fn is_released(&self) -> bool {
+        self.has_note(RELEASED)
+    }
 }
 
 impl FoundDocument {
@@ -34,7 +41,7 @@ impl FoundDocument {
 impl<'p> SalePlanner<'p> {
     /// Returns true if a fact of this day was booked before Syncline took over.
     pub(super) fn is_before_go_live(self, day: Date) -> bool {
-        self.sale.since.is_some_and(|since| day < since) && !self.books.has_note(RELEASED)
+        self.sale.since.is_some_and(|since| day < since) && !self.books.is_released()
     }
 
     /// Returns true for a sale from before the go-live to which nothing has happened since.
@@ -51,7 +58,7 @@ impl<'p> SalePlanner<'p> {
         let (since, billed) = (self.sale.since?, self.sale.find_billing_day()?);
         let why = if self.is_before_go_live(billed) {
             "was paid or shipped"
-        } else if self.erp.can_search || self.books.has_note(RELEASED) {
+        } else if self.erp.can_search || self.books.is_released() {
             return None;
         } else {
             "was placed"

@@ -7,8 +7,9 @@ use syncline_model::value::SmolStr;
 
 use super::lines::{GoodsCount, SaleLine, add_up, count_goods, subtract};
 
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum PostingKind {
+pub enum PostingKind {
     SalesOrder,
     /// Ends a sales order that is not delivered.
     Closing,
@@ -42,28 +43,29 @@ pub(super) enum PostingKind {
     Note,
 }
 
+#[doc(hidden)]
 #[derive(Debug, Clone)]
-pub(super) struct SalePosting {
-    pub(super) kind: PostingKind,
+pub struct SalePosting {
+    pub kind: PostingKind,
     /// Its own, or that of the sales order or invoice that it concerns.
-    pub(super) reference: SmolStr,
+    pub reference: SmolStr,
     /// The ERP's id of that document.
-    pub(super) id: SmolStr,
-    pub(super) number: SmolStr,
+    pub id: SmolStr,
+    pub number: SmolStr,
     /// The id of its payment or refund, or the edition of the order.
-    pub(super) fact: SmolStr,
+    pub fact: SmolStr,
     /// Tells it from other postings for the same fact or invoice.
-    pub(super) key: SmolStr,
-    pub(super) day: Date,
-    pub(super) amount: MoneyAmount,
-    pub(super) lines: Vec<SaleLine>,
+    pub key: SmolStr,
+    pub day: Date,
+    pub amount: MoneyAmount,
+    pub lines: Vec<SaleLine>,
     /// Of a credit note, the goods at their invoiced prices. Of an invoice, the goods that it sets off. Of a reduction, what is left of
     /// its goods; of a delivery or a return, all that has left or come back of them.
-    pub(super) goods: Vec<SaleLine>,
+    pub goods: Vec<SaleLine>,
 }
 
 impl SalePosting {
-    pub(super) fn new(kind: PostingKind, reference: &str, day: Date, amount: MoneyAmount) -> Self {
+    pub fn new(kind: PostingKind, reference: &str, day: Date, amount: MoneyAmount) -> Self {
         let none = SmolStr::default;
         let (id, number, fact, key) = (none(), none(), none(), none());
         Self {
@@ -91,16 +93,18 @@ impl SalePosting {
         Self { reference, id, number: document.number.clone(), ..self }
     }
 
-    pub(super) fn for_fact(self, fact: &str) -> Self {
+    #[must_use]
+    pub fn for_fact(self, fact: &str) -> Self {
         Self { fact: fact.into(), ..self }
     }
 }
 
-#[derive(Debug)]
-pub(super) struct SaleBooks(pub(super) Vec<SalePosting>);
+#[doc(hidden)]
+#[derive(Debug, Clone, Default)]
+pub struct SaleBooks(pub Vec<SalePosting>);
 
 impl SaleBooks {
-    pub(super) fn list(&self, kind: PostingKind) -> impl DoubleEndedIterator<Item = &SalePosting> {
+    pub fn list(&self, kind: PostingKind) -> impl DoubleEndedIterator<Item = &SalePosting> {
         self.0.iter().filter(move |posting| posting.kind == kind)
     }
 
@@ -132,7 +136,7 @@ impl SaleBooks {
     }
 
     /// Returns the sales orders that are not closed.
-    pub(super) fn list_sales_orders(&self) -> impl DoubleEndedIterator<Item = &SalePosting> {
+    pub fn list_sales_orders(&self) -> impl DoubleEndedIterator<Item = &SalePosting> {
         self.list(PostingKind::SalesOrder).filter(|order| !self.has_for(PostingKind::Closing, order))
     }
 

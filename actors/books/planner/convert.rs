@@ -1,5 +1,6 @@
-//! Reads the planner's arguments from values, and writes its plan as one.
+//! Reads the planner's types from values, and writes them as values.
 
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
@@ -91,76 +92,112 @@ fn read_lines(record: &PageRecord<'_>, name: &str, currency: &MoneyAmount) -> Re
     record.read_all(name, |line| read_line(line, currency))
 }
 
-pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
-    let (facts, order) = (to_record(facts), to_record(facts.get("order").unwrap_or(&Value::Null)));
-    let (total, placed) = (order.read_money("total")?, order.read_day("date")?);
-    let mut lines = read_lines(&order, "lines", &total)?;
-    lines.iter_mut().enumerate().for_each(|(place, line)| line.place = Some(place));
-    let read_payment = |one: &PageRecord<'_>| {
-        let (id, day) = (one.read_text("id"), one.read_day("date")?);
-        Ok(SalePayment {
-            id,
-            day,
-            amount: read_amount(one, "amount", &total)?,
-            is_assumed: one.is_set("assumed"),
-            provider: one.read_text("provider"),
-            is_gift_card: one.is_set("gift_card"),
-        })
-    };
-    let read_refund = |one: &PageRecord<'_>| {
-        Ok(SaleRefund {
-            id: one.read_text("id"),
-            day: one.read_day("date")?,
-            amount: read_amount(one, "amount", &total)?,
-            parts: read_lines(one, "parts", &total)?,
-            goods: read_lines(one, "goods", &total)?,
-            is_by_bank: one.is_set("by_bank"),
-            payment: one.read_text("payment"),
-        })
-    };
-    let read_withdrawal = |one: &PageRecord<'_>| {
-        Ok(GoodsWithdrawal {
-            line: read_line(one, &total)?,
-            day: one.read_day("date")?,
-            fate: one.read_word("fate", &FATES)?,
-        })
-    };
-    let read_shipment = |one: &PageRecord<'_>| {
-        Ok(SaleShipment { day: one.read_day("date")?, goods: read_lines(one, "goods", &total)? })
-    };
-    let read_first = |first: &Value| {
-        let (first, places) = (to_record(first), lines.len()..);
-        let own = read_lines(&first, "lines", &total)?.into_iter().zip(places);
-        let lines = own.map(|(line, place)| SaleLine { place: Some(place), ..line }).collect();
-        Ok::<_, String>(FirstOrder { day: first.read_day("date")?, lines })
-    };
-    let (first, changed) = (facts.get("first").map(read_first).transpose()?, facts.read_day("changed_on")?);
-    let is_unnamed = facts.is_set("incomplete") && facts.get("withdrawn").is_none();
-    Ok(SaleFacts {
-        reference: facts.read_text("reference"),
-        edition: facts.read_text("edition"),
-        is_taxed: order.get("tax").is_some(),
-        lines,
-        placed,
-        changed,
-        edited: facts.read_optional("edited_on", PageRecord::read_day)?.unwrap_or(changed),
-        first,
-        shipped: facts.read_optional("shipped_on", PageRecord::read_day)?,
-        shipments: facts.read_all("shipments", read_shipment)?,
-        prepaid: facts.read_optional("prepaid_on", PageRecord::read_day)?,
-        cancelled: facts.read_optional("cancelled_on", PageRecord::read_day)?,
-        payments: facts.read_all("payments", read_payment)?,
-        refunds: facts.read_all("refunds", read_refund)?,
-        withdrawals: Some(facts.read_all("withdrawn", read_withdrawal)?).filter(|_| !is_unnamed),
-        since: facts.read_optional("since", PageRecord::read_day)?,
-        total,
+fn read_payment(one: &PageRecord<'_>, day: Date, total: &MoneyAmount) -> Result<SalePayment, String> {
+    Ok(SalePayment {
+        id: one.read_text("id"),
+        day,
+        amount: read_amount(one, "amount", total)?,
+        is_assumed: one.is_set("assumed"),
+        provider: one.read_text("provider"),
+        is_gift_card: one.is_set("gift_card"),
     })
 }
 
-pub(super) fn read_books(books: &Value) -> Result<SaleBooks, String> {
-    let read = |one: &PageRecord<'_>| {
+fn read_refund(one: &PageRecord<'_>, day: Date, total: &MoneyAmount) -> Result<SaleRefund, String> {
+    Ok(SaleRefund {
+        id: one.read_text("id"),
+        day,
+        amount: read_amount(one, "amount", total)?,
+        parts: read_lines(one, "parts", total)?,
+        goods: read_lines(one, "goods", total)?,
+        is_by_bank: one.is_set("by_bank"),
+        payment: one.read_text("payment"),
+    })
+}
+
+impl SaleFacts {
+    /// Reads an order, and the lists of its report: payments, refunds, shipments, withdrawn goods and first lines. `find_day` gives the
+    /// day of each from its `date` and `at`. The caller sets the public members.
+    ///
+    /// # Errors
+    /// The member that cannot be read. Amounts have at most 15 digits, so that no sum of them overflows.
+    pub fn read(
+        order: &Value,
+        report: &Value,
+        find_day: impl Fn(Date, Option<&str>) -> Result<Date, String>,
+    ) -> Result<Self, String> {
+        let (stated, report) = (to_record(order), to_record(report));
+        let (total, placed) = (stated.read_money("total")?, stated.read_day("date")?);
+        let read_day =
+            |one: &PageRecord<'_>| find_day(one.read_day("date")?, one.get("at").and_then(Value::as_text));
+        let read_placed = |order: &PageRecord<'_>, first_place: usize| {
+            let lines = read_lines(order, "lines", &total)?.into_iter().zip(first_place..);
+            Ok::<Vec<_>, String>(lines.map(|(line, place)| SaleLine { place: Some(place), ..line }).collect())
+        };
+        let lines = read_placed(&stated, 0)?;
+        let read_first = |order: &Value| {
+            let first = to_record(order);
+            let lines = read_placed(&first, lines.len())?;
+            Ok::<_, String>(FirstOrder { day: read_day(&first)?, order: order.clone(), lines })
+        };
+        let read_withdrawal = |one: &PageRecord<'_>| {
+            let (line, fate) = (read_line(one, &total)?, one.read_word("fate", &FATES)?);
+            Ok(GoodsWithdrawal { line, day: read_day(one)?, fate })
+        };
+        let read_shipment = |one: &PageRecord<'_>| {
+            Ok(SaleShipment { day: read_day(one)?, goods: read_lines(one, "goods", &total)? })
+        };
+        let is_unnamed = report.is_set("incomplete") && report.get("withdrawn").is_none();
+        Ok(Self {
+            reference: SmolStr::default(),
+            edition: SmolStr::default(),
+            order: order.clone(),
+            is_taxed: stated.get("tax").is_some(),
+            placed,
+            changed: placed,
+            edited: placed,
+            first: report.get("first").map(read_first).transpose()?,
+            shipped: None,
+            shipments: report.read_all("shipments", read_shipment)?,
+            prepaid: None,
+            cancelled: None,
+            payments: report.read_all("payments", |one| read_payment(one, read_day(one)?, &total))?,
+            refunds: report.read_all("refunds", |one| read_refund(one, read_day(one)?, &total))?,
+            withdrawals: Some(report.read_all("withdrawn", read_withdrawal)?).filter(|_| !is_unnamed),
+            since: None,
+            lines,
+            total,
+        })
+    }
+}
+
+pub(super) fn read_sale(facts: &Value) -> Result<SaleFacts, String> {
+    let sale = SaleFacts::read(facts.get("order").unwrap_or(&Value::Null), facts, |day, _| Ok(day))?;
+    let facts = to_record(facts);
+    let (changed, find_day) =
+        (facts.read_day("changed_on")?, |name| facts.read_optional(name, PageRecord::read_day));
+    Ok(SaleFacts {
+        reference: facts.read_text("reference"),
+        edition: facts.read_text("edition"),
+        changed,
+        edited: find_day("edited_on")?.unwrap_or(changed),
+        shipped: find_day("shipped_on")?,
+        prepaid: find_day("prepaid_on")?,
+        cancelled: find_day("cancelled_on")?,
+        since: find_day("since")?,
+        ..sale
+    })
+}
+
+impl SalePosting {
+    /// Reads it in its stored form.
+    ///
+    /// # Errors
+    /// The member that cannot be read.
+    pub fn read(posting: &Value) -> Result<Self, String> {
+        let one = to_record(posting);
         let amount = one.read_money("amount")?;
-        Ok(SalePosting {
+        Ok(Self {
             kind: one.read_word("kind", &KINDS)?,
             reference: one.read_text("reference"),
             id: one.read_text("id"),
@@ -168,18 +205,51 @@ pub(super) fn read_books(books: &Value) -> Result<SaleBooks, String> {
             fact: one.read_text("fact"),
             key: one.read_text("key"),
             day: one.read_day("date")?,
-            lines: read_lines(one, "lines", &amount)?,
-            goods: read_lines(one, "goods", &amount)?,
+            lines: read_lines(&one, "lines", &amount)?,
+            goods: read_lines(&one, "goods", &amount)?,
             amount,
         })
-    };
-    to_record(&Value::map([("postings", books.clone())])).read_all("postings", read).map(SaleBooks)
+    }
+
+    /// Returns its stored form.
+    pub fn write(&self) -> Value {
+        let write_lines =
+            |lines: &[SaleLine]| (!lines.is_empty()).then(|| Value::list(lines.iter().map(SaleLine::write)));
+        to_map([
+            ("kind", to_text(self.kind.word())),
+            ("reference", to_text(&self.reference)),
+            ("id", to_text(&self.id)),
+            ("number", to_text(&self.number)),
+            ("fact", to_text(&self.fact)),
+            ("key", to_text(&self.key)),
+            ("date", Some(self.day.to_string().into())),
+            ("amount", Some(self.amount.round().into())),
+            ("lines", write_lines(&self.lines)),
+            ("goods", write_lines(&self.goods)),
+        ])
+    }
 }
 
-pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
-    let erp = to_record(erp);
-    let read_found = |one: &PageRecord<'_>| {
-        Ok(FoundDocument {
+impl PostingKind {
+    /// Returns its stored name.
+    pub fn word(self) -> &'static str {
+        to_word(&KINDS, &self)
+    }
+}
+
+pub(super) fn read_books(books: &Value) -> Result<SaleBooks, String> {
+    let books = Value::map([("postings", books.clone())]);
+    to_record(&books).read_all("postings", |one| SalePosting::read(one.value)).map(SaleBooks)
+}
+
+impl FoundDocument {
+    /// Reads it as the ERP's search returns it.
+    ///
+    /// # Errors
+    /// The member that cannot be read.
+    pub fn read(document: &Value) -> Result<Self, String> {
+        let one = to_record(document);
+        Ok(Self {
             is_invoice: one.read_word("kind", &[("invoice", true), ("sales_order", false)])?,
             id: one.read_text("id"),
             number: one.read_text("number"),
@@ -190,7 +260,12 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
             total: one.read_money("total")?,
             is_cancelled: one.is_set("cancelled"),
         })
-    };
+    }
+}
+
+pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
+    let erp = to_record(erp);
+    let read_found = |one: &PageRecord<'_>| FoundDocument::read(one.value);
     Ok(ErpView {
         can_search: erp.is_set("find_documents"),
         has_sales_orders: erp.is_set("book_order"),
@@ -215,46 +290,32 @@ pub(super) fn to_text(text: &str) -> Option<Value> {
     (!text.is_empty()).then(|| text.into())
 }
 
-pub(super) fn write_line(line: &SaleLine) -> Value {
-    let unless_zero = |amount: Decimal| (!amount.is_zero()).then(|| amount.into());
-    to_map([
-        ("sku", to_text(&line.sku)),
-        ("quantity", Some(line.quantity.into())),
-        ("net", unless_zero(line.amount.net)),
-        ("tax", unless_zero(line.amount.tax)),
-        ("tax_rate", line.group.rate.map(Value::from)),
-        ("shipping", (line.group.kind == LineKind::Shipping).then_some(true.into())),
-        ("liability", to_text(to_word(&LIABILITIES, &line.group.kind))),
-    ])
-}
-
-fn write_posting(posting: &SalePosting) -> Value {
-    let write_lines =
-        |lines: &[SaleLine]| (!lines.is_empty()).then(|| Value::list(lines.iter().map(write_line)));
-    to_map([
-        ("kind", to_text(to_word(&KINDS, &posting.kind))),
-        ("reference", to_text(&posting.reference)),
-        ("id", to_text(&posting.id)),
-        ("number", to_text(&posting.number)),
-        ("fact", to_text(&posting.fact)),
-        ("key", to_text(&posting.key)),
-        ("date", Some(posting.day.to_string().into())),
-        ("amount", Some(posting.amount.round().into())),
-        ("lines", write_lines(&posting.lines)),
-        ("goods", write_lines(&posting.goods)),
-    ])
+impl SaleLine {
+    /// Returns its stored form.
+    pub fn write(&self) -> Value {
+        let unless_zero = |amount: Decimal| (!amount.is_zero()).then(|| amount.into());
+        to_map([
+            ("sku", to_text(&self.sku)),
+            ("quantity", Some(self.quantity.into())),
+            ("net", unless_zero(self.amount.net)),
+            ("tax", unless_zero(self.amount.tax)),
+            ("tax_rate", self.group.rate.map(Value::from)),
+            ("shipping", (self.group.kind == LineKind::Shipping).then_some(true.into())),
+            ("liability", to_text(to_word(&LIABILITIES, &self.group.kind))),
+        ])
+    }
 }
 
 /// Returns a line as an ERP gets it, with the text and the extra fields of the order's line that it stands for.
-fn write_order_line(line: &SaleLine, sale: &SaleFacts, facts: &Value) -> Value {
-    let list_lines = |path| facts.path(path).and_then(Value::as_list).unwrap_or_default();
-    let mut stated = list_lines("order.lines").iter().chain(list_lines("first.lines"));
+fn write_order_line(line: &SaleLine, sale: &SaleFacts) -> Value {
+    let orders = [&sale.order].into_iter().chain(sale.first.as_ref().map(|first| &first.order));
+    let mut stated = orders.filter_map(|order| order.get("lines")?.as_list()).flatten();
     let original = line.place.and_then(|place| stated.nth(place)?.as_map());
     let mut members = original.cloned().unwrap_or_default();
-    let number = facts.path("order.number").map(Value::to_plain_text).unwrap_or_default();
+    let number = sale.order.get("number").map(Value::to_plain_text).unwrap_or_default();
     members.entry("description".into()).or_insert_with(|| format!("Change of order {number}").into());
     members.remove("discount");
-    members.extend(write_line(line).as_map().cloned().unwrap_or_default());
+    members.extend(line.write().as_map().cloned().unwrap_or_default());
     let price = line.amount.net.checked_div(line.quantity).unwrap_or_default().round_dp(8);
     let amounts = [("unit_price", price), ("net", line.amount.net), ("tax", line.amount.tax)];
     members.extend(amounts.map(|(name, amount)| (SmolStr::from(name), sale.to_money(amount).into())));
@@ -264,27 +325,26 @@ fn write_order_line(line: &SaleLine, sale: &SaleFacts, facts: &Value) -> Value {
     Value::map(members)
 }
 
-/// Returns the members in which the order of a document differs from the whole order; `None` for the first one, which has all of it.
-fn write_order(posting: &SalePosting, sale: &SaleFacts, facts: &Value) -> Option<Value> {
-    let is_whole = posting.lines.len() == sale.lines.len()
-        && (posting.lines.iter().zip(&sale.lines)).all(|(one, line)| {
-            (one.place, one.quantity, one.amount) == (line.place, line.quantity, line.amount)
-        });
-    (matches!(posting.kind, PostingKind::SalesOrder | PostingKind::Invoice) && !is_whole).then(|| {
-        let sum = add_up(&posting.lines);
-        to_map([
-            ("date", Some(posting.day.to_string().into())),
-            (
-                "lines",
-                Some(Value::list(posting.lines.iter().map(|line| write_order_line(line, sale, facts)))),
-            ),
-            ("tax", sale.is_taxed.then(|| sale.to_money(sum.tax).into())),
-            ("total", Some(sale.to_money(sum.gross()).into())),
-        ])
-    })
+impl SaleFacts {
+    /// Returns the members in which the order of a document differs from the whole order; `None` for the first one, which has all of it.
+    pub fn write_order(&self, posting: &SalePosting) -> Option<Value> {
+        let is_whole = posting.lines.len() == self.lines.len()
+            && (posting.lines.iter().zip(&self.lines)).all(|(one, line)| {
+                (one.place, one.quantity, one.amount) == (line.place, line.quantity, line.amount)
+            });
+        (matches!(posting.kind, PostingKind::SalesOrder | PostingKind::Invoice) && !is_whole).then(|| {
+            let sum = add_up(&posting.lines);
+            to_map([
+                ("date", Some(posting.day.to_string().into())),
+                ("lines", Some(Value::list(posting.lines.iter().map(|line| write_order_line(line, self))))),
+                ("tax", self.is_taxed.then(|| self.to_money(sum.tax).into())),
+                ("total", Some(self.to_money(sum.gross()).into())),
+            ])
+        })
+    }
 }
 
-pub(super) fn write_plan(plan: &SalePlan, sale: &SaleFacts, facts: &Value) -> Value {
+pub(super) fn write_plan(plan: &SalePlan, sale: &SaleFacts) -> Value {
     let (next, postings, question) = match plan {
         SalePlan::Search => ("search", &[][..], None),
         SalePlan::Identify => ("identify", &[][..], None),
@@ -292,15 +352,15 @@ pub(super) fn write_plan(plan: &SalePlan, sale: &SaleFacts, facts: &Value) -> Va
         SalePlan::Rest => ("nothing", &[][..], None),
         SalePlan::Record(postings) => ("record", &postings[..], None),
         SalePlan::Post(postings) => {
-            (postings.first().map_or("nothing", |one| to_word(&KINDS, &one.kind)), &postings[..], None)
+            (postings.first().map_or("nothing", |one| one.kind.word()), &postings[..], None)
         }
         SalePlan::Ask(question, postings) => ("ask", &postings[..], Some(question)),
     };
     let order = postings.first().filter(|_| matches!(plan, SalePlan::Post(_)));
     to_map([
         ("next", to_text(next)),
-        ("postings", Some(Value::list(postings.iter().map(write_posting)))),
-        ("order", order.and_then(|posting| write_order(posting, sale, facts))),
+        ("postings", Some(Value::list(postings.iter().map(SalePosting::write)))),
+        ("order", order.and_then(|posting| sale.write_order(posting))),
         ("topic", question.and_then(|one| to_text(to_word(&TOPICS, &one.topic)))),
         ("cause", question.and_then(|one| to_text(one.cause))),
         ("reason", question.and_then(|one| to_text(&one.reason))),

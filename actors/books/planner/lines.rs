@@ -8,8 +8,9 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::SmolStr;
 
 /// The account that a line goes to.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum LineKind {
+pub enum LineKind {
     #[default]
     Sales,
     Shipping,
@@ -18,26 +19,29 @@ pub(super) enum LineKind {
 }
 
 /// The lines that may be added up in the books.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct LineGroup {
+pub struct LineGroup {
     /// `None` if the ERP computes the tax.
-    pub(super) rate: Option<Decimal>,
-    pub(super) kind: LineKind,
+    pub rate: Option<Decimal>,
+    pub kind: LineKind,
 }
 
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct NetAndTax {
-    pub(super) net: Decimal,
-    pub(super) tax: Decimal,
+pub struct NetAndTax {
+    pub net: Decimal,
+    pub tax: Decimal,
 }
 
+#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
-pub(super) struct SaleLine {
+pub struct SaleLine {
     /// Empty without a product.
-    pub(super) sku: SmolStr,
-    pub(super) quantity: Decimal,
-    pub(super) group: LineGroup,
-    pub(super) amount: NetAndTax,
+    pub sku: SmolStr,
+    pub quantity: Decimal,
+    pub group: LineGroup,
+    pub amount: NetAndTax,
     /// The line of the order that describes it.
     pub(super) place: Option<usize>,
 }

@@ -3,44 +3,49 @@
 use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::money::MoneyAmount;
-use syncline_model::value::SmolStr;
+use syncline_model::value::{SmolStr, Value};
 
 use super::lines::SaleLine;
 
+#[doc(hidden)]
 #[derive(Debug)]
-pub(super) struct SaleFacts {
+pub struct SaleFacts {
     /// The reference of its first document.
-    pub(super) reference: SmolStr,
+    pub reference: SmolStr,
     /// Differs after each edit of its goods, total or addresses.
-    pub(super) edition: SmolStr,
+    pub edition: SmolStr,
+    /// The order as its source states it, for the texts and extra fields of its lines.
+    pub(super) order: Value,
     pub(super) total: MoneyAmount,
     /// False if the ERP computes the tax, which then comes on top of the total.
     pub(super) is_taxed: bool,
     pub(super) lines: Vec<SaleLine>,
     pub(super) placed: Date,
-    pub(super) changed: Date,
+    pub changed: Date,
     /// The day of its last edit.
-    pub(super) edited: Date,
+    pub edited: Date,
     pub(super) first: Option<FirstOrder>,
     /// The day from which nothing is left to ship.
-    pub(super) shipped: Option<Date>,
+    pub shipped: Option<Date>,
     /// Empty if the source does not name their goods.
     pub(super) shipments: Vec<SaleShipment>,
     /// The day of a transfer that has named the order before it had an invoice.
-    pub(super) prepaid: Option<Date>,
-    pub(super) cancelled: Option<Date>,
+    pub prepaid: Option<Date>,
+    pub cancelled: Option<Date>,
     pub(super) payments: Vec<SalePayment>,
     pub(super) refunds: Vec<SaleRefund>,
     /// `None` if the source says only that some goods are off the order, and not which.
     pub(super) withdrawals: Option<Vec<GoodsWithdrawal>>,
     /// The go-live, if the sale was placed before it.
-    pub(super) since: Option<Date>,
+    pub since: Option<Date>,
 }
 
 /// An order as it was when it was first paid or wholly shipped, if it was edited since.
 #[derive(Debug)]
 pub(super) struct FirstOrder {
     pub(super) day: Date,
+    /// As its source states it.
+    pub(super) order: Value,
     /// Their places follow those of the present lines.
     pub(super) lines: Vec<SaleLine>,
 }
@@ -94,29 +99,31 @@ pub(super) enum GoodsFate {
     Unknown,
 }
 
+#[doc(hidden)]
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an ability that an ERP may lack")]
-pub(super) struct ErpView {
-    pub(super) can_search: bool,
-    pub(super) has_sales_orders: bool,
-    pub(super) can_reduce: bool,
-    pub(super) can_deliver_some: bool,
-    pub(super) can_return_all: bool,
-    pub(super) can_return_some: bool,
+pub struct ErpView {
+    pub can_search: bool,
+    pub has_sales_orders: bool,
+    pub can_reduce: bool,
+    pub can_deliver_some: bool,
+    pub can_return_all: bool,
+    pub can_return_some: bool,
     /// People ship in the ERP, so a sales order of which goods have left cannot be replaced.
-    pub(super) ships: bool,
+    pub ships: bool,
     /// Each day's shipments of that sales order get an invoice.
-    pub(super) bills_parts: bool,
+    pub bills_parts: bool,
     /// `None` until it has been searched since the last report.
-    pub(super) found: Option<Vec<FoundDocument>>,
-    pub(super) customer: SmolStr,
+    pub found: Option<Vec<FoundDocument>>,
+    pub customer: SmolStr,
     /// A person's word that earlier periods are locked.
-    pub(super) not_before: Option<Date>,
+    pub not_before: Option<Date>,
 }
 
 /// A sales order or a posted invoice that has the sale's reference or its number.
+#[doc(hidden)]
 #[derive(Debug)]
-pub(super) struct FoundDocument {
+pub struct FoundDocument {
     pub(super) is_invoice: bool,
     pub(super) id: SmolStr,
     pub(super) number: SmolStr,
@@ -129,6 +136,11 @@ pub(super) struct FoundDocument {
 }
 
 impl SaleFacts {
+    /// Forgets its shipments, so that it is invoiced and delivered only as a whole.
+    pub fn forget_shipments(&mut self) {
+        self.shipments.clear();
+    }
+
     pub(super) fn to_money(&self, amount: Decimal) -> MoneyAmount {
         self.total.with_amount(amount)
     }

@@ -3,8 +3,9 @@
 use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
-use super::books::{PostingKind, SalePosting};
-use super::convert::{read_books, read_sale, to_map, to_text, write_line};
+use super::books::{PostingKind, SaleBooks, SalePosting};
+use super::check_edition;
+use super::convert::{read_books, read_sale, to_map, to_text};
 use super::lines::{GroupSums, LineGroup, LineKind, NetAndTax, SaleLine, add_up, sum_groups};
 use super::sale::{SaleFacts, SalePayment, SaleRefund};
 
@@ -27,29 +28,44 @@ struct SaleBalance<'s> {
     held: Vec<(&'s SalePayment, Decimal)>,
 }
 
-/// Returns what each of the `new` postings adds to the summary of its day, after those in `books`.
+/// Returns what each of the `new` postings adds to the summary of its day under edition 1, after those in `books`.
 /// `config/packages/order-to-cash/types/summary.yaml` has the shape.
 ///
 /// # Errors
 /// The member that cannot be read, or that a refund is larger than what is paid.
 pub fn summarize_sale(facts: &Value, books: &Value, new: &Value) -> Result<Value, String> {
-    let sale = read_sale(facts)?;
-    let mut balance = SaleBalance { sale: &sale, left: GroupSums::new(), held: Vec::new() };
-    for posting in &read_books(books)?.0 {
-        balance.add(posting);
-    }
-    let mut shares = Vec::new();
-    for posting in &read_books(new)?.0 {
-        let share = balance.add(posting);
-        let moved: Decimal = share.money.iter().map(|(_, amount)| amount).sum();
-        if posting.kind == PostingKind::Refund && moved != -posting.amount.amount {
-            return Err(format!("a refund of {} is more than the shop has taken", posting.amount));
+    read_sale(facts)?.summarize(1, &read_books(books)?, &read_books(new)?.0).map(Value::from)
+}
+
+impl SaleFacts {
+    /// Returns the shares of the `new` postings, in the form in which the summaries get them.
+    ///
+    /// # Errors
+    /// The edition is unknown, or a refund is larger than what is paid.
+    pub fn summarize(
+        &self,
+        edition: u32,
+        books: &SaleBooks,
+        new: &[SalePosting],
+    ) -> Result<Vec<Value>, String> {
+        check_edition(edition)?;
+        let mut balance = SaleBalance { sale: self, left: GroupSums::new(), held: Vec::new() };
+        for posting in &books.0 {
+            balance.add(posting);
         }
-        if !(share.sales.is_empty() && share.credits.is_empty() && share.money.is_empty()) {
-            shares.push(write_share(&share, posting, &sale));
+        let mut shares = Vec::new();
+        for posting in new {
+            let share = balance.add(posting);
+            let moved: Decimal = share.money.iter().map(|(_, amount)| amount).sum();
+            if posting.kind == PostingKind::Refund && moved != -posting.amount.amount {
+                return Err(format!("a refund of {} is more than the shop has taken", posting.amount));
+            }
+            if !(share.sales.is_empty() && share.credits.is_empty() && share.money.is_empty()) {
+                shares.push(write_share(&share, posting, self));
+            }
         }
+        Ok(shares)
     }
-    Ok(Value::list(shares))
 }
 
 impl<'s> SaleBalance<'s> {
@@ -166,8 +182,8 @@ fn write_share(share: &SummaryShare<'_>, posting: &SalePosting, sale: &SaleFacts
     };
     Value::map([
         ("date", posting.day.to_string().into()),
-        ("sales", Value::list(share.sales.iter().map(write_line))),
-        ("credits", Value::list(share.credits.iter().map(write_line))),
+        ("sales", Value::list(share.sales.iter().map(SaleLine::write))),
+        ("credits", Value::list(share.credits.iter().map(SaleLine::write))),
         ("money", Value::list(share.money.iter().map(write_money))),
     ])
 }

@@ -1,0 +1,206 @@
+//! The questions of an order that do not come from the planner. Each function finds one, and the file words it.
+
+use jiff::civil::Date;
+use syncline_books::{PostingKind, SalePosting};
+
+use super::deals::GoodsReturn;
+use super::fields::{Order, OrderPlan, OrderTopic, PlannedAction};
+use super::given::{self, OrderTurn};
+use super::report::{PlacedOrder, SkuQuantity, subtract_goods};
+use crate::rules::{Data, Money, RuleResult, Text, Turn, require};
+
+/// The fact of the note that a person has booked the stock of goods without a SKU.
+const UNNAMED_GOODS: &str = "unnamed goods";
+
+type Asked = RuleResult<Option<OrderPlan>>;
+
+#[derive(Debug, Data)]
+pub(super) struct QuestionWording {
+    /// The same for all orders with this question.
+    cause: Text,
+    /// Continues "order 1001 …".
+    reason: Text,
+}
+
+impl QuestionWording {
+    /// Returns the question. If the person agrees, `postings` are recorded.
+    fn ask(self, topic: OrderTopic, postings: Vec<SalePosting>) -> OrderPlan {
+        let (cause, reason) = (Some(self.cause), Some(self.reason));
+        OrderPlan { next: PlannedAction::Ask, postings, order: None, topic: Some(topic), cause, reason }
+    }
+}
+
+/// The way in which an order disagrees with itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+pub(super) enum OrderImbalance {
+    NoLines,
+    Negative,
+    /// Its lines add up to another total.
+    Total,
+    PartlyTaxed,
+    /// The tax of its lines is not its own.
+    Tax,
+}
+
+impl PlacedOrder {
+    /// Returns its first fault, with the sum of its lines or of their tax.
+    pub(super) fn find_imbalance(&self) -> RuleResult<Option<(OrderImbalance, Money)>> {
+        let tax = self.total.zero().plus_all(self.lines.iter().filter_map(|line| line.tax.as_ref()))?;
+        let total = tax.plus_all(self.lines.iter().map(|line| &line.net))?;
+        let is_taxed = self.tax.is_some();
+        Ok(if self.lines.is_empty() {
+            Some((OrderImbalance::NoLines, total))
+        } else if self.total.is_negative() {
+            Some((OrderImbalance::Negative, total))
+        } else if total != self.total {
+            Some((OrderImbalance::Total, total))
+        } else if self
+            .lines
+            .iter()
+            .any(|line| line.tax.is_some() != is_taxed || line.tax_rate.is_some() != is_taxed)
+        {
+            Some((OrderImbalance::PartlyTaxed, total))
+        } else {
+            self.tax.as_ref().is_some_and(|own| *own != tax).then_some((OrderImbalance::Tax, tax))
+        })
+    }
+}
+
+impl Order {
+    // ---- before a booking ----
+
+    pub(super) fn ask_about_balance(&self, turn: &Turn<'_>) -> Asked {
+        let Some((fault, sum)) = self.sale.find_imbalance()? else { return Ok(None) };
+        let wording = given::ask_balance(turn, fault, &sum, &self.sale, self.invoice.is_some())?;
+        Ok(Some(wording.ask(OrderTopic::Balance, Vec::new())))
+    }
+
+    pub(super) fn ask_about_customer(&self, turn: &Turn<'_>) -> RuleResult<OrderPlan> {
+        Ok(given::ask_customer(turn, &self.customer)?.ask(OrderTopic::Customer, Vec::new()))
+    }
+
+    /// A further invoice has the taxes of the order's new country, so it cannot take back those of the old one.
+    pub(super) fn ask_about_tax(&self, turn: &Turn<'_>) -> Asked {
+        if !self.plan.next.is_document() || self.invoice.is_none() {
+            return Ok(None);
+        }
+        let (invoiced, country) =
+            (self.country.clone().unwrap_or_default(), given::find_country(turn, &self.sale)?);
+        if invoiced == country
+            || !self.plan.get_posting()?.lines.iter().any(|line| line.amount.net < 0.into())
+        {
+            return Ok(None);
+        }
+        let mut question = given::ask_tax(turn, &invoiced, &country, &self.sale.total)?
+            .ask(OrderTopic::Change, self.plan.postings.clone());
+        question.turn_into(PostingKind::Edit);
+        Ok(Some(question))
+    }
+
+    // ---- after one ----
+
+    /// The plan keeps its action, so that the invoice is recorded as one that the order has issued.
+    pub(super) fn ask_about_invoice(
+        &self,
+        number: &Text,
+        total: &Money,
+        turn: &Turn<'_>,
+    ) -> RuleResult<OrderPlan> {
+        let question =
+            given::ask_invoice(turn, number, total)?.ask(OrderTopic::Change, self.plan.postings.clone());
+        Ok(OrderPlan { next: self.plan.next, order: self.plan.order.clone(), ..question })
+    }
+
+    pub(super) fn ask_about_refund(&self, turn: &Turn<'_>) -> RuleResult<OrderPlan> {
+        let wording = given::ask_refund(turn, require(self.invoice.as_ref(), "invoice")?, self.called_off)?;
+        Ok(wording.ask(OrderTopic::Refund, Vec::new()))
+    }
+
+    // ---- once all is posted ----
+
+    pub(super) fn find_question(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        let finders: [fn(&Self, &OrderTurn<'_, '_>) -> Asked; 5] = [
+            Self::ask_about_delivery,
+            Self::ask_about_returns,
+            Self::ask_about_unnamed_goods,
+            Self::ask_for_release,
+            Self::ask_about_unshipped,
+        ];
+        finders.into_iter().find_map(|find| find(self, turn).transpose()).transpose()
+    }
+
+    /// Asks if the ERP has ended its deliveries with too few goods, or has shipped too many.
+    fn ask_about_delivery(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        if !self.is_shipped_by_erp(turn) {
+            return Ok(None);
+        }
+        let (lacking, is_ended) = (self.list_lacking_goods(), self.deliveries.iter().all(|one| one.complete));
+        if is_ended && !self.called_off && !lacking.is_empty() {
+            let wording = given::ask_short(turn, &given::describe_goods(turn, &lacking)?)?;
+            return Ok(Some(wording.ask(OrderTopic::Delivery, Vec::new())));
+        }
+        let lines = self.books.as_planned().list_sales_orders().flat_map(|order| &order.lines);
+        let ordered: Vec<_> = lines.map(|line| SkuQuantity::new(&line.sku, line.quantity)).collect();
+        let sent = self.list_sent_goods(&self.deliveries);
+        let (mut excess, unwanted) =
+            (subtract_goods(&sent, &ordered), subtract_goods(&sent, &self.list_goods_to_ship()));
+        excess.retain(|one| unwanted.iter().any(|more| more.sku == one.sku));
+        if excess.is_empty() {
+            return Ok(None);
+        }
+        let goods = given::describe_goods(turn, &excess)?;
+        let note = self.draft_note(&format!("shipped too many: {goods}"), self.sale.date);
+        if self.books.has_fact(&note.fact) {
+            return Ok(None);
+        }
+        Ok(Some(given::ask_excess(turn, &goods)?.ask(OrderTopic::Stock, vec![note])))
+    }
+
+    /// Asks about goods that are back in the ERP, and whose price the order does not say.
+    fn ask_about_returns(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        let is_open =
+            |back: &&GoodsReturn| !back.has_price(&self.sale) && !self.books.has_fact(&back.to_fact());
+        let open: Vec<_> = self.list_returns().filter(is_open).collect();
+        if open.is_empty() || !self.is_shipped_by_erp(turn) {
+            return Ok(None);
+        }
+        let goods = given::describe_goods(turn, &open.iter().flat_map(|back| back.goods.clone()).collect())?;
+        let notes = open.iter().map(|back| self.draft_note(&back.to_fact(), back.date)).collect();
+        Ok(Some(given::ask_return(turn, &goods)?.ask(OrderTopic::Change, notes)))
+    }
+
+    /// Asks about goods that the shop keeps stock of, and that have no SKU.
+    fn ask_about_unnamed_goods(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        let unnamed = self.sale.lines.iter().filter(|line| line.stocked.is_some() && line.sku.is_none());
+        let lines: Vec<_> = unnamed.map(Data::encode).collect();
+        let is_due =
+            !lines.is_empty() && self.shipped && !self.summarized && !self.books.has_fact(UNNAMED_GOODS);
+        if !is_due || !given::has_sales_orders(turn)? {
+            return Ok(None);
+        }
+        let note = self.draft_note(UNNAMED_GOODS, self.sale.date);
+        Ok(Some(given::ask_unnamed(turn, &lines)?.ask(OrderTopic::Stock, vec![note])))
+    }
+
+    /// The warehouse knows an order by its key, and would answer a new request with the shipment that it has stopped.
+    fn ask_for_release(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        let Some(stopped) = self.stopped_id.as_ref().filter(|_| self.needs_shipment()) else {
+            return Ok(None);
+        };
+        Ok(Some(given::ask_release(turn, stopped)?.ask(OrderTopic::Shipment, Vec::new())))
+    }
+
+    /// Asks if the shop has taken back a shipment that is booked, and still has goods to ship.
+    fn ask_about_unshipped(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        let is_taken_back = self.report.shipments.is_some() && self.report.count_sent() < self.most_sent;
+        let is_booked = self.invoice.is_some() && !self.summarized && !self.is_shipped_by_erp(turn);
+        if !is_taken_back || !is_booked || self.called_off || self.has_left(turn.has_warehouse) {
+            return Ok(None);
+        }
+        Ok(Some(given::ask_unshipped(turn)?.ask(OrderTopic::Unshipped, Vec::new())))
+    }
+
+    fn draft_note(&self, fact: &str, day: Date) -> SalePosting {
+        SalePosting::new(PostingKind::Note, "", day, self.sale.total.zero().0).for_fact(fact)
+    }
+}
