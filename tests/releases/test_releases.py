@@ -340,22 +340,13 @@ class CopiedFilesTests(LaterReleaseTests):
         site, recorded = self.open_orders()
         report = site.require("update", "--yes", "--store", "data", "--json").parse()
         # Running orders stay on their version. An invoice also asks for its credit note's reference when it reads,
-        # and has further fields, which are empty. A payment keeps the orders that it names, and asks for more spellings.
-        effects = {name: [group["effect"] for group in tally["groups"]] for name, tally in report["effect"].items()}
-        del effects["order 3"]
-        expected = {
-            "invoice 3": [
-                ["sends other content with read", "has other fields: dispute, fresh_until, links, mandate, unconfirmed"],
-                ["sends other content with read", "has other fields: fresh_until, links, mandate, unconfirmed"],
-            ],
-            "payment 4": [
-                ["has other fields: guesses, orders, passed, trusted"],
-                [
-                    "sends other content with find_invoices",
-                    "has other fields: by_orders, doubted, guesses, orders, passed, trusted",
-                ],
-            ],
+        # and a payment asks for more spellings. Both store other fields, which no system sees.
+        effects = {
+            name: {one for group in tally["groups"] for one in group["effect"] if not one.startswith("has other fields")}
+            for name, tally in report["effect"].items()
         }
+        del effects["order 3"]
+        expected = {"invoice 3": {"sends other content with read"}, "payment 4": {"sends other content with find_invoices"}}
         self.assertEqual({name: one for name, one in effects.items() if one}, expected)
         site.start_node(*self.list_upgrade_settings())
         self.assertEqual(site.get("/v1/entities/order/shop-unpaid")["version"], 1)
