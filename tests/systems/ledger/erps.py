@@ -60,9 +60,9 @@ def add_up(postings):
 
 
 def leave_out(value, names):
-    """Returns a record without the members whose names match this pattern, at any depth."""
+    """Returns a record without the members whose names match this pattern, at any depth, and with the others sorted."""
     if isinstance(value, dict):
-        return {name: leave_out(member, names) for name, member in value.items() if not re.fullmatch(names, name)}
+        return {name: leave_out(value[name], names) for name in sorted(value) if not re.fullmatch(names, name)}
     return [leave_out(member, names) for member in value] if isinstance(value, list) else value
 
 
