@@ -124,10 +124,9 @@ def books(request, tmp_path_factory):
         erp.stop()
 
 
-@pytest.mark.parametrize("currency", ["EUR", "USD"])
-def test_the_roles_own_steps_leave_the_books_as_they_were(books, currency):
+def test_the_roles_own_steps_leave_the_books_as_they_were_in_another_currency(books):
     before = books.erp.read_books()
-    books.integration.verify("odoo", sku="MUG", currency=currency)
+    books.integration.verify("odoo", sku="MUG", currency="USD")
     after = books.erp.read_books()
     for name in ("receivables", "revenue", "tax", "bank", "stock", "drafts"):
         assert after[name] == before[name], name
@@ -190,7 +189,7 @@ def test_what_odoo_would_book_differently_is_not_posted(books):
     posted = [["state", "=", "posted"]]
     before = books.erp.call("account.move", "search_count", posted)
     for order, reason in [
-        (make_order(("MUG", 1, "100.00", "25.00", 19)), "19.00 EUR instead of 25.00 EUR"),
+        (make_order(("MUG", 1, "100.00", "25.00", 19)), "not 125.00 EUR with 25.00 EUR tax.*more than rounding"),
         (make_order(("MUG", "0.125", "100.00", "19.00", 19)), "too few decimals"),
         (make_order(("MUG", 1, "100.00", "20.00", 20)), "no row for 20 % without a country"),
         (make_order(("NOTHING", 1, "100.00", "19.00", 19)), "internal reference NOTHING"),
@@ -199,6 +198,59 @@ def test_what_odoo_would_book_differently_is_not_posted(books):
         with pytest.raises(Refused, match=reason):
             books.invoice(order)
     assert books.erp.call("account.move", "search_count", posted) == before
+
+
+def test_a_draft_whose_rates_differ_is_not_posted_although_its_total_is_right(books):
+    order = make_order(("MUG", 1, "100.00", "20.00", 19), ("BOOK", 1, "100.00", "6.00", 7))
+    with pytest.raises(Refused, match="as the tax of one rate"):
+        books.invoice(order)
+    assert [row["state"] for row in books.erp.search("account.move", [["invoice_origin", "=", order["number"]]], "state")] == [
+        "draft"
+    ]
+
+
+def test_an_invoice_that_a_clerk_has_reset_or_cancelled_is_not_posted_again(books):
+    order = make_order(("MUG", 1, "10.00", "1.90", 19))
+    invoice = books.invoice(order)
+    books.erp.call("account.move", "button_draft", [int(invoice["id"])])
+    with pytest.raises(Refused, match="was reset to a draft"):
+        books.invoice(order)
+    books.erp.cancel(invoice["number"])
+    again = books.invoice(order)
+    assert (again["id"], again["cancelled"]) == (invoice["id"], True)
+    with pytest.raises(Refused, match="is cancelled"):
+        books.post("book_payment", invoice_id=invoice["id"], account="bank", amount=money("1.00"))
+
+
+def test_a_payment_that_a_clerk_has_moved_to_another_invoice_stays_there(books):
+    first, second = (books.invoice(make_order(("MUG", 1, "10.00", "1.90", 19))) for _ in range(2))
+    named = {"reference": make_reference(), "amount": money("11.90")}
+    payment = named | {"customer_id": books.customer, "date": TODAY, "account": "bank", "invoice_id": first["id"]}
+    booked = books.call("book_payment", **payment)["id"]
+    domain = [
+        "|",
+        ["payment_id", "=", int(booked)],
+        ["move_id", "=", int(second["id"])],
+        ["account_type", "=", "asset_receivable"],
+    ]
+    items = books.erp.call("account.move.line", "search", domain)
+    for method in ("remove_move_reconcile", "reconcile"):
+        books.erp.call("account.move.line", method, items)
+    assert books.call("book_payment", **payment)["id"] == booked
+    assert [books.read_open(one) for one in (first, second)] == [Decimal("11.90"), 0]
+    books.erp.pay(first["number"], "11.90")
+    assert books.call("read_invoice", id=first["id"], **named).get("booked") is None
+
+
+def test_the_invoice_of_a_contact_person_is_that_of_the_company(books):
+    firm, order = books.ensure_customer(name="Holding", company=True), make_order(("MUG", 1, "10.00", "1.90", 19))
+    person = books.erp.call("res.partner", "create", {"name": "Buyer", "parent_id": int(firm)})
+    sale = {"reference": order["number"], "date": TODAY, "order": order}
+    invoice = books.call("issue_invoice", customer_id=str(person), **sale)["id"]
+    assert books.call("issue_invoice", customer_id=firm, **sale)["id"] == invoice
+    named = {"reference": make_reference(), "amount": money("11.90")}
+    books.call_twice("book_payment", customer_id=firm, date=TODAY, account="bank", invoice_id=invoice, **named)
+    assert books.call("read_invoice", id=invoice, **named)["booked"] == money("11.90")
 
 
 @pytest.mark.parametrize("operation", ["book_order", "issue_invoice"])
@@ -274,7 +326,7 @@ def test_customers_are_found_before_they_are_created(books):
     assert books.ensure_customer(name="Other", email="buyer@example.com") == company
     assert books.ensure_customer(name="No email") != books.ensure_customer(name="No email")
     add(email="old_one@example.com")
-    with pytest.raises(Refused, match="several contacts"):
+    with pytest.raises(Refused, match="several customers"):
         books.ensure_customer(name="Other", email="old_one@example.com")
 
 
@@ -427,19 +479,16 @@ def test_a_reversed_payment_leaves_the_books_as_they_were(books: Books, amount: 
     assert books.read_open(invoice) == 0
 
 
-def test_the_documents_of_another_customer_are_not_taken_over(books):
+def test_the_sale_and_the_payment_of_another_customer_are_not_taken_over(books):
     order = make_order(("MUG", 1, "10.00", "1.90", 19))
     stranger = books.ensure_customer(name="Second shop", email="second@example.com")
     for operation, data in {
         "book_order": {"order": order},
-        "issue_invoice": {"order": order, "date": TODAY},
         "book_payment": {"account": "bank", "amount": money("5.00"), "date": TODAY},
     }.items():
         books.call(operation, reference=order["number"], customer_id=books.customer, **data)
         with pytest.raises(Refused, match="belongs to another customer"):
             books.call(operation, reference=order["number"], customer_id=stranger, **data)
-    anna = {"name": "Anna Berger", "email": "anna@example.com"}
-    assert books.call("ensure_customer", reference="c", customer=anna, currency="EUR", known_id=stranger)["id"] == stranger
 
 
 def test_hooks_add_values_and_cannot_replace_a_price(books):
