@@ -37,6 +37,13 @@ cases:
       - {decide: The difference is booked by hand, reason: a second payment, then: {state: applied, calls: []}}
       - {when: payment.received, data: {date: "2025-12-24"}, then: {state: reported_twice}}
 
+  # The intake puts `~other:` into the id of such a message. In a case, only the sender can.
+  - name: so is a report with a known id and other content that a person has let in
+    steps:
+      - {when: payment.received, data: {channel: provider, invoices: []}}
+      - {when: payment.received, data: {channel: provider, invoices: []}, then: {state: expecting}}
+      - {when: payment.received, from: "order/a~other:1", data: {channel: provider, invoices: []}, then: {state: reported_twice}}
+
   - name: invoices are paid in the order in which they are named, and the rest may stay on the account
     key: L1
     steps:
