@@ -82,6 +82,8 @@ class Erp(contextlib.ExitStack):
     system: str
     # The folder that `init` of release 0.4 wrote for it.
     released: str
+    # Whether `update` replaces that folder's connector. It leaves a user's own package as it is.
+    is_pinned = True
     # The most requests for a paid and shipped order of a known customer.
     requests_max: int
     country, currency, rate = "DE", "EUR", 19
@@ -316,7 +318,7 @@ class Simulated(Erp):
 
     system, released, requests_max, optional = "accounts", "sandbox", 5, ()
     secret = base64.b64encode(b"a key for the tests of the books").decode()
-    shop = "webshop"
+    shop, is_pinned = "webshop", False
 
     def start(self):
         port = base.find_port()

@@ -167,14 +167,16 @@ def check_same(outcome, released):
     differences += [f"only now:      {text}" for text in outcome.documents - released.documents]
     assert not differences, "\n".join(sorted(differences, key=lambda line: line[15:]))
     assert (outcome.states, outcome.questions) == (released.states, released.questions)
-    assert outcome.new_questions == []
 
 
 def test_todays_packages_book_the_same_with_no_more_requests(kind, released, tmp_path):
     today = play(kind, tmp_path, is_released=False)
     check_same(today, released)
+    assert today.new_questions == []
     assert today.requests <= released.requests <= kind.requests_max
 
 
 def test_an_update_in_the_middle_changes_no_document(kind, released, tmp_path):
-    check_same(play(kind, tmp_path, is_released=True, is_updated=True), released)
+    updated = play(kind, tmp_path, is_released=True, is_updated=True)
+    check_same(updated, released)
+    assert updated.new_questions == ([] if kind.is_pinned else released.new_questions)
