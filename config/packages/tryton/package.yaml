@@ -1,5 +1,5 @@
 package: tryton
-version: 2
+version: 3
 kind: system
 about: Sales, invoices, payments, customers, items, suppliers and bills in Tryton 8.2.
 fills: [receivables, sales_orders, payables, revenue]
@@ -54,6 +54,12 @@ hooks:
     default: "{}"
 
 changes:
+  - version: 3
+    fixes: money
+    note: >-
+      It follows the bookkeeping rules that all ERPs share. A party with another tax id is another customer. A person is asked about a
+      payment above what is open, about a payment that is booked again after it was reversed, and about several documents with one
+      reference. Before, the rest of such a payment went to the customer's account, and a reversed payment paid its invoice again.
   - version: 2
     fixes: money
     note: >-

@@ -29,11 +29,11 @@ functions:
     is: "or_null(regex.replace(default(customer.tax_id, ''), '[^A-Za-z0-9]', '').upper())"
 
   tryton_account:
-    takes: {kind: text, currency: text, provider?: text}
+    takes: {kind: text, wanted: ledger_request}
     returns: text
     let:
-      name: "name_clearing(table('tryton'), kind + '_account', kind == 'clearing' ? provider : null)"
-    is: "coalesce(lookup('tryton', name + '_' + currency, 'value'), lookup('tryton', name, 'value'), 'tables/tryton.csv has no ' + name)"
+      name: "name_clearing(table('tryton'), kind + '_account', kind == 'clearing' ? default(wanted.provider, null) : null)"
+    is: "coalesce(lookup('tryton', name + '_' + wanted.total.currency, 'value'), lookup('tryton', name, 'value'), 'tables/tryton.csv has no ' + name)"
 
   # Searches. A draft that was cancelled counts as absent.
   tryton_is_live:
@@ -44,6 +44,20 @@ functions:
     takes: {reference: text}
     returns: list
     is: "[['type', '=', 'out'], ['company', '=', tryton_company()], ['reference', '=', reference], tryton_is_live()]"
+
+  # The invoice that a person has made of a sale has no reference, and is taken over.
+  tryton_booking_domain:
+    takes: {wanted: ledger_request}
+    returns: list
+    is: >-
+      ['OR'] + (tryton_is_invoice(wanted) ? [tryton_invoice_domain(wanted.reference)] : []) + (has(wanted.apply) ? [['id', '=', int(wanted.target_id)]] : [])
+      + (has(wanted.sales_order_id) && !default(wanted.is_part, false) ? [[['sales', 'in', [int(wanted.sales_order_id)]], tryton_is_live()]] : [])
+
+  # It also finds the move by which `reverse_payment` has taken that one back.
+  tryton_move_domain:
+    takes: {description: text}
+    returns: list
+    is: "[['description', 'in', [description, description + '-reversed']], ['company', '=', tryton_company()]]"
 
   tryton_posted_domain:
     returns: list
@@ -100,16 +114,16 @@ functions:
 
   tryton_sale_fields:
     returns: text
-    is: "'number state party.name currency.code untaxed_amount line_lines.product.account_category line_lines.taxes.id'"
+    is: "'number state party.name currency.code tax_amount total_amount line_lines.product.account_category line_lines.taxes.id'"
 
-  tryton_credit_note_fields:
+  tryton_heading_fields:
     returns: text
-    is: "'number state currency.code untaxed_amount tax_amount total_amount party.name'"
+    is: "'number state currency.code tax_amount total_amount amount_to_pay account party.name cancel_move.origin'"
 
   tryton_invoice_fields:
     returns: text
     is: >-
-      tryton_credit_note_fields() + ' account amount_to_pay invoice_date accounting_date lines_to_pay.maturity_date cancel_move.origin '
+      tryton_heading_fields() + ' invoice_date accounting_date lines_to_pay.maturity_date '
       + tryton_fields('line_lines.', 'amount account product.account_category taxes.name') + ' '
       + tryton_fields('taxes.', 'base amount account description tax.rate tax.parent.parent')
 
@@ -122,8 +136,8 @@ functions:
   tryton_move_fields:
     returns: text
     is: >-
-      'state ' + tryton_fields('lines.', 'account description debit credit currency.code amount_second_currency second_currency.code '
-      + 'invoice_payment reconciliation party')
+      'state description company.currency.code '
+      + tryton_fields('lines.', 'account.code debit credit amount_second_currency second_currency.code invoice_payment reconciliation party')
 
   tryton_balance_fields:
     returns: text
@@ -132,5 +146,5 @@ functions:
   tryton_settling_fields:
     returns: text
     let:
-      line: "'debit credit currency.code amount_second_currency second_currency.code ' + tryton_fields('move.lines.', 'account.type.expense account.type.receivable tax_lines')"
-    is: "tryton_fields('payment_lines.', line) + ' ' + tryton_fields('reconciliation_lines.', line)"
+      line: "'debit credit amount_second_currency second_currency.code ' + tryton_fields('move.lines.', 'account.type.expense account.type.receivable tax_lines')"
+    is: "'company.currency.code ' + tryton_fields('payment_lines.', line) + ' ' + tryton_fields('reconciliation_lines.', line)"

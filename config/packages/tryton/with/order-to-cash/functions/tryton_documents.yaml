@@ -1,15 +1,6 @@
-# Customers, orders and invoices as Tryton has them.
+# Addresses, orders and invoices as Tryton has them.
 
 functions:
-  # Takes pairs of a party and its identifiers or addresses that fit. Returns the ids of the active parties that fit by an active one,
-  # else of all that fit.
-  tryton_best:
-    takes: {pairs: list}
-    returns: [number]
-    let:
-      active: "pairs.filter(pair, tryton_is_set(pair[0].active) && pair[1].exists(one, tryton_is_set(one.active)))"
-    is: "distinct((size(active) > 0 ? active : pairs.filter(pair, size(pair[1]) > 0)).map(pair, default(pair[0].replaced_by, pair[0].id)))"
-
   # The region follows the city, since Tryton's own field takes only its list of subdivisions.
   tryton_address:
     takes: {address: address}
@@ -44,12 +35,6 @@ functions:
     takes: {order: order}
     returns?: text
     is: "has(order.purchase_order) ? 'Your order: ' + order.purchase_order : null"
-
-  # The name of the tax for a rate; null if the table has none.
-  tryton_tax_name:
-    takes: {place: tax_place, rate: number}
-    returns?: text
-    is: "default(find_tax_row(table('tryton_taxes').filter(row, row.rate != '*'), place, rate).code, null)"
 
   # A tax may consist of others, which apply together or at different times.
   tryton_has_rate:
@@ -95,28 +80,21 @@ functions:
       tryton_pieces(line.quantity, line.net).map(piece,
       {'account': account, 'values': merge({'quantity': piece[0], 'unit_price': tryton_decimal(piece[1])}, shared)})
 
+  # The order's rates, each with the `name` of its tax; null if the table has none.
   tryton_list_rates:
     takes: {order: order}
     returns: list
-    is: "list_rates(order).map(one, merge(one, {'name': tryton_tax_name(one.place, one.rate)}))"
-
-  # The order's tax for each of Tryton's taxes.
-  tryton_order_taxes:
-    takes: {order: order}
-    returns: [tryton_tax]
-    is: "tryton_list_rates(order).map(one, {'key': one.name, 'tax': one.tax})"
-
-  # Says how a sale or invoice differs from `net` and `tax`; null if it does not. `tax` is null if any is right.
-  tryton_mismatch:
-    takes: {row: map, net: money, tax?: money}
-    returns?: text
     let:
-      booked: "tryton_money(row.untaxed_amount, row.currency.code)"
+      rows: "table('tryton_taxes').filter(row, row.rate != '*')"
+    is: "list_rates(order).map(one, merge(one, {'name': default(find_tax_row(rows, one.place, one.rate).code, null)}))"
+
+  # A credit note is an invoice with negative quantities. A product gets a negative price instead, since nothing is returned.
+  tryton_negate:
+    takes: {order: order}
+    returns: order
     is: >-
-      booked.currency != net.currency || booked != net ? 'Tryton has a net amount of ' + booked + ', not ' + net
-      : tax != null && tryton_money(row.tax_amount, row.currency.code) != tax
-      ? 'Tryton has ' + tryton_money(row.tax_amount, row.currency.code) + ' tax, not ' + tax
-      : null
+      merge(order, {'total': -order.total, 'tax': -order.tax, 'lines': order.lines.map(line,
+      merge(merge(line, {'net': -line.net, 'tax': -line.tax}), has(line.sku) ? {'unit_price': -line.unit_price} : {'quantity': -line.quantity}))})
 
   # An invoice's lines in groups that have the same taxes, each with its tax lines as `rows`. A tax line that fits several groups, or none,
   # belongs to the first.
@@ -168,7 +146,6 @@ functions:
       ids: "lines.map(line, size(accounts) == 1 && line.product == null && tryton_number(line.amount) < 0 && line.account != accounts[0], line.id)"
     is: "size(ids) == 0 ? [] : [['write', ids, {'account': accounts[0]}]]"
 
-  # Tryton also calls an invoice cancelled that a credit note has settled in full. Here that one is credited.
   tryton_invoice:
     takes: {row: map, credit_notes: list}
     returns: invoice
@@ -185,7 +162,7 @@ functions:
       tax: "tryton_money(row.tax_amount, currency)"
       open: "tryton_money(row.amount_to_pay, currency)"
       credited: "tryton_money(-sum(credit_notes.map(note, math.least(0, tryton_number(note.total_amount)))), currency)"
-      cancelled: "row.state == 'cancelled' && !default(row.cancel_move.origin, '').startsWith('account.invoice,')"
+      cancelled: "tryton_standing(row) == 'cancelled'"
       parts: >-
         tryton_groups(row).map(group, {'tax_rate': tryton_rate(group), 'booking': {'taxes': group.key},
         'net': tryton_money(sum(group.lines.map(line, tryton_number(line.amount))), currency),
@@ -204,7 +181,7 @@ functions:
     returns: money
     let:
       lines: "index_by(row.payment_lines + row.reconciliation_lines, 'id').transformList(id, same, same[0])"
-      amounts: "lines.map(line, tryton_is_write_off(line.move.lines), tryton_line_amount(line))"
+      amounts: "lines.map(line, tryton_is_write_off(line.move.lines), tryton_line_amount(line, row.company.currency.code))"
       total: "invoice.total * 0 - sum(amounts.filter(amount, amount.currency == invoice.total.currency))"
     is: "math.greatest(invoice.total * 0, math.least(total, invoice.total - invoice.open - invoice.credited))"
 
@@ -235,7 +212,7 @@ functions:
       : has(part.tax_rate) ? groups.filter(group, tryton_rate(group) == part.tax_rate)
       : size(groups) == 1 ? groups : []
 
-  # The lines that credit `net` of a group, shared among its revenue accounts, with the tax rates of the invoice's day.
+  # The lines that credit `net` of a group, shared among its revenue accounts.
   tryton_credit_lines:
     takes: {net: money, group: tryton_group, invoice: map, reason: text}
     returns: list
@@ -246,15 +223,9 @@ functions:
       shares: >-
         sum(sums) == net.amount ? sums
         : allocate(net, sums.exists(one, one > 0) ? sums.map(one, math.greatest(one, 0)) : sums.map(one, 1)).map(share, share.amount)
-      common:
-        description: reason
-        quantity: "-1"
-        currency: invoice.currency.id
-        taxes: "[['add', group.taxes]]"
-        taxes_date: "default(invoice.accounting_date, invoice.invoice_date)"
     is: >-
-      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0), merge(common, {'unit_price': tryton_decimal(shares[i]),
-      'account': lines[0].account, 'origin': 'account.invoice.line,' + string(lines[0].id)}))
+      accounts.transformList(i, lines, shares[i] != 0 || (i == 0 && net == 0),
+      merge(tryton_credit_line([1, shares[i]], lines[0], group, invoice), {'description': reason}))
 
   # The same, with lines of their own for the goods that the group has.
   tryton_credit_part:
@@ -268,15 +239,15 @@ functions:
       others: "group.lines.filter(line, line.product == null)"
       is_for_others: "(size(own) > 0 || has(part.shipping)) && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
     is: >-
-      flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, tryton_credit_goods(piece, sold[one.sku][0], group, invoice))))
+      flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, merge(tryton_credit_line(piece, sold[one.sku][0], group, invoice),
+      {'product': sold[one.sku][0].product.id, 'unit': sold[one.sku][0].unit}))))
       + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
 
-  tryton_credit_goods:
+  # Credits a `piece`, which is a quantity and a price, of an invoice's `line`, with the tax rates of the invoice's day.
+  tryton_credit_line:
     takes: {piece: list, line: map, group: tryton_group, invoice: map}
     returns: map
     is:
-      product: line.product.id
-      unit: line.unit
       description: line.description
       quantity: "-piece[0]"
       unit_price: "tryton_decimal(piece[1])"
@@ -314,14 +285,15 @@ functions:
     returns: [number]
     is: "rows.filter(row, row.state == 'cancelled' && default(row.sale_exception_state, '') == '').map(row, row.id)"
 
-  # The lines of a move in the company's currency `own`. With a `foreign` one they are converted, and the last takes what rounding leaves.
+  # The lines of a move in the company's currency. With `rates` of a foreign one they are converted, and the last takes what rounding leaves.
   tryton_move_lines:
-    takes: {lines: [tryton_posting], accounts?: map, own: map, foreign?: map}
+    takes: {lines: [tryton_posting], accounts?: map, rates: map}
     returns: list
     let:
+      foreign: "default(rates.foreign, null)"
       rounded: >-
         lines.map(line, foreign == null ? line.amount
-        : tryton_round(line.amount * tryton_number(own.rate) / tryton_number(foreign.rate), own.digits))
+        : tryton_round(line.amount * tryton_number(rates.own.rate) / tryton_number(foreign.rate), rates.own.digits))
     is: "lines.transformList(i, line, tryton_move_line(line, rounded[i] - (i == size(lines) - 1 ? sum(rounded) : 0), accounts, foreign))"
 
   # `amount` is in the company's currency.
@@ -337,27 +309,16 @@ functions:
       second_currency: "default(foreign.id, null)"
       amount_second_currency: "foreign == null ? null : tryton_decimal(line.amount)"
 
+  # `currency` is the company's.
   tryton_line_amount:
-    takes: {line: map}
+    takes: {line: map, currency: text}
     returns: money
     is: >-
-      line.second_currency == null ? tryton_money(tryton_number(line.debit) - tryton_number(line.credit), line.currency.code)
+      line.second_currency == null ? tryton_money(tryton_number(line.debit) - tryton_number(line.credit), currency)
       : tryton_money(line.amount_second_currency, line.second_currency.code)
-
-  # The lines of a move that are meant for an invoice or credit note: they have its account and its number, and this sign.
-  tryton_lines_for:
-    takes: {move: map, invoice: map, sign: number}
-    returns: list
-    is: >-
-      move.lines.filter(line, line.account == invoice.account && line.description == invoice.number && tryton_line_amount(line).amount * sign > 0)
 
   # The clauses that search for a text in any case; none without one.
   tryton_like:
     takes: {field: text, text?: text}
     returns: list
-    is: "text == null ? [] : [[field, 'ilike', tryton_pattern(text)]]"
-
-  tryton_settling_lines:
-    takes: {owed: map, paid: number, applied: number, invoice?: text}
-    returns: list
-    is: "[merge(owed, {'amount': -applied, 'text': invoice}), merge(owed, {'amount': applied - paid, 'text': 'On account'})]"
+    is: "tryton_text(text) == null ? [] : [[field, 'ilike', tryton_pattern(tryton_text(text).lower())]]"

@@ -59,13 +59,6 @@ functions:
     returns: text
     is: "'/#{path}/model/' + model + '/' + string(id)"
 
-  tryton_stated_amount:
-    takes: {line: map, currency: text}
-    returns: money
-    is: >-
-      line.second_currency == null ? money(tryton_number(line.debit) - tryton_number(line.credit), currency)
-      : money(tryton_number(line.amount_second_currency), line.second_currency.code)
-
   # A move that cancels another has that one as its origin (Move.cancel).
   tryton_entry:
     takes: {move: map, invoice?: map, chart: map}
@@ -97,7 +90,7 @@ functions:
     returns: map
     is:
       account: "default(chart.kinds[string(line.account)], 'other')"
-      amount: "tryton_stated_amount(line, chart.currency)"
+      amount: "tryton_line_amount(line, chart.currency)"
       tax: "size(line.tax_lines) == 0 ? null : default(chart.taxes[string(line.tax_lines[0].tax)], null)"
       settles: "default(line.invoice_payment.move, null)"
       group: line.reconciliation
@@ -139,4 +132,4 @@ functions:
       references: "(is_invoice ? [row.reference, row.description] : [row.move.description]).filter(text, text != null)"
       journal: "coalesce(row.journal.code, row.move.journal.code, null)"
       customer: {name?: row.party.name, email?: row.party.email}
-      open: "is_invoice ? tryton_money(row.amount_to_pay, row.currency.code) : tryton_stated_amount(row, currency)"
+      open: "is_invoice ? tryton_money(row.amount_to_pay, row.currency.code) : tryton_line_amount(row, currency)"

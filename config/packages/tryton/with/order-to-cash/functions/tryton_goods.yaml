@@ -63,6 +63,13 @@ functions:
     returns: map
     is: {product: move.product.id, unit: move.unit, quantity: quantity, unit_price: move.unit_price, currency: move.currency}
 
+  tryton_sent_moves:
+    takes: {sale: map}
+    returns: list
+    is: >-
+      flatten(sale.line_lines.map(line, line.moves))
+      .map(move, move.state == 'done' && move.to_location.type == 'customer', merge(move, {'sku': default(move.product.code, '')}))
+
   # The new moves by which `wanted` of one product has come back in all.
   tryton_returns:
     takes: {sent: list, back: list, wanted: number}

@@ -50,24 +50,15 @@ operations:
     idempotency: natural
     result: body
 
-  # Presses a button. Tryton refuses one that the record's state does not show.
+  # Presses a button. Tryton refuses one that the record's state does not show. With `may_refuse`, its objection is returned as `refusal`.
   press:
     method: POST
     path: /rest/model/{input.model}/{input.id}/{input.button}
     headers: {X-Tryton-Context: "tryton_context({})"}
     query: {f: "default(input.fields, 'state').split(' ')"}
     body: "{}"
-    result: body
-
-  # Posts an invoice, or returns Tryton's objection as `refusal`.
-  try_posting:
-    method: POST
-    path: /rest/model/account.invoice/{input.id}/post
-    headers: {X-Tryton-Context: "tryton_context({})"}
-    query: {f: "tryton_invoice_fields().split(' ')"}
-    body: "{}"
     outcomes:
-      - {when: "status == 400 && type(body) == map && has(body.message)", is: ok, result: {refusal: body.message}}
+      - {when: "has(input.may_refuse) && status == 400 && type(body) == map && has(body.message)", is: ok, result: {refusal: body.message}}
     result: body
 
   # Returns the values that Tryton's form would fill in after a person had entered `field`. Nothing is stored.

@@ -13,11 +13,8 @@ checks:
 
   currency of the books:
     when: "company_currency() != null"
-    call: read
-    with: {model: "'company.company'", id: tryton_company(), fields: "'currency.code'"}
-    expect:
-      - that: "result.currency.code == default(company_currency(), '')"
-        else: "'the books are kept in ' + result.currency.code"
+    call: read_company
+    expect: [{that: "result.currency == default(company_currency(), '')", else: "'the books are kept in ' + result.currency"}]
     fix: Correct `currency` in company.yaml, or `company` in tables/tryton.csv.
 
   password:
@@ -61,8 +58,7 @@ checks:
     fix: Create one under Financial, Configuration, Journals.
 
   default accounts:
-    call: read
-    with: {model: "'account.configuration'", id: "1", fields: "'default_account_receivable default_category_account_revenue'"}
+    call: read_defaults
     expect:
       - {that: "result.default_account_receivable != null", else: "'there is no default account receivable'"}
       - {that: "result.default_category_account_revenue != null", else: "'there is no default account revenue, which lines without a product need'"}
@@ -128,7 +124,7 @@ operations:
 
   find_exchange_settings:
     steps:
-      company: {call: read, with: {model: "'company.company'", id: tryton_company(), fields: "'currency.code'"}}
+      company: {call: read_company}
       rated: {call: find, with: {model: "'currency.currency'", domain: "[['rates', '!=', null]]", fields: "'code'"}}
       settings:
         call: read
@@ -137,6 +133,6 @@ operations:
           id: "1"
           fields: "'currency_exchange_journal currency_exchange_debit_account currency_exchange_credit_account'"
     result:
-      own: steps.company.currency.code
+      own: steps.company.currency
       rated: steps.rated.rows.map(row, row.code)
       complete: "keys(steps.settings).all(name, steps.settings[name] != null)"

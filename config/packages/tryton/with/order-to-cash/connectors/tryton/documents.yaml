@@ -40,17 +40,19 @@ operations:
         with: {model: "'party.party'", id: steps.named.replaced_by, fields: steps.fields}
         expect: [{that: "result.replaced_by == null", else: "'the customer ' + steps.named.name + ' was replaced twice in Tryton: try again'"}]
       party: {result: "default(steps.successor, steps.named)"}
-      usual:
-        when: "default(steps.party.customer_tax_rule, null) != null && !has(input.order.tax)"
-        call: read
-        cache: 10m
-        with: {model: "'account.configuration'", id: "1", fields: "'default_customer_tax_rule'"}
+      usual: {when: "default(steps.party.customer_tax_rule, null) != null && !has(input.order.tax)", call: read_defaults}
     result: "merge(steps.party, {'has_own_rule': steps.usual != null && default(steps.usual.default_customer_tax_rule, 0) != steps.party.customer_tax_rule.id})"
 
-  # Returns the `party` with `invoice_address`: the one that Tryton marks for invoices, else the order's, else the first. The order's terms replace theirs.
-  prepare_customer:
+  # Returns the `currency` and the `lines` of an order, and its `party` with `invoice_address`: the one that Tryton marks for invoices, else the
+  # order's, else the first. The order's terms replace the party's.
+  prepare_order:
     steps:
-      party: {result: input.party}
+      party: {call: read_buyer, with: {id: input.customer_id, order: input.order}}
+      lines: {call: prepare_lines, with: {order: input.order, has_own_rule: steps.party.has_own_rule}}
+      rule:
+        when: "default(steps.party.customer_tax_rule, null) != null"
+        call: confirm_rule
+        with: {rule: steps.party.customer_tax_rule, taxes: steps.lines.charged, order: input.order}
       fixed: {result: "steps.party.addresses.filter(one, tryton_is_set(one.invoice)) + (has(input.order.customer.address) ? [] : steps.party.addresses)"}
       address:
         when: "size(steps.fixed) == 0"
@@ -63,26 +65,12 @@ operations:
         with: {model: "'account.invoice.payment_term'", domain: "[['name', '=', input.order.terms]]", fields: "'id'"}
         expect: [{that: "size(result.rows) == 1", else: "'Tryton has no payment terms named ' + input.order.terms + ', or several'"}]
         result: {customer_payment_term: "result.rows[0].id"}
-    result: >-
-      merge(merge(steps.party, default(steps.terms, {})), steps.address == null ? {'invoice_address': steps.fixed[0].id}
-      : {'invoice_address': steps.address.id, 'addresses': steps.party.addresses + [steps.address]})
-
-  # For a document that has our reference, but another `party` than `customer_id`. That is right only if one has replaced the other.
-  confirm_customer:
-    steps:
-      same:
-        call: find
-        with:
-          model: "'party.party'"
-          domain: "[['id', 'in', [input.party, int(input.customer_id)]]]"
-          context: {active_test: "false"}
-          fields: "'replaced_by'"
-        expect:
-          - that: "size(result.rows) == 2 && size(distinct(result.rows.map(row, default(row.replaced_by, row.id)))) == 1"
-            else: >-
-              'the ' + input.kind + ' with the reference ' + input.reference + ' belongs to another customer in Tryton: correct its customer or '
-              + 'its reference there. Two shops need different names in company.yaml'
-    result: {}
+    result:
+      currency: steps.lines.currency
+      lines: steps.lines.lines
+      party: >-
+        merge(merge(steps.party, default(steps.terms, {})), steps.address == null ? {'invoice_address': steps.fixed[0].id}
+        : {'invoice_address': steps.address.id, 'addresses': steps.party.addresses + [steps.address]})
 
   # Returns the id of the order's currency, and the values of its lines, each with its product's revenue account if there is one.
   prepare_lines:
@@ -191,31 +179,57 @@ operations:
       written: {call: write, with: {model: input.model, id: input.document.id, values: {lines: steps.changes}, fields: input.fields}}
     result: steps.written
 
-  # Tryton's day is that of its company's time zone, or else of UTC (`Date.today` in company/ir.py).
-  read_today:
+  # Returns the company's `currency`, and Tryton's `day`: that of the company's time zone, or else of UTC (`Date.today` in company/ir.py).
+  read_company:
     steps:
-      company: {call: read, cache: 10m, with: {model: "'company.company'", id: tryton_company(), fields: "'timezone'"}}
-    result: {day: "date(now, default(or_null(steps.company.timezone), 'UTC'))"}
+      company: {call: read, cache: 10m, with: {model: "'company.company'", id: tryton_company(), fields: "'timezone currency.code'"}}
+    result: {currency: steps.company.currency.code, day: "date(now, default(or_null(steps.company.timezone), 'UTC'))"}
 
   # Returns the date to give stock moves; none for Tryton's own day. It moves no goods on a day that has not begun there.
   choose_effective_date:
     steps:
       today:
-        call: read_today
+        call: read_company
         expect:
           - that: "input.date <= result.day || input.date.substring(0, 7) == result.day.substring(0, 7)"
             else: "'the goods moved on ' + input.date + ', but in Tryton it is still ' + result.day + ': give its company your time zone, or try again later'"
     result: {date?: "input.date < steps.today.day ? tryton_date(input.date) : null"}
 
   # Refuses a day of a closed period before anything is written.
-  confirm_period:
+  read_period:
     steps:
       open:
         call: find
         cache: 10m
-        with: {model: "'account.period'", domain: tryton_period_domain(input.date), fields: "'id'"}
+        with: {model: "'account.period'", domain: tryton_period_domain(input.date), fields: "'company.currency.code'"}
         expect: [{that: "size(result.rows) > 0", else: "'Tryton has no open period for ' + input.date"}]
-    result: {}
+    result: steps.open.rows[0]
+
+  # Returns the company's `own` currency and the `foreign` one with their rates of a day; nothing if they are the same.
+  read_rates:
+    steps:
+      found:
+        when: "input.own != input.foreign"
+        call: find
+        cache: 10m
+        with:
+          model: "'currency.currency'"
+          domain: "[['code', 'in', [input.own, input.foreign]]]"
+          context: {date: tryton_date(input.date)}
+          fields: "'code rate digits'"
+        expect:
+          - that: "size(result.rows) == 2 && result.rows.all(row, tryton_number(row.rate) > 0)"
+            else: "'Tryton has no rate between ' + input.foreign + ' and ' + input.own + ' for ' + input.date"
+        result: "index_by(result.rows, 'code')"
+    result: {own?: "steps.found[input.own][0]", foreign?: "steps.found[input.foreign][0]"}
+
+  read_defaults:
+    steps:
+      settings:
+        call: read
+        cache: 10m
+        with: {model: "'account.configuration'", id: "1", fields: "'default_account_receivable default_category_account_revenue default_customer_tax_rule'"}
+    result: steps.settings
 
   # Returns a sale once Tryton has made its shipments. That happens in Tryton's queue, which may lag.
   read_sale:
@@ -229,19 +243,10 @@ operations:
 
   # Creates the draft of an invoice with lines of its own. Those of a part name the `sold` lines, so their sale knows what is invoiced.
   draft_invoice:
+    idempotency: none
     steps:
-      found: {call: find, with: {model: "'account.invoice'", domain: tryton_invoice_domain(input.reference), fields: tryton_invoice_fields()}}
-      customer: {call: read_buyer, with: {id: input.customer_id, order: input.order}}
-      lines: {call: prepare_lines, with: {order: input.order, has_own_rule: steps.customer.has_own_rule}}
-      rule:
-        when: "default(steps.customer.customer_tax_rule, null) != null"
-        call: confirm_rule
-        with: {rule: steps.customer.customer_tax_rule, taxes: steps.lines.charged, order: input.order}
-      party: {call: prepare_customer, with: {party: steps.customer, order: input.order}}
-      defaults:
-        call: read
-        cache: 10m
-        with: {model: "'account.configuration'", id: "1", fields: "'default_account_receivable default_category_account_revenue'"}
+      order: {call: prepare_order, with: {customer_id: input.customer_id, order: input.order}}
+      defaults: {call: read_defaults}
       journal:
         call: find
         cache: 10m
@@ -252,30 +257,30 @@ operations:
           fields: "'id'"
         expect: [{that: "size(result.rows) > 0", else: "'Tryton has no journal of the type Revenue'"}]
       created:
-        unless: "size(steps.found.rows) > 0"
         call: create
         with:
           model: "'account.invoice'"
           values:
             type: "'out'"
             reference: input.reference
-            party: steps.party.id
-            invoice_address: steps.party.invoice_address
-            payment_term: steps.party.customer_payment_term
-            account: default(steps.party.account_receivable, steps.defaults.default_account_receivable)
+            party: steps.order.party.id
+            invoice_address: steps.order.party.invoice_address
+            payment_term: steps.order.party.customer_payment_term
+            account: default(steps.order.party.account_receivable, steps.defaults.default_account_receivable)
             journal: steps.journal.rows[0].id
-            currency: steps.lines.currency
+            currency: steps.order.currency
             lines: >-
-              [['create', steps.lines.lines.map(line, merge(
-              {'currency': steps.lines.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue),
+              [['create', steps.order.lines.map(line, merge(
+              {'currency': steps.order.currency, 'account': default(line.account, steps.defaults.default_category_account_revenue),
               'origin': tryton_origin(line.values, default(input.sold, []))}, line.values))]]
-    result: {id: "steps.created == null ? steps.found.rows[0].id : steps.created.id"}
+    result: {id: steps.created.id}
 
-  # Posts the draft `id` with `values`. It must then have `net`, and `tax` if that is given. `expected` is a list of {key, tax}: the amount
-  # for each of Tryton's taxes. With `fill_taxes`, its lines get Tryton's own taxes instead.
-  post_invoice:
+  # Writes the date and `values` into the draft `id`, and returns it. `expected` is a list of {key, tax}: the amounts for each of Tryton's
+  # taxes. With `fill_taxes`, its lines get Tryton's own taxes instead.
+  complete_draft:
     steps:
-      today: {call: read_today, result: result.day}
+      company: {call: read_company}
+      today: {result: steps.company.day}
       # Tryton numbers no invoice that is older than the last one, and asks a person about one of the future or one that is overdue.
       # The books get the given date in any case.
       later:
@@ -302,53 +307,23 @@ operations:
       # It converts at the rate of the invoice's day, not at that of the books (`get_currency_date`).
       rates:
         each: "steps.date == input.date ? [] : [steps.date, input.date]"
-        call: find
-        cache: 10m
-        with:
-          model: "'company.company'"
-          domain: "[['id', '=', tryton_company()]]"
-          context: {date: tryton_date(item)}
-          fields: "'currency.code currency.rate'"
-        result: "merge(result.rows[0].currency, {'day': item})"
-      foreign:
-        each: "steps.rates.filter(own, own.code != input.net.currency)"
-        call: find
-        cache: 10m
-        with: {model: "'currency.currency'", domain: "[['code', '=', input.net.currency]]", context: {date: tryton_date(item.day)}, fields: "'rate'"}
-        result: "[tryton_number(result.rows[0].rate), tryton_number(item.rate)]"
+        call: read_rates
+        with: {date: item, own: steps.company.currency, foreign: input.currency}
       converted:
         expect:
-          - that: "size(distinct(steps.foreign)) <= 1"
+          - that: "size(distinct(steps.rates.map(day, has(day.foreign), [tryton_number(day.own.rate), tryton_number(day.foreign.rate)]))) <= 1"
             else: >-
               'Tryton would date it ' + steps.date + ' instead of ' + input.date + ', and convert it at the other rate of that day. '
               + 'Book it no earlier than ' + steps.date + ', or by hand'
-      discounts: {result: "input.net < 0 ? [] : tryton_discount_writes(steps.dated.line_lines)"}
+      discounts: {result: "input.is_credit ? [] : tryton_discount_writes(steps.dated.line_lines)"}
       moved: {when: "size(steps.discounts) > 0", call: write, with: {model: "'account.invoice'", id: input.id, values: {lines: steps.discounts}}}
       filled:
         when: default(input.fill_taxes, false)
         call: apply_default_taxes
         with: {model: "'account.invoice'", line_model: "'account.invoice.line'", document: steps.dated, fields: tryton_invoice_fields()}
-      corrections: {result: "tryton_tax_corrections(steps.dated, default(input.expected, []))"}
+      corrections: {result: "tryton_tax_corrections(steps.dated, input.expected)"}
       corrected:
         when: "size(steps.corrections) > 0"
         call: write
         with: {model: "'account.invoice'", id: input.id, values: {taxes: steps.corrections}, fields: tryton_invoice_fields()}
-      draft: {result: "coalesce(steps.corrected, steps.filled, steps.dated)"}
-      exact:
-        expect:
-          - that: "tryton_mismatch(steps.draft, input.net, default(input.tax, null)) == null"
-            else: "tryton_mismatch(steps.draft, input.net, default(input.tax, null))"
-      first: {unless: "steps.draft.state in ['posted', 'paid']", call: try_posting, with: {id: input.id}}
-      # Tryton warns of a product with other taxes than its usual ones, such as an export. The order decides, so that one warning is
-      # confirmed for this invoice (Warning_.format gives its name). Any other objection comes again.
-      confirmed:
-        when: has(steps.first.refusal)
-        call: rpc
-        with: {method: "'model.res.user.warning.skip'", arguments: "[md5('account.invoice,' + string(input.id)) + '.invoice_taxes']"}
-      second:
-        unless: "!has(steps.first.refusal)"
-        call: press
-        with: {model: "'account.invoice'", id: input.id, button: "'post'", fields: tryton_invoice_fields()}
-      posted: {result: "coalesce(steps.second, steps.first, steps.draft)"}
-      done: {expect: [{that: "steps.posted.state in ['posted', 'paid']", else: "'Tryton has left the invoice in the state ' + steps.posted.state"}]}
-    result: steps.posted
+    result: "coalesce(steps.corrected, steps.filled, steps.dated)"

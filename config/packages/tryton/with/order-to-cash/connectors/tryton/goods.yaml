@@ -88,10 +88,11 @@ operations:
           is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"
     result: {}
 
+  # The goods come back by a customer return shipment, to the warehouse that sent them.
   return_goods:
     steps:
       sale: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
-      sent: {result: "flatten(steps.sale.line_lines.map(line, line.moves)).filter(move, move.state == 'done' && move.to_location.type == 'customer')"}
+      sent: {result: tryton_sent_moves(steps.sale)}
       back:
         call: search_read
         with:
@@ -100,7 +101,7 @@ operations:
           fields: "'origin quantity'"
       # A service has no moves.
       returns:
-        result: "flatten(input.goods.map(one, tryton_returns(steps.sent.filter(move, move.product.code == one.sku), steps.back.rows, one.quantity)))"
+        result: "flatten(input.goods.map(one, tryton_returns(steps.sent.filter(move, move.sku == one.sku), steps.back.rows, one.quantity)))"
       effective: {when: "size(steps.returns) > 0", call: choose_effective_date, with: {date: input.date}}
       created:
         unless: "size(steps.returns) == 0"

@@ -1,131 +1,272 @@
-# Steps that book money. They write the ledger moves themselves, as drafts first, so that a repeat finds each by its reference.
+# Tryton as the bookkeeper's ledger. An invoice has the reference as "Reference" and the order's number as "Description", a ledger move
+# has the reference as "Description", and a customer has it as an identifier.
+#
+# A hint says that Tryton had nothing of the order (`is_new`), or has the `balance` of its new invoice.
 
 extends: tryton
+fills: {role: ledger, without: [find_customer]}
 
 operations:
-  # Posts a move with the description `reference`, unless there is one, and returns it. `journal` and the `account` of each line are an
-  # id or a code. A line's `amount` is in `currency`, positive for a debit. `obstacle` is a reason not to book a new move.
-  book_move:
+  find_candidates:
     steps:
-      lines: {result: "input.lines.filter(line, line.amount != 0)"}
+      tax_id: {result: tryton_compact_tax_id(input.customer)}
+      tax_ids: {result: "steps.tax_id == null ? [] : tryton_tax_ids(input.customer.tax_id, steps.tax_id)"}
       found:
+        when: "!has(input.known_id)"
         call: find
-        known: "default(input.hint.is_new, false) ? {'rows': []} : null"
         with:
-          model: "'account.move'"
-          domain: "[['description', '=', input.reference], ['company', '=', tryton_company()]]"
-          order: "[['state', 'DESC'], ['id', 'ASC']]"
-          fields: tryton_move_fields()
-        expect:
-          - {that: "size(result.rows) > 0 || default(input.obstacle, '') == ''", else: "default(input.obstacle, '')"}
-          - {that: "size(steps.lines) > 0", else: "'the amount is zero'"}
-      new: {result: "size(steps.found.rows) == 0"}
-      parties: {when: "!steps.new", result: "steps.lines.map(line, default(line.party, null) != null, line.party)"}
-      ours:
-        each: "steps.new || size(steps.parties) == 0 ? [] : steps.found.rows[0].lines.filter(line, default(line.party, null) != null)"
-        when: "item.party != int(steps.parties[0])"
-        call: confirm_customer
-        with: {kind: "'move'", reference: input.reference, party: item.party, customer_id: "steps.parties[0]"}
-      period:
-        when: steps.new
-        call: find
-        cache: 10m
-        with:
-          model: "'account.period'"
-          domain: tryton_period_domain(input.date)
-          context: {date: tryton_date(input.date)}
-          fields: "'company.currency.code company.currency.rate company.currency.digits'"
-        expect: [{that: "size(result.rows) > 0", else: "'Tryton has no open period for ' + input.date"}]
-        result: result.rows[0]
-      foreign:
-        when: "steps.new && steps.period.company.currency.code != input.currency"
-        call: find
-        cache: 10m
-        with: {model: "'currency.currency'", domain: "[['code', '=', input.currency]]", context: {date: tryton_date(input.date)}, fields: "'rate'"}
-        expect:
-          - that: "size(result.rows) == 1 && tryton_number(result.rows[0].rate) > 0 && tryton_number(steps.period.company.currency.rate) > 0"
-            else: "'Tryton has no rate between ' + input.currency + ' and ' + steps.period.company.currency.code + ' for ' + input.date"
-        result: result.rows[0]
-      codes: {result: "distinct(steps.lines.map(line, line.account).filter(account, type(account) == string))"}
-      accounts:
-        when: "steps.new && size(steps.codes) > 0"
-        call: find
-        cache: 10m
-        with: {model: "'account.account'", domain: tryton_account_domain(steps.codes), fields: "'code'"}
-        expect:
-          - {that: "steps.codes.all(code, !code.startsWith('tables/'))", else: "steps.codes.filter(code, code.startsWith('tables/'))[0]"}
-          - that: "size(result.rows) == size(steps.codes) && steps.codes.all(code, result.rows.exists(row, row.code == code))"
-            else: "'Tryton does not have exactly one open account for each of the codes ' + steps.codes.join(', ')"
-        result: "index_by(result.rows, 'code')"
-      journal:
-        when: "steps.new && type(input.journal) == string"
-        call: find
-        cache: 10m
-        with: {model: "'account.journal'", domain: "[['code', '=', input.journal]]", fields: "'id'"}
-        expect: [{that: "size(result.rows) == 1", else: "'Tryton does not have exactly one journal with the code ' + input.journal"}]
-        result: result.rows[0].id
+          model: "'party.party'"
+          domain: >-
+            ['OR', ['identifiers.code', '=', input.reference]] + steps.tax_ids.map(id, ['identifiers.code_compact', '=', id])
+            + tryton_like('contact_mechanisms.value', default(input.customer.email, null))
+            + tryton_like('name', default(input.customer.company, false) ? input.customer.name : null)
+          context: {active_test: "false"}
+          fields: >-
+            'name code active replaced_by tax_identifier identifiers.type identifiers.code identifiers.code_compact identifiers.active '
+            + 'contact_mechanisms.value contact_mechanisms.active addresses.postal_code'
+        result: "flatten(result.rows.map(party, tryton_candidates(party, steps.tax_ids)))"
+    result: {customers: "has(input.known_id) ? [{'id': input.known_id, 'name': input.customer.name}] : steps.found"}
+
+  save_customer:
+    steps:
+      tax_id: {result: tryton_compact_tax_id(input.customer)}
+      address: {when: has(input.customer.address), call: prepare_address, with: {address: input.customer.address}}
       created:
-        unless: "!steps.new"
         call: create
         with:
-          model: "'account.move'"
+          model: "'party.party'"
           values:
-            description: input.reference
-            date: tryton_date(input.date)
-            period: steps.period.id
-            journal: default(steps.journal, input.journal)
-            origin?: input.origin
-            lines: "[['create', tryton_move_lines(steps.lines, steps.accounts, steps.period.company.currency, steps.foreign)]]"
-          fields: tryton_move_fields()
-      move: {result: "steps.new ? steps.created : steps.found.rows[0]"}
-      exact:
-        expect:
-          - that: "steps.move.lines.exists(line, tryton_line_amount(line) == money(steps.lines[0].amount, input.currency))"
-            else: "'the move ' + input.reference + ' in Tryton has no line of ' + money(steps.lines[0].amount, input.currency)"
-      posted:
-        unless: "steps.move.state == 'posted'"
-        call: press
-        with: {model: "'account.move'", id: steps.move.id, button: "'post'"}
-        expect: [{that: "result.state == 'posted'", else: "'Tryton has not posted the move ' + input.reference"}]
-    result: steps.move
+            name: tryton_text(input.customer.name)
+            addresses: "[['create', steps.address == null ? [] : [steps.address]]]"
+            contact_mechanisms: >-
+              [['create', default(input.customer.email, '').trim() == '' ? [] : [{'type': 'email', 'value': input.customer.email.trim()}]]]
+            identifiers: >-
+              [['create', (steps.tax_id == null ? [] : [{'type': tryton_is_eu_vat(steps.tax_id) ? 'eu_vat' : null, 'code': steps.tax_id}])
+              + [{'code': input.reference}]]]
+    result: {id: steps.created.id}
 
-  # Counts the ledger lines `lines` as payments of the invoice or credit note `id`. Once nothing is open, reconciles it, which marks
-  # it as paid and books the exchange difference.
-  settle:
+  # One search returns the invoices and credit notes that have the reference, and the booking's target.
+  find_bookings:
     steps:
-      loose: {result: "input.lines.filter(line, line.invoice_payment == null && line.reconciliation == null).map(line, line.id)"}
-      linked:
-        when: "size(steps.loose) > 0"
-        call: write
-        with: {model: "'account.invoice'", id: input.id, values: {payment_lines: "[['add', steps.loose]]"}, fields: tryton_balance_fields()}
-      unchanged: {when: "steps.linked == null", call: read, with: {model: "'account.invoice'", id: input.id, fields: tryton_balance_fields()}}
-      invoice: {result: "default(steps.linked, steps.unchanged)"}
-      # The wizard "Pay Invoice" reconciles when it pays zero. "Reconcile Lines" is open only to administrators in a new database.
-      reconciled:
-        unless: >-
-          steps.invoice.state != 'posted' || tryton_number(steps.invoice.amount_to_pay) != 0
-          || steps.invoice.lines_to_pay.all(line, line.reconciliation != null)
-        call: run_wizard
+      invoices:
+        when: "tryton_is_invoice(input) || has(input.apply)"
+        call: find
+        known: "(tryton_is_invoice(input) ? default(input.hint.is_new, false) : default(input.hint.balance, null) != null) ? {'rows': []} : null"
         with:
-          name: "'account.invoice.pay'"
-          state: "'choice'"
           model: "'account.invoice'"
-          ids: "[steps.invoice.id]"
-          forms: {start: {amount: tryton_decimal(0), currency: steps.invoice.currency, payee: steps.invoice.party}}
-      paid:
-        when: "steps.reconciled != null"
-        call: read
-        with: {model: "'account.invoice'", id: input.id, fields: "'number reconciled'"}
-        expect: [{that: "result.reconciled != null", else: "'Tryton has not reconciled ' + result.number"}]
-    result: {}
+          domain: tryton_booking_domain(input)
+          fields: "has(input.parts) ? tryton_credited_fields() : tryton_heading_fields() + ' sales.id'"
+        result:
+          own: "result.rows.filter(row, string(row.id) != default(input.target_id, ''))"
+          target: "default(result.rows.filter(row, string(row.id) == default(input.target_id, ''))[0], null)"
+      description: {result: "input.reference + (tryton_is_invoice(input) ? ' applied' : '')"}
+      moves:
+        when: "!tryton_is_invoice(input) || has(input.target_id) && size(steps.invoices.own) > 0"
+        call: find
+        known: "default(input.hint.balance, null) != null ? {'rows': []} : null"
+        with: {model: "'account.move'", domain: tryton_move_domain(steps.description), order: "[['state', 'DESC'], ['id', 'ASC']]", fields: tryton_move_fields()}
+        result:
+          own: "result.rows.map(row, row.description == steps.description, tryton_move(row))"
+          standing: "result.rows.exists(row, row.description != steps.description) ? {'standing': 'cancelled'} : {}"
+      found:
+        call: follow_merges
+        with:
+          customer_id?: input.customer_id
+          bookings: >-
+            tryton_is_invoice(input) ? steps.invoices.own.map(row, tryton_invoice_booking(row, input, default(steps.moves.own[0], null)))
+            : steps.moves.own.map(move, merge(tryton_move_booking(move, input), steps.moves.standing))
+      balance: {when: has(input.apply), result: "steps.invoices.target != null ? tryton_balance(steps.invoices.target) : default(input.hint.balance, null)"}
+    result:
+      bookings: steps.found.bookings
+      target?: "tryton_target(steps.balance, input)"
+      context: {invoice?: steps.invoices.target}
 
-  # Returns what is open of an invoice or credit note that is to get money in `currency`.
-  read_balance:
+  # Returns the `bookings`, with `customer_id` in place of a party that has replaced this customer, or was replaced by it.
+  follow_merges:
     steps:
-      invoice:
-        call: read
-        with: {model: "'account.invoice'", id: input.id, fields: "'number account party journal currency.code amount_to_pay'"}
+      same:
+        when: "has(input.customer_id) && input.bookings.exists(one, default(one.customer_id, input.customer_id) != input.customer_id)"
+        call: find
+        with:
+          model: "'party.party'"
+          domain: "['OR', ['id', '=', int(input.customer_id)], ['replaced_by', '=', int(input.customer_id)]]"
+          context: {active_test: "false"}
+          fields: "'replaced_by'"
+        result: "flatten(result.rows.map(row, [row.id, default(row.replaced_by, row.id)])).map(id, string(id))"
+    result: {bookings: "input.bookings.map(one, default(one.customer_id, '') in default(steps.same, []) ? merge(one, {'customer_id': input.customer_id}) : one)"}
+
+  # The invoice of a sale is made by the sale, which then knows that it is invoiced.
+  save_sale:
+    steps:
+      order: {result: "input.kind == 'invoice' ? input.order : tryton_negate(input.order)"}
+      hooks: {expect: [{that: "tryton_check_invoice_hooks(steps.order) == ''", else: "tryton_check_invoice_hooks(steps.order)"}]}
+      is_part: {result: "default(input.is_part, false)"}
+      period: {call: read_period, with: {date: input.date}}
+      sale:
+        when: "!has(input.booking) && has(input.sales_order_id)"
+        call: read_sale
+        with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount' + (steps.is_part ? ' line_lines.product line_lines.description' : '')"}
         expect:
-          - {that: "result.number != null", else: "'the invoice ' + string(input.id) + ' is not posted'"}
-          - {that: "result.currency.code == input.currency", else: "result.number + ' is in ' + result.currency.code + ', not in ' + input.currency"}
-    result: "merge(steps.invoice, {'open': tryton_number(steps.invoice.amount_to_pay)})"
+          - that: "steps.is_part || tryton_is_set(result.to_invoice)"
+            else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: it is not confirmed, or its invoice was cancelled'"
+      # A confirmed sale cannot be edited. If its order was, after goods have left, the invoice has lines of its own.
+      is_alone:
+        result: >-
+          !has(input.sales_order_id) || steps.is_part || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
+          && tryton_number(steps.sale.untaxed_amount) != sum(steps.order.lines.map(line, line.net.amount))
+      of_sale:
+        unless: "steps.sale == null || steps.is_alone"
+        call: press
+        with: {model: "'sale.sale'", id: input.sales_order_id, button: "'manual_invoice'", fields: "'invoices.state'"}
+        result: {id: "last(result.invoices.filter(invoice, invoice.state == 'draft')).id"}
+      alone:
+        when: "!has(input.booking) && steps.is_alone"
+        call: draft_invoice
+        with: {reference: input.reference, customer_id: input.customer_id, order: steps.order, sold?: steps.sale.line_lines}
+      values: {result: {reference: input.reference, description: tryton_text(steps.order.number), comment?: tryton_comment(steps.order)}}
+      draft:
+        call: complete_draft
+        with:
+          id: "coalesce(steps.of_sale, steps.alone, input.booking).id"
+          date: input.date
+          currency: input.total.currency
+          values: "merge(steps.values, invoice_values(steps.order))"
+          expected: "tryton_list_rates(steps.order).map(one, {'key': one.name, 'tax': one.tax})"
+          is_credit: "input.kind != 'invoice'"
+          fill_taxes: "!has(steps.order.tax) && steps.is_alone"
+    result: "tryton_invoice_booking(steps.draft, input, null)"
+
+  save_credit:
+    steps:
+      invoice: {result: input.context.invoice}
+      groups: {result: tryton_groups(steps.invoice)}
+      parts: {result: "input.parts.map(part, merge(part, {'groups': tryton_groups_for(part, steps.groups)}))"}
+      taxed: {expect: [{that: "steps.parts.all(part, size(part.groups) > 0)", else: "'a part has a tax rate that the invoice does not have'"}]}
+      period: {call: read_period, with: {date: input.date}}
+      code: {result: "has(input.purpose) ? default(lookup('tryton', input.purpose + '_account', 'value'), '') : ''"}
+      account:
+        when: "steps.code != '' && !has(input.booking)"
+        call: find
+        with: {model: "'account.account'", domain: "tryton_account_domain([steps.code]) + [['type.revenue', '=', true]]", fields: "'id'"}
+        expect: [{that: "size(result.rows) == 1", else: "'Tryton has no account ' + steps.code + ' of a type for revenue, which a credit note needs'"}]
+        result: {account: "result.rows[0].id"}
+      created:
+        when: "!has(input.booking)"
+        call: create
+        with:
+          model: "'account.invoice'"
+          values:
+            type: "'out'"
+            reference: input.reference
+            party: steps.invoice.party.id
+            party_tax_identifier: steps.invoice.party_tax_identifier
+            invoice_address: steps.invoice.invoice_address
+            account: steps.invoice.account
+            journal: steps.invoice.journal
+            currency: steps.invoice.currency.id
+            lines: >-
+              [['create', flatten(steps.parts.map(part,
+              tryton_credit_part(part, part.groups[0], steps.invoice, input.reason, default(input.goods, []))))
+              .map(line, merge(line, default(steps.account, {})))]]
+      draft:
+        call: complete_draft
+        with:
+          id: "coalesce(steps.created, input.booking).id"
+          date: input.date
+          currency: input.total.currency
+          values: {description: "'Credit for ' + steps.invoice.number"}
+          expected: "steps.parts.map(part, {'key': part.groups[0].key, 'tax': -part.tax.amount})"
+          is_credit: "true"
+    result: "tryton_invoice_booking(steps.draft, input, null)"
+
+  save_money:
+    steps:
+      party: {when: "!has(input.target)", call: read, with: {model: "'party.party'", id: input.customer_id, fields: "'account_receivable'"}}
+      defaults: {when: "steps.party != null && steps.party.account_receivable == null", call: read_defaults}
+      received: {result: "input.kind == 'refund' ? -input.total.amount : input.total.amount"}
+      move:
+        call: create_move
+        with:
+          reference: input.reference
+          date: input.date
+          currency: input.total.currency
+          origin?: "'account.invoice,' + input.target_id"
+          lines:
+            - {account: "tryton_account(input.account, input)", amount: steps.received, text?: input.text}
+            - account: "coalesce(input.target.hint.account, steps.party.account_receivable, steps.defaults.default_account_receivable)"
+              party: "coalesce(input.target.hint.party, steps.party.id)"
+              amount: -steps.received
+              text: "default(input.target.number, 'On account')"
+    result: "tryton_move_booking(steps.move, input)"
+
+  # The `hint` of an entry has its `journal`, its `lines` and perhaps its `origin`. Its total is the sum of the debits.
+  save_entry:
+    steps:
+      payout:
+        when: "input.kind == 'payout'"
+        result: {lines: "list_payout_debits(input).map(one, {'account': tryton_account(one.use, input), 'amount': one.debit})"}
+      move:
+        when: "!has(input.booking)"
+        call: create_move
+        with: "merge(coalesce(steps.payout, input.hint), {'reference': input.reference, 'date': input.date, 'currency': input.total.currency})"
+    result: "steps.move == null ? input.booking : tryton_move_booking(steps.move, input)"
+
+  post_booking:
+    steps:
+      button:
+        result:
+          model: "tryton_is_invoice(input) ? 'account.invoice' : 'account.move'"
+          id: input.booking.id
+          button: "'post'"
+          fields: "tryton_is_invoice(input) ? tryton_invoice_fields() : tryton_move_fields()"
+      first: {call: press, with: "merge(steps.button, tryton_is_invoice(input) ? {'may_refuse': true} : {})"}
+      # Tryton warns of a product with other taxes than its usual ones, such as an export. The order decides, so that one warning is
+      # confirmed for this invoice (Warning_.format gives its name). Any other objection comes again.
+      confirmed:
+        when: has(steps.first.refusal)
+        call: rpc
+        with: {method: "'model.res.user.warning.skip'", arguments: "[md5('account.invoice,' + input.booking.id) + '.invoice_taxes']"}
+      second: {unless: "!has(steps.first.refusal)", call: press, with: steps.button}
+      posted: {result: "default(steps.second, steps.first)"}
+    result: "tryton_is_invoice(input) ? tryton_posted_booking(steps.posted, input) : tryton_move_booking(tryton_move(steps.posted), input)"
+
+  # Tryton cannot set a part of one document against another, so a credit note is applied by a move on the customer's account that pays both.
+  apply_booking:
+    steps:
+      created:
+        when: "!has(input.booking.hint.move)"
+        call: create_move
+        with:
+          reference: "input.reference + ' applied'"
+          journal: input.context.invoice.journal
+          date: input.date
+          currency: input.total.currency
+          origin: "'account.invoice,' + input.booking.id"
+          lines: >-
+            [[input.booking.number, input.apply.amount], [input.target.number, -input.apply.amount]].map(side,
+            {'account': input.target.hint.account, 'party': input.target.hint.party, 'text': side[0], 'amount': side[1]})
+      move: {result: "coalesce(steps.created, input.booking.hint.move)"}
+      posted: {unless: "steps.move.state == 'posted'", call: press, with: {model: "'account.move'", id: steps.move.id, button: "'post'"}}
+      paying: {result: "tryton_paying_lines(steps.move, input.kind)"}
+      target: {call: settle, with: {id: input.target_id, lines: steps.paying}}
+      note: {when: "input.kind == 'credit_note'", call: settle, with: {id: input.booking.id, lines: "tryton_paying_lines(steps.move, 'refund')"}}
+    result: {applied: "abs(tryton_sum(steps.paying, steps.move))"}
+
+  show_invoice:
+    steps:
+      found:
+        call: find
+        with:
+          model: "'account.invoice'"
+          domain: "['OR', ['id', '=', int(input.id)], [['origin_invoices', 'in', [int(input.id)]], ['state', 'in', ['posted', 'paid']]]]"
+          fields: tryton_invoice_fields()
+        expect:
+          - that: "result.rows.exists(row, row.id == int(input.id) && row.number != null)"
+            else: "'Tryton has no posted invoice with the id ' + input.id"
+        result: "tryton_invoice(result.rows.filter(row, row.id == int(input.id))[0], result.rows.filter(row, row.id != int(input.id)))"
+      written_off:
+        when: "!steps.found.cancelled && steps.found.open < default(input.expected, steps.found.total)"
+        call: read
+        with: {model: "'account.invoice'", id: input.id, fields: tryton_settling_fields()}
+        result: "tryton_written_off(result, steps.found)"
+    result: "default(steps.written_off, 0) == 0 ? steps.found : merge(steps.found, {'written_off': steps.written_off})"

@@ -15,10 +15,10 @@ cases:
         total: 119.00 EUR
     calls:
       - {step: found, answer: {body: []}}
-      - {step: customer.named, answer: {body: {id: 7, name: Acme, replaced_by: null, addresses: [{id: 8, invoice: true}]}}}
-      - {step: lines.currency, answer: {body: [{id: 1}]}}
-      - {step: lines.products, answer: {body: [{id: 31, code: MUG, default_uom: 1, sale_uom: 1}]}}
-      - {step: lines.found, answer: {body: [{id: 4, name: VAT 19%, rate: {__class__: Decimal, decimal: "0.19"}, childs: []}]}}
+      - {step: order.party.named, answer: {body: {id: 7, name: Acme, replaced_by: null, addresses: [{id: 8, invoice: true}]}}}
+      - {step: order.lines.currency, answer: {body: [{id: 1}]}}
+      - {step: order.lines.products, answer: {body: [{id: 31, code: MUG, default_uom: 1, sale_uom: 1}]}}
+      - {step: order.lines.found, answer: {body: [{id: 4, name: VAT 19%, rate: {__class__: Decimal, decimal: "0.19"}, childs: []}]}}
       - step: created
         request:
           path: /rest/model/sale.sale
@@ -27,7 +27,7 @@ cases:
             party: 7
             lines: [[create, [{product: 31, quantity: 3, unit_price: {decimal: "33.3333"}, taxes: [[add, [4]]]}]]]
         answer:
-          body: {id: 50, state: draft, party: {id: 7, replaced_by: null}, currency: {code: EUR}, untaxed_amount: {__class__: Decimal, decimal: "100.00"}}
+          body: {id: 50, state: draft, party: {id: 7}, currency: {code: EUR}, tax_amount: 19, total_amount: {__class__: Decimal, decimal: "119.00"}}
       - {step: quoted, answer: {body: {id: 50, state: quotation, number: "12"}}}
       - {step: confirmed, answer: {body: {id: 50, state: confirmed, number: "12"}}}
     result: {id: "50", number: "12"}
@@ -47,8 +47,8 @@ cases:
     calls:
       - step: found
         answer:
-          body: [{id: 50, state: draft, party: {id: 7, replaced_by: null}, currency: {code: EUR}, untaxed_amount: {__class__: Decimal, decimal: "99.99"}}]
-    failed: Tryton has a net amount of 99.99 EUR, not 100.00 EUR
+          body: [{id: 50, state: draft, party: {id: 7}, currency: {code: EUR}, tax_amount: 19, total_amount: {__class__: Decimal, decimal: "118.99"}}]
+    failed: has 118.99 EUR with 19.00 EUR tax in Tryton, not 100.00 EUR before tax
 
   - name: another customer's order with the same reference and amount is not taken over
     operation: book_order
@@ -64,6 +64,6 @@ cases:
     calls:
       - step: found
         answer:
-          body: [{id: 50, state: done, number: "12", party: {id: 8}, currency: {code: EUR}, untaxed_amount: 100}]
-      - {answer: {body: [{id: 7, replaced_by: null}, {id: 8, replaced_by: null}]}}
+          body: [{id: 50, state: done, number: "12", party: {id: 8}, currency: {code: EUR}, tax_amount: 19, total_amount: 119}]
+      - {answer: {body: [{id: 7, replaced_by: null}]}}
     failed: belongs to another customer

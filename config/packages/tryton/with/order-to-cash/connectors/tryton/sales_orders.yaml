@@ -13,22 +13,11 @@ operations:
         with:
           model: "'sale.sale'"
           domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()]]"
-          order: "[['number', 'ASC NULLS LAST'], ['id', 'ASC']]"
           fields: tryton_sale_fields()
-      ours:
-        each: steps.found.rows
-        when: "item.party.id != int(input.customer_id)"
-        call: confirm_customer
-        with: {kind: "'sale'", reference: input.reference, party: item.party.id, customer_id: input.customer_id}
+      known: {call: follow_merges, with: {customer_id: input.customer_id, bookings: "steps.found.rows.map(row, tryton_sale_booking(row))"}}
       new: {result: "size(steps.found.rows) == 0"}
-      customer: {when: steps.new, call: read_buyer, with: {id: input.customer_id, order: input.order}}
-      lines: {when: steps.new, call: prepare_lines, with: {order: input.order, has_own_rule: steps.customer.has_own_rule}}
-      rule:
-        when: "default(steps.customer.customer_tax_rule, null) != null"
-        call: confirm_rule
-        with: {rule: steps.customer.customer_tax_rule, taxes: steps.lines.charged, order: input.order}
-      party: {when: steps.new, call: prepare_customer, with: {party: steps.customer, order: input.order}}
-      ship_to: {when: "steps.new && has(input.order.ship_to)", call: ensure_address, with: {party: steps.party, address: input.order.ship_to}}
+      order: {when: steps.new, call: prepare_order, with: {customer_id: input.customer_id, order: input.order}}
+      ship_to: {when: "steps.new && has(input.order.ship_to)", call: ensure_address, with: {party: steps.order.party, address: input.order.ship_to}}
       warehouse:
         when: "steps.new && default(lookup('tryton', 'warehouse', 'value'), '') != ''"
         call: find
@@ -43,15 +32,15 @@ operations:
           description: tryton_text(input.order.number)
           comment?: tryton_comment(input.order)
           sale_date: tryton_date(input.order.date)
-          party: steps.party.id
-          invoice_address: steps.party.invoice_address
-          shipment_address: default(steps.ship_to.id, steps.party.invoice_address)
-          payment_term?: steps.party.customer_payment_term
+          party: steps.order.party.id
+          invoice_address: steps.order.party.invoice_address
+          shipment_address: default(steps.ship_to.id, steps.order.party.invoice_address)
+          payment_term?: steps.order.party.customer_payment_term
           warehouse?: steps.warehouse.id
-          currency: steps.lines.currency
+          currency: steps.order.currency
           invoice_method: "'manual'"
           shipment_method: "'order'"
-          lines: "[['create', steps.lines.lines.map(line, line.values)]]"
+          lines: "[['create', steps.order.lines.map(line, line.values)]]"
       created:
         unless: "!steps.new"
         call: create
@@ -59,9 +48,17 @@ operations:
           model: "'sale.sale'"
           values: "merge(steps.values, sales_order_values(input.order))"
           fields: tryton_sale_fields()
-      sale: {result: "steps.new ? steps.created : steps.found.rows[0]"}
-      amount: {result: "sum(input.order.lines.map(line, line.net))"}
-      exact: {expect: [{that: "tryton_mismatch(steps.sale, steps.amount, null) == null", else: "tryton_mismatch(steps.sale, steps.amount, null)"}]}
+      # Only the net amount is compared, since a sale's tax cannot be corrected.
+      sale:
+        call: compare_booking
+        with:
+          wanted:
+            kind: "'sales_order'"
+            reference: input.reference
+            customer_id: "steps.new ? string(steps.order.party.id) : input.customer_id"
+            total: "sum(input.order.lines.map(line, line.net))"
+          bookings: "steps.new ? [tryton_sale_booking(steps.created)] : steps.known.bookings"
+        result: result.booking.hint
       taxed:
         when: "steps.sale.state == 'draft' && !has(input.order.tax)"
         call: apply_default_taxes
@@ -193,46 +190,11 @@ operations:
             else: "'Tryton still wants to ship or invoice the sale ' + steps.sale.number"
     result: {}
 
-  # The goods come back by a customer return shipment, to the warehouse that sent them.
   return_order:
     steps:
-      found:
-        call: find
-        with:
-          model: "'stock.shipment.out.return'"
-          domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()], ['state', '!=', 'cancelled']]"
-          fields: "'state'"
-      sale:
-        when: "size(steps.found.rows) == 0"
-        call: read
-        with:
-          model: "'sale.sale'"
-          id: input.id
-          fields: >-
-            'shipments.customer shipments.warehouse.input_location shipments.warehouse.storage_location moves.state moves.product moves.unit '
-            + 'moves.quantity moves.unit_price moves.currency moves.to_location.type'
-        result:
-          shipments: result.shipments
-          moves: "result.moves.filter(move, move.state == 'done' && move.to_location.type == 'customer')"
-      effective: {when: "steps.sale != null", call: choose_effective_date, with: {date: input.date}}
-      created:
-        unless: "steps.sale == null || size(steps.sale.moves) == 0"
-        call: create
-        with:
-          model: "'stock.shipment.out.return'"
-          values:
-            reference: input.reference
-            effective_date?: steps.effective.date
-            customer: steps.sale.shipments[0].customer
-            warehouse: steps.sale.shipments[0].warehouse.id
-            warehouse_input: steps.sale.shipments[0].warehouse.input_location
-            warehouse_storage: steps.sale.shipments[0].warehouse.storage_location
-            moves: >-
-              [['create', steps.sale.moves.map(move, {'product': move.product, 'unit': move.unit, 'quantity': move.quantity,
-              'unit_price': move.unit_price, 'currency': move.currency, 'origin': 'stock.move,' + string(move.id),
-              'from_location': move.to_location.id, 'to_location': steps.sale.shipments[0].warehouse.input_location})]]
-          fields: "'state'"
-      shipment: {result: "size(steps.found.rows) > 0 ? steps.found.rows[0] : steps.created"}
-      stored: {when: "steps.shipment != null", call: store_return, with: {shipment: steps.shipment}}
+      sale: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}, result: "index_by(tryton_sent_moves(result), 'sku')"}
+      returned:
+        call: return_goods
+        with: "merge(input, {'goods': steps.sale.transformList(sku, moves, {'sku': sku, 'quantity': sum(moves.map(move, move.quantity))})})"
     result: {}
     expect: []                                        # it moves goods, at the prices that Tryton has

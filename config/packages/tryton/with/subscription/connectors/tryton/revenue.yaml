@@ -93,14 +93,16 @@ operations:
       excess: {result: "sum(steps.lines.map(line, line.account == steps.revenue, tryton_number(line.credit) - tryton_number(line.debit)))"}
       corrected:
         when: "steps.moves.state == 'closed' && steps.excess != 0"
-        call: book_move
+        call: book
         with:
+          kind: "'entry'"
           reference: steps.reference
-          journal: input.journal
           date: tryton_to_date(last(steps.own).date)
-          currency: steps.moves.currency.code
-          origin: "'account.invoice.deferred,' + string(steps.id)"
-          lines: >-
-            [[steps.revenue, steps.excess], [steps.lines.filter(line, line.account != steps.revenue)[0].account, -steps.excess]]
-            .map(side, {'account': side[0], 'text': steps.reference, 'amount': side[1]})
+          total: "money(abs(steps.excess), steps.moves.currency.code)"
+          hint:
+            journal: input.journal
+            origin: "'account.invoice.deferred,' + string(steps.id)"
+            lines: >-
+              [[steps.revenue, steps.excess], [steps.lines.filter(line, line.account != steps.revenue)[0].account, -steps.excess]]
+              .map(side, {'account': side[0], 'text': steps.reference, 'amount': side[1]})
     result: {}
