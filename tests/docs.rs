@@ -197,8 +197,8 @@ fn list_product_files(directory: &Path) -> Vec<PathBuf> {
 
 /// Returns the `keys.rs` that declares the keys of a parser: the one in its own folder, or the nearest above it.
 fn find_declarations(parser: &Path) -> Option<PathBuf> {
-    // The examples of a function are read where expressions can be evaluated, one crate above its other keys.
-    if parser.ends_with("actors/expr/function.rs") {
+    // The examples of a function and the shared operations of a role are read in crates above their other keys.
+    if parser.ends_with("actors/expr/function.rs") || parser.ends_with("contract/sharing/role.rs") {
         return Some(root().join("actors/model/definitions/keys.rs"));
     }
     let declares = |file: &PathBuf| file.exists() && code(file).contains(": KeyTable = ");
