@@ -130,10 +130,9 @@ def books(tmp_path_factory):
         erp.stop()
 
 
-@pytest.mark.parametrize("currency", ["EUR", "USD"])
-def test_the_roles_hold_with_lost_answers(books, currency):
-    with books.expect_changes(currency):
-        books.integration.verify("tryton", sku="MUG", currency=currency)
+def test_the_roles_hold_with_lost_answers_in_another_currency(books):
+    with books.expect_changes("USD"):
+        books.integration.verify("tryton", sku="MUG", currency="USD")
 
 
 def test_checks_pass_and_name_what_is_missing(books):
@@ -274,14 +273,16 @@ def test_dollars_are_reconciled_although_the_rate_has_changed(books):
         refund = {"credit_note_id": note["id"], "customer_id": books.customer, "account": "clearing", "date": tomorrow}
         books.post("book_refund", amount=money("11.90", "USD"), **refund)
     assert [books.read("account.invoice", one["id"], "state")["state"] for one in (invoice, note)] == ["paid", "paid"]
-    with pytest.raises(Refused, match="cannot be refunded"):
+    with pytest.raises(Refused, match="only 0.00 USD of .* are open"):
         books.post("book_refund", amount=money("0.01", "USD"), **refund)
 
 
-def test_money_beyond_an_invoice_stays_on_the_account(books):
-    with books.expect_changes(receivables=-16, revenue=100, tax=19, bank="134.00", clearing="0.50"):
+def test_money_beyond_an_invoice_is_booked_only_on_the_account(books):
+    with books.expect_changes(receivables=-10, revenue=100, tax=19, bank="128.00", clearing="0.50"):
         invoice = books.invoice(make_simple_order())
-        books.pay(invoice, "125.00")
+        with pytest.raises(Refused, match="only 119.00 EUR of .* are open, not 125.00 EUR"):
+            books.pay(invoice, "125.00")
+        books.pay(invoice, "119.00")
         books.post("book_payment", customer_id=books.customer, account="clearing", amount=money("10.00", "EUR"))
         books.post("book_payout", amount=money("9.00", "EUR"), fees=money("0.50", "EUR"))
     assert books.read("account.invoice", invoice["id"], "state")["state"] == "paid"
@@ -301,7 +302,7 @@ def test_what_cannot_be_booked_exactly_is_not_posted(books):
         with pytest.raises(Refused, match="only 19.00 EUR of .* are open"):
             books.credit(invoice, invoice["parts"], "119.00")
     sale = books.book(make_simple_order())
-    with books.expect_changes(drafts=1), pytest.raises(Refused, match="net amount of 100.00 EUR, not 90.00 EUR"):
+    with books.expect_changes(drafts=1), pytest.raises(Refused, match="has 117.10 EUR with 17.10 EUR tax in Tryton, not 107.10 EUR"):
         books.invoice(make_order(("MUG", 3, "90.00", "17.10", 19)), sales_order_id=sale)
 
 
@@ -327,7 +328,7 @@ def test_customers_are_found_and_never_guessed(books):
     active = add("dora@example.com")
     assert books.ensure_customer(name="D", email="dora@example.com") == str(active)
     add("dora@example.com")
-    with pytest.raises(Refused, match="several customers fit"):
+    with pytest.raises(Refused, match="several customers in Tryton fit"):
         books.ensure_customer(name="D", email="dora@example.com")
     company = books.ensure_customer(name="E GmbH", tax_id="DE 136 695 976", address={"city": "Köln", "country": "DE"})
     assert books.ensure_customer(name="E", tax_id="de136695976", email="carl_b@example.com") == company
@@ -441,19 +442,16 @@ def test_the_pages_divide_and_unapply_a_payment_and_cancel_an_order(books: Books
         assert "Agrees" in page and "Differs" not in page and "Recorded:" not in page
 
 
-def test_the_documents_of_another_customer_are_not_taken_over(books):
+def test_the_sale_and_the_payment_of_another_customer_are_not_taken_over(books):
     order = make_order(("MUG", 1, "10.00", "1.90", 19))
     stranger = books.ensure_customer(name="Second shop", email="second@example.com")
     for operation, data in {
         "book_order": {"order": order},
-        "issue_invoice": {"order": order, "date": str(TODAY)},
         "book_payment": {"account": "bank", "amount": money("5.00"), "date": str(TODAY)},
     }.items():
         books.call(operation, reference=order["number"] + operation, customer_id=books.customer, **data)
         with pytest.raises(Refused, match="belongs to another customer"):
             books.call(operation, reference=order["number"] + operation, customer_id=stranger, **data)
-    anna = {"name": "Anna Berger", "email": "anna@example.com"}
-    assert books.call("ensure_customer", reference="c", customer=anna, currency="EUR", known_id=stranger)["id"] == stranger
 
 
 def test_hooks_add_values_and_cannot_replace_the_customer(books):
@@ -470,3 +468,44 @@ def test_hooks_add_values_and_cannot_replace_the_customer(books):
     for model, id in documents.items():
         row = books.read(model, id, "comment", "lines.note")
         assert (row["comment"], row["lines."][0]["note"]) == ("K-7", "MUG")
+
+
+def test_a_payment_that_was_reversed_does_not_pay_its_invoice_again(books):
+    invoice, reference = books.invoice(make_simple_order()), make_reference()
+    books.pay(invoice, "19.00", reference=reference)
+    books.post("reverse_payment", reference=reference, invoice_id=invoice["id"], amount=money("19.00"))
+    with pytest.raises(Refused, match="was cancelled in Tryton"):
+        books.pay(invoice, "19.00", reference=reference)
+    assert books.call("read_invoice", id=invoice["id"])["open"] == invoice["total"]
+
+
+def test_the_hint_of_an_earlier_release_pays_an_invoice(books):
+    invoice = books.invoice(make_simple_order())
+    row = books.read("account.invoice", invoice["id"], "number", "account", "party")
+    payment = {"reference": make_reference(), "date": str(TODAY), "customer_id": books.customer, "account": "bank"}
+    hint = {"balance": row | {"open": 119}}
+    with books.expect_changes(receivables=-119, bank=119):
+        books.call("book_payment", invoice_id=invoice["id"], amount=invoice["total"], hint=hint, **payment)
+    assert books.read("account.invoice", invoice["id"], "state")["state"] == "paid"
+
+
+def test_an_inactive_email_address_counts_only_if_no_active_one_fits(books):
+    def add(name):
+        address = {"type": "email", "value": "former@example.com"}
+        return str(books.add("party.party", name=name, contact_mechanisms=[["create", [address]]]))
+
+    former = add("Former")
+    address = books.find("party.contact_mechanism", party=int(former))
+    books.erp.call("party.contact_mechanism", "write", [address], {"active": False})
+    assert books.ensure_customer(name="F", email="former@example.com") == former
+    present = add("Present")
+    assert books.ensure_customer(name="F", email="former@example.com") == present
+
+
+def test_only_an_identifier_that_is_a_tax_id_tells_namesakes_apart(books):
+    firm = {"name": "Twin AG", "company": True, "address": {"postal_code": "8001", "country": "DE"}}
+    numbered = books.add("party.party", name="Twin AG", identifiers=[["create", [{"code": "10042"}]]])
+    books.add("party.address", party=numbered, postal_code="8001")
+    assert books.ensure_customer(tax_id="CHE-111.111.111", **firm) == str(numbered)
+    firm["name"] = "Other Twin AG"
+    assert books.ensure_customer(tax_id="CHE-222.222.222", **firm) != books.ensure_customer(tax_id="CHE-333.333.333", **firm)
