@@ -7,7 +7,7 @@
 //!          │      ├► paying_back, booking_refund, refund_due  the customer is owed money      invoice/refunds.rs
 //!          │      ├► linking, awaiting_debit, open, overdue   the customer owes money         invoice/collection.rs
 //!          │      └► settled ─► closed
-//!          └─ after each booking, and with each message to an invoice at rest
+//!          └─ after each booking, and with each message to an invoice at rest                invoice/readings.rs
 //! ```
 //! A message only notes what is asked, and [`Invoice::choose_next`] serves it after the reading.
 //! `config/packages/order-to-cash/processes/invoice.yaml` has the holds and deadlines.
@@ -20,6 +20,7 @@ mod given;
 mod messages;
 mod parts;
 mod payments;
+mod readings;
 mod refunds;
 
 use std::collections::BTreeMap;
@@ -38,9 +39,7 @@ use crate::commerce::{
     BookedPayment, CreditRequest, ErpInvoice, InvoiceStanding, IssuedInvoice, PostedLines, StandingChange,
     TaxPart,
 };
-use crate::rules::{
-    Data, GivenSignature, Kept, Money, Next, Reply, RuleResult, Ruled, Rules, Text, Turn, require,
-};
+use crate::rules::{Data, GivenSignature, Kept, Money, Next, Reply, RuleResult, Ruled, Rules, Text, Turn};
 
 /// The time for which the ERP's answer to the issue of an invoice stands for a reading.
 const FRESH_FOR: Duration = Duration::from_secs(10);
@@ -453,67 +452,6 @@ impl Invoice {
         }
         self.fresh_until = Some(reading.at.plus(FRESH_FOR));
         self.take_reading(reading.erp, turn)
-    }
-
-    fn note_change(&mut self, status: InvoiceStatus, id: Text, is_paid: bool) -> Next<InvoiceStatus> {
-        if self.is_other(&id) {
-            return Next::Stay;
-        }
-        if status == Settled && self.unconfirmed && is_paid {
-            self.unconfirmed = false;
-            return Next::Stay;
-        }
-        if !status.rests() {
-            self.stale = true;
-            return Next::Stay;
-        }
-        self.id = Some(id);
-        Next::Enter(self.read_again())
-    }
-
-    fn read_again(&mut self) -> InvoiceStatus {
-        (self.stale, self.unconfirmed, self.fresh_until) = (false, false, None);
-        Reading
-    }
-
-    /// Names the booking that comes next, so that the ERP can say if it has it already.
-    fn build_reading(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
-        let reference = match (&self.offer, &self.wanted) {
-            (Some(offer), _) => Some(offer.reference.clone()),
-            (None, Some(_)) => Some(self.name_credit_note(turn)?),
-            (None, None) => None,
-        };
-        Ok(InvoiceCall::Read {
-            id: self.id()?,
-            reference,
-            amount: self.offer.as_ref().map(|offer| offer.amount.clone()),
-            expected: self.erp.as_ref().map(|_| self.find_open_by_us()).transpose()?,
-        })
-    }
-
-    fn take_reading(&mut self, erp: Kept<ErpInvoice>, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {
-        self.number = Some(erp.number.clone());
-        self.customer = erp.customer.clone().or_else(|| self.customer.take());
-        self.open = Some(erp.open.clone());
-        self.back.get_or_insert_with(|| erp.open.zero());
-        self.standing = Some(self.judge_standing(&erp)?);
-        self.erp = Some(erp);
-        self.choose_next(turn)
-    }
-
-    /// Counts the invoice as cancelled. One that was never read begins anew, since another may still get its number.
-    fn take_deletion(&mut self, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {
-        (self.standing, self.wanted, self.stale) = (Some(InvoiceStanding::Cancelled), None, false);
-        if let Some(erp) = &mut self.erp {
-            erp.edit(|erp| erp.cancelled = true);
-            self.open = Some(erp.open.zero());
-            return self.choose_next(turn);
-        }
-        self.answer_offer(None, require(self.trouble.clone(), "trouble")?, turn);
-        self.tell_order(turn)?;
-        (self.order, self.told, self.collect, self.release) = (None, InvoiceStanding::Open, false, None);
-        (self.payments, self.offered_by) = (Vec::new(), Vec::new());
-        Ok(New)
     }
 
     fn tell_order(&mut self, turn: &mut Turn<'_>) -> RuleResult<()> {

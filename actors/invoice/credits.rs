@@ -5,6 +5,7 @@ use syncline_model::hash::Hash;
 
 use super::InvoiceStatus::{self, CreditRefused, Crediting, Miscredited, OtherInvoice};
 use super::messages::{CreditCommand, InvoiceCall, WrittenCreditNote};
+use super::refunds::choose_refund;
 use super::{Invoice, given, parts};
 use crate::commerce::{
     BookedPayment, CashDiscount, CreditPurpose, CreditRequest, CreditedGoods, PaymentChannel, TaxPart,
@@ -180,7 +181,7 @@ impl Invoice {
 // ---- bookings ----
 
 impl Invoice {
-    fn wanted(&self) -> RuleResult<&CreditRequest> {
+    fn request(&self) -> RuleResult<&CreditRequest> {
         require(self.wanted.as_ref(), "wanted")
     }
 
@@ -204,9 +205,10 @@ impl Invoice {
         if let Some(trouble) = self.find_credit_trouble(&credit, turn)? {
             return Ok(self.hold(CreditRefused, trouble));
         }
-        let (erp, wanted) = (self.erp()?, self.wanted()?);
+        let (erp, wanted) = (self.erp()?, self.request()?);
         if self.back()?.is_positive() {
-            self.refund = Some(self.choose_refund(&credit.least(self.back()?)?, wanted.payment.as_ref())?);
+            let owed = credit.least(self.back()?)?;
+            self.refund = Some(choose_refund(&self.payments, &owed, wanted.payment.as_ref())?);
             return self.begin_refund_booking(turn);
         }
         let left = parts::list_left(&erp.parts, &self.credited)?;
@@ -222,7 +224,7 @@ impl Invoice {
 
     /// Takes off a shop's refund what was booked on the provider's word before.
     fn set_off_foreseen(&mut self) -> RuleResult<()> {
-        let wanted = self.wanted()?;
+        let wanted = self.request()?;
         let (Some(amount), Some(foreseen)) = (&wanted.amount, &self.foreseen) else { return Ok(()) };
         if !wanted.refunded || amount.is_zero() || !foreseen.is_positive() {
             return Ok(());
@@ -242,7 +244,7 @@ impl Invoice {
 
     /// Returns what is still to be credited. A payment says how much of it the invoice keeps, so that a refund that is booked meanwhile counts.
     fn find_uncredited(&self) -> RuleResult<Money> {
-        let wanted = self.wanted()?;
+        let wanted = self.request()?;
         let Some(keeps) = &wanted.keeps else {
             return Ok(wanted.amount.as_ref().unwrap_or(self.open()?).clone());
         };
@@ -252,7 +254,7 @@ impl Invoice {
 
     /// Says why `credit` needs a person.
     fn find_credit_trouble(&self, credit: &Money, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
-        let (erp, wanted, open) = (self.erp()?, self.wanted()?, self.open()?);
+        let (erp, wanted, open) = (self.erp()?, self.request()?, self.open()?);
         if credit.currency() != open.currency() {
             return given::describe_other_currency(turn, open).map(Some);
         }
@@ -280,7 +282,7 @@ impl Invoice {
 
     /// Says why a new credit note that a system has asked for may be wrong.
     fn find_doubt(&self, credit: &Money, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
-        let (erp, wanted) = (self.erp()?, self.wanted()?);
+        let (erp, wanted) = (self.erp()?, self.request()?);
         let is_stated = !wanted.by_person && (wanted.amount.is_some() || wanted.keeps.is_some());
         if !is_stated || wanted.confirmed || !self.back()?.is_zero() {
             return Ok(None);
@@ -299,7 +301,7 @@ impl Invoice {
     }
 
     pub(super) fn build_credit_note(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
-        let (erp, wanted, credit) = (self.erp()?, self.wanted()?, self.credit()?);
+        let (erp, wanted, credit) = (self.erp()?, self.request()?, self.credit()?);
         let is_whole = wanted.amount.as_ref().unwrap_or(&erp.total) == credit;
         Ok(InvoiceCall::WriteCredit {
             reference: self.name_credit_note(turn)?,
@@ -346,7 +348,7 @@ impl Invoice {
             turn.call(&InvoiceCall::RefundTax {
                 reference: self.name_credit_note(turn)?,
                 document,
-                date: self.wanted()?.date,
+                date: self.request()?.date,
                 amount: self.credit()?.clone(),
                 total: self.erp()?.total.clone(),
             });

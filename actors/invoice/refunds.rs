@@ -34,27 +34,10 @@ impl Invoice {
             && self.back()?.is_positive()
             && given::can_pay_back(turn)?
         {
-            self.refund = Some(self.choose_refund(self.back()?, Some(&last.payment))?);
+            self.refund = Some(choose_refund(&self.payments, self.back()?, Some(&last.payment))?);
             return Ok(PayingBack);
         }
         Ok(self.finish_credit())
-    }
-
-    /// Returns a refund of at most one payment that is no transfer: the one that is named, else one of this amount, else the newest.
-    pub(super) fn choose_refund(&self, amount: &Money, named: Option<&Text>) -> RuleResult<RefundBooking> {
-        let cards = self.payments.iter().filter(|one| one.channel != PaymentChannel::TRANSFER);
-        let newest = |fits: &dyn Fn(&BookedPayment) -> bool| cards.clone().rfind(|one| fits(one));
-        let from = newest(&|one| Some(&one.payment) == named)
-            .or_else(|| newest(&|one| one.amount == *amount))
-            .or_else(|| newest(&|_| true));
-        let from = from
-            .ok_or_else(|| RuleError("the invoice has no payment that a provider could pay back".into()))?;
-        Ok(RefundBooking {
-            amount: amount.least(&from.amount)?,
-            account: from.channel.choose_account(from.account.as_ref()),
-            provider: from.provider.clone(),
-            payment: Some(from.payment.clone()),
-        })
     }
 
     pub(super) fn build_pay_back(&self, turn: &Turn<'_>) -> RuleResult<InvoiceCall> {
@@ -127,6 +110,26 @@ impl Invoice {
     }
 }
 
+/// Returns a refund of at most one payment that is no transfer: the one that is named, else one of this amount, else the newest.
+pub(super) fn choose_refund(
+    payments: &[BookedPayment],
+    amount: &Money,
+    named: Option<&Text>,
+) -> RuleResult<RefundBooking> {
+    let cards = || payments.iter().rev().filter(|one| one.channel != PaymentChannel::TRANSFER);
+    let from = cards()
+        .find(|one| Some(&one.payment) == named)
+        .or_else(|| cards().find(|one| one.amount == *amount))
+        .or_else(|| cards().next())
+        .ok_or_else(|| RuleError("the invoice has no payment that a provider could pay back".into()))?;
+    Ok(RefundBooking {
+        amount: amount.least(&from.amount)?,
+        account: from.channel.choose_account(from.account.as_ref()),
+        provider: from.provider.clone(),
+        payment: Some(from.payment.clone()),
+    })
+}
+
 /// Takes a refund off the payments, the newest first, and returns what each has lost. A refund that names a payment takes only from that.
 fn take_refund(payments: &mut Vec<BookedPayment>, refund: &RefundBooking) -> RuleResult<Vec<(Text, Money)>> {
     let (mut rest, mut losses) = (refund.amount.clone(), Vec::new());
@@ -140,4 +143,48 @@ fn take_refund(payments: &mut Vec<BookedPayment>, refund: &RefundBooking) -> Rul
     payments.retain(|one| one.amount.is_positive());
     losses.reverse();
     Ok(losses)
+}
+
+#[cfg(test)]
+mod tests {
+    use syncline_model::money::MoneyAmount;
+
+    use super::*;
+
+    fn euros(amount: u8) -> Money {
+        Money(MoneyAmount::new(amount.into(), "EUR").unwrap())
+    }
+
+    fn two_payments() -> Vec<BookedPayment> {
+        let pay = |(id, amount): (&str, u8)| BookedPayment {
+            payment: id.into(),
+            channel: PaymentChannel::SHOP,
+            amount: euros(amount),
+            reference: id.into(),
+            date: Date::ZERO,
+            account: None,
+            provider: None,
+        };
+        [("a", 5), ("b", 7)].map(pay).into()
+    }
+
+    #[test]
+    fn a_refund_is_of_the_named_payment_or_one_of_its_amount_or_the_newest() {
+        let choose = |amount, named: Option<&str>| {
+            let refund =
+                choose_refund(&two_payments(), &euros(amount), named.map(Text::from).as_ref()).unwrap();
+            format!("{} of {}", refund.amount, refund.payment.unwrap())
+        };
+        let chosen = [choose(7, Some("a")), choose(5, None), choose(6, None)];
+        assert_eq!(chosen, ["5.00 EUR of a", "5.00 EUR of a", "6.00 EUR of b"]);
+    }
+
+    #[test]
+    fn a_transfer_takes_from_the_newest_payment_first() {
+        let mut payments = two_payments();
+        let refund = RefundBooking { amount: euros(8), account: BANK, provider: None, payment: None };
+        let losses = take_refund(&mut payments, &refund).unwrap();
+        assert_eq!(losses, [("a".into(), euros(1)), ("b".into(), euros(7))]);
+        assert_eq!(payments.into_iter().map(|one| one.amount).collect::<Vec<_>>(), [euros(4)]);
+    }
 }

@@ -185,6 +185,10 @@ changes:
       own, run `syncline statement import FILE --layout LAYOUT` with a recent export, which stores nothing, and compare money in and money
       out with your bank's. If they differ, correct the layout and check the payments that it has booked: the update does not undo them.
   - version: 3
+    note: >-
+      A line without a product, such as shipping, could not be credited. The rest of an overpayment that was booked at the second try named the
+      first refusal as its reason.
+  - version: 3
     note: An order's history names the invoice of a payment, and no longer its sales order.
   - version: 2
     note: >-

@@ -1,63 +1,27 @@
-# The payments, refunds and reminders of an invoice.
+# The figures and texts on an invoice's page, and the times of its reminders.
 
 functions:
-  # What an invoice has of payments on the clearing account, and of one payment.
-  paid_by_card:
-    takes: {payments: [booked_payment]}
+  gross:
+    takes: {parts: [part]}
     returns: money
-    is: "sum(payments.map(one, one.channel != 'transfer', one.amount))"
-
-  paid_by:
-    takes: {payments: [booked_payment], payment: text}
-    returns: money
-    is: "sum(payments.map(one, one.payment == payment, one.amount))"
-
-  # A refund from the clearing account, at most of one payment: the one that is named, else one of this amount, else the newest.
-  refund_of:
-    takes: {amount: money, payments: [booked_payment], named?: text}
-    returns: refund_booking
-    let:
-      cards: "payments.filter(one, one.channel != 'transfer')"
-      from: "last(cards + cards.filter(one, one.amount == amount) + cards.filter(one, one.payment == named))"
-    is: "{'amount': math.least(amount, from.amount), 'account': default(from.account, 'clearing'), 'provider': default(from.provider, null), 'payment': from.payment}"
+    is: "sum(parts.map(part, part.net + part.tax))"
     examples:
-      - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
-        amount: 5 EUR
-        is: {amount: 5 EUR, account: clearing, payment: a}
+      - {parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}], is: 226 EUR}
 
-  # What each payment of an invoice loses by a refund, the newest first. A refund that names a payment takes only from that.
-  refund_shares:
-    takes: {payments: [booked_payment], refund: refund_booking}
-    returns: [payment_loss]
-    let:
-      most: "payments.map(one, one.payment == default(refund.payment, one.payment) ? one.amount : one.amount * 0)"
+  # What is left to credit of an invoice, after our credit notes and what somebody has credited or written off in the ERP.
+  creditable:
+    takes: {invoice: invoice, credited: [part]}
+    returns: money
     is: >-
-      payments.transformList(i, one, {'payment': one.payment,
-      'amount': math.greatest(one.amount * 0, math.least(most[i], refund.amount - sum(most.transformList(j, newer, j > i, newer))))})
+      invoice.cancelled ? invoice.total * 0 : invoice.total - math.greatest(gross(credited), default(invoice.credited, 0)) - default(invoice.written_off, 0)
     examples:
-      - payments: [{payment: a, channel: shop, amount: 5 EUR}, {payment: b, channel: shop, amount: 7 EUR}]
-        refund: {amount: 8 EUR}
-        is: [{payment: a, amount: 1 EUR}, {payment: b, amount: 7 EUR}]
+      - {invoice: {cancelled: false, total: 226 EUR, credited: 200 EUR}, credited: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}], is: 26 EUR}
+      - {invoice: {cancelled: false, total: 226 EUR, written_off: 226 EUR}, credited: [], is: 0 EUR}
 
-  less_shares:
-    takes: {payments: [booked_payment], shares: [payment_loss]}
-    returns: [booked_payment]
-    is: "payments.transformList(i, one, merge(one, {'amount': one.amount - shares[i].amount})).filter(one, one.amount > 0)"
-
-  mark_fact:
-    takes: {fact?: text, bookings: number}
-    returns?: {text: text, from: number}
-    is: "fact == null ? null : {'text': sha256(fact).substring(0, 8), 'from': bookings}"
-
-  # The end of the reference of a credit note or a refund. It is made of its fact, so that after a restore the same refund finds its booking,
-  # and a new one does not. Only orders of release 9902ab9d name no fact, and get a plain count.
-  booking_mark:
+  all_written_off:
     takes: {invoice: invoice_progress}
-    returns: text
-    is: "default(invoice.mark, null) != null ? invoice.mark.text + string(invoice.bookings - invoice.mark.from + 1) : string(invoice.bookings)"
-    examples:
-      - {invoice: {bookings: 3, mark: {text: 5d41402a, from: 3}}, is: 5d41402a1}
-      - {invoice: {bookings: 3}, is: "3"}
+    returns: money
+    is: "invoice.open * 0 + default(invoice.written_off, 0) + default(invoice.erp.written_off, 0)"
 
   owed_to_customer:
     takes: {invoice: invoice_progress}
@@ -103,12 +67,6 @@ functions:
         size(waits) == 0 ? [] : [0, 1, 2, 3, 4, 5, 6, 7, 8, 9].map(days, add_days(from + waits[math.least(invoice.reminders, size(waits) - 1)], days))
     is: "(times.filter(time, !is_day_off(date(time, company_zone()))) + times + [null])[0]"
 
-  # A new link after the last reminder is sent with that reminder again.
-  reminder_number:
-    takes: {invoice: invoice_progress}
-    returns: number
-    is: "math.greatest(1, math.least(invoice.reminders, size(list_waits(invoice))))"
-
   # The default text of the mails.
   describe_debt:
     takes: {invoice: invoice, link?: text}
@@ -127,16 +85,25 @@ functions:
       invoice.open + ' is open' + (has(invoice.due) ? ', and ' + (today > invoice.due ? 'was' : 'is') + ' due on ' + invoice.due : '') + '.'
       + (invoice.open == invoice.total ? ' No payment is applied to it.' : '')
 
-  # How a person pays `back` to the customer. `refusal` is the payment provider's.
+  # The question before a credit note. What exceeds the open amount was paid, and is paid back.
+  describe_credit:
+    takes: {system: text, amount: money, invoice: invoice_progress}
+    returns: text
+    is: >-
+      system + ' will write a credit note of ' + amount + ' to ' + default(invoice.customer, 'the customer of ' + invoice.number)
+      + (amount <= invoice.open ? '.' : ', and ' + (amount - invoice.open) + ' will be paid back. That cannot be undone.')
+
+  # How a person pays back what the customer is owed.
   describe_refund:
-    takes: {back: money, payments: [booked_payment], refusal?: text}
+    takes: {invoice: invoice_progress}
     returns: text
     let:
       how: >-
-        refusal != null ? 'transfer it, because the payment provider has refused: ' + refusal
-        : payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it'
-    is: "how + (back > sum(payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')"
+        default(invoice.refusal, null) != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
+        : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it'
+    is: "how + (invoice.back > sum(invoice.payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')"
 
+  # True if no booking is under way, so that a person's command is taken.
   invoice_rests:
     takes: {state: text}
     returns: bool

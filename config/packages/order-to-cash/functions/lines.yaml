@@ -37,14 +37,3 @@ functions:
     examples:
       - {invoice: {open: 0 EUR, lines: [{sku: BOOK, quantity: 4, net: 71.96, tax: 5.04, tax_rate: 7}]}, place: "1", quantity: 1,
          is: {amount: 19.25 EUR, parts: [{tax_rate: 7, net: 17.99 EUR, tax: 1.26 EUR}], goods: [{sku: BOOK, quantity: 1, net: 17.99 EUR}]}}
-
-  can_credit:
-    takes: {invoice: invoice_progress, asked: {amount?: number, line?: text, quantity?: number}}
-    returns: bool
-    let:
-      left: "creditable(invoice.erp, invoice.credited).amount"
-      has_goods: >-
-        has(asked.line) && !has(asked.amount) && default(asked.quantity, 0) > 0 && list_creditable_lines(invoice).exists(one, one.value == asked.line)
-        && asked.quantity + default(invoice.lines_credited[asked.line], 0) <= invoice.lines[int(asked.line) - 1].quantity
-      amount: "has_goods ? credit_line(invoice, asked.line, asked.quantity).amount.amount : has(asked.line) || has(asked.quantity) ? 0 : default(asked.amount, left)"
-    is: "amount > 0 && amount <= left"

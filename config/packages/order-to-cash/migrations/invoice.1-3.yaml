@@ -3,9 +3,7 @@
 process: invoice
 from: 1
 to: 3
-same: [new, reading, unreadable, deleted, deciding, offered, paying, payment_refused, declined, answered, releasing, reversing,
-       not_reversed, checking_reversal, reversed, release_kept, release_done, credit_wanted, credit_refused, credit_confirmed, crediting,
-       miscredited, credited, refunding, credit_done, paying_back, refund_due, transferred, left_on_account, booking_refund, linking,
-       no_link, unlinked, open, overdue, reminding, unpaid, settled, other_invoice]
-drop: [links]
+same: [new, reading, unreadable, other_invoice, paying, payment_refused, reversing, checking_reversal, not_reversed, crediting, credit_refused,
+       miscredited, paying_back, booking_refund, refund_due, linking, no_link, open, overdue, reminding, unpaid, settled]
+drop: [links, losses]
 pending: carry

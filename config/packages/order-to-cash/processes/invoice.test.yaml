@@ -423,7 +423,7 @@ cases:
       - when: book_refund.ok
         then:
           calls: [explain_refund, explain_refund, read]
-          fields: {losses: [{amount: 67 EUR}, {amount: 52 EUR}], payments: [{payment: payment/L1, amount: 833 EUR}]}
+          fields: {payments: [{payment: payment/L1, amount: 833 EUR}]}
 
   - name: a discount that is taken in time is credited with its tax, on the day of the payment
     steps:
@@ -523,3 +523,18 @@ cases:
       - decide: Leave it on the customer's account
       - {run: true, then: {state: settled}}
       - {when: invoice.credit, data: {amount: null, line: "1", quantity: 1}, then: {verdict: rejected}}
+
+  - name: a line without a product can be credited
+    steps:
+      - {when: invoice.issued, data: {lines: [{quantity: 1, net: 100, tax: 19, tax_rate: 19, shipping: true}]}}
+      - run: true
+      - {when: invoice.credit, data: {amount: null, line: "1", quantity: 1}}
+      - {when: read.ok, then: {calls: {write_credit: {total: 119 EUR, parts: [{net: 100 EUR, tax: 19 EUR, shipping: true}]}}}}
+
+  - name: an overpayment that is booked at the second try learns why its rest is not taken
+    steps:
+      - {when: invoice.pay, from: payment/pi_1, data: {amount: 1000 EUR}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: book_payment.failed, detail: the period is closed}
+      - decide: Try again
+      - {when: book_payment.ok, then: {calls: {answer_payment: {data: {amount: 952 EUR, why: invoice INV9 had only 952.00 EUR open}}, read: {}}}}

@@ -48,23 +48,16 @@ types:
     erp: invoice
     payments: [booked_payment]
     release?: {payment: text, amount: money, done: money}
-    wanted?: credit_request
-    credit: money
     credited: [part]
     back: money
     on_account?: money
-    bookings: number
-    issued_on?: date
     class?: text
     reminders: number
-    judged?: text
     written_off?: money
-    mark?: {text: text, from: number}
+    refusal?: text
 
   booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text, provider?: text}
   payment_share: {number: text, amount: number}
-  payment_loss: {payment: text, amount: money}
-  refund_booking: {amount: money, account: text, provider?: text, payment?: text}
   credit_request:
     {amount?: money, keeps?: money, parts?: [part], goods?: [credited_goods], date: date, reason: text, refunded: bool, payment?: text,
      fact?: text, by_person?: bool, confirmed?: bool, purpose?: text}
