@@ -22,7 +22,7 @@ class TestXero(AccountingTests):
 
     def test_a_wrong_tax_code_leaves_a_draft_that_a_retry_corrects(self, company):
         company.integration.edit("tables/xero_taxes.csv", "home,OUTPUT2", "home,NONE")
-        with pytest.raises(Refused, match=r"INV-0001 \(draft\) has 100.00 GBP"):
+        with pytest.raises(Refused, match="the draft INV-0001 has 100.00 GBP"):
             company.issue(PLAIN)
         assert company.fake.read_books() == {}
         company.integration.edit("tables/xero_taxes.csv", "home,NONE", "home,OUTPUT2")
@@ -64,7 +64,7 @@ class TestXero(AccountingTests):
     def test_two_contacts_with_the_address_are_not_guessed_between(self, company):
         for name in ("One", "Two"):
             company.fake.add("Contacts", {"Name": name, "EmailAddress": ANNA["email"], "ContactStatus": "ACTIVE"})
-        with pytest.raises(Refused, match="several contacts fit: One, Two"):
+        with pytest.raises(Refused, match="several customers in Xero fit equally well: One, Two"):
             company.ensure_customer()
 
     def test_without_hints_an_invoice_takes_four_calls_and_its_payment_two(self, company):
