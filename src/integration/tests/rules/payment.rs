@@ -204,6 +204,8 @@ impl Story for PaymentStory {
     const LENGTH: usize = 60;
     // Each is now stored only where a hold can show it, and holds are compared.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field suggestions"];
+    // The empty transitions for a letter that has arrived.
+    const HARMLESS_FAULTS_MAX: usize = 4;
 
     fn list_companies() -> Vec<Company> {
         let company = |name, lacks, uses| Company { name, lacks, uses, ..Company::default() };
