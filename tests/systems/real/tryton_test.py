@@ -302,7 +302,7 @@ def test_what_cannot_be_booked_exactly_is_not_posted(books):
         with pytest.raises(Refused, match="only 19.00 EUR of .* are open"):
             books.credit(invoice, invoice["parts"], "119.00")
     sale = books.book(make_simple_order())
-    with books.expect_changes(drafts=1), pytest.raises(Refused, match="has 117.10 EUR with 17.10 EUR tax in Tryton, not 107.10 EUR"):
+    with books.expect_changes(drafts=1), pytest.raises(Refused, match="with 19.00 EUR tax in Tryton, not 107.10 EUR"):
         books.invoice(make_order(("MUG", 3, "90.00", "17.10", 19)), sales_order_id=sale)
 
 

@@ -276,7 +276,7 @@ operations:
     result: {id: steps.created.id}
 
   # Writes the date and `values` into the draft `id`, and returns it. `expected` is a list of {key, tax}: the amounts for each of Tryton's
-  # taxes. With `fill_taxes`, its lines get Tryton's own taxes instead.
+  # taxes on `net`. With `fill_taxes`, its lines get Tryton's own taxes instead.
   complete_draft:
     steps:
       company: {call: read_company}
@@ -308,20 +308,22 @@ operations:
       rates:
         each: "steps.date == input.date ? [] : [steps.date, input.date]"
         call: read_rates
-        with: {date: item, own: steps.company.currency, foreign: input.currency}
+        with: {date: item, own: steps.company.currency, foreign: input.net.currency}
       converted:
         expect:
           - that: "size(distinct(steps.rates.map(day, has(day.foreign), [tryton_number(day.own.rate), tryton_number(day.foreign.rate)]))) <= 1"
             else: >-
               'Tryton would date it ' + steps.date + ' instead of ' + input.date + ', and convert it at the other rate of that day. '
               + 'Book it no earlier than ' + steps.date + ', or by hand'
-      discounts: {result: "input.is_credit ? [] : tryton_discount_writes(steps.dated.line_lines)"}
+      discounts: {result: "input.net < 0 ? [] : tryton_discount_writes(steps.dated.line_lines)"}
       moved: {when: "size(steps.discounts) > 0", call: write, with: {model: "'account.invoice'", id: input.id, values: {lines: steps.discounts}}}
       filled:
         when: default(input.fill_taxes, false)
         call: apply_default_taxes
         with: {model: "'account.invoice'", line_model: "'account.invoice.line'", document: steps.dated, fields: tryton_invoice_fields()}
-      corrections: {result: "tryton_tax_corrections(steps.dated, input.expected)"}
+      # The tax of other lines than these differs by more than rounding. Such a draft keeps its own, and the bookkeeper refuses it.
+      corrections:
+        result: "sum(steps.dated.line_lines.map(line, tryton_number(line.amount))) == input.net.amount ? tryton_tax_corrections(steps.dated, input.expected) : []"
       corrected:
         when: "size(steps.corrections) > 0"
         call: write

@@ -100,6 +100,7 @@ operations:
     steps:
       order: {result: "input.kind == 'invoice' ? input.order : tryton_negate(input.order)"}
       hooks: {expect: [{that: "tryton_check_invoice_hooks(steps.order) == ''", else: "tryton_check_invoice_hooks(steps.order)"}]}
+      net: {result: "sum(steps.order.lines.map(line, line.net))"}
       is_part: {result: "default(input.is_part, false)"}
       period: {call: read_period, with: {date: input.date}}
       sale:
@@ -113,7 +114,7 @@ operations:
       is_alone:
         result: >-
           !has(input.sales_order_id) || steps.is_part || default(steps.sale.shipment_state, '') in ['partially shipped', 'sent', 'exception']
-          && tryton_number(steps.sale.untaxed_amount) != sum(steps.order.lines.map(line, line.net.amount))
+          && tryton_number(steps.sale.untaxed_amount) != steps.net.amount
       of_sale:
         unless: "steps.sale == null || steps.is_alone"
         call: press
@@ -129,10 +130,9 @@ operations:
         with:
           id: "coalesce(steps.of_sale, steps.alone, input.booking).id"
           date: input.date
-          currency: input.total.currency
+          net: steps.net
           values: "merge(steps.values, invoice_values(steps.order))"
           expected: "tryton_list_rates(steps.order).map(one, {'key': one.name, 'tax': one.tax})"
-          is_credit: "input.kind != 'invoice'"
           fill_taxes: "!has(steps.order.tax) && steps.is_alone"
     result: "tryton_invoice_booking(steps.draft, input, null)"
 
@@ -173,10 +173,9 @@ operations:
         with:
           id: "coalesce(steps.created, input.booking).id"
           date: input.date
-          currency: input.total.currency
+          net: "input.tax - input.total"
           values: {description: "'Credit for ' + steps.invoice.number"}
           expected: "steps.parts.map(part, {'key': part.groups[0].key, 'tax': -part.tax.amount})"
-          is_credit: "true"
     result: "tryton_invoice_booking(steps.draft, input, null)"
 
   save_money:
