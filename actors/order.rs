@@ -61,8 +61,11 @@ impl Rules for Order {
         Self::from_report(fields, report).map(Some)
     }
 
-    /// An order stays `new` while a hook fails on its first report.
+    /// An order stays `new` while a hook fails on its first report. After a restore, its invoice may write by then, which waits for a person.
     fn note_early(fields: &Value, message: OrderMessage, turn: &Turn<'_>) -> RuleResult<Option<Value>> {
+        if let OrderMessage::InvoiceChanged(_) = message {
+            return require(None, "invoice");
+        }
         let OrderMessage::Shipped(tracking) = message else { return Ok(None) };
         deliveries::note_early_shipment(fields, &tracking, turn).map(Some)
     }

@@ -1,11 +1,6 @@
 # The orders that a transfer names, and the texts of a payment.
 
 functions:
-  name_payer:
-    takes: {payer: text}
-    returns: text
-    is: "payer == 'unknown' ? '' : payer"
-
   all_but_first:
     takes: {items: list}
     returns: list

@@ -1,46 +1,6 @@
-# Which orders go into a daily summary, how their shares are added up, and which documents the sums become.
+# How the shares of orders in a daily summary are added up, and which documents the sums become.
 
 functions:
-  # A consumer's order that the shop has been paid for in full before any of it left, or that may still become one.
-  fits_summary:
-    takes: {order: order_progress}
-    returns: bool
-    let:
-      payments: "default(order.report.payments, [])"
-      left: "default(order.report.shipments, []) + (has(order.report.shipped_on) ? [order.report.shipped_on] : [])"
-      is_paid: >-
-        sum(payments.map(one, one.amount)) >= order.sale.total && left.all(sent, payments.exists(one,
-        has(one.at) && has(sent.at) ? timestamp(one.at) <= timestamp(sent.at) : one.date <= sent.date))
-    is: >-
-      has(order.sale.tax) && !has(order.report.since) && !has(order.prepaid_on) && is_consumer(order.sale)
-      && (size(payments) > 0 ? is_paid : size(left) == 0 && !has_left(order, has_role('warehouse')))
-
-  name_summary:
-    takes: {order_key: text, day: date, currency: text}
-    returns: text
-    is: "day + '-' + shop_of(order_key) + '-' + currency"
-    examples:
-      - {order_key: shop-1001, day: 2027-01-31, currency: EUR, is: 2027-01-31-shop-EUR}
-
-  # Gives the plan's invoice the summary as its number.
-  as_summarized:
-    takes: {order: order_progress, key: text}
-    returns: plan
-    let:
-      first: "order.plan.postings[0]"
-    is: >-
-      first.kind != 'invoice' ? order.plan
-      : with_postings(order.plan, {'id': first.reference, 'number': name_summary(key, first.date, first.amount.currency)})
-
-  # As `find_invoice_status`.
-  find_summed_status:
-    takes: {books: [posting]}
-    returns: text
-    let:
-      sums: "index_by(books, 'kind').transformMap(kind, same, sum(same.map(one, one.amount.amount)))"
-      paid: "default(sums['payment'], 0)"
-    is: "paid > 0 && default(sums['refund'], 0) >= paid ? 'credited' : paid >= default(sums['invoice'], 0) - default(sums['credit'], 0) || 'rest' in sums ? 'paid' : 'open'"
-
   to_summed_line:
     takes: {line: posted_line, country: text, is_credit: bool}
     returns: summed_line

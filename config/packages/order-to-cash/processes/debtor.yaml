@@ -1,6 +1,6 @@
 # A customer in the ERP. Orders ask here, one call at a time, so that two orders of a new customer do not create two.
 #
-# The ERP is asked anew for later orders, because its customers get merged and archived. The key is `debtor_key` of functions/orders.yaml.
+# The ERP is asked anew for later orders, because its customers get merged and archived. The key is `debtor_key` of the package commerce.
 
 process: debtor
 version: 3

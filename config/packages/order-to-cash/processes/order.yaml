@@ -1,8 +1,5 @@
 # An order of a shop or CRM: it is booked, taxed, delivered and invoiced, and follows its payments, refunds and cancellation.
-#
-# Its system reports all that it knows whenever something changes. The planner (types/plan.yaml) compares that with `books`, and says what
-# is still to be posted. `posting` carries that out, `recording` adds it to the books, and the order plans again.
-# A question for a person is a plan too: `asking` offers the choices of its topic, and `answered` carries one out.
+# The rules `order` decide, and actors/order/fields.rs explains the fields. This file has its settings, texts, holds and deadlines.
 
 process: order
 version: 3
@@ -16,57 +13,54 @@ fields:
   number: {type: text, search: true}
   customer: {type: text, search: true}
   total: money
-  report: order_report         # the newest
-  sale: order                  # as it is booked: the report's order at its last edit, perhaps with the tax of the tax engine
-  digest: text                 # of its goods, total and tax rates
-  edition: text                # the same with its customer and addresses
-  checked: bool                # since that edit
+  report: order_report
+  sale: order
+  digest: text
+  edition: text
+  checked: bool
+  called_off: bool
+  cancelled_on: date
+  cancel_reason: text
+  migrated: bool
   books: {type: [posting], large: true}
-  found: [found_document]      # in the ERP, since the newest report
+  found: [found_document]
   plan: plan
-  question: plan               # that is left once nothing is to be posted
-  step: text                   # what `posting` does, or what `waiting` waits for
-  hint: {type: {at: text, of?: map}}           # of the last call to the ERP
-  paying: posting              # the payment that it books itself, right after the invoice
-  not_before: date             # a person's word that earlier periods are locked
-  customer_id: text            # in the ERP
-  known_id: text               # the same, as the customer sync says
-  items_since: text            # when it began to wait for the item sync
-  hook_reason: text            # why it is held or left out
-  released: text               # the digest of the order that a person has released
-  granted: text                # the same for one that fits its customer's credit limit
-  agreed: text                 # the edition of a deal that the warehouse has
-  told_status: text            # the digest of a deal's status that was passed on
-  promised: money              # what counts against that limit, and is not invoiced
-  promised_by: text            # the id of that customer
-  summarized: bool             # it is booked in the daily summaries
-  shares: [summary_share]      # what its newest postings add to them
-  summaries: {type: [text], search: true}
-  taxed: text                  # its reference in the tax engine
+  step: text
+  paying: posting
+  not_before: date
+  taxed: text
   sales_order_id: text
   sales_order: {type: text, search: true}
-  shipment_id: text            # in the warehouse system
-  stopped_id: text             # a shipment that was stopped
-  left_warehouse: bool         # as the warehouse system says
-  tracking: {type: {carrier?: text, tracking?: text}}      # the same
-  deliveries: [sales_order_delivery]           # if the ERP ships
-  delivery_at: text            # of the change in the ERP for which they are being read
-  shipment_times: [text]       # of its shipments, in their order, as far as they are known
-  without_warehouse: bool      # it began before the warehouse system was added
-  told: text                   # the digest of the shipments that its shop knows
-  most_sent: number            # the most pieces that its shop has stated as shipped
-  shipped: bool                # as anybody has said
-  shipped_on: date
-  prepaid_on: date             # of a transfer that has named it before it had an invoice
-  claims: [text]               # the transfers that wait to be told its invoices
-  answered: [text]             # those that were told last
-  invoice: {type: text, search: true}          # the first, or its summary
-  country: text                # whose tax that has
-  statuses: map                # of its invoices, by their keys: open, paid, credited or cancelled
-  called_off: bool             # the report or a person says that it is cancelled
-  cancelled_on: date
-  cancel_reason: text          # that person's
+  invoice: {type: text, search: true}
+  country: text
+  statuses: map
+  summarized: bool
+  summaries: {type: [text], search: true}
+  prepaid_on: date
+  claims: [text]
+  customer_id: text
+  known_id: text
+  promised: money
+  promised_by: text
+  granted: text
+  hook_reason: text
+  released: text
+  agreed: text
   trouble: text
+  items_since: text
+  shipped: bool
+  shipped_on: date
+  shipment_id: text
+  stopped_id: text
+  left_warehouse: bool
+  tracking: {type: {carrier?: text, tracking?: text}}
+  without_warehouse: bool
+  deliveries: [sales_order_delivery]
+  delivery_at: text
+  shipment_times: [text]
+  most_sent: number
+  told: text
+  told_status: text
 
 personal:
   of: "'debtor/' + debtor_key(shop_of(entity.key), order.sale.customer)"
@@ -147,7 +141,9 @@ page:
 
 actions:
   Cancel order:
-    when: "order_rests(entity.status, order) && !order.called_off"
+    when: >-
+      !order.called_off && (entity.status in ['waiting', 'awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'paid', 'reversed']
+      || entity.status == 'asking' && order.plan.topic in ['customer', 'refund', 'delivery', 'unshipped'])
     command: order.cancel
     ask: reason
     confirm:
@@ -156,541 +152,239 @@ actions:
         'Order ' + order.number + ' of ' + order.customer + ' over ' + amount + ' will be cancelled in the ERP'
         + (order.invoice == null ? '' : ', and what is open of invoice ' + order.invoice + ' will be credited')
         + '. That cannot be undone. Nothing is paid back, and the shop or CRM is not told: cancel it there too.'
-  Check again: {command: order.recheck}
+  Check again: {when: "entity.status == 'skipped'", command: order.recheck}
+
+rules:
+  use: order
+  edition: 1
+  given:
+    # The company and its systems.
+    zone: company_zone()
+    prefix: company_prefix()
+    shop: shop_of(entity.key)
+    erp: "system_for('receivables')"
+    has_sales_orders: "has_role('sales_orders')"
+    has_tax: "has_role('tax')"
+    has_warehouse: "has_role('warehouse')"
+    has_support: "has_role('support')"
+    can_find_documents: "has_role('receivables.find_documents')"
+    can_find_customer: "has_role('receivables.find_customer')"
+    can_reduce: "has_role('sales_orders.reduce_order')"
+    can_deliver_some: "has_role('sales_orders.deliver_goods')"
+    can_return_all: "has_role('sales_orders.return_order')"
+    can_return_some: "has_role('sales_orders.return_goods')"
+    can_note_status: "has_role('support.note_status')"
+    # The settings.
+    erp_ships: erp_ships()
+    summarizes: daily_summary()
+    checks_credit: check_credit()
+    syncs_customers: "joins_sync(entity.key, systems_of('customer-sync'))"
+    syncs_items: "joins_sync(entity.key, systems_of('item-sync'))"
+    shop_gets_stock: shop_of(entity.key) in send_stock_to()
+    shop_gets_status: shop_of(entity.key) in send_status_to()
+    shop_gets_shipments_since: >-
+      shop_of(entity.key) in send_shipments_to() ? math.greatest([switched_on('erp_ships'), switched_on('send_shipments_to/' + shop_of(entity.key))]) : null
+    erp_ships_since: "switched_on('erp_ships')"
+    has_warehouse_since: "switched_on('warehouse')"
+    maps_skus: "size(table('skus')) > 0"
+    find_erp_sku: "default(lookup('skus', sku, 'erp_sku'), null)"
+    # The hooks.
+    find_skip: or_null(skip_order(order))
+    find_hold: or_null(hold_order(order))
+    fits_summary: is_consumer(order)
+    find_limit: credit_limit(order)
+    find_class: dunning_class(order)
+    find_mandate: mandate(order)
+    # The rules that other processes and connectors share.
+    is_news: "is_news(report, known)"
+    to_buyer: "to_buyer(entity.key, order)"
+    find_country: tax_country(order)
+    add_up_parts: add_up_parts(parts)
+    name_payment: "'payment/' + key"
+    name_invoice: "'invoice/' + key"
+    # The texts.
+    describe_old_order: "'It was placed before the go-live.'"
+    describe_late_edit: "'It was changed after the warehouse got it'"
+    describe_refusal: "with_missing_sku(refusal, order)"
+    describe_payment: "'Order ' + number"
+    describe_credit: >-
+      {'refund': 'Refund of order %s', 'credit': 'Order %s was changed', 'rest': 'Order %s was cancelled', 'return': 'Return of order %s'}[kind].format([number])
+    describe_invoice: "'Order ' + number + ', invoice ' + invoice + ', ' + total"
+    describe_goods: describe_goods(goods)
+    describe_deal: >-
+      ([[has(deal.hold), 'On hold: ' + default(deal.hold, '')], [deal.is_cancelled, 'Cancelled'],
+      [has(deal.sales_order), 'Sales order ' + default(deal.sales_order, '')], [size(deal.sent) > 0, 'Shipped: ' + describe_goods(deal.sent)],
+      [size(deal.to_ship) > 0, 'To ship: ' + describe_goods(deal.to_ship)], [size(deal.returned) > 0, 'Returned: ' + describe_goods(deal.returned)]]
+      .map(one, one[0], one[1]) + deal.invoices.map(one, 'Invoice ' + one.number + ' is ' + one.status)).map(one, one + '.').join(' ')
+    # The questions that do not come from the planner. Each reason continues "order 1001 …".
+    ask_balance:
+      cause: "'Order does not add up'"
+      reason: >-
+        (is_invoiced ? 'has a change that is not booked: ' : 'is not booked: ')
+        + (fault == 'total' ? 'its lines add up to ' + sum + ', and its total is ' + order.total
+        : fault == 'tax' ? 'the tax of its lines is ' + sum + ', and its own is ' + order.tax
+        : {'no_lines': 'it has no lines', 'negative': 'its total is negative', 'partly_taxed': 'only a part of it has tax'}[fault])
+        + '. Correct the order, or the mapping in its source'
+    ask_customer:
+      cause: "'Customer not synced'"
+      reason: "'is not booked, because the customer sync has not brought ' + name + ' to the ERP'"
+    ask_tax:
+      cause: "'Order changed after booking'"
+      reason: "'is invoiced for ' + invoiced + ', and now goes to ' + country + ' for ' + total + ': book the difference and its tax in the ERP'"
+    ask_invoice:
+      cause: "'Invoice differs from its order'"
+      reason: "'differs from its invoice ' + invoice + ' in its total or tax: correct that to ' + total"
+    ask_refund:
+      cause: "'Cancelled without a refund'"
+      reason: >-
+        (is_cancelled ? 'is cancelled, and invoice ' + invoice + ' is not credited in full'
+        : 'has cancelled goods, and invoice ' + invoice + ' is not credited for them') + ': refund it in the shop, or credit it'
+    ask_release:
+      cause: "'Stopped shipment to release'"
+      reason: "'was reopened or edited: release its shipment ' + shipment + ' in the warehouse, as it is now'"
+    ask_unshipped:
+      cause: "'Shipment cancelled by the shop'"
+      reason: "'has a shipment that the shop has cancelled. Its invoice and its stock move stay: ship the goods again in the shop, or cancel them there'"
+    ask_unnamed:
+      cause: "'Goods without a SKU'"
+      reason: >-
+        'has shipped ' + lines.map(line, string(line.quantity) + ' × ' + line.description).join(', ')
+        + ' without a SKU: take that out of stock in the ERP, and give it one in the shop'
+    ask_short:
+      cause: "'Shipped short'"
+      reason: "'has nothing left to ship in the ERP, and lacks ' + goods + ': ship that, or take it off the order in the shop'"
+    ask_excess:
+      cause: "'Shipped too many'"
+      reason: "'has shipped ' + goods + ' more than was ordered: get that back, or invoice it in the ERP'"
+    ask_return:
+      cause: "'Return to credit'"
+      reason: "'got back ' + goods + ': credit that on its invoice'"
 
 effects:
-  ask_customer_sync:
-    when: "order.step == 'sync'"
-    send: {to: {process: xref, key: "shop_of(entity.key) + ':customer:' + record_id(order.sale.customer)"}, event: xref.passed}
-    with:
-      event: "'customer.lookup'"
-      data: {asker: "entity.kind + '/' + entity.key", record: record_id(order.sale.customer), system: "system_for('receivables')"}
-    failure: exception
-  ask_debtor:
-    when: "order.step == 'identify'"
-    send: {to: {process: debtor, key: "debtor_key(shop_of(entity.key), order.sale.customer)"}, event: debtor.wanted}
-    with: {customer: order.sale.customer, currency: order.total.currency, known_id?: order.known_id}
-    failure: exception
-  ask_for_credit:
-    when: "order.step == 'credit_check'"
-    send: {to: {process: credit, key: to_key(order.promised_by)}, event: credit.wanted}
-    with: {customer_id: order.promised_by, name: order.customer, amount: order.promised, limit: credit_limit(order.sale)}
-    failure: exception
-  settle_credit:
-    when: has(order.promised_by)
-    send: {to: {process: credit, key: to_key(order.promised_by)}, event: credit.used}
-    with: {amount: "entity.status == 'booked_by_hand' ? order.promised * 0 : order.promised"}
-    failure: exception
-  find_documents:
-    when: "has_role('receivables.find_documents') && order.step == 'search'"
-    call: receivables.find_documents
-    with:
-      reference: company_prefix() + entity.key
-      number: order.number
-      sales_orders: "has_role('sales_orders')"
-      buyer: "order.customer_id == null && !is_synced(entity.key, order) ? to_buyer(entity.key, order.sale) : null"
-    keep: {found: result.documents, customer_id: "default(result.customer_id, order.customer_id)", hint: {at: now, of?: result.hint}}
-  find_customer:
-    when: "has_role('receivables.find_customer') && order.step == 'find_customer'"
-    call: receivables.find_customer
-    with: "to_buyer(entity.key, order.sale)"
-    keep: {customer_id: "default(result.id, null)", hint: {at: now, of?: result.hint}}
-  calculate_tax:
-    when: "has_role('tax') && order.step == 'calculate_tax'"
-    call: tax.calculate_tax
-    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: order.sale}
-    keep: {sale: "with_tax(order.sale, result.lines)", total: order.sale.total, taxed: "order.plan.postings[0].reference"}
-  commit_tax: {when: "has_role('tax') && order.taxed != null", call: tax.commit_tax, with: {reference: order.taxed}, failure: exception}
-  # The note keeps the reference from being used again.
-  void_tax:
-    when: "has_role('tax') && order.step == 'void_tax'"
-    call: tax.void_tax
-    with: {reference: order.taxed}
-    keep:
-      books: "order.books + [{'kind': 'note', 'reference': order.taxed, 'date': order.sale.date, 'amount': order.total * 0}]"
-      taxed: null
-      edition: "''"
-    failure: exception
-  ship_order:
-    when: "has_role('warehouse') && order.step == 'ship_order'"
-    call: warehouse.ship_order
-    with: {reference: entity.key, order: order.sale}
-    keep: {shipment_id: result.id}
-  stop_shipment:
-    when: "has_role('warehouse') && order.step == 'stop_shipment'"
-    call: warehouse.stop_shipment
-    with: {id: order.shipment_id}
-    keep:
-      stopped_id: order.shipment_id
-      shipment_id: null
-      left_warehouse: "order.left_warehouse || !result.stopped"
-      shipped_on: "result.stopped ? order.shipped_on : date(now, company_zone())"
-      shipment_times: "result.stopped ? default(order.shipment_times, null) : [string(now)]"
-    failure: exception
-  read_deliveries:
-    when: "has_role('sales_orders.read_deliveries') && order.step == 'read_deliveries'"
-    call: sales_orders.read_deliveries
-    with: {id: "list_unread_orders(order)[0]"}
-    keep:
-      deliveries: "default(order.deliveries, []) + [result]"
-      shipment_times: list_shipment_times(order)
-      delivery_at: "size(list_unread_orders(order)) == 0 ? null : default(order.delivery_at, null)"
-  tell_shop:
-    when: "order.step == 'tell_shop'"
-    call: {connector: "shop_of(entity.key)", operation: "'report_shipments'"}
-    with: {key: "regex.replace(entity.key, '^[^-]*-', '')", number: order.number, complete: order.shipped,
-           shipments: "with_shop_skus(list_told_shipments(order), order.sale, default(order.report.shop_goods.withdrawn, []))"}
-  tell_status:
-    when: "tells_status(entity.key, order)"
-    send: {to: {process: deal, key: entity.key}, event: deal.changed}
-    with: "describe_deal(order, order.told_status == 'held' ? order.hook_reason : null)"
-    failure: exception
-  doubt_stock:
-    when: "order.plan.topic == 'return' && shop_of(entity.key) in send_stock_to()"
-    send: {to: {process: stock, key: "name_stock(shop_of(entity.key), item.sku)"}, event: stock.doubted}
-    each: "order.plan.postings[0].lines"
-    failure: ignore
-  book_order:
-    when: "has_role('sales_orders') && order.step == 'sales_order'"
-    call: sales_orders.book_order
-    with: {reference: "order.plan.postings[0].reference", customer_id: order.customer_id, order: planned_order(order), hint?: "recall_hint(order, now)"}
-    keep: {plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})", hint: {at: now, of?: result.hint}}
-  cancel_order:
-    when: "has_role('sales_orders') && order.step == 'closing'"
-    call: sales_orders.cancel_order
-    with: {id: "order.plan.postings[0].id"}
-  reduce_order:
-    when: "has_role('sales_orders.reduce_order') && order.step == 'reduction'"
-    call: sales_orders.reduce_order
-    with: {id: "order.plan.postings[0].id", goods: "order.plan.postings[0].goods"}
-  deliver_order:
-    when: "has_role('sales_orders') && order.step == 'delivery'"
-    call: sales_orders.deliver_order
-    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference", date: "order.plan.postings[0].date", hint?: "recall_hint(order, now)"}
-  deliver_goods:
-    when: "has_role('sales_orders.deliver_goods') && order.step == 'part_delivery'"
-    call: sales_orders.deliver_goods
-    with: {id: "order.plan.postings[0].id", date: "order.plan.postings[0].date", goods: "order.plan.postings[0].goods"}
-  return_order:
-    when: "has_role('sales_orders.return_order') && order.step == 'return'"
-    call: sales_orders.return_order
-    with: {id: "order.plan.postings[0].id", reference: "order.plan.postings[0].reference + '-return'", date: "order.plan.postings[0].date"}
-  return_goods:
-    when: "has_role('sales_orders.return_goods') && order.step == 'part_return'"
-    call: sales_orders.return_goods
-    with:
-      id: "order.plan.postings[0].id"
-      reference: "order.plan.postings[0].reference + '/return'"
-      date: "order.plan.postings[0].date"
-      goods: "order.plan.postings[0].goods"
-  issue_invoice:
-    when: "order.step == 'invoice'"
-    call: receivables.issue_invoice
-    with:
-      reference: "order.plan.postings[0].reference"
-      customer_id: order.customer_id
-      date: "order.plan.postings[0].date"
-      order: planned_order(order)
-      sales_order_id: "default(order.plan.postings[0].id, null)"
-      is_part?: "is_billed_in_parts(order) && has(order.plan.order) ? true : null"
-      hint?: "recall_hint(order, now)"
-    keep:
-      plan: "with_postings(order.plan, {'id': result.id, 'number': result.number})"
-      total: "order.invoice == null && !has(order.plan.order) ? result.total : order.total"
-      trouble: "find_misbooking(result, planned_order(order))"
-      hint: {at: now, of?: result.hint}
-      paying: "order.trouble == '' ? plan_own_payment(order, result, entity.key, date(now, company_zone())) : null"
-  # Under the reference that the payment's own record would give it.
-  book_payment:
-    when: "order.step == 'own_payment'"
-    call: receivables.book_payment
-    with:
-      reference: "to_booked(order, order.paying).reference"
-      customer_id: steps.issue_invoice.customer_id
-      invoice_id: steps.issue_invoice.id
-      account: "default(to_booked(order, order.paying).account, 'clearing')"
-      provider: "default(to_booked(order, order.paying).provider, null)"
-      date: order.paying.date
-      amount: order.paying.amount
-      text: "'Order ' + order.number"
-      hint?: "recall_hint(order, now)"
-    keep: {hint: {at: now, of?: result.hint}}
-  open_invoice:
-    when: "!order.summarized"
-    send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.issued}
-    each: "list_postings(order.plan.postings, 'invoice')"
-    with:
-      id: item.id
-      date: item.date
-      email?: order.sale.customer.email
-      collect: "default(order.report.collect, true) && size(default(order.report.payments, [])) == 0 && !has(order.prepaid_on)"
-      remind?: order.report.collect
-      paid: "order.paying == null ? null : to_booked(order, order.paying)"
-      read: >-
-        order.step in ['invoice', 'own_payment'] && order.plan.next == 'invoice' && !has(order.plan.topic) && steps.issue_invoice.open == steps.issue_invoice.total
-        ? {'erp': merge(steps.issue_invoice, order.paying == null ? {'hint': null} : {'hint': null, 'open': order.paying.amount * 0}), 'at': now} : null
-      lines?: item.lines
-      class: dunning_class(order.sale)
-      mandate: mandate(order.sale)
-      earlier: "order.plan.next == 'invoice' || !has(item.lines) || !has(order.report.since) ? null : list_earlier_payments(order)"
-      tax_document: "has_role('tax') && !has(order.report.order.tax) ? item.reference : null"
-    failure: exception
-  note_order:
-    when: "has_role('support') && !(is_deal(order) && has_role('support.note_status')) && size(list_postings(order.books, 'invoice')) == 1"
-    call: support.note_order
-    with: {reference: entity.key, customer: order.sale.customer, text: "'Order ' + order.number + ', invoice ' + order.invoice + ', ' + order.total"}
-    failure: exception
-  pass_payment:
-    when: "order.step == 'payment'"
-    send: {to: {process: payment, key: "to_key(item.key)"}, event: payment.received}
-    each: order.plan.postings
-    with: "merge(report_payment(order, item), {'invoices': list_matches(order.books).map(one, one.number), 'found': list_matches(order.books)})"
-    failure: exception
-  note_own_payment:
-    when: "order.paying != null"
-    send: {to: {process: payment, key: "to_key(order.paying.key)"}, event: payment.received}
-    with: "merge(report_payment(order, order.paying), {'booked_in': 'invoice/' + to_key(order.invoice)})"
-    failure: exception
-  answer_claims:
-    send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}
-    each: order.answered
-    with: {numbers: "list_postings(order.books, 'invoice').map(one, one.number)", is_collected: "!default(order.report.collect, true)"}
-    failure: exception
-  pass_credit:
-    send: {to: {process: invoice, key: "to_key(item.number)"}, event: invoice.credit_due}
-    each: order.plan.postings
-    with: "request_credit(order, item)"
-    failure: exception
-  add_to_summary:
-    send: {to: {process: summary, key: "name_summary(entity.key, item.date, order.total.currency)"}, event: summary.add}
-    each: order.shares
-    with: {share: item, shop: "shop_of(entity.key)", currency: order.total.currency, country: tax_country(order.sale), number: order.number}
-    failure: exception
-  # The provider reports the same money, and must find it booked.
-  note_payment:
-    send: {to: {process: payment, key: "to_key(item.payment)"}, event: payment.received}
-    each: "flatten(order.shares.map(one, one.money)).filter(one, one.amount > 0 && order.plan.postings[0].key == one.payment)"
-    with: {channel: "'shop'", booked_in: "entity.kind + '/' + entity.key", provider?: item.provider, payer: order.customer, text: "'Order ' + order.number",
-           date: "order.shares[0].date", amount: item.amount, invoices: []}
-    failure: exception
-  note_refund:
-    send: {to: {process: payment, key: "to_key(item.payment)"}, event: payment.refund_booked}
-    each: "flatten(order.shares.map(one, one.money)).filter(one, one.amount < 0)"
-    with: {amount: -item.amount}
-    failure: exception
+  ask_customer_sync: {send: {to: {process: xref, key: "shop_of(entity.key) + ':customer:' + item"}, event: xref.passed}, failure: exception}
+  ask_debtor: {send: {to: {process: debtor, key: "debtor_key(shop_of(entity.key), order.sale.customer)"}, event: debtor.wanted}, failure: exception}
+  find_customer: {call: receivables.find_customer}
+  ask_for_credit: {send: {to: {process: credit, key: item}, event: credit.wanted}, failure: exception}
+  settle_credit: {send: {to: {process: credit, key: item}, event: credit.used}, failure: exception}
+  calculate_tax: {call: tax.calculate_tax}
+  commit_tax: {call: tax.commit_tax, failure: exception}
+  void_tax: {call: tax.void_tax, failure: exception}
+  find_documents: {call: receivables.find_documents}
+  book_order: {call: sales_orders.book_order}
+  reduce_order: {call: sales_orders.reduce_order}
+  cancel_order: {call: sales_orders.cancel_order}
+  issue_invoice: {call: receivables.issue_invoice}
+  open_invoice: {send: {to: {process: invoice, key: item}, event: invoice.issued}, failure: exception}
+  pass_credit: {send: {to: {process: invoice, key: item}, event: invoice.credit_due}, failure: exception}
+  add_to_summary: {send: {to: {process: summary, key: item}, event: summary.add}, failure: exception}
+  book_payment: {call: receivables.book_payment}
+  pass_payment: {send: {to: {process: payment, key: item}, event: payment.received}, failure: exception}
+  note_own_payment: {send: {to: {process: payment, key: item}, event: payment.received}, failure: exception}
+  note_payment: {send: {to: {process: payment, key: item}, event: payment.received}, failure: exception}
+  note_refund: {send: {to: {process: payment, key: item}, event: payment.refund_booked}, failure: exception}
+  answer_claims: {send: {to: {process: payment, key: "item.split('/')[1]"}, event: order.invoiced}, failure: exception}
+  ship_order: {call: warehouse.ship_order}
+  stop_shipment: {call: warehouse.stop_shipment, failure: exception}
+  read_deliveries: {call: sales_orders.read_deliveries}
+  deliver_order: {call: sales_orders.deliver_order}
+  deliver_goods: {call: sales_orders.deliver_goods}
+  return_order: {call: sales_orders.return_order}
+  return_goods: {call: sales_orders.return_goods}
+  doubt_stock: {send: {to: {process: stock, key: "name_stock(shop_of(entity.key), item)"}, event: stock.doubted}, failure: ignore}
+  tell_shop: {call: {connector: "shop_of(entity.key)", operation: "'report_shipments'"}}
+  tell_status: {send: {to: {process: deal, key: entity.key}, event: deal.changed}, failure: exception}
+  note_order: {call: support.note_order, failure: exception}
 
 states:
-  new:
-    on:
-      order.reported:
-        set: {report: data, books: [], statuses: {}, left_warehouse: false, shipped: false, shipped_on: null, invoice: null, taxed: null,
-              sales_order_id: null, sales_order: null, shipment_id: null, stopped_id: null, step: "''", paying: null}
-        to: editing
+  new: {}
 
-  editing:
-    set: {sale: "with_erp_skus(order.report, order.books, default(order.sale.lines, [])).order",
-          digest: goods_digest(order.sale), edition: find_edition(order.sale), checked: false,
-          number: order.sale.number, customer: order.sale.customer.name, total: order.sale.total,
-          customer_id: "order.invoice == null ? null : order.customer_id"}
-    always:
-      - to: planning
-
-  planning:
-    set:
-      report: >-
-        cel.bind(mapped, with_erp_skus(order.report, order.books, order.sale.lines),
-        erp_ships() ? with_deliveries(merge(order, {'report': mapped})) : mapped)
-      called_off: is_called_off(order)
-      cancelled_on: "order.called_off ? cancelling_day(order, date(now, company_zone())) : null"
-      shipped: "order.shipped || has_left(order, has_role('warehouse'))"
-      shipped_on: "order.shipped ? default(order.shipped_on, shipping_day(order, date(now, company_zone()))) : null"
-      summarized: "size(order.books) > 0 ? default(order.summarized, false) : daily_summary() && fits_summary(order)"
-      plan: "plan_sale(list_facts(order, entity.key, date(now, company_zone())), order.books, describe_erp(order, default(order.not_before, null)))"
-      most_sent: "math.greatest(default(order.most_sent, 0), count_sent(order))"
-      question: "order.plan.next == 'nothing' ? find_question(order) : null"
-    always:
-      - {when: "has_role('warehouse') && is_before_warehouse(order, entity.began_at)", set: {without_warehouse: true}, to: planning}
-      - {when: "has(order.report.left_out) && size(order.books) == 0", set: {hook_reason: order.report.left_out}, to: skipped}
-      - {when: "order.plan.next == 'leave_out'", set: {hook_reason: "'It was placed before the go-live.'"}, to: skipped}
-      - {when: "erp_ships() && size(list_unread_orders(order)) > 0", set: {step: "'read_deliveries'"}, to: posting}
-      - {when: "order.shipment_id != null && !order.left_warehouse && (order.called_off || is_edited(order))", set: {step: "'stop_shipment'"}, to: posting}
-      - {when: "order.taxed != null && order.invoice == null && (is_withdrawn(order) || is_edited(order))", set: {step: "'void_tax'"}, to: posting}
-      - {when: is_edited(order), to: editing}
-      # The hooks are asked only while nothing is booked, so that editing one never takes a booking back.
-      - when: "!order.checked && needs_check(order) && size(order.books) == 0 && or_null(skip_order(order.sale)) != null"
-        set: {hook_reason: skip_order(order.sale)}
-        to: skipped
-      - {when: "!order.checked && needs_check(order) && find_imbalance(order.sale) != ''", set: {plan: ask_for_balance(order)}, to: asking}
-      - when: "!order.checked && needs_check(order) && order.invoice == null && or_null(hold_order(order.sale)) != null && !is_released(order)"
-        set: {hook_reason: hold_order(order.sale), step: "'hold'"}
-        to: held
-      - {when: is_renegotiated(order), set: {hook_reason: "'It was changed after the warehouse got it'", step: "'edit'"}, to: held}
-      - when: "order.summarized && order.plan.next in ['invoice', 'credit', 'refund', 'rest', 'payment']"
-        set:
-          plan: "as_summarized(order, entity.key)"
-          shares: "summarize_sale(list_facts(order, entity.key, date(now, company_zone())), order.books, order.plan.postings)"
-          summaries: "distinct(default(order.summaries, []) + order.shares.map(one, name_summary(entity.key, one.date, order.total.currency)))"
-        call: [add_to_summary, note_payment, note_refund]
-        to: recording
-      # Only the sync creates a customer that it keeps, or the ERP could get one from each.
-      - {when: "needs_customer(order) && is_synced(entity.key, order)", set: {step: "'sync'"}, to: waiting}
-      - {when: "has_role('receivables.find_customer') && needs_customer(order) && order.step != 'find_customer'", set: {step: "'find_customer'"}, to: posting}
-      - {when: needs_customer(order), set: {known_id: null, step: "'identify'"}, to: posting}
-      - when: "has_role('tax') && order.plan.next in ['sales_order', 'invoice'] && order.invoice == null && !has(order.sale.tax)"
-        set: {step: "'calculate_tax'"}
-        to: posting
-      - when: "check_credit() && needs_credit(order)"
-        set: {step: "'credit_check'", promised: order.sale.total, promised_by: order.customer_id}
-        to: posting
-      - {when: "has(order.promised) && order.promised != find_promise(order)", set: {promised: find_promise(order)}, call: [settle_credit], to: planning}
-      - {when: "has_role('warehouse') && needs_shipment(order) && order.stopped_id == null", set: {step: "'ship_order'"}, to: posting}
-      - {when: is_taxed_elsewhere(order), set: {plan: ask_for_tax(order)}, to: asking}
-      - when: "size(default(order.claims, [])) > 0 && order.invoice != null && !(order.plan.next in ['search', 'record', 'closing', 'sales_order', 'invoice'])"
-        set: {answered: order.claims, claims: []}
-        call: [answer_claims]
-        to: planning
-      - {when: "order.plan.next in ['credit', 'refund', 'rest']", call: [pass_credit], to: recording}
-      - {when: "order.plan.next == 'record' || order.plan.next in ['delivery', 'part_delivery'] && is_shipped_by_erp(order)", to: recording}
-      - {when: "order.plan.next == 'ask'", to: asking}
-      - {when: "order.plan.next != 'nothing'", set: {step: order.plan.next, checked: "order.checked || needs_check(order)"}, to: posting}
-      - {when: "has_shipping_news(shop_of(entity.key), order)", set: {step: "'tell_shop'"}, to: posting}
-      # The status is noted also while nobody is told, so that a CRM or desk which is added later hears only of changes.
-      - when: "is_deal(order) && has_new_status(order, default(order.told_status, ''))"
-        set: {told_status: digest_deal(order)}
-        call: [tell_status]
-        to: planning
-      - {when: "order.question != null", set: {plan: order.question}, to: asking}
-      - {when: "order.invoice == null && order.called_off", to: withdrawn}
-      - {when: "order.invoice == null", to: awaiting_shipment}
-      - {when: "find_invoice_status(order) == 'credited' || order.called_off && order.total == 0", to: reversed}
-      - {when: order.called_off, to: awaiting_refund}
-      - {when: "find_invoice_status(order) == 'open'", to: awaiting_payment}
-      - {when: "has_left(order, has_role('warehouse')) && is_unrefunded(order)", to: awaiting_refund}
-      - {when: "has_left(order, has_role('warehouse'))", to: paid}
-      - to: awaiting_shipment
-
-  # A refund or a cancellation needs the payment to be in the books first, so the order waits for it.
   posting:
     call: [ask_debtor, ask_for_credit, find_documents, find_customer, calculate_tax, void_tax, ship_order, stop_shipment, read_deliveries, tell_shop,
            book_order, cancel_order, reduce_order, deliver_order, deliver_goods, return_order, return_goods, issue_invoice, book_payment, pass_payment]
     waits_for: [debtor.found, debtor.refused, credit.judged, payment.booked]
-    on:
-      debtor.found: {when: "order.step == 'identify'", set: {customer_id: data.id}, to: planning}
-      debtor.refused: {set: {trouble: data.why}, to: refused}
-      credit.judged:
-        - {when: "order.step == 'credit_check' && has(data.refusal)", set: {hook_reason: data.refusal}, to: held}
-        - {when: "order.step == 'credit_check'", set: {granted: release_digest(order.sale)}, to: planning}
-      payment.booked: {when: "order.step == 'payment'", to: recording}
-      pass_payment.ok: [{when: "order.step == 'payment' && result.verdict == 'ignored'", to: recording}, {}]      # it has ended, and opens an exception itself
-      ask_debtor.ok: {}
-      ask_for_credit.ok: {}
-      tell_shop.ok: {set: {told: digest_shipments(order)}, to: planning}
-      issue_invoice.ok:
-        - {when: "order.paying != null", set: {step: "'own_payment'"}, to: posting}
-        - {when: "order.trouble == ''", to: recording}
-        - {set: {plan: "merge(order.plan, {'topic': 'change', 'cause': 'Invoice differs from its order', 'reason': order.trouble})"}, to: asking}
-      book_payment.ok:
-        set:
-          plan: "merge(order.plan, {'postings': order.plan.postings + [order.paying]})"
-          statuses: "{to_key(order.plan.postings[0].number): 'paid'}"
-        to: recording
-      # The payment then goes to the invoice like any other, which finds what is booked of it, and asks a person if need be.
-      book_payment.failed: {set: {paying: null, step: "''"}, to: recording}
-      book_payment.dead: {set: {paying: null, step: "''"}, to: recording}
-      "*.ok": [{when: "order.step == order.plan.next && order.step != 'search'", to: recording}, {to: planning}]
-      "*.failed":
-        - when: "order.step in ['sales_order', 'invoice'] && awaits_items(entity.key, order, error.detail, now)"
-          set: {step: "'items'", items_since: "default(order.items_since, now)"}
-          to: waiting
-        - {when: "!(order.step in ['identify', 'credit_check', 'payment', 'void_tax', 'stop_shipment'])", set: {trouble: "with_missing_sku(error.detail, order.sale)"}, to: refused}
-      # After a restore, a refusal counts as dead, since the call may have been made before.
-      "*.dead": {when: is_about_stock(order.step), set: {trouble: error.detail}, to: refused}
 
-  recording:
-    set:
-      books: "order.books + order.plan.postings"
-      sales_order_id: "default(find_sales_order(order.books).id, null)"
-      agreed: "is_deal(order) && order.sales_order_id != null ? default(order.agreed, order.edition) : default(order.agreed, null)"
-      sales_order: "coalesce(find_sales_order(order.books).number, order.invoice != null ? order.sales_order : null, null)"
-    always:
-      - {when: "order.plan.postings.exists(one, one.kind == 'invoice')", to: invoiced}
-      - to: planning
-
-  invoiced:
-    set: {country: "order.invoice == null ? tax_country(order.sale) : order.country", invoice: "list_postings(order.books, 'invoice')[0].number"}
-    call: [open_invoice, note_own_payment, commit_tax, note_order]
-    always:
-      - {set: {paying: null}, to: planning}
+  invoiced: {}
 
   # For the sync of its customer, or of its items.
   waiting:
+    interrupts: posting
     call: [ask_customer_sync]
     at:
-      - {time: "order.step == 'items' ? now + duration('1m') : null", to: planning}
-      - {time: "order.step == 'sync' ? now + duration('1h') : null", set: {plan: ask_for_customer(order.customer)}, to: asking}
+      - {time: "order.step == 'items' ? now + duration('1m') : null", due: items}
+      - {time: "order.step == 'sync' ? now + duration('1h') : null", due: customer}
 
   held:
-    set: {told_status: "'held'"}
-    call: [tell_status]
+    interrupts: posting
     hold:
       cause: "default({'credit_check': 'Over the credit limit', 'edit': 'Deal changed after its release'}[order.step], 'Order on hold')"
       reason: >-
-        'order ' + order.number + ' is on hold: ' + order.hook_reason
-        + (is_called_off(order) ? '. It is cancelled, but was paid or shipped: release it, and it is invoiced and credited' : '')
+        'order ' + order.number + ' is on hold: ' + order.hook_reason + (default(order.report.cancelled, false) || has(order.cancel_reason)
+        ? '. It is cancelled, but was paid or shipped: release it, and it is invoiced and credited' : '')
       owner_by: "order.step == 'credit_check' ? 'accounts-receivable' : 'order-management'"
       choices:
-        Release it: {to: answered, ask: reason}
+        Release it: {answer: release, ask: reason}
         Check again: {retry: true}
         Cancel the order: {command: order.cancel, ask: reason}
-        It is booked by hand: {to: booked_by_hand, ask: reason}
-    on:
-      retry: {to: editing}
-      credit.judged: {when: "order.step == 'credit_check' && !has(data.refusal)", set: {granted: release_digest(order.sale)}, to: planning}
-      order.cancel: {set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())"}, to: editing}
-      order.reported: {when: "is_news(data, order.report)", set: {report: data, found: null}, to: editing}
+        It is booked by hand: {answer: booked_by_hand, ask: reason}
 
   # A row that a table lacks is a cause of its own, so that one decision tries all its orders again.
   refused:
+    interrupts: posting
     hold:
       cause: "default(or_null(regex.extractAll(default(order.trouble, ''), '^(?:step `[^`]*`: |.*, and )*(tables/.*)').join('')), describe_step(order.step))"
       reason: >-
         'order ' + order.number + (order.invoice != null ? ' waits' : ' has no invoice') + ', because '
         + describe_refusal(order.step, without_step(default(order.trouble, 'see its history')))
-      owner_by: "is_about_stock(order.step) || order.step in ['read_deliveries', 'tell_shop'] ? 'logistics' : 'order-management'"
+      owner_by: >-
+        order.step in ['closing', 'reduction', 'delivery', 'part_delivery', 'return', 'part_return', 'read_deliveries', 'tell_shop']
+        ? 'logistics' : 'order-management'
       fix: {not_before: {label: Book no earlier than, help: Only if the period of its own day is locked.}}
       choices:
         Try again: {retry: true}
-        It is booked by hand: {to: answered, ask: reason}
-    on:
-      retry: {to: answered}
-      order.reported: {when: "is_news(data, order.report)", set: {report: data}, to: answered}
+        It is booked by hand: {answer: booked_by_hand, ask: reason}
     # An order that is migrated here may find the row that it lacked.
     at:
-      - {time: "order.step in ['sales_order', 'invoice'] && with_erp_skus(order.report, order.books, order.sale.lines) != order.report ? now : null",
-         set: {found: null}, to: planning}
+      - {time: "default(order.migrated, false) && order.step in ['sales_order', 'invoice'] && size(table('skus')) > 0 ? now : null", due: sku_row}
 
   asking:
-    set: {step: "'ask'"}
-    call: [doubt_stock]
+    interrupts: posting
     hold:
       cause: order.plan.cause
       reason: "'order ' + order.number + ' ' + order.plan.reason"
-      owner_by: name_team(order.plan.topic)
+      owner_by: >-
+        order.plan.topic in ['stock', 'return', 'shipment', 'delivery', 'unshipped'] ? 'logistics'
+        : order.plan.topic in ['balance', 'customer'] ? 'order-management' : 'accounts-receivable'
       choices:
         Search again: {when: "order.plan.topic in ['documents', 'go_live']", retry: true}
         Try again: {when: "order.plan.topic == 'delivery'", retry: true}
-        Take them over; any difference is booked by hand: {when: "order.plan.topic == 'documents'", to: recording, ask: reason}
-        They are for something else: {when: "order.plan.topic == 'documents'", to: answered, ask: reason}
-        Book all of it: {when: "order.plan.topic == 'go_live'", to: recording, ask: reason}
-        The goods are back: {when: "order.plan.topic == 'return'", to: answered}
+        Take them over; any difference is booked by hand: {when: "order.plan.topic == 'documents'", answer: agree, ask: reason}
+        They are for something else: {when: "order.plan.topic == 'documents'", answer: pass_over, ask: reason}
+        Book all of it: {when: "order.plan.topic == 'go_live'", answer: agree, ask: reason}
+        The goods are back: {when: "order.plan.topic == 'return'", answer: goods_back}
         They came back earlier: {when: "order.plan.topic == 'return'", command: order.take_back, ask: {date: {label: Day, help: "Such as 2027-01-31."}}}
-        They do not come back: {when: "order.plan.topic == 'return'", to: recording}
-        Keep waiting: {when: "order.plan.topic == 'customer'", to: planning}
-        Book it without the sync: {when: "order.plan.topic == 'customer'", to: answered, ask: reason}
-        It is released: {when: "order.plan.topic == 'shipment'", to: answered}
-        Leave it as booked: {when: "order.plan.topic == 'unshipped'", to: answered, ask: reason}
-        We keep the money: {when: "order.plan.topic == 'refund'", to: completed, ask: reason}
-        It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", to: answered, ask: reason}
-    on:
-      retry: {to: answered}
-      order.take_back:
-        when: "order.plan.topic == 'return' && data.date >= order.sale.date && data.date <= date(now, company_zone())"
-        set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': data.date})"}
-        to: recording
-      order.reported: {when: "order.plan.topic == 'balance'", set: {report: data, found: null}, to: editing}
+        They do not come back: {when: "order.plan.topic == 'return'", answer: agree}
+        Keep waiting: {when: "order.plan.topic == 'customer'", answer: keep_waiting}
+        Book it without the sync: {when: "order.plan.topic == 'customer'", answer: skip_sync, ask: reason}
+        It is released: {when: "order.plan.topic == 'shipment'", answer: shipment_released}
+        Leave it as booked: {when: "order.plan.topic == 'unshipped'", answer: keep_shipment, ask: reason}
+        We keep the money: {when: "order.plan.topic == 'refund'", answer: keep_money, ask: reason}
+        It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", answer: booked_by_hand, ask: reason}
 
-  answered:
-    always:
-      - {when: "message.choice == 'Release it' && order.step == 'edit'", set: {agreed: order.edition}, to: planning}
-      - {when: "message.choice == 'Release it'", set: {released: release_digest(order.sale)}, call: [settle_credit], to: editing}
-      - when: "message.choice == 'They are for something else'"
-        set: {plan: "merge(order.plan, {'postings': order.plan.postings.map(one, merge(one, {'kind': 'note', 'fact': one.kind + '/' + one.id}))})"}
-        to: recording
-      - when: "message.choice == 'The goods are back'"
-        set: {plan: "with_postings(order.plan, {'kind': 'goods_back', 'date': date(now, company_zone())})"}
-        to: recording
-      - {when: "message.choice == 'Book it without the sync'", set: {known_id: null, step: "'identify'"}, to: posting}
-      - {when: "message.choice == 'Leave it as booked'", set: {most_sent: 0}, to: planning}
-      - {when: "message.choice == 'It is released'", set: {shipment_id: order.stopped_id}, to: planning}
-      # The ERP may have refused it because its customer was merged into another meanwhile, or because of a name or an extra field.
-      - when: "message.choice != 'It is booked by hand'"
-        set:
-          found: null
-          deliveries: null
-          customer_id: "order.invoice != null ? order.customer_id : null"
-          sale: "merge(with_extra(order.sale, order.report.order), {'customer': order.report.order.customer})"
-          customer: order.sale.customer.name
-        to: planning
-      - {when: "default(order.plan.topic, '') in ['go_live', 'balance', 'delivery'] && order.step == 'ask'", to: booked_by_hand}
-      - {when: "order.step == 'ask' || is_about_stock(order.step)", to: recording}
-      - {when: "order.step == 'tell_shop'", set: {told: digest_shipments(order)}, to: planning}
-      - {when: "order.invoice != null && order.step in ['sales_order', 'invoice']", set: {plan: "with_postings(order.plan, {'kind': 'edit'})"}, to: recording}
-      - to: booked_by_hand
-
-  skipped:
-    on:
-      order.reported: {set: {report: data, found: null}, to: editing}
-      order.recheck: {to: editing}
-    at: [{time: "now + end_after()", to: left_out}]
+  skipped: {interrupts: posting, at: [{time: "now + end_after()", due: end}]}
 
   awaiting_shipment: {waits_for: [order.reported, order.shipped, order.delivery_changed]}
   awaiting_payment: {waits_for: [order.reported, invoice.status_changed]}
-
-  awaiting_refund:
-    after:
-      3d: {set: {plan: "ask_for_refund(order.invoice, order.called_off)"}, to: asking}
+  awaiting_refund: {after: {3d: {due: refund}}}
 
   # Refunds and returns come late. One that comes after the end reopens the order.
-  paid:
-    at: [{time: "now + end_after()", to: completed}]
-  reversed:
-    at: [{time: "now + end_after()", to: cancelled}]
-  withdrawn:
-    on:
-      order.reported: {set: {report: data, found: null}, to: planning}
-    at: [{time: "now + end_after()", to: cancelled}]
+  paid: {at: [{time: "now + end_after()", due: end}]}
+  reversed: {at: [{time: "now + end_after()", due: end}]}
+  withdrawn: {at: [{time: "now + end_after()", due: end}]}
 
   completed: {end: completed, reopen: {order.reported: paid, order.delivery_changed: paid, invoice.status_changed: paid}}
-  booked_by_hand: {call: [settle_credit], end: completed}
+  booked_by_hand: {end: completed}
   cancelled: {end: cancelled, reopen: {order.reported: reversed, invoice.status_changed: reversed}}
   left_out: {end: cancelled, reopen: {order.reported: skipped}}
-
-# An order that waits plans again. One that is busy notes the news for its next plan, and a question stays open unless its report changes.
-anywhere:
-  order.cancel:
-    when: "order_rests(entity.status, order) && !order.called_off"
-    set: {cancel_reason: data.reason, cancelled_on: "date(now, company_zone())", found: null}
-    to: planning
-  order.reported:
-    - {when: "order_rests(entity.status, order) || entity.status == 'asking' && is_news(data, order.report)", set: {report: data, found: null}, to: planning}
-    - {set: {report: data, found: null}}
-  order.claim:
-    - when: "order_rests(entity.status, order) && is_prepayment(order, data.amount, data.payer)"
-      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)", found: null}
-      to: planning
-    - when: "!(entity.status in ['new', 'skipped']) && is_prepayment(order, data.amount, data.payer)"
-      set: {claims: "default(order.claims, []) + [message.sender]", prepaid_on: "default(order.prepaid_on, data.date)"}
-    - {when: "default(order.invoice, null) != null", set: {answered: "[message.sender]"}, call: [answer_claims]}
-  customer.lookup:
-    when: "order_rests(entity.status, order) && entity.status in ['waiting', 'asking'] && order.customer_id == null && data.record == record_id(order.sale.customer)"
-    set: {known_id: data.id, step: "'identify'"}
-    to: posting
-  order.shipped:
-    - when: "order_rests(entity.status, order)"
-      set: {shipment_times: "order.left_warehouse ? default(order.shipment_times, null) : [string(now)]", left_warehouse: true,
-            shipped_on: "default(order.shipped_on, date(now, company_zone()))", tracking: {carrier?: data.carrier, tracking?: data.tracking}}
-      to: planning
-    - set: {shipment_times: "default(order.left_warehouse, false) ? default(order.shipment_times, null) : [string(now)]", left_warehouse: true,
-            shipped_on: "default(order.shipped_on, date(now, company_zone()))", tracking: {carrier?: data.carrier, tracking?: data.tracking}}
-  # While a reading is under way it waits, since that may be older.
-  order.delivery_changed:
-    - when: "order_rests(entity.status, order) || entity.status == 'refused' && order.step == 'read_deliveries'"
-      set: {deliveries: [], delivery_at?: data.at}
-      to: planning
-    - {when: "entity.status != 'posting'", set: {deliveries: [], delivery_at?: data.at}}
-  invoice.status_changed:
-    - {when: "order_rests(entity.status, order)", set: {statuses: "with_status(order, message.sender, data.status)"}, to: planning}
-    - {set: {statuses: "with_status(order, message.sender, data.status)"}}
 
 milestones:
   booked: {reached_in: [awaiting_shipment, invoiced, withdrawn, skipped, booked_by_hand], within: 4h}

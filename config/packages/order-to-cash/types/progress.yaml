@@ -1,44 +1,6 @@
 # The fields of the processes that their functions read. The processes say what each one means.
 
 types:
-  order_progress:
-    sale: order
-    report: order_report
-    digest: text
-    edition: text
-    books: [posting]
-    found?: [found_document]
-    plan: plan
-    hint?: {at: text, of?: map}
-    not_before?: date
-    most_sent?: number
-    stopped_id?: text
-    shipped: bool
-    customer_id?: text
-    released?: text
-    granted?: text
-    agreed?: text
-    sales_order?: text
-    summarized: bool
-    sales_order_id?: text
-    tracking?: {carrier?: text, tracking?: text}
-    deliveries?: [sales_order_delivery]
-    delivery_at?: text
-    shipment_times?: [text]
-    told?: text
-    without_warehouse?: bool
-    items_since?: text
-    shipment_id?: text
-    left_warehouse: bool
-    shipped_on?: date
-    prepaid_on?: date
-    cancelled_on?: date
-    invoice?: text
-    country?: text
-    statuses: map
-    called_off: bool
-    cancel_reason?: text
-
   invoice_progress:
     lines?: [posted_line]
     lines_credited?: map

@@ -1,7 +1,7 @@
 # The daily summaries. The amounts of lines are in the summary's currency.
 
 types:
-  # What one posting of an order adds to the summary of its day: the result of `summarize_sale(facts, postings, new_postings)`.
+  # What one posting of an order adds to the summary of its day.
   # The amounts of `credits` are positive, and `money` is negative if it went back.
   summary_share:
     date: date
