@@ -9,6 +9,7 @@ import os
 import re
 import secrets
 import subprocess
+import tarfile
 import tempfile
 import time
 from pathlib import Path
@@ -19,6 +20,9 @@ from tests.kit.node import PROGRAM, Failure, Node, Server, find_port, wait_until
 ROLES = {"ada": "admin", "otto": "operator"}
 LEASE_SECONDS = 8
 DURABLE = "--appendonly yes --appendfsync always --aof-load-truncated no"
+RELEASED = Path(__file__).parents[1] / "releases/fd0b1c2e/config.tar.xz"
+INVOICE_FILES = ("processes/invoice.yaml", "functions/credits.yaml", "functions/invoices.yaml", "functions/lines.yaml")
+INVOICE_TYPES = re.compile(r"^  (?:invoice_progress|payment_loss|refund_booking):.*\n(?:    .*\n)*", re.MULTILINE)
 
 
 def make_key():
@@ -54,9 +58,17 @@ class Site(contextlib.ExitStack):
     def pin_earlier_invoice(self):
         """Leaves the folder as an earlier program would have, so that `syncline update` has running invoices to migrate."""
         package, lock = self.folder / "config/.packages/order-to-cash", self.folder / "config/syncline.lock"
-        invoice = package / "processes/invoice.yaml"
-        text = invoice.read_text().replace("\nversion: 3\n", "\nversion: 1\n")
-        invoice.write_text(text.replace("\nfields:\n", "\nfields:\n  links: map\n"))
+        with tarfile.open(RELEASED) as archive:
+            released = {
+                name: archive.extractfile(f"config/packages/order-to-cash/{name}").read().decode()
+                for name in (*INVOICE_FILES, "types/progress.yaml")
+            }
+        for name in INVOICE_FILES:
+            (package / name).write_text(released[name])
+        types = package / "types/progress.yaml"
+        types.write_text(INVOICE_TYPES.sub("", types.read_text()))
+        (package / "types/invoice.yaml").write_text("types:\n" + "".join(INVOICE_TYPES.findall(released["types/progress.yaml"])))
+        (package / "processes/invoice.test.yaml").unlink()
         for migration in package.glob("migrations/invoice.*"):
             migration.unlink()
         names = sorted(str(file.relative_to(package)) for file in package.rglob("*") if file.is_file())

@@ -83,7 +83,7 @@ class Story:
         report = self.site.report("update --yes --reason test --node", self.site.nodes["a"].url, codes=(0,))
         assert report["deployed"], report
         invoice = wait_until(lambda: self.site.ask("entities/order/webshop-0")["fields"].get("invoice"))
-        assert self.site.ask(f"entities/invoice/{invoice}")["version"] > 1, report
+        assert self.site.ask(f"entities/invoice/{invoice}")["version"] > 2, report
 
     def back_up(self):
         self.backups.append(f"backup-{len(self.backups)}.redb")
