@@ -105,8 +105,10 @@ impl Company {
             self.uses, self.more
         );
         files.insert("company.yaml".to_owned(), company);
-        files.extend(expand(&files, "").samples);
         files.extend(self.files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned())));
+        for (path, sample) in expand(&files, "").samples {
+            files.entry(path).or_insert(sample);
+        }
         if !self.switches.is_empty() {
             files.insert(switches::NOTE.to_owned(), self.switches.to_owned());
         }

@@ -7,6 +7,9 @@ mod company;
 mod comparison;
 mod dice;
 mod history;
+mod invoice;
+mod order;
+mod payment;
 mod payout;
 mod sight;
 

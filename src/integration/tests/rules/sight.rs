@@ -6,6 +6,7 @@ use syncline_actors::close::CloseEntry;
 use syncline_actors::decide::{OfferedChoice, ViewedEntity, build_form, list_actions, list_head};
 use syncline_actors::decision::{Exception, ExceptionClass, Rejection, Verdict};
 use syncline_actors::entity::State;
+use syncline_actors::money::MoneyAmount;
 use syncline_actors::value::Value;
 
 /// The aspects of a record by their names, such as `state`, `calls` and `field total`.
@@ -23,7 +24,7 @@ fn describe_exception(exception: &Exception) -> String {
     let Exception { class, owner, summary, detail, .. } = exception;
     match class {
         ExceptionClass::Mapping | ExceptionClass::Stalled => format!("{class:?} for {owner}"),
-        _ => format!("{class:?} for {owner}: {summary} {detail}"),
+        _ => format!("{class:?} for {owner}: {summary} {}", describe_input(detail)),
     }
 }
 
@@ -31,11 +32,12 @@ fn describe_exception(exception: &Exception) -> String {
 fn is_blank(value: &Value) -> bool {
     matches!(value, Value::Null | Value::Bool(false) | Value::Int(0))
         || value.as_text() == Some("")
+        || value.get("amount").is_some_and(|amount| *amount == Value::Int(0))
         || value.as_list().is_some_and(<[Value]>::is_empty)
         || value.as_map().is_some_and(BTreeMap::is_empty)
 }
 
-/// Describes a field. A member that is null counts as absent.
+/// Describes a field. A member that is null counts as absent, and `1.00 EUR` as money.
 fn describe_field(value: &Value) -> Value {
     match value {
         Value::Map(members) => {
@@ -43,7 +45,7 @@ fn describe_field(value: &Value) -> Value {
             Value::map(given.map(|(name, member)| (name.clone(), describe_field(member))))
         }
         Value::List(items) => Value::list(items.iter().map(describe_field)),
-        other => other.clone(),
+        other => other.as_text().and_then(MoneyAmount::parse).map_or_else(|| other.clone(), Value::from),
     }
 }
 
@@ -58,11 +60,23 @@ pub(crate) fn describe_calls(state: &State) -> String {
     })
 }
 
+/// Describes data as its receiver takes it. To a payment, a refund is not `by_bank` unless it says so.
+fn describe_input(input: &Value) -> String {
+    describe_field(input).to_json().replace(r#","by_bank":false"#, "")
+}
+
+fn describe_received(state: &State) -> String {
+    join(state.pending.values(), |call| {
+        let input = describe_input(&call.input);
+        format!("{} {} {}.{} {input}", call.id, call.name, call.connector, call.operation)
+    })
+}
+
 /// Returns the decisions so far, and those fields that `has_field`.
 pub(crate) fn look(state: &State, has_field: impl Fn(&str) -> bool) -> Sight {
     let aspects = [
         ("state", format!("{} {:?}", state.status, state.ending)),
-        ("calls", describe_calls(state)),
+        ("calls", describe_received(state)),
         ("exceptions", join(state.exceptions.values(), describe_exception)),
         ("timers", join(&state.timers, |(name, (_, due))| format!("{name} {}", due.0))),
         ("milestones", format!("{:?} {:?}", state.reached, state.missed)),

@@ -1,0 +1,51 @@
+//! The differences between an order's rules and its transitions that are intended.
+
+use crate::history::Difference;
+
+pub(super) fn find(Difference { status, input, aspects }: &Difference) -> Option<&'static str> {
+    let is_input = |names: &[&str]| names.iter().any(|name| input.starts_with(name));
+    let find_aspect = |name: &str| aspects.iter().find(|(aspect, ..)| aspect == name);
+    let was =
+        |name: &str, text: &str| find_aspect(name).is_some_and(|(_, released, _)| released.contains(text));
+    if status == "new" && is_input(&["order.delivery_changed", "order.cancel"]) {
+        Some(
+            "an order without a report defers a change of deliveries, and gives another reason for refusing a cancellation",
+        )
+    } else if status == "new" && find_aspect("field left_warehouse").is_some() {
+        Some("a shipment from before the first report is no longer forgotten")
+    } else if is_input(&["ask_debtor.dead", "ask_for_credit.dead", "pass_payment.dead"])
+        && was("state", "refused")
+    {
+        Some("a letter that is given up late no longer counts as the failure of a later call")
+    } else if input.contains("\"shipments\"")
+        && status == "posting"
+        && was("exceptions", "Mapping")
+        && find_aspect("field shipment_times").is_none()
+    {
+        Some("a new shipment that is found without a change in the ERP no longer stops the order")
+    } else if aspects.len() == 1 && was("timers", "refused.at.0") {
+        Some("only an order that is migrated leaves a refusal by itself because of a SKU")
+    } else {
+        find_correction(aspects)
+    }
+}
+
+/// Names a correction that was made in the transitions after release 0.4.
+fn find_correction(aspects: &[(String, String, String)]) -> Option<&'static str> {
+    let [(aspect, released, today)] = aspects else { return None };
+    match aspect.as_str() {
+        "field told_status" | "field told" if released.is_empty() || released == "\"held\"" => {
+            Some("an order notes what it would tell also while nobody is told")
+        }
+        "calls" if released.contains("tell_shop") && remove_times(today) == remove_times(released) => {
+            Some("a shop is told the times of shipments")
+        }
+        _ => None,
+    }
+}
+
+fn remove_times(calls: &str) -> String {
+    let mut parts = calls.split(r#"{"at":""#);
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| text + "{" + part.split_once("\",").map_or(part, |(_time, rest)| rest))
+}
