@@ -39,6 +39,16 @@ class Skus(unittest.TestCase):
                 shop.report_order(number, skus)
             self.check_all_booked(shop)
 
+    def test_an_order_that_a_wrong_row_has_stopped_goes_on_when_it_is_migrated(self):
+        with Shop("fd0b1c2e") as shop:
+            shop.begin()
+            map_skus(shop, {"buch-1": "BUCH"})
+            shop.report_order(1, ("buch-1",))
+            shop.wait_for_order(1, "refused")
+            map_skus(shop, {"buch-1": "BOOK"})
+            shop.update()
+            self.check_booked(shop, 1, ["BOOK"])
+
     def test_a_corrected_row_applies_until_the_line_is_booked(self):
         skus = ("buch-1", "tasse-1", "MUG")
         shipments = [{"date": "2027-01-04", "goods": [{"sku": sku, "quantity": 1} for sku in skus]}]

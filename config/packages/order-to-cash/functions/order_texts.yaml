@@ -1,4 +1,4 @@
-# The sentences of an order's page and of its refusals.
+# The sentences of an order's page, of its refusals and of a deal's status.
 
 functions:
   describe_extra:
@@ -25,6 +25,28 @@ functions:
     is: "goods.map(one, string(one.quantity == int(one.quantity) ? int(one.quantity) : one.quantity) + ' × ' + one.sku).join(', ')"
     examples:
       - {goods: [{sku: MUG, quantity: 2.0}, {sku: TEA, quantity: 0.5}], is: "2 × MUG, 0.5 × TEA"}
+
+  describe_deal:
+    takes: {deal: map}
+    returns: text
+    let:
+      sentences:
+        - [has(deal.hold), "'On hold: ' + default(deal.hold, '')"]
+        - [deal.is_cancelled, "'Cancelled'"]
+        - [has(deal.sales_order), "'Sales order ' + default(deal.sales_order, '')"]
+        - ["size(deal.sent) > 0", "'Shipped: ' + describe_goods(deal.sent)"]
+        - ["size(deal.to_ship) > 0", "'To ship: ' + describe_goods(deal.to_ship)"]
+        - ["size(deal.returned) > 0", "'Returned: ' + describe_goods(deal.returned)"]
+      invoices: "deal.invoices.map(one, 'Invoice ' + one.number + ' is ' + one.status)"
+    is: "(sentences.map(one, one[0], one[1]) + invoices).map(one, one + '.').join(' ')"
+
+  describe_imbalance:
+    takes: {fault: text, added: money, order: order}
+    returns: text
+    is: >-
+      fault == 'total' ? 'its lines add up to ' + added + ', and its total is ' + order.total
+      : fault == 'tax' ? 'the tax of its lines is ' + added + ', and its own is ' + order.tax
+      : {'no_lines': 'it has no lines', 'negative': 'its total is negative', 'partly_taxed': 'only a part of it has tax'}[fault]
 
   describe_wait:
     takes: {state: text, step: text, is_summarized: bool}

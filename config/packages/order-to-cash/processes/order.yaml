@@ -211,20 +211,13 @@ rules:
       {'refund': 'Refund of order %s', 'credit': 'Order %s was changed', 'rest': 'Order %s was cancelled', 'return': 'Return of order %s'}[kind].format([number])
     describe_invoice: "'Order ' + number + ', invoice ' + invoice + ', ' + total"
     describe_goods: describe_goods(goods)
-    describe_deal: >-
-      ([[has(deal.hold), 'On hold: ' + default(deal.hold, '')], [deal.is_cancelled, 'Cancelled'],
-      [has(deal.sales_order), 'Sales order ' + default(deal.sales_order, '')], [size(deal.sent) > 0, 'Shipped: ' + describe_goods(deal.sent)],
-      [size(deal.to_ship) > 0, 'To ship: ' + describe_goods(deal.to_ship)], [size(deal.returned) > 0, 'Returned: ' + describe_goods(deal.returned)]]
-      .map(one, one[0], one[1]) + deal.invoices.map(one, 'Invoice ' + one.number + ' is ' + one.status)).map(one, one + '.').join(' ')
+    describe_deal: describe_deal(deal)
     # The questions that do not come from the planner. Each reason continues "order 1001 …".
     ask_balance:
       cause: "'Order does not add up'"
       reason: >-
         (is_invoiced ? 'has a change that is not booked: ' : 'is not booked: ')
-        + (fault == 'total' ? 'its lines add up to ' + sum + ', and its total is ' + order.total
-        : fault == 'tax' ? 'the tax of its lines is ' + sum + ', and its own is ' + order.tax
-        : {'no_lines': 'it has no lines', 'negative': 'its total is negative', 'partly_taxed': 'only a part of it has tax'}[fault])
-        + '. Correct the order, or the mapping in its source'
+        + describe_imbalance(fault, sum, order) + '. Correct the order, or the mapping in its source'
     ask_customer:
       cause: "'Customer not synced'"
       reason: "'is not booked, because the customer sync has not brought ' + name + ' to the ERP'"
