@@ -107,6 +107,19 @@ functions:
       - {rows: [{name: clearing}, {name: clearing_USD}], base: clearing, provider: paypal, is: clearing}
       - {rows: [{name: clearing_stripe}], base: clearing, provider: paypal, is: clearing_paypal}
 
+  # The `name` of the row for a booking's account, such as `bank`, and its `value`, which is empty if the table has none. A row for the
+  # booking's currency comes first.
+  find_account_row:
+    takes: {rows: list, base: text, booking: map}
+    returns: {name: text, value: text}
+    let:
+      name: "name_clearing(rows, base, base.startsWith('clearing') ? default(booking.provider, null) : null)"
+      values: "[name + '_' + booking.total.currency, name].map(one, rows.map(row, row.name == one && has(row.value), row.value))"
+    is: {name: name, value: "(flatten(values) + [''])[0]"}
+    examples:
+      - {rows: [{name: bank, value: A}, {name: bank_USD, value: B}], base: bank, booking: {total: {currency: USD}}, is: {name: bank, value: B}}
+      - {rows: [{name: clearing_stripe, value: A}], base: clearing, booking: {provider: paypal, total: {currency: USD}}, is: {name: clearing_paypal, value: ""}}
+
   # The key of a payout that a shop reports, under which its line of the bank statement finds it.
   payout_key:
     takes: {amount: money, day: date}

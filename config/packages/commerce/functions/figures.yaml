@@ -25,3 +25,38 @@ functions:
     is: "all.map(row, (last == null || row.id <= last) && !(string(row.id) in known), string(row.id))"
     examples:
       - {all: [{id: 1}, {id: 2}, {id: 3}], changed: [{id: 2}], last: 2, is: ["1"]}
+
+  # The rows of an ERP's table that name an account for money, fees or gift cards, each with its `use` in the tie-out.
+  list_named_accounts:
+    takes: {rows: list}
+    returns: list
+    is: >-
+      rows.map(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'),
+      merge(row, {'use': row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0]}))
+
+  # Money that is booked straight to revenue is a sale and its payment, or a credit and its refund. Tax alone makes no sale of an entry
+  # of the kind `other`.
+  split_cash_sale:
+    takes: {entry: map}
+    returns: list
+    let:
+      sold: "entry.lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
+      total: "sum(sold.map(line, line.amount))"
+      paid: "entry.lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
+      sale:
+        kind: "entry.kind != 'other' ? entry.kind : total > 0 ? 'credit_note' : 'invoice'"
+        lines: "[{'account': 'receivable', 'amount': -total}] + sold"
+      payment: "{'id': entry.id + '-payment', 'kind': 'other', 'corrects': null, 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': entry.id}]}"
+    is: "sold.all(line, line.account == 'tax' && entry.kind == 'other') ? [entry] : [merge(entry, sale), merge(entry, payment)]"
+
+  # The cursor after a page of the list at `position`, which is one of `count`. `within` says where that list goes on, if it does.
+  # A chart that is too large for the cursor is read again for each page.
+  advance_figures_cursor:
+    takes: {within?: map, position: number, count: number, chart: map}
+    returns?: map
+    let:
+      next: "within != null ? merge({'list': position}, within) : position + 1 < count ? {'list': position + 1} : null"
+    is: "next == null || size(string(chart)) > 16000 ? next : merge(next, {'chart': chart})"
+    examples:
+      - {within: {page: 2}, position: 1, count: 2, chart: {}, is: {list: 1, page: 2, chart: {}}}
+      - {within: null, position: 1, count: 2, chart: {}, is: null}
