@@ -1,4 +1,4 @@
-# Reads the organisation, for the checks of order to cash and of the item sync.
+# Reads the organisation, for the tie-out and for the checks of order to cash and of the item sync.
 
 extends: xero
 
@@ -6,4 +6,4 @@ operations:
   read_currency:
     method: GET
     path: /api.xro/2.0/Organisation
-    result: {currency: "body.Organisations[0].BaseCurrency"}
+    result: {currency: "body.Organisations[0].BaseCurrency", country?: "body.Organisations[0].CountryCode"}

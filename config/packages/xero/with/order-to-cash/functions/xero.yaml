@@ -6,18 +6,10 @@ functions:
     returns: text
     is: "lookup('xero', name, 'value')"
 
-  # The row of tables/xero.csv for `bank`, `clearing` or another use. `booking` may have a `provider`.
-  xero_row:
-    takes: {account: text, booking: map}
-    returns: text
-    is: "name_clearing(table('xero'), account, account == 'clearing' ? default(booking.provider, null) : null)"
-
   xero_account:
-    takes: {name: text, currency: text}
-    returns: text
-    is: >-
-      name == 'gift_card' ? default(lookup('xero', 'gift_card_account', 'value'), '')
-      : coalesce(lookup('xero', name + '_' + currency, 'value'), lookup('xero', name, 'value'), '')
+    takes: {use: text, booking: map}
+    returns: {name: text, value: text}
+    is: "use == 'gift_card' ? {'name': use, 'value': default(lookup('xero', 'gift_card_account', 'value'), '')} : find_account_row(table('xero'), use, booking)"
 
   # A reference that fits into a filter and into `length` characters. Filters cannot escape quotes (XeroAPI/Xero-Java, issue 347).
   xero_reference:
@@ -41,14 +33,8 @@ functions:
     is: >-
       regex.replace(regex.replace(name.replace('"', "'"), r'[<>\\]', ' '), r'\s+', ' ').substring(0, 200).trim()
 
-  # The row of tables/xero_taxes.csv that fits best, or null. The rate `*` is for sales taxes with too many rates to list.
-  xero_tax:
-    takes: {place: tax_place, rate: number}
-    returns?: map
-    is: "find_tax_row(table('xero_taxes'), place, rate)"
-
   # The rates of an order that need a row. Xero taxes a line by its account, whoever the customer is. So an order without tax for another
-  # country takes the row of the rate 0.
+  # country takes the row of the rate 0. The rate `*` is for sales taxes with too many rates to list.
   xero_rates:
     takes: {order: order}
     returns: list
@@ -56,7 +42,7 @@ functions:
       rates: >-
         has(order.tax) ? list_rates(order) : is_taxed_as_at_home(table('xero_taxes'), tax_place(order)) ? []
         : [{'key': tax_key(order.lines[0]), 'place': tax_place(order), 'rate': 0}]
-    is: "rates.map(one, merge(one, {'row': xero_tax(one.place, one.rate)}))"
+    is: "rates.map(one, merge(one, {'row': find_tax_row(table('xero_taxes'), one.place, one.rate)}))"
 
   # Says what the tables lack for an order; empty if nothing.
   xero_find_lack:
@@ -314,4 +300,4 @@ functions:
       UnitAmount: part.net.amount
       TaxAmount: part.tax.amount
       AccountCode: "default(part.booking.account, xero_setting('sales'))"
-      TaxType: "has(part.booking) ? part.booking.tax_type : xero_tax({'country': ''}, default(part.tax_rate, 0)).code"
+      TaxType: "has(part.booking) ? part.booking.tax_type : find_tax_row(table('xero_taxes'), {'country': ''}, default(part.tax_rate, 0)).code"

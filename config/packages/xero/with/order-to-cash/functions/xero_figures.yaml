@@ -45,7 +45,7 @@ functions:
     returns: text
     let:
       code: "default(account.Code, '')"
-      names: "named.map(row, row.value == code, row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0])"
+      names: "named.map(row, row.value == code, row.use)"
       is_sales: "account.Type in ['REVENUE', 'SALES'] || code in ['sales', 'shipping'].map(name, default(lookup('xero', name, 'value'), null))"
     is: >-
       'clearing' in names ? 'clearing' : size(names) > 0 ? names[0] : is_sales ? 'revenue'
@@ -60,17 +60,15 @@ functions:
       rate?: "table('xero_taxes').exists(row, row.code == rate.TaxType && row.rate == '*') ? null : rate.EffectiveRate"
       countries: "list_tax_countries(table('xero_taxes'), rate.TaxType, home)"
 
+  # The two halves of a transfer are read as the transfer.
   xero_entries:
     takes: {kind: text, row: map, chart: map, allocations: map}
     returns: [ledger_entry]
-    is: "kind == 'BankTransactions' ? xero_bank_entries(row, chart, allocations) : [xero_single_entry(kind, row, chart)]"
-
-  xero_single_entry:
-    takes: {kind: text, row: map, chart: map}
-    returns: ledger_entry
+    let:
+      of_bank: "kind != 'BankTransactions' ? null : row.Type.endsWith('-TRANSFER') ? [] : split_cash_sale(xero_bank_entry(row, chart, allocations))"
     is: >-
-      kind == 'Invoices' ? xero_invoice_entry(row, chart) : kind == 'Payments' ? xero_payment_entry(row, chart)
-      : kind == 'CreditNotes' ? xero_credit_entry(row, chart) : kind == 'BankTransfers' ? xero_transfer_entry(row, chart) : xero_journal_entry(row, chart)
+      of_bank != null ? of_bank : [kind == 'Payments' ? xero_payment_entry(row, chart) : kind == 'BankTransfers' ? xero_transfer_entry(row, chart)
+      : kind == 'ManualJournals' ? xero_journal_entry(row, chart) : xero_sale_entry(row, chart)]
 
   xero_day:
     takes: {row: map}
@@ -96,18 +94,16 @@ functions:
   xero_ledger_lines:
     takes: {row: map, lines: list, chart: map, currency: text, sign: number, is_sale: bool}
     returns: [ledger_line]
-    let:
-      included: "default(row.LineAmountTypes, '') == 'Inclusive' ? 1 : 0"
-    is: "flatten(lines.map(line, has(line.LineAmount), xero_ledger_line(line, chart, currency, sign, included, is_sale)))"
+    is: "flatten(lines.map(line, has(line.LineAmount), xero_ledger_line(row, line, chart, currency, sign, is_sale)))"
 
   xero_ledger_line:
-    takes: {line: map, chart: map, currency: text, sign: number, included: number, is_sale: bool}
+    takes: {row: map, line: map, chart: map, currency: text, sign: number, is_sale: bool}
     returns: [ledger_line]
     let:
       use: "default(chart.uses[default(line.AccountCode, '')], 'other')"
       amount: "default(line.TaxAmount, 0)"
       tax: "is_sale || use in ['revenue', 'gift_cards'] ? default(chart.taxes[default(line.TaxType, '')], null) : null"
-      net: "money(sign * (line.LineAmount - included * amount), currency)"
+      net: "money(sign * (line.LineAmount - (default(row.LineAmountTypes, '') == 'Inclusive' ? amount : 0)), currency)"
     is: >-
       [{'account': use, 'amount': net, 'tax': use == 'revenue' ? tax : null}] + (amount == 0 ? []
       : [{'account': is_sale || use in ['revenue', 'gift_cards'] ? 'tax' : 'other', 'amount': money(sign * amount, currency), 'tax': tax}])
@@ -123,40 +119,27 @@ functions:
       rest: "-row.Total - sum(applied.map(line, line.amount.amount))"
     is: "applied + (rest == 0 ? [] : [{'account': 'receivable', 'amount': money(rest, row.CurrencyCode)}])"
 
-  xero_invoice_entry:
-    takes: {row: map, chart: map}
-    returns: ledger_entry
-    is:
-      id: row.InvoiceID
-      number: "coalesce(or_null(default(row.InvoiceNumber, null)), row.InvoiceID)"
-      link: "'https://go.xero.com/AccountsReceivable/View.aspx?InvoiceID=' + row.InvoiceID"
-      kind: "'invoice'"
-      day: xero_day(row)
-      void: "!(row.Status in ['AUTHORISED', 'PAID'])"
-      references: "xero_references(row, default(row.InvoiceNumber, ''))"
-      customer?: xero_party(row.Contact.Name)
-      lines: >-
-        [{'account': 'receivable', 'amount': money(row.Total, row.CurrencyCode)}]
-        + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, -1, true)
-
-  xero_credit_entry:
+  # An invoice or a credit note.
+  xero_sale_entry:
     takes: {row: map, chart: map}
     returns: ledger_entry
     let:
-      credits: "xero_credit_lines(row, default(row.Allocations, []))"
-      invoices: "distinct(credits.map(line, has(line.settles), line.settles))"
-      corrected: "size(invoices) == 1 ? invoices[0] : null"
+      is_credit: has(row.CreditNoteID)
+      id: "is_credit ? row.CreditNoteID : row.InvoiceID"
+      number: "is_credit ? default(row.CreditNoteNumber, '') : default(row.InvoiceNumber, '')"
+      owed: "is_credit ? xero_credit_lines(row, default(row.Allocations, [])) : [{'account': 'receivable', 'amount': money(row.Total, row.CurrencyCode)}]"
+      invoices: "distinct(owed.map(line, has(line.settles), line.settles))"
     is:
-      id: row.CreditNoteID
-      number: "coalesce(or_null(default(row.CreditNoteNumber, null)), row.CreditNoteID)"
-      link: "'https://go.xero.com/AccountsReceivable/ViewCreditNote.aspx?creditNoteID=' + row.CreditNoteID"
-      kind: "'credit_note'"
+      id: id
+      number: "coalesce(or_null(number), id)"
+      link: "'https://go.xero.com/AccountsReceivable/' + (is_credit ? 'ViewCreditNote.aspx?creditNoteID=' : 'View.aspx?InvoiceID=') + id"
+      kind: "is_credit ? 'credit_note' : 'invoice'"
       day: xero_day(row)
       void: "!(row.Status in ['AUTHORISED', 'PAID'])"
-      references: "xero_references(row, default(row.CreditNoteNumber, ''))"
+      references: "xero_references(row, number)"
       customer?: xero_party(row.Contact.Name)
-      corrects?: corrected
-      lines: "credits + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, 1, true)"
+      corrects?: "size(invoices) == 1 ? invoices[0] : null"
+      lines: "owed + xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, is_credit ? 1 : -1, true)"
 
   # A list of payments has the refunded credit note under `Invoice` (the example of getPayments). `Amount` is in that document's currency.
   xero_payment_entry:
@@ -183,12 +166,7 @@ functions:
           amount: -amount
           settles?: settled
 
-  # The two halves of a transfer are read as the transfer. An overpayment or prepayment has its own id, which its refund names.
-  xero_bank_entries:
-    takes: {row: map, chart: map, allocations: map}
-    returns: [ledger_entry]
-    is: "row.Type.endsWith('-TRANSFER') ? [] : xero_split_sale(xero_bank_entry(row, chart, allocations))"
-
+  # An overpayment or prepayment has its own id, which its refund names.
   xero_bank_entry:
     takes: {row: map, chart: map, allocations: map}
     returns: ledger_entry
@@ -211,19 +189,6 @@ functions:
         [bank] + (row.Type.startsWith('RECEIVE-') ? xero_credit_lines(row, default(allocations[id][0].allocations, []))
         : row.Type.startsWith('SPEND-') ? [{'account': 'other', 'amount': -bank.amount}]
         : xero_ledger_lines(row, row.LineItems, chart, row.CurrencyCode, sign, false))
-
-  # Money that is booked straight to revenue is a sale and its payment, or a credit and its refund.
-  xero_split_sale:
-    takes: {entry: ledger_entry}
-    returns: [ledger_entry]
-    let:
-      sold: "entry.lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
-      total: "sum(sold.map(line, line.amount))"
-      paid: "entry.lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
-    is: >-
-      sold.all(line, line.account == 'tax') ? [entry]
-      : [merge(entry, {'kind': total > 0 ? 'credit_note' : 'invoice', 'lines': [{'account': 'receivable', 'amount': -total}] + sold}),
-      merge(entry, {'id': entry.id + '-payment', 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': entry.id}]})]
 
   # A list of transfers names accounts only by their ids. The amount is in the currency of the account that it leaves.
   xero_transfer_entry:

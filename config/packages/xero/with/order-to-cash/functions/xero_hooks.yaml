@@ -5,14 +5,9 @@ functions:
   xero_check_invoice_hooks:
     takes: {order: order}
     returns: text
-    is: >-
-      xero_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
-      ['InvoiceID', 'InvoiceNumber', 'Type', 'Status', 'Reference', 'Contact', 'Date', 'CurrencyCode', 'CurrencyRate',
-       'LineAmountTypes', 'LineItems', 'SubTotal', 'TotalTax', 'Total'])
-
-  xero_check_line_hook:
-    takes: {order: order}
-    returns: text
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order),
-      ['LineItemID', 'Quantity', 'UnitAmount', 'LineAmount', 'DiscountRate', 'DiscountAmount', 'TaxType', 'TaxAmount']))).join('')
+    let:
+      head: >-
+        ['InvoiceID', 'InvoiceNumber', 'Type', 'Status', 'Reference', 'Contact', 'Date', 'CurrencyCode', 'CurrencyRate',
+         'LineAmountTypes', 'LineItems', 'SubTotal', 'TotalTax', 'Total']
+      of_line: "['LineItemID', 'Quantity', 'UnitAmount', 'LineAmount', 'DiscountRate', 'DiscountAmount', 'TaxType', 'TaxAmount']"
+    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook('invoice_values', invoice_values(order), head)"

@@ -73,14 +73,15 @@ operations:
   # Returns the code of `bank` or `clearing`. Overpayments, transfers and fees are in their account's currency, so it must be this one.
   find_bank_account:
     steps:
-      code: {result: "xero_account(input.account, input.currency)"}
+      row: {result: "xero_account(input.use, input.booking)"}
+      currency: {result: input.booking.total.currency}
       accounts:
         call: search
         cache: 10m
         with: {kind: "'Accounts'", where: "'Type==\"BANK\"'"}
         expect:
-          - that: "result.rows.exists(row, default(row.Code, '') == steps.code && row.CurrencyCode == input.currency)"
+          - that: "result.rows.exists(row, default(row.Code, '') == steps.row.value && row.CurrencyCode == steps.currency)"
             else: >-
-              'Xero has no bank account in ' + input.currency + ' with the code ' + steps.code + ': name one as '
-              + input.account + '_' + input.currency + ' in tables/xero.csv'
-    result: {code: steps.code}
+              'Xero has no bank account in ' + steps.currency + ' with the code ' + steps.row.value + ': name one as '
+              + steps.row.name + '_' + steps.currency + ' in tables/xero.csv'
+    result: {code: steps.row.value}

@@ -47,7 +47,6 @@ checks:
   currency of the books:
     when: "company_currency() != null"
     call: read_currency
-    with: {}
     expect:
       - that: "result.currency == default(company_currency(), '')"
         else: "'the books are kept in ' + result.currency"

@@ -51,15 +51,13 @@ operations:
         call: read_opening_balance
         with: {from: input.from, ids: "steps.fresh.clearing.map(one, one.id)", currency: steps.chart.currency}
       # A row that leaves the list moves another to a page that was read already, so the list then begins again.
-      next:
+      within:
         result: >-
-          steps.page.count < default(input.cursor.count, 0) ? {'list': steps.position, 'page': 1}
-          : steps.page.more ? {'list': steps.position, 'page': default(input.cursor.page, 1) + 1, 'count': steps.page.count}
-          : steps.position + 1 < size(steps.lists) ? {'list': steps.position + 1} : null
+          steps.page.count < default(input.cursor.count, 0) ? {'page': 1}
+          : steps.page.more ? {'page': default(input.cursor.page, 1) + 1, 'count': steps.page.count} : null
       limits: {when: steps.is_first, result: "xero_figure_limits(steps.fresh.missing, steps.page.allowed, steps.fresh.clearing, steps.opening)"}
     result:
-      # A chart that is too large for the cursor is read again for each page.
-      next?: "size(string(steps.chart)) > 16000 ? steps.next : merge(steps.next, {'chart': steps.chart})"
+      next: "advance_figures_cursor(steps.within, steps.position, size(steps.lists), steps.chart)"
       limits?: steps.limits
       entries: steps.entries
       open_items: "steps.list.open ? steps.page.rows.map(row, xero_open_item(steps.list.kind, row)).filter(one, one.open != 0) : []"
@@ -86,10 +84,10 @@ operations:
   # Returns what the accounts and taxes mean, the clearing accounts, and the rows of tables/xero.csv that name no account.
   read_chart:
     steps:
-      organisation: {call: read_organisation}
+      organisation: {call: read_currency}
       accounts: {call: search, with: {kind: "'Accounts'"}, result: result.rows}
       rates: {call: search, with: {kind: "'TaxRates'"}, result: result.rows}
-      named: {result: "table('xero').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'))"}
+      named: {result: "list_named_accounts(table('xero'))"}
       uses:
         result: >-
           steps.accounts.map(row, {'id': row.AccountID, 'code': default(row.Code, ''), 'use': xero_account_use(row, steps.named),
@@ -102,11 +100,6 @@ operations:
         taxes: "index_by(steps.rates, 'TaxType').transformMap(code, rows, xero_ledger_tax(rows[0], steps.organisation.country))"
       clearing: "steps.uses.filter(one, one.use == 'clearing')"
       missing: "steps.named.map(row, !steps.uses.exists(one, one.code == row.value), row.name + ' (' + row.value + ')')"
-
-  read_organisation:
-    method: GET
-    path: /api.xro/2.0/Organisation
-    result: {currency: "body.Organisations[0].BaseCurrency", country: "body.Organisations[0].CountryCode"}
 
   # `balances` is null if the app may not read the report. Its rows are those of the example in xero_accounting.yaml.
   read_opening_balance:

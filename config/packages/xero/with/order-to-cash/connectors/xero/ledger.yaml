@@ -152,7 +152,7 @@ operations:
       rates:
         each: input.parts
         expect:
-          - that: "has(item.booking) || xero_tax({'country': ''}, default(item.tax_rate, 0)) != null"
+          - that: "has(item.booking) || find_tax_row(table('xero_taxes'), {'country': ''}, default(item.tax_rate, 0)) != null"
             else: "'tables/xero_taxes.csv has no row for ' + string(default(item.tax_rate, 0)) + ' % at home'"
       record: {result: "xero_draft(input, input.parts.map(part, xero_credit_line(part, coalesce(or_null(input.reason), 'Credit'))))"}
       saved: {call: save, with: {kind: "'CreditNotes'", record: steps.record}}
@@ -160,24 +160,22 @@ operations:
 
   save_money:
     steps:
-      row: {result: "xero_row(input.account, input)"}
-      code:
-        result: "xero_account(steps.row, input.total.currency)"
-        expect: [{that: "xero_account(steps.row, input.total.currency) != ''", else: "'tables/xero.csv has no ' + steps.row.replace('gift_card', 'gift_card_account')"}]
-      account: {when: "input.kind == 'on_account'", call: find_bank_account, with: {account: steps.row, currency: input.total.currency}}
+      row: {result: "xero_account(input.account, input)"}
+      named: {expect: [{that: "steps.row.value != ''", else: "'tables/xero.csv has no ' + steps.row.name.replace('gift_card', 'gift_card_account')"}]}
+      account: {when: "input.kind == 'on_account'", call: find_bank_account, with: {use: input.account, booking: input}}
       created:
         call: create
         with:
           kind: xero_collection(input.kind)
-          record: "input.kind == 'on_account' ? xero_overpayment(input, steps.code) : xero_payment(input, steps.code)"
+          record: "input.kind == 'on_account' ? xero_overpayment(input, steps.row.value) : xero_payment(input, steps.row.value)"
     result: "xero_booking(steps.created.row, input)"
 
   # A payout is a transfer between the two bank accounts, and money spent on the fees. Negative amounts go the other way.
   save_entry:
     steps:
       reference: {result: "xero_reference(input.reference, 255)"}
-      clearing: {call: find_bank_account, with: {account: "xero_row('clearing', input)", currency: input.total.currency}}
-      bank: {call: find_bank_account, with: {account: "'bank'", currency: input.total.currency}}
+      clearing: {call: find_bank_account, with: {use: "'clearing'", booking: input}}
+      bank: {call: find_bank_account, with: {use: "'bank'", booking: input}}
       found: {result: "default(input.booking.hint, {})"}
       transfer:
         when: "input.total != 0"

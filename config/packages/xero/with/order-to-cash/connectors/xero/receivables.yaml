@@ -5,15 +5,10 @@ extends: xero
 operations:
   find_invoices:
     steps:
-      batches:
-        result: >-
-          cel.bind(batches, index_by(distinct(input.numbers).filter(number, number != '' && !number.contains(','))
-            .transformList(i, number, {'batch': int(i / 40), 'number': number}), 'batch'),
-          batches.map(batch, batches[batch].map(one, one.number).join(',')))
       found:
-        each: steps.batches
+        each: "split_into_batches(distinct(input.numbers).filter(number, number != '' && !number.contains(',')), 40)"
         call: search
-        with: {kind: "'Invoices'", numbers: item, statuses: "'AUTHORISED,PAID'"}
+        with: {kind: "'Invoices'", numbers: "item.join(',')", statuses: "'AUTHORISED,PAID'"}
         result: "result.rows.map(row, row.Type == 'ACCREC', xero_match(row))"
     result: {invoices: "distinct(flatten(steps.found))"}
 
