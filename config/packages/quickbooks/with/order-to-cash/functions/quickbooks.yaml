@@ -6,14 +6,6 @@ functions:
     returns: text
     is: "lookup('quickbooks', name, 'value')"
 
-  # The name of the account for `bank`, `clearing` or `fees`.
-  quickbooks_account:
-    takes: {use: text, request: map}
-    returns: text
-    let:
-      name: "name_clearing(table('quickbooks'), use, use == 'clearing' ? default(request.provider, null) : null)"
-    is: "coalesce(lookup('quickbooks', name + '_' + request.total.currency, 'value'), lookup('quickbooks', name, 'value'), '(the row ' + name + ')')"
-
   quickbooks_quote:
     takes: {text: text}
     returns: text
@@ -29,9 +21,7 @@ functions:
   quickbooks_filters:
     takes: {field: text, texts: [text], most: number}
     returns: [text]
-    is: >-
-      index_by(distinct(texts).transformList(i, text, {'batch': int(i / most), 'text': text}), 'batch')
-      .transformList(batch, members, quickbooks_in(field, members.map(one, one.text)))
+    is: "split_into_batches(distinct(texts), most).map(batch, quickbooks_in(field, batch))"
 
   # A reference in the 21 characters that numbers of documents and payments may have.
   quickbooks_short:
@@ -61,11 +51,12 @@ functions:
   quickbooks_filter:
     takes: {entity: text, request: map, target?: map}
     returns?: text
+    let:
+      recent: "'TxnDate >= ' + quickbooks_quote(date(add_days(coalesce(request.date, target.TxnDate), -14)))"
     is: >-
       entity in ['Purchase', 'JournalEntry'] ? 'DocNumber = ' + quickbooks_quote(quickbooks_short(request.reference))
       : entity == 'Payment' && !has(request.date) ? quickbooks_linked_payments(target)
-      : 'CustomerRef = ' + quickbooks_quote(coalesce(target.CustomerRef.value, request.customer_id))
-        + ' and TxnDate >= ' + quickbooks_quote(date(add_days(coalesce(request.date, target.TxnDate), -14)))
+      : 'CustomerRef = ' + quickbooks_quote(coalesce(target.CustomerRef.value, request.customer_id)) + ' and ' + recent
 
   quickbooks_linked_payments:
     takes: {invoice: map}
@@ -159,10 +150,12 @@ functions:
   quickbooks_invoice:
     takes: {setup: quickbooks_setup, row: map, credited: number}
     returns: invoice
+    let:
+      currency: row.CurrencyRef.value
     is: >-
       merge(quickbooks_match(row), {'customer_id': row.CustomerRef.value, 'due': default(row.DueDate, null), 'cancelled': quickbooks_is_voided(row),
-      'total': money(row.TotalAmt, row.CurrencyRef.value), 'tax': money(quickbooks_tax(row), row.CurrencyRef.value),
-      'credited': money(credited, row.CurrencyRef.value), 'parts': quickbooks_parts(setup, row)})
+      'total': money(row.TotalAmt, currency), 'tax': money(quickbooks_tax(row), currency), 'credited': money(credited, currency),
+      'parts': quickbooks_parts(setup, row)})
 
   quickbooks_invoice_members:
     takes: {order: order, day: date}

@@ -33,9 +33,7 @@ functions:
     takes: {account: map, named: list}
     returns: text
     let:
-      names: >-
-        named.map(row, row.value.lower() == account.FullyQualifiedName.lower(),
-        row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0])
+      names: "named.map(row, row.value.lower() == account.FullyQualifiedName.lower(), row.use)"
     is: >-
       'clearing' in names ? 'clearing' : size(names) > 0 ? names[0]
       : default(account.AccountSubType, '') in ['SalesTaxPayable', 'GlobalTaxPayable'] ? 'tax'
@@ -101,10 +99,8 @@ functions:
       head: "quickbooks_head(kind, row, chart)"
       currency: "default(row.CurrencyRef.value, chart.currency)"
       is_sale: "kind in ['Invoice', 'SalesReceipt', 'CreditMemo', 'RefundReceipt']"
-      lines: "is_sale ? [] : quickbooks_other_lines(kind, row, chart, currency)"
-    is: >-
-      is_sale ? quickbooks_sale_entries(kind, row, head, chart, currency) : kind in ['Deposit', 'Purchase'] ? quickbooks_split_sale(head, lines)
-      : [merge(head, {'kind': 'other', 'lines': lines})]
+      other: "is_sale ? null : merge(head, {'kind': 'other', 'lines': quickbooks_other_lines(kind, row, chart, currency)})"
+    is: "is_sale ? quickbooks_sale_entries(kind, row, head, chart, currency) : kind in ['Deposit', 'Purchase'] ? split_cash_sale(other) : [other]"
 
   quickbooks_use:
     takes: {chart: map, id: text}
@@ -232,18 +228,6 @@ functions:
       amount: "coalesce(row.Amount, row.TotalAmt)"
       source: "coalesce(row.FromAccountRef.value, row.CheckPayment.BankAccountRef.value, row.CreditCardPayment.CCAccountRef.value, '')"
     is: "[[quickbooks_use(chart, default(row.ToAccountRef.value, '')), amount], [quickbooks_use(chart, source), -amount]]"
-
-  # Money that is booked straight to revenue is a sale and its payment, or a credit and its refund.
-  quickbooks_split_sale:
-    takes: {head: map, lines: [ledger_line]}
-    returns: list
-    let:
-      sold: "lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
-      total: "sum(sold.map(line, line.amount))"
-      paid: "lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
-      sale: "{'kind': total > 0 ? 'credit_note' : 'invoice', 'lines': [{'account': 'receivable', 'amount': -total}] + sold}"
-      payment: "{'id': head.id + '-payment', 'kind': 'other', 'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': head.id}]}"
-    is: "sold.all(line, line.account == 'tax') ? [merge(head, {'kind': 'other', 'lines': lines})] : [merge(head, sale), merge(head, payment)]"
 
   # What a payment of nothing sets against each other, if that is one credit memo and one invoice or expense.
   quickbooks_offsets:

@@ -5,14 +5,9 @@ functions:
   quickbooks_check_invoice_hooks:
     takes: {order: order}
     returns: text
-    is: >-
-      quickbooks_check_line_hook(order) + check_hook('invoice_values', invoice_values(order),
-      ['Id', 'SyncToken', 'sparse', 'PrivateNote', 'CustomerRef', 'TxnDate', 'CurrencyRef', 'ExchangeRate', 'Line', 'LinkedTxn',
-       'TxnTaxDetail', 'GlobalTaxCalculation', 'Deposit', 'DiscountAmt', 'DiscountRate', 'TotalAmt'])
-
-  quickbooks_check_line_hook:
-    takes: {order: order}
-    returns: text
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order),
-      ['ItemRef', 'Qty', 'UnitPrice', 'RatePercent', 'DiscountAmt', 'DiscountRate', 'TaxCodeRef', 'TaxInclusiveAmt']))).join('')
+    let:
+      head: >-
+        ['Id', 'SyncToken', 'sparse', 'PrivateNote', 'CustomerRef', 'TxnDate', 'CurrencyRef', 'ExchangeRate', 'Line', 'LinkedTxn',
+         'TxnTaxDetail', 'GlobalTaxCalculation', 'Deposit', 'DiscountAmt', 'DiscountRate', 'TotalAmt']
+      of_line: "['ItemRef', 'Qty', 'UnitPrice', 'RatePercent', 'DiscountAmt', 'DiscountRate', 'TaxCodeRef', 'TaxInclusiveAmt']"
+    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook('invoice_values', invoice_values(order), head)"

@@ -115,10 +115,11 @@ functions:
   quickbooks_rate_details:
     takes: {taxing: map, document: map}
     returns: list
+    let:
+      booked: "default(document.TxnTaxDetail.TaxLine, [])"
     is: >-
       default(taxing.TxnTaxDetail.TaxLine, []).map(sent, {'what': 'the tax of ' + string(sent.TaxLineDetail.TaxPercent) + ' %', 'sent': sent.Amount,
-      'booked': sum(default(document.TxnTaxDetail.TaxLine, [])
-        .map(line, default(line.TaxLineDetail.TaxRateRef.value, '') == sent.TaxLineDetail.TaxRateRef.value, default(line.Amount, 0)))})
+      'booked': sum(booked.map(line, default(line.TaxLineDetail.TaxRateRef.value, '') == sent.TaxLineDetail.TaxRateRef.value, default(line.Amount, 0)))})
 
   # The lines of an invoice, added up by tax code and shipping, with the ids of the code's rates.
   quickbooks_groups:
@@ -130,10 +131,9 @@ functions:
         sold.map(line, {'code': default(line.SalesItemLineDetail.TaxCodeRef.value, 'NON'), 'net': default(line.Amount, 0),
         'shipping': default(line.SalesItemLineDetail.ItemRef.value, '') == setup.shipping_item.Id && setup.shipping_item.Id != setup.item.Id})
       lines: "marked.map(line, merge(line, {'group': line.code + ' ' + string(line.shipping)}))"
-      groups: "index_by(lines, 'group')"
     is: >-
-      groups.map(name, merge(groups[name][0], {'net': sum(groups[name].map(line, line.net)),
-      'rates': flatten(setup.codes.map(code, code.id == groups[name][0].code, code.rates))}))
+      index_by(lines, 'group').transformList(name, same, merge(same[0], {'net': sum(same.map(line, line.net)),
+      'rates': flatten(setup.codes.map(code, code.id == same[0].code, code.rates))}))
 
   # For each group, its share of each tax line. In the US, or if that leaves a rest, the taxed groups share the whole tax.
   quickbooks_group_taxes:

@@ -44,7 +44,8 @@ operations:
 
   find_account:
     steps:
-      name: {result: "quickbooks_account(input.use, input.request)"}
+      row: {result: "find_account_row(table('quickbooks'), input.use, input.request)"}
+      name: {result: "steps.row.value != '' ? steps.row.value : '(the row ' + steps.row.name + ')'"}
       found:
         call: query
         cache: 10m

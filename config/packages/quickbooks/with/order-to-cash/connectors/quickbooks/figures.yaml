@@ -45,14 +45,9 @@ operations:
         call: read_trial_balance
         with: {day: "date(add_days(input.from, -1))"}
         result: "money(quickbooks_balance(result.rows, steps.fresh.clearing.map(one, one.id)), steps.chart.currency)"
-      next:
-        result: >-
-          steps.page.next != null ? {'list': steps.position, 'since': steps.page.next}
-          : steps.position + 1 < size(steps.lists) ? {'list': steps.position + 1} : null
       limits: {when: steps.is_first, result: "quickbooks_figure_limits(steps.fresh.missing, size(steps.fresh.clearing) > 0 && steps.opening == null)"}
     result:
-      # A chart that is too large for the cursor is read again for each page.
-      next?: "size(string(steps.chart)) > 16000 ? steps.next : merge(steps.next, {'chart': steps.chart})"
+      next: "advance_figures_cursor(steps.page.next == null ? null : {'since': steps.page.next}, steps.position, size(steps.lists), steps.chart)"
       limits?: steps.limits
       entries: steps.entries
       open_items: "steps.list.open ? steps.page.rows.map(row, quickbooks_open_item(steps.list.kind, row, steps.chart)) : []"
@@ -121,8 +116,7 @@ operations:
         expect: [{that: "size(result.rows) < 1000", else: "'QuickBooks has 1,000 or more records of the kind ' + item + ', which is too many'"}]
         result: result.rows
       currency: {result: steps.preferences.CurrencyPrefs.HomeCurrency.value}
-      named:
-        result: "table('quickbooks').filter(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'))"
+      named: {result: "list_named_accounts(table('quickbooks'))"}
       uses:
         result: >-
           steps.lists[0].map(row, {'id': row.Id, 'name': row.FullyQualifiedName.lower(), 'use': quickbooks_account_use(row, steps.named),

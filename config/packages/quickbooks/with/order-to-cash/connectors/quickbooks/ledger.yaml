@@ -110,17 +110,16 @@ operations:
 
   save_credit:
     steps:
-      invoice: {result: input.context.target}
       saved:
         call: save_document
         with:
           request: input
-          place: {country: "default(steps.invoice.ShipAddr.Country, '')"}
-          code?: steps.invoice.TxnTaxDetail.TxnTaxCodeRef.value
+          place: {country: "default(input.context.target.ShipAddr.Country, '')"}
+          code?: input.context.target.TxnTaxDetail.TxnTaxCodeRef.value
           lines: "input.parts.map(part, merge(part, {'description': input.reason, 'quantity': 1}))"
           members:
             CustomerMemo: {value: "'For invoice ' + input.target.number"}
-            ShipAddr?: "has(steps.invoice.ShipAddr) ? steps.invoice.ShipAddr.transformMap(field, text, field != 'Id', text) : null"
+            ShipAddr?: "has(input.context.target.ShipAddr) ? input.context.target.ShipAddr.transformMap(field, text, field != 'Id', text) : null"
     result: steps.saved
 
   # A refund is an expense to the receivables. A refund receipt would take the revenue back a second time.

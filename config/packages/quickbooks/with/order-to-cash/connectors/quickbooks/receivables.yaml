@@ -60,4 +60,3 @@ operations:
         expect:
           - that: "result.row.TotalAmt == steps.invoice.TotalAmt"
             else: "'QuickBooks changed the total of ' + quickbooks_number(result.row) + ' to ' + string(result.row.TotalAmt) + ': correct its tax'"
-    result: {}
