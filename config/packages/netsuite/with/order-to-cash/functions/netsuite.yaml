@@ -12,25 +12,10 @@ functions:
     returns?: map
     is: "netsuite_setting(name) == '' ? null : {'id': netsuite_setting(name)}"
 
-  # The number or name of the account for `bank`, `clearing` or `fees`.
-  netsuite_account:
-    takes: {use: text, request: map}
-    returns: text
-    let:
-      name: "name_clearing(table('netsuite'), use, use == 'clearing' ? default(request.provider, null) : null)"
-    is: "coalesce(or_null(netsuite_setting(name + '_' + request.total.currency)), netsuite_setting(name))"
-
   netsuite_item_name:
     takes: {line: line}
     returns: text
     is: "has(line.sku) ? line.sku : netsuite_setting(default(line.shipping, false) ? 'shipping_item' : 'other_item')"
-
-  # The name of a tax code; null if tables/netsuite_taxes.csv has none. All tax of a line is booked on this one code: in the US, the tax
-  # engine has the split by jurisdiction.
-  netsuite_tax_name:
-    takes: {place: tax_place, rate: number}
-    returns?: text
-    is: "default(find_tax_row(table('netsuite_taxes'), place, rate).code, null)"
 
   # The same text for 19 and 19.00.
   netsuite_rate:
@@ -60,9 +45,7 @@ functions:
   netsuite_lists:
     takes: {texts: [text]}
     returns: [text]
-    is: >-
-      index_by(texts.transformList(position, text, {'list': int(position / 500), 'text': netsuite_text(text)}), 'list')
-      .transformList(number, members, '(' + members.map(member, member.text).join(', ') + ')')
+    is: "split_into_batches(texts, 500).map(batch, '(' + batch.map(text, netsuite_text(text)).join(', ') + ')')"
 
   netsuite_money:
     takes: {value: any, currency: text}
@@ -72,17 +55,14 @@ functions:
   netsuite_address:
     takes: {address: address, name: text}
     returns: map
-    let:
-      addressee: "default(address.name, name).substring(0, 150)"
-      country: "default(address.country, null) == null ? null : {'id': address.country}"
     is:
-      addressee: addressee
+      addressee: "default(address.name, name).substring(0, 150)"
       addr1?: address.street
       addr2?: address.street2
       city?: address.city
       state?: address.region
       zip?: address.postal_code
-      country?: country
+      country?: "default(address.country, null) == null ? null : {'id': address.country}"
 
   # The price level -1 means a price of our own. The amount counts; the rate is only as exact as eight decimals are.
   netsuite_line:
@@ -165,10 +145,18 @@ functions:
     returns: invoice
     let:
       booking: "netsuite_booking(record, {})"
-    is: >-
-      {'id': record.id, 'number': record.tranId, 'customer_id': record.entity.id, 'customer': default(record.entity.refName, null),
-      'due': default(record.dueDate, null), 'total': booking.total, 'tax': booking.tax, 'open': netsuite_target(record).open,
-      'credited': netsuite_money(credited, record.symbol), 'cancelled': booking.standing == 'cancelled', 'parts': netsuite_parts(record)}
+    is:
+      id: record.id
+      number: record.tranId
+      customer_id: record.entity.id
+      customer: "default(record.entity.refName, null)"
+      due: "default(record.dueDate, null)"
+      total: booking.total
+      tax: booking.tax
+      open: netsuite_target(record).open
+      credited: "netsuite_money(credited, record.symbol)"
+      cancelled: "booking.standing == 'cancelled'"
+      parts: netsuite_parts(record)
 
   netsuite_payout:
     takes: {record: map, accounts: list}

@@ -136,11 +136,6 @@ functions:
       netsuite_with_headers('SELECT t.id, l.item, i.itemid, MAX(l.createdfrom) AS origin, SUM(l.quantity) AS quantity' + tables + moves + after
       + ' GROUP BY t.id, l.item, i.itemid HAVING SUM(l.quantity) <> 0', 'g.id, g.item')
 
-  netsuite_services_query:
-    takes: {after: number}
-    returns: text
-    is: "\"SELECT id, itemid FROM item WHERE itemtype NOT IN ('InvtPart', 'Assembly') AND id > \" + string(int(after)) + ' ORDER BY id'"
-
   # Unlike `netsuite_money`, this never rounds.
   netsuite_exact:
     takes: {value: any, currency: text}
@@ -196,20 +191,7 @@ functions:
         netsuite_receivable_lines(row, links) + netsuite_sale_lines(row, details, chart)
         + ['clearing', 'bank', 'fees', 'gift_cards', 'other']
         .map(use, 'on_' + use in row, {'account': use, 'amount': netsuite_exact(row['on_' + use], row.symbol)}).filter(line, line.amount != 0)
-    is: "row.type in ['CashSale', 'CashRfnd'] ? netsuite_split_sale(head, lines) : [merge(head, {'lines': lines})]"
-
-  netsuite_split_sale:
-    takes: {head: map, lines: list}
-    returns: list
-    let:
-      sold: "lines.filter(line, line.account in ['revenue', 'tax', 'gift_cards'])"
-      total: "sum(sold.map(line, line.amount))"
-      paid: "lines.filter(line, !(line.account in ['revenue', 'tax', 'gift_cards']))"
-    is: >-
-      size(sold) == 0 ? [merge(head, {'lines': lines})]
-      : [merge(head, {'lines': [{'account': 'receivable', 'amount': -total}] + sold}),
-      merge(head, {'id': head.id + '-payment', 'kind': 'other', 'corrects': null,
-      'lines': paid + [{'account': 'receivable', 'amount': total, 'settles': head.id}]})]
+    is: "row.type in ['CashSale', 'CashRfnd'] ? split_cash_sale(merge(head, {'lines': lines})) : [merge(head, {'lines': lines})]"
 
   # A line for each transaction that this one is applied to, and one for the rest.
   netsuite_receivable_lines:

@@ -115,18 +115,16 @@ operations:
   prepare_sale:
     steps:
       place: {result: tax_place(input.order)}
+      # All tax of a line is booked on one code: in the US, the tax engine has the split by jurisdiction.
       rates:
-        result: "has(input.order.tax) ? distinct(input.order.lines.map(line, line.tax_rate)) : []"
-      mapped:
+        each: "has(input.order.tax) ? distinct(input.order.lines.map(line, line.tax_rate)) : []"
         expect:
-          - that: "steps.rates.all(rate, netsuite_tax_name(steps.place, rate) != null)"
-            else: >-
-              describe_missing_tax('tables/netsuite_taxes.csv', table('netsuite_taxes'), steps.place,
-              steps.rates.filter(rate, netsuite_tax_name(steps.place, rate) == null)[0])
+          - that: "find_tax_row(table('netsuite_taxes'), steps.place, item) != null"
+            else: "describe_missing_tax('tables/netsuite_taxes.csv', table('netsuite_taxes'), steps.place, item)"
+        result: {rate: netsuite_rate(item), name: "find_tax_row(table('netsuite_taxes'), steps.place, item).code"}
       items: {call: find_items, with: {names: "input.order.lines.map(line, netsuite_item_name(line))"}}
-      taxes: {call: find_tax_codes, with: {names: "steps.rates.map(rate, netsuite_tax_name(steps.place, rate))"}}
-      codes:
-        result: "index_by(steps.rates.map(rate, merge(steps.taxes.codes[netsuite_tax_name(steps.place, rate)], {'rate': netsuite_rate(rate)})), 'rate')"
+      taxes: {call: find_tax_codes, with: {names: "steps.rates.map(one, one.name)"}}
+      codes: {result: "index_by(steps.rates.map(one, merge(steps.taxes.codes[one.name], one)), 'rate')"}
     result:
       entity: {id: input.customer_id}
       subsidiary?: netsuite_link('subsidiary')

@@ -29,7 +29,7 @@ operations:
           sql: >-
             steps.list == 'open_items' ? netsuite_open_query(input.from, steps.after.id)
             : steps.list == 'stock_moves' ? netsuite_stock_query(steps.days, steps.after.id, steps.after.item)
-            : netsuite_services_query(steps.after.id)
+            : "SELECT id, itemid FROM item WHERE itemtype NOT IN ('InvtPart', 'Assembly') AND id > " + string(int(steps.after.id)) + ' ORDER BY id'
       opening:
         when: "steps.is_first && size(steps.chart.accounts.clearing) > 0"
         call: query
@@ -87,10 +87,7 @@ operations:
   # Returns the ids of the accounts in tables/netsuite.csv and the rows that name none, the company's country, and the address of its pages.
   read_chart:
     steps:
-      named:
-        result: >-
-          table('netsuite').map(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'),
-          merge(row, {'use': row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0]}))
+      named: {result: "list_named_accounts(table('netsuite'))"}
       accounts:
         each: "netsuite_lists(steps.named.map(row, row.value))"
         call: query

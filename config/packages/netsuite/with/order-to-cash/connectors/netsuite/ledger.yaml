@@ -56,7 +56,6 @@ operations:
         unless: "steps.currency.id in [steps.customer.currency.id] + default(steps.customer.currencyList.items, []).map(one, one.currency.id)"
         call: update_record
         with: {type: "'customer'", id: input.id, values: {currencyList: {items: [{currency: {id: steps.currency.id}}]}}}
-    result: {}
 
   find_bookings:
     steps:
@@ -75,7 +74,7 @@ operations:
       accounts:
         each: "input.kind == 'payout' ? list_payout_debits(input) : []"
         call: find_account
-        with: {name: "netsuite_account(item.use, input)"}
+        with: {name: "find_account_row(table('netsuite'), item.use, input).value"}
         result: "merge(item, result)"
     result:
       bookings: "steps.found.records.map(record, input.kind == 'payout' ? netsuite_payout(record, steps.accounts) : netsuite_booking(record, input))"
@@ -138,7 +137,7 @@ operations:
 
   save_money:
     steps:
-      account: {call: find_account, with: {name: "netsuite_account(input.account, input)"}}
+      account: {call: find_account, with: {name: "find_account_row(table('netsuite'), input.account, input).value"}}
       is_refund: {result: "input.kind == 'refund'"}
       payment:
         result:

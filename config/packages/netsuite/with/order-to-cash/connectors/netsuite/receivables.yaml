@@ -60,4 +60,3 @@ operations:
           type: "'invoice'"
           id: input.invoice_id
           values: {message: "(regex.replace(steps.message, '\\\\s*Pay online: \\\\S+', '') + '\\nPay online: ' + input.url).trim()"}
-    result: {}

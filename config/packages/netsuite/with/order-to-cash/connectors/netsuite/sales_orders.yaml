@@ -66,7 +66,6 @@ operations:
         expect:
           - that: "result.lines.all(line, !line.goods || line.moved >= line.quantity)"
             else: "'NetSuite has fulfilled only a part of the order: fulfil the rest there'"
-    result: {}
 
   # An order is closed when all its lines are, as far as they are not billed and fulfilled.
   cancel_order:
@@ -80,7 +79,6 @@ operations:
         unless: "size(steps.open) == 0"
         call: update_record
         with: {type: "'salesOrder'", id: input.id, values: {item: {items: "steps.open.map(line, {'line': line.line, 'isClosed': true})"}}}
-    result: {}
 
   # A return authorisation and its item receipt. The authorisation is then closed, so that nobody credits it: the invoice has its own credit memo.
   return_order:
@@ -121,4 +119,3 @@ operations:
         unless: "default(steps.lines, []).all(line, line.closed)"
         call: update_record
         with: {type: "'returnAuthorization'", id: steps.id, values: {item: {items: "steps.lines.map(line, {'line': line.line, 'isClosed': true})"}}}
-    result: {}
