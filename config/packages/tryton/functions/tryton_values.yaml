@@ -36,6 +36,22 @@ functions:
     returns: date
     is: "[pad(string(value.year), 4, '0'), pad(string(value.month), 2, '0'), pad(string(value.day), 2, '0')].join('-')"
 
+  tryton_write_time:
+    takes: {time: any}
+    returns: map
+    let:
+      at: timestamp(time)
+    is: >-
+      {'__class__': 'datetime', 'year': at.getFullYear(), 'month': at.getMonth() + 1, 'day': at.getDate(),
+       'hour': at.getHours(), 'minute': at.getMinutes(), 'second': at.getSeconds(), 'microsecond': 0}
+
+  tryton_to_time:
+    takes: {value: map}
+    returns: text
+    is: >-
+      tryton_to_date(value) + 'T' + [value.hour, value.minute, value.second].map(part, pad(string(part), 2, '0')).join(':')
+      + '.' + pad(string(value.microsecond), 6, '0') + 'Z'
+
   # A pattern for `ilike` that fits at least this text in lower case. It may fit others, so the rows must be compared again.
   tryton_pattern:
     takes: {text: text}

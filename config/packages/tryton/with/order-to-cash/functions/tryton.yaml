@@ -10,13 +10,6 @@ functions:
     returns: text
     is: "base64_encode(string(merge({'company': tryton_company()}, more)))"
 
-  tryton_to_time:
-    takes: {value: map}
-    returns: text
-    is: >-
-      tryton_to_date(value) + 'T' + [value.hour, value.minute, value.second].map(part, pad(string(part), 2, '0')).join(':')
-      + '.' + pad(string(value.microsecond), 6, '0') + 'Z'
-
   # Tryton refuses tabs and line breaks in a field of one line.
   tryton_text:
     takes: {text?: text}
@@ -32,8 +25,8 @@ functions:
     takes: {kind: text, wanted: ledger_request}
     returns: text
     let:
-      name: "name_clearing(table('tryton'), kind + '_account', kind == 'clearing' ? default(wanted.provider, null) : null)"
-    is: "coalesce(lookup('tryton', name + '_' + wanted.total.currency, 'value'), lookup('tryton', name, 'value'), 'tables/tryton.csv has no ' + name)"
+      row: "find_account_row(table('tryton'), kind + '_account', wanted)"
+    is: "row.value != '' ? row.value : 'tables/tryton.csv has no ' + row.name"
 
   # Searches. A draft that was cancelled counts as absent.
   tryton_is_live:

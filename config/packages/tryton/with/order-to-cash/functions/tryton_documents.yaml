@@ -217,8 +217,7 @@ functions:
     takes: {net: money, group: tryton_group, invoice: map, reason: text}
     returns: list
     let:
-      by_account: "index_by(group.lines, 'account')"
-      accounts: "keys(by_account).map(account, by_account[account])"
+      accounts: "index_by(group.lines, 'account').transformList(account, lines, lines)"
       sums: "accounts.map(lines, sum(lines.map(line, tryton_number(line.amount))))"
       shares: >-
         sum(sums) == net.amount ? sums
@@ -238,10 +237,10 @@ functions:
       # What is credited beside goods is shipping or a fee, as far as the invoice has those.
       others: "group.lines.filter(line, line.product == null)"
       is_for_others: "(size(own) > 0 || has(part.shipping)) && size(others) > 0 && rest > 0 && rest.amount <= sum(others.map(line, tryton_number(line.amount)))"
-    is: >-
-      flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, merge(tryton_credit_line(piece, sold[one.sku][0], group, invoice),
-      {'product': sold[one.sku][0].product.id, 'unit': sold[one.sku][0].unit}))))
-      + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))
+      of_goods: >-
+        flatten(own.map(one, tryton_pieces(one.quantity, one.net).map(piece, merge(tryton_credit_line(piece, sold[one.sku][0], group, invoice),
+        {'product': sold[one.sku][0].product.id, 'unit': sold[one.sku][0].unit}))))
+    is: "of_goods + (rest == 0 && size(own) > 0 ? [] : tryton_credit_lines(rest, is_for_others ? merge(group, {'lines': others}) : group, invoice, reason))"
 
   # Credits a `piece`, which is a quantity and a price, of an invoice's `line`, with the tax rates of the invoice's day.
   tryton_credit_line:
@@ -256,11 +255,6 @@ functions:
       taxes: "[['add', group.taxes]]"
       taxes_date: "default(invoice.accounting_date, invoice.invoice_date)"
       origin: "'account.invoice.line,' + string(line.id)"
-
-  tryton_is_own:
-    takes: {row: map, reference: text}
-    returns: bool
-    is: "default(row.reference, '').split('/')[0] == reference"
 
   # `row` is an invoice or a sale. A sale that `cancel_order` has ended is done, without a shipment or an invoice.
   tryton_found:

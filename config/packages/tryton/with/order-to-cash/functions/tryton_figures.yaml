@@ -37,10 +37,7 @@ functions:
     takes: {since: text, debts: [number]}
     returns: list
     let:
-      at: timestamp(since)
-      time: >-
-        {'__class__': 'datetime', 'year': at.getFullYear(), 'month': at.getMonth() + 1, 'day': at.getDate(),
-         'hour': at.getHours(), 'minute': at.getMinutes(), 'second': at.getSeconds(), 'microsecond': 0}
+      time: tryton_write_time(since)
     is: >-
       ['OR', ['origin.write_date', '>=', time, 'account.invoice'], ['lines', 'where', [['account', 'in', debts], ['reconciliation', '=', null]]]]
       + ['create_date', 'write_date', 'lines.create_date', 'lines.write_date', 'lines.party.write_date'].map(name, [name, '>=', time])

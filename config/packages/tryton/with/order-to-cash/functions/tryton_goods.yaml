@@ -52,11 +52,9 @@ functions:
       take_quantities(same.map(move, move.quantity), default(due[sku], 0)).transformList(i, keeps, {'move': same[i], 'keeps': keeps})))
 
   tryton_dropped_move:
-    takes: {cut: map}
+    takes: {move: map, quantity: number}
     returns: map
-    let:
-      move: "cut.moves[0]"
-    is: "merge(tryton_copy_move(move, cut.short), {'origin': move.origin, 'from_location': move.from_location, 'to_location': move.to_location.id})"
+    is: "merge(tryton_copy_move(move, quantity), {'origin': move.origin, 'from_location': move.from_location, 'to_location': move.to_location.id})"
 
   tryton_copy_move:
     takes: {move: map, quantity: number}

@@ -90,12 +90,14 @@ functions:
 
   # The hints of earlier releases have neither a currency nor a standing.
   tryton_target:
-    takes: {balance?: map, wanted: ledger_request}
-    returns?: ledger_target
-    is: >-
-      balance == null ? null : {'number': default(balance.number, 'the draft ' + string(balance.id)), 'customer_id': string(balance.party),
-      'open': tryton_money(wanted.kind == 'refund' ? -balance.open : balance.open, default(balance.currency, wanted.total.currency)),
-      'standing': default(balance.standing, 'posted'), 'hint': balance}
+    takes: {balance: map, wanted: ledger_request}
+    returns: ledger_target
+    is:
+      number: "default(balance.number, 'the draft ' + string(balance.id))"
+      customer_id: string(balance.party)
+      open: "tryton_money(wanted.kind == 'refund' ? -balance.open : balance.open, default(balance.currency, wanted.total.currency))"
+      standing: "default(balance.standing, 'posted')"
+      hint: balance
 
   # A move with the `currency` of its first line, and the lines that are in it, each with its `amount`.
   tryton_move:

@@ -4,13 +4,7 @@ expressions:
   # On SQLite a Boolean is 0 or 1.
   tryton_is_active(row): "string(row.active) in ['true', '1']"
 
-  tryton_write_time(time): >-
-    cel.bind(at, timestamp(time), {'__class__': 'datetime', 'year': at.getFullYear(), 'month': at.getMonth() + 1, 'day': at.getDate(),
-    'hour': at.getHours(), 'minute': at.getMinutes(), 'second': at.getSeconds(), 'microsecond': 0})
-  tryton_read_time(value): >-
-    '%d-%s-%sT%s:%s:%s.%sZ'.format([value.year] + [value.month, value.day, value.hour, value.minute, value.second].map(part, pad(string(part), 2, '0'))
-    + [pad(string(value.microsecond), 6, '0')])
-  tryton_changed_at(rows): "latest_time(rows.map(row, tryton_read_time(row.last_modified_at)))"
+  tryton_changed_at(rows): "latest_time(rows.map(row, tryton_to_time(row.last_modified_at)))"
 
   # The value of `_timestamp` in a context. Takes a list of records for each model.
   tryton_revision(groups): "flatten(groups).map(row, row.__name__ + ',' + string(row.id) + '=' + row._timestamp).join(' ')"

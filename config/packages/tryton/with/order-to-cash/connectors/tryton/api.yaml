@@ -108,4 +108,3 @@ operations:
           context: {active_model: input.model, active_id: "input.ids[0]", active_ids: input.ids}
         expect: [{that: "!has(result.value.view)", else: "'the wizard ' + input.name + ' has a question that only a person can answer'"}]
       deleted: {call: rpc, with: {method: "'wizard.' + input.name + '.delete'", arguments: "[steps.session]"}}
-    result: {}

@@ -19,7 +19,6 @@ checks:
 
   password:
     call: get_date_by_rpc
-    with: {}
     expect: [{that: result.accepted, else: "'Tryton does not accept TRYTON_USER and TRYTON_PASSWORD'"}]
     fix: Set the password of the key's user under Administration, Users.
 
@@ -81,7 +80,6 @@ checks:
 
   other currencies:
     call: find_exchange_settings
-    with: {}
     expect:
       - {that: "size(result.rated) <= 1 || result.complete", else: "'there is no journal or no account for exchange differences'"}
       - {that: "size(result.rated) == 0 || result.own in result.rated", else: "'the currency of the company, ' + result.own + ', has no rate'"}

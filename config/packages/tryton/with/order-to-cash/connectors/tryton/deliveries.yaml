@@ -42,12 +42,10 @@ operations:
         call: read
         with: {model: "item.of[0]", id: "item.of[1]", fields: "item.of[0] == 'sale.sale' ? 'reference' : 'sale.reference'"}
         result: "merge(item, {'sale': default(result.sale, result)})"
-    result:
-      changes: >-
-        (steps.first + steps.found.rows.filter(row, !steps.first.exists(one, one.id == row.id))).map(row, default(row.sale.reference, null) != null,
-        {'reference': row.sale.reference, 'revision': string(row.id) + ' ' + row.state, 'changed_at': tryton_moved_at(row)})
-      more: size(steps.found.rows) == 200
-      next?: "size(steps.found.rows) == 200 ? {'id': last(steps.found.rows).id} : null"
+    result: >-
+      page_changes_by_id(steps.found.rows, 200,
+      (steps.first + steps.found.rows.filter(row, !steps.first.exists(one, one.id == row.id))).map(row, default(row.sale.reference, null) != null,
+      {'reference': row.sale.reference, 'revision': string(row.id) + ' ' + row.state, 'changed_at': tryton_moved_at(row)}))
 
   list_changed_stock:
     steps:
@@ -56,10 +54,7 @@ operations:
         with: {model: "'stock.move'", domain: tryton_moved_since(input.cursor), limit: "200", fields: "'product write_date create_date'"}
       times: {result: "index_by(steps.found.rows, 'product').transformMap(id, moves, math.greatest(moves.map(move, tryton_moved_at(move))))"}
       stock: {when: "size(steps.times) > 0", call: count_stock, with: {domain: "[['id', 'in', keys(steps.times).map(id, int(id))], ['code', '!=', null]]"}}
-    result:
-      changes: "default(steps.stock.rows, []).map(row, {'sku': row.sku, 'available': row.available, 'changed_at': steps.times[string(row.id)]})"
-      more: size(steps.found.rows) == 200
-      next?: "size(steps.found.rows) == 200 ? {'id': last(steps.found.rows).id} : null"
+    result: "page_changes_by_id(steps.found.rows, 200, default(steps.stock.rows, []).map(row, {'sku': row.sku, 'available': row.available, 'changed_at': steps.times[string(row.id)]}))"
 
   read_stock:
     steps:

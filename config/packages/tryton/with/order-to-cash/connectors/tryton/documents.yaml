@@ -115,11 +115,7 @@ operations:
           fields: "'name rate group childs.rate'"
       taxes:
         each: steps.rates
-        result:
-          key: item.key
-          rate: item.rate
-          name: item.name
-          ids: "steps.found.rows.filter(tax, tax.name == item.name && tryton_has_rate(tax, item.rate)).map(tax, tax.id)"
+        result: "merge(item, {'ids': steps.found.rows.map(tax, tax.name == item.name && tryton_has_rate(tax, item.rate), tax.id)})"
       fitting:
         each: steps.taxes
         expect:
@@ -158,7 +154,6 @@ operations:
             else: >-
               'the customer has the tax rule "' + input.rule.name + '" in Tryton, which replaces the tax "' + item.name + '" of the order. '
               + 'Correct the order where it was placed, tables/tryton_taxes.csv, or the party under Accounting'
-    result: {}
 
   # Gives the lines of a draft `document`, which have no taxes, Tryton's own, and returns it. They depend on the customer's tax rule and on
   # the product's category or, without a product, on the revenue account, so Tryton is asked once for each.
@@ -280,11 +275,10 @@ operations:
   complete_draft:
     steps:
       company: {call: read_company}
-      today: {result: steps.company.day}
       # Tryton numbers no invoice that is older than the last one, and asks a person about one of the future or one that is overdue.
       # The books get the given date in any case.
       later:
-        when: "input.date < steps.today"
+        when: "input.date < steps.company.day"
         call: find
         with:
           model: "'account.invoice'"
@@ -294,7 +288,7 @@ operations:
           order: "[['invoice_date', 'DESC']]"
           limit: "1"
           fields: "'invoice_date'"
-      date: {result: "input.date >= steps.today ? steps.today : size(steps.later.rows) > 0 ? tryton_to_date(steps.later.rows[0].invoice_date) : input.date"}
+      date: {result: "input.date >= steps.company.day ? steps.company.day : size(steps.later.rows) > 0 ? tryton_to_date(steps.later.rows[0].invoice_date) : input.date"}
       dated:
         call: write
         with:
@@ -302,7 +296,7 @@ operations:
           id: input.id
           values: >-
             merge(input.values, {'invoice_date': tryton_date(steps.date), 'accounting_date': steps.date == input.date ? null : tryton_date(input.date),
-            'payment_term_date': tryton_date(steps.today)})
+            'payment_term_date': tryton_date(steps.company.day)})
           fields: tryton_invoice_fields()
       # It converts at the rate of the invoice's day, not at that of the books (`get_currency_date`).
       rates:

@@ -157,22 +157,21 @@ operations:
   # The products without stock; the open invoices from before `from`; and the other open lines from then.
   list_older:
     steps:
-      list: {result: input.cursor.list}
       found:
         call: find
         with:
-          model: "{'services': 'product.product', 'invoices': 'account.invoice', 'lines': 'account.move.line'}[steps.list]"
-          domain: "[['id', '>', input.cursor.after]] + tryton_older_domain(steps.list, input.from, input.cursor.kinds)"
+          model: "{'services': 'product.product', 'invoices': 'account.invoice', 'lines': 'account.move.line'}[input.cursor.list]"
+          domain: "[['id', '>', input.cursor.after]] + tryton_older_domain(input.cursor.list, input.from, input.cursor.kinds)"
           context: {active_test: "false"}
           limit: "1000"
           fields: >-
             {'services': 'code', 'invoices': 'number reference description move.date journal.code party.name party.email currency.code amount_to_pay',
-             'lines': 'move.number move.date move.description move.journal.code party.name debit credit amount_second_currency second_currency.code'}[steps.list]
+             'lines': 'move.number move.date move.description move.journal.code party.name debit credit amount_second_currency second_currency.code'}[input.cursor.list]
         result: result.rows
-      following: {result: "{'services': 'invoices', 'invoices': 'lines', 'lines': ''}[steps.list]"}
+      following: {result: "{'services': 'invoices', 'invoices': 'lines', 'lines': ''}[input.cursor.list]"}
     result:
-      services: "steps.list == 'services' ? steps.found.map(row, row.code) : []"
-      open_items: "steps.list == 'services' ? [] : steps.found.map(row, tryton_open_item(row, input.cursor.currency))"
+      services: "input.cursor.list == 'services' ? steps.found.map(row, row.code) : []"
+      open_items: "input.cursor.list == 'services' ? [] : steps.found.map(row, tryton_open_item(row, input.cursor.currency))"
       next: >-
         size(steps.found) == 1000 ? merge(input.cursor, {'after': last(steps.found).id})
         : steps.following == '' ? null : merge(input.cursor, {'list': steps.following, 'after': 0})

@@ -19,7 +19,7 @@ operations:
         each: steps.cuts
         unless: "item.short <= 0 || size(steps.cuts) == 0"
         call: create
-        with: {model: "'stock.move'", values: tryton_dropped_move(item)}
+        with: {model: "'stock.move'", values: "tryton_dropped_move(item.moves[0], item.short)"}
       after: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
       loose: {result: "steps.after.line_lines.map(line, {'id': line.id, 'moves': line.moves.filter(move, tryton_is_loose(move))})"}
       cancelled:
@@ -51,7 +51,6 @@ operations:
         unless: "steps.after.state != 'processing'"
         call: press
         with: {model: "'sale.sale'", id: input.id, button: "'process'"}
-    result: {}
 
   # Lowers the open shipment to what has left. Once that is done, the sale makes a back order of the rest.
   deliver_goods:
@@ -86,7 +85,6 @@ operations:
           shipment: "merge(steps.shipment, steps.opened == null ? {} : {'state': 'draft'})"
           date: input.date
           is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"
-    result: {}
 
   # The goods come back by a customer return shipment, to the warehouse that sent them.
   return_goods:
@@ -123,7 +121,6 @@ operations:
           domain: "[['reference', '=', input.reference], ['company', '=', tryton_company()], ['state', 'in', ['draft', 'received']]]"
           fields: "'state'"
       stored: {each: steps.open.rows, call: store_return, with: {shipment: item}}
-    result: {}
     expect: []                                        # it moves goods, at the prices that Tryton has
 
   store_return:
@@ -138,4 +135,3 @@ operations:
         call: press
         with: {model: "'stock.shipment.out.return'", id: steps.start.id, button: "'do'"}
         expect: [{that: "result.state == 'done'", else: "'Tryton has left the return in the state ' + result.state"}]
-    result: {}

@@ -78,7 +78,7 @@ operations:
       balance: {when: has(input.apply), result: "steps.invoices.target != null ? tryton_balance(steps.invoices.target) : default(input.hint.balance, null)"}
     result:
       bookings: steps.found.bookings
-      target?: "tryton_target(steps.balance, input)"
+      target?: "steps.balance == null ? null : tryton_target(steps.balance, input)"
       context: {invoice?: steps.invoices.target}
 
   # Returns the `bookings`, with `customer_id` in place of a party that has replaced this customer, or was replaced by it.
@@ -99,7 +99,8 @@ operations:
   save_sale:
     steps:
       order: {result: "input.kind == 'invoice' ? input.order : tryton_negate(input.order)"}
-      hooks: {expect: [{that: "tryton_check_invoice_hooks(steps.order) == ''", else: "tryton_check_invoice_hooks(steps.order)"}]}
+      lack: {result: "tryton_check_hooks('invoice_values', invoice_values(steps.order), steps.order)"}
+      hooks: {expect: [{that: "steps.lack == ''", else: steps.lack}]}
       net: {result: "sum(steps.order.lines.map(line, line.net))"}
       is_part: {result: "default(input.is_part, false)"}
       period: {call: read_period, with: {date: input.date}}

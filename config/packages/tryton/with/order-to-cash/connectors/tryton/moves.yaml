@@ -70,7 +70,6 @@ operations:
         call: read
         with: {model: "'account.invoice'", id: input.id, fields: "'number reconciled'"}
         expect: [{that: "result.reconciled != null", else: "'Tryton has not reconciled ' + result.number"}]
-    result: {}
 
   # Posts the opposite move. An invoice that is paid in full is unreconciled first, which needs the group Accounting Administration.
   # The two moves cancel out on the customer's account, where they stay open until somebody runs Reconcile Accounts.

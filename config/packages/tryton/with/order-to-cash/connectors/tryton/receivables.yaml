@@ -35,13 +35,13 @@ operations:
         with: {model: "'sale.sale'", domain: steps.named, fields: "steps.fields + 'sale_date invoice_state shipment_state'"}
       booked:
         result: >-
-          default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || tryton_is_own(row, input.reference)))
+          default(steps.sales.rows, []).filter(row, row.sale_date != null && (!(row.state in ['draft', 'quotation']) || is_own_reference(default(row.reference, ''), input.reference)))
           + steps.invoices.rows.filter(row, row.number != null && tryton_number(row.total_amount) >= 0 && row.invoice_date != null)
     result:
       customer_id?: steps.buyer.id
       hint: {is_new: "size(default(steps.sales.rows, []) + steps.invoices.rows) == 0"}
       documents: >-
-        steps.booked.filter(row, tryton_is_own(row, input.reference)
+        steps.booked.filter(row, is_own_reference(default(row.reference, ''), input.reference)
         || !is_other_source(default(row.reference, ''), input.reference, input.number)
         && spell_number(input.number).exists(number, number in [row.reference, row.description])).map(row, tryton_found(row))
 
@@ -106,4 +106,3 @@ operations:
         call: find
         with: {model: "'ir.note'", domain: "[['resource', '=', steps.note.resource], ['message', '=', steps.note.message]]", fields: "'id'"}
       created: {unless: "size(steps.found.rows) > 0", call: create, with: {model: "'ir.note'", values: steps.note}}
-    result: {}

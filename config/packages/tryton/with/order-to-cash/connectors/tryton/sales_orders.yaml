@@ -6,7 +6,8 @@ extends: tryton
 operations:
   book_order:
     steps:
-      hooks: {expect: [{that: "tryton_check_sales_order_hooks(input.order) == ''", else: "tryton_check_sales_order_hooks(input.order)"}]}
+      lack: {result: "tryton_check_hooks('sales_order_values', sales_order_values(input.order), input.order)"}
+      hooks: {expect: [{that: "steps.lack == ''", else: steps.lack}]}
       found:
         call: find
         known: "default(input.hint.is_new, false) ? {'rows': []} : null"
@@ -92,7 +93,6 @@ operations:
         each: "steps.sale.shipments.filter(one, !(one.state in ['done', 'cancelled']))"
         call: finish_shipment
         with: {shipment: item, date: input.date, is_first: "!steps.sale.shipments.exists(one, one.state == 'done')"}
-    result: {}
 
   # Takes a shipment from any state to Done. The goods have left, so they are booked even if Tryton counts too few, except in a back order.
   finish_shipment:
@@ -132,7 +132,6 @@ operations:
         call: press
         with: {model: "'stock.shipment.out'", id: steps.start.id, button: "'do'"}
         expect: [{that: "result.state == 'done'", else: "'Tryton has left the shipment in the state ' + result.state"}]
-    result: {}
 
   # Tryton cannot cancel a sale that it is processing. As a person would, this cancels the shipments and the draft of the invoice, and
   # tells the sale to ignore them, which ends it.
@@ -188,7 +187,6 @@ operations:
         expect:
           - that: "result.shipment_state == 'none' && !tryton_is_set(result.to_ship) && !tryton_is_set(result.to_invoice)"
             else: "'Tryton still wants to ship or invoice the sale ' + steps.sale.number"
-    result: {}
 
   return_order:
     steps:
@@ -196,5 +194,4 @@ operations:
       returned:
         call: return_goods
         with: "merge(input, {'goods': steps.sale.transformList(sku, moves, {'sku': sku, 'quantity': sum(moves.map(move, move.quantity))})})"
-    result: {}
     expect: []                                        # it moves goods, at the prices that Tryton has
