@@ -6,12 +6,6 @@ functions:
     returns: text
     is: "lookup('odoo', name, 'value')"
 
-  # The row of tables/odoo.csv with the journal of `bank`, `clearing` or `gift_card`.
-  odoo_journal_row:
-    takes: {account: text, provider?: text}
-    returns: text
-    is: "name_clearing(table('odoo'), account + '_journal', account == 'clearing' ? provider : null)"
-
   # The rows with the journals of `bank`, of `clearing`, or of `bank|clearing`.
   odoo_money_journals:
     takes: {accounts: text}
@@ -54,12 +48,6 @@ functions:
     takes: {cursor: map}
     returns: list
     is: "[['write_date', '>=', odoo_time(timestamp(cursor.since))], ['id', '>', default(cursor.after.id, 0)]]"
-
-  odoo_html:
-    takes: {text: text}
-    returns: text
-    is: >-
-      text.replace('&', '&amp;').replace('<', '&lt;').replace('>', '&gt;').replace('"', '%22')
 
   # What the customer sees as the reference of a sales order or an invoice.
   odoo_order_text:
@@ -181,13 +169,11 @@ functions:
   odoo_wanted:
     takes: {lines: [odoo_taxed_line]}
     returns: [odoo_wanted_tax]
-    let:
-      groups: "index_by(lines.map(line, merge(line, {'key': string(line.tax_ids)})), 'key')"
     is: >-
-      keys(groups).map(key, {
-      'taxes': groups[key][0].tax_ids,
-      'tax': sum(groups[key].map(line, line.tax)),
-      'slack': groups[key].exists(line, line.any_rate) ? null : sum(groups[key].map(line, math.ceil(abs(line.quantity)) + 1))})
+      index_by(lines.map(line, merge(line, {'key': string(line.tax_ids)})), 'key').transformList(key, same, {
+      'taxes': same[0].tax_ids,
+      'tax': sum(same.map(line, line.tax)),
+      'slack': same.exists(line, line.any_rate) ? null : sum(same.map(line, math.ceil(abs(line.quantity)) + 1))})
 
   odoo_ledger_fields:
     returns: [text]
@@ -211,19 +197,16 @@ functions:
   odoo_accounts:
     takes: {items: [odoo_item]}
     returns: [odoo_account]
-    let:
-      groups: "index_by(items, 'account')"
-    is: "keys(groups).map(key, {'id': int(key), 'net': sum(groups[key].map(item, item.amount)).amount})"
+    is: "index_by(items, 'account').transformList(id, same, {'id': int(id), 'net': sum(same.map(item, item.amount)).amount})"
 
   # One part for each set of taxes. A tax that is in several sets is shared by their amounts.
   odoo_parts:
     takes: {items: [odoo_item], currency: text}
     returns: [odoo_part]
     let:
-      groups: "index_by(items.filter(item, item.tax == null), 'key')"
       parts: >-
-        keys(groups).map(key, {'net': sum(groups[key].map(item, item.amount)),
-        'booking': {'taxes': groups[key][0].taxes, 'accounts': odoo_accounts(groups[key])}})
+        index_by(items.filter(item, item.tax == null), 'key').transformList(key, same, {'net': sum(same.map(item, item.amount)),
+        'booking': {'taxes': same[0].taxes, 'accounts': odoo_accounts(same)}})
       shares: >-
         items.filter(item, item.tax != null).map(item,
         allocate(item.amount, parts.map(part, item.tax in part.booking.taxes ? math.greatest(abs(part.net.amount), 0.01) : 0)))
@@ -453,22 +436,6 @@ functions:
       tax_ids: tax_ids
       any_rate: "rate.row.rate == '*' || rate.rate.contains(' ')"
       account_id: "has(rate.row.account) ? accounts[rate.row.account][0].id : null"
-
-  # `whole` has the lines of the sales order of which a part is invoiced, by product.
-  odoo_line_of_product:
-    takes: {id: number, whole: any}
-    returns: map
-    is:
-      product_id: id
-      sale_line: "default(whole[string(id)][0].id, null)"
-
-  odoo_line_of_sale:
-    takes: {row: map}
-    returns: map
-    is:
-      product_id: "row.product_id[0]"
-      tax_ids: "row[odoo_names().sale_taxes]"
-      sale_line: row.id
 
   # The automatic fiscal positions that fit a place, apart from their postal codes.
   odoo_position_domain:

@@ -1,17 +1,6 @@
 # Translates Odoo's records into the figures of the tie-out.
 
 functions:
-  # The rows of tables/odoo.csv that have one of these names, and a value.
-  odoo_named:
-    takes: {names: [text]}
-    returns: list
-    is: "table('odoo').filter(row, row.name in names && has(row.value))"
-
-  # A sales receipt is an invoice in all but name: it has a receivable, which a separate payment settles (`is_sale_document` in account_move.py).
-  odoo_sales_types:
-    returns: [text]
-    is: "['out_invoice', 'out_receipt', 'out_refund']"
-
   # Before Odoo 18, a payment's reference is a field of its entry.
   odoo_move_fields:
     returns: [text]
@@ -40,9 +29,7 @@ functions:
   odoo_totals:
     takes: {amounts: [money]}
     returns: [money]
-    let:
-      groups: "index_by(amounts, 'currency')"
-    is: "keys(groups).map(currency, sum(groups[currency])).filter(total, total != 0)"
+    is: "index_by(amounts, 'currency').transformList(currency, same, sum(same)).filter(total, total != 0)"
     examples:
       - {amounts: [5 EUR, 2 USD, 1 EUR, -2 USD], is: [6 EUR]}
 
@@ -237,9 +224,10 @@ functions:
       quantity: "round(row.location_dest_usage == 'customer' ? quantity : -quantity, 6)"
 
   # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
+  # A sales receipt is an invoice in all but name: it has a receivable, which a separate payment settles (`is_sale_document` in account_move.py).
   odoo_entry_domain:
     takes: {books: map}
     returns: list
     is: >-
-      ['|', ['move_type', 'in', odoo_sales_types()], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
+      ['|', ['move_type', 'in', ['out_invoice', 'out_receipt', 'out_refund']], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
       '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']], ['line_ids.account_id', 'in', keys(books.accounts).map(id, int(id))]]

@@ -90,7 +90,6 @@ checks:
 
   exchange rates and price lists:
     call: find_unusable_currencies
-    with: {}
     expect:
       - {that: size(result.no_rate) == 0, else: "'there is no exchange rate for ' + result.no_rate.join(', ')"}
       - {that: size(result.no_list) == 0, else: "'there is no price list in ' + result.no_list.join(', ')"}

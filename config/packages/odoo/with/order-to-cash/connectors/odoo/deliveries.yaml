@@ -58,12 +58,10 @@ operations:
         call: search
         with: {model: "'sale.order'", domain: "[['id', 'in', steps.found.rows.map(row, row.sale_id[0])]]", fields: "['origin']"}
         result: "index_by(result.rows, 'id')"
-    result:
-      changes: >-
-        steps.found.rows.map(row, {'reference': steps.sales[string(row.sale_id[0])][0].origin, 'revision': string(row.id) + ' ' + row.state,
-        'changed_at': odoo_to_time(row.write_date)})
-      more: size(steps.found.rows) == 500
-      next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
+    result: >-
+      page_changes_by_id(steps.found.rows, 500,
+      steps.found.rows.map(row, {'reference': steps.sales[string(row.sale_id[0])][0].origin, 'revision': string(row.id) + ' ' + row.state,
+      'changed_at': odoo_to_time(row.write_date)}))
 
   list_changed_stock:
     steps:
@@ -78,12 +76,10 @@ operations:
           model: "'product.product'"
           domain: "[['id', 'in', keys(steps.times).map(id, int(id))], ['default_code', '!=', false], odoo_stocked('')]"
           fields: "['default_code', 'qty_available', 'outgoing_qty']"
-    result:
-      changes: >-
-        default(steps.products.rows, []).map(row, {'sku': row.default_code, 'available': round(row.qty_available - row.outgoing_qty, 6),
-        'changed_at': odoo_to_time(math.greatest(steps.times[string(row.id)].map(one, one.at)))})
-      more: size(steps.found.rows) == 500
-      next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
+    result: >-
+      page_changes_by_id(steps.found.rows, 500,
+      default(steps.products.rows, []).map(row, {'sku': row.default_code, 'available': round(row.qty_available - row.outgoing_qty, 6),
+      'changed_at': odoo_to_time(math.greatest(steps.times[string(row.id)].map(one, one.at)))}))
 
   read_stock:
     steps:

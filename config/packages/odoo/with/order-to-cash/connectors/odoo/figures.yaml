@@ -81,7 +81,7 @@ operations:
           domain: "[['state', 'not in', ['cancel', 'canceled', 'rejected']]]"
           by: "['journal_id', 'outstanding_account_id', 'state']"
           sums: "[]"
-      named: {result: "odoo_named(['fees_account', 'gift_card_account'])"}
+      named: {result: "table('odoo').filter(row, row.name in ['fees_account', 'gift_card_account'] && has(row.value))"}
       accounts:
         when: size(steps.named) > 0
         call: find_accounts

@@ -67,7 +67,8 @@ operations:
 
   save_sale:
     steps:
-      hooks: {expect: [{that: "odoo_check_invoice_hooks(input.order) == ''", else: "odoo_check_invoice_hooks(input.order)"}]}
+      lack: {result: "odoo_check_hooks('invoice_values', invoice_values(input.order), input.order)"}
+      hooks: {expect: [{that: "steps.lack == ''", else: steps.lack}]}
       is_new: {result: "!has(input.booking)"}
       is_part: {result: "default(input.is_part, false)"}
       period: {when: steps.is_new, call: confirm_period, with: {date: input.date, is_taxed: true}}
@@ -170,7 +171,6 @@ operations:
   # A payout is a journal entry in the clearing journal. Each amount has its own pair of items, so that it balances in the company's currency too.
   save_entry:
     steps:
-      is_new: {result: "!has(input.booking)"}
       clearing: {call: find_method, with: {account: "'clearing'", provider?: input.provider, type: "'inbound'"}}
       bank: {call: find_method, with: {account: "'bank'", type: "input.total < 0 ? 'outbound' : 'inbound'"}}
       fees: {when: "input.fees != 0", call: find_accounts, with: {codes: "[odoo_setting('fees_account')]"}}
@@ -180,7 +180,7 @@ operations:
           [['Payout', steps.bank.account, input.total], ['Payout', steps.clearing.account, -input.total]] + (input.fees == 0 ? []
           : [['Fees', steps.fees[odoo_setting('fees_account')][0].id, input.fees], ['Fees', steps.clearing.account, -input.fees]])
       created:
-        when: steps.is_new
+        when: "!has(input.booking)"
         call: create
         with:
           model: "'account.move'"

@@ -118,7 +118,6 @@ operations:
               'the customer ' + (steps.detected == null ? 'has' : 'gets') + ' the fiscal position "' + steps.position[1] + '" in Odoo, which does not '
               + 'allow the tax that the order has. Correct the order where it was placed or tables/odoo_taxes.csv, or give the contact another '
               + 'position under Sales & Purchase'
-    result: {}
 
   # Returns the customer, or its delivery address, that is `order.ship_to`. Adds a delivery address if none is.
   ensure_ship_to:
@@ -151,7 +150,13 @@ operations:
   # Returns the contact, the delivery address and the terms of a new document with these `lines`. A sales order has had its taxes checked.
   resolve_heading:
     steps:
-      terms: {when: has(input.order.terms), call: find_terms, with: {name: input.order.terms}}
+      terms:
+        when: has(input.order.terms)
+        call: search
+        cache: 10m
+        with: {model: "'account.payment.term'", domain: "[['name', '=', input.order.terms]]", fields: "['id']"}
+        expect: [{that: "size(result.rows) == 1", else: "'Odoo has no payment terms named ' + input.order.terms + ', or several'"}]
+        result: "result.rows[0]"
       customer: {call: find_survivor, with: {id: input.customer_id, hint?: input.hint}}
       position:
         when: "!has(input.sales_order_id)"
@@ -210,6 +215,7 @@ operations:
         when: "steps.rates.exists(one, has(one.row.account))"
         call: find_accounts
         with: {codes: "steps.rates.filter(one, has(one.row.account)).map(one, one.row.account)"}
+      # The lines of the sales order of which a part is invoiced, by product.
       whole:
         when: has(input.part_of)
         call: search
@@ -219,10 +225,14 @@ operations:
         result: >-
           index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, odoo_rate_values(one,
           steps.taxes == null ? null : steps.taxes.ids[i], steps.accounts)), 'rate')
+      of_sale:
+        each: "default(steps.sold.rows, []).transformList(i, row, i < size(steps.lines), row)"
+        result: {product_id: "item.product_id[0]", tax_ids: "item[odoo_names().sale_taxes]", sale_line: item.id}
+      of_product:
+        each: "steps.sold == null ? steps.lines.map(line, steps.products[line.code][0].id) : []"
+        result: {product_id: item, sale_line: "default(steps.whole[string(item)][0].id, null)"}
     result:
-      lines: >-
-        steps.lines.transformList(i, line, merge(merge(line, steps.by_rate[line.rate][0]), steps.sold == null
-        ? odoo_line_of_product(steps.products[line.code][0].id, steps.whole) : odoo_line_of_sale(steps.sold.rows[i])))
+      lines: "steps.lines.transformList(i, line, merge(merge(line, steps.by_rate[line.rate][0]), steps.sold == null ? steps.of_product[i] : steps.of_sale[i]))"
 
   # Returns a list of taxes for each row of odoo_taxes.csv. It is empty if the row has no code.
   find_taxes:
@@ -274,7 +284,7 @@ operations:
   # Returns the manual payment method of `bank`, `clearing` or `gift_card`, for `inbound` or `outbound` money, and the account that it books on.
   find_method:
     steps:
-      row: {result: "odoo_journal_row(input.account, default(input.provider, null))"}
+      row: {result: "name_clearing(table('odoo'), input.account + '_journal', input.account == 'clearing' ? default(input.provider, null) : null)"}
       code: {result: "default(lookup('odoo', steps.row, 'value'), '')"}
       named: {expect: [{that: "steps.code != ''", else: "'tables/odoo.csv has no ' + steps.row"}]}
       found:
@@ -291,12 +301,3 @@ operations:
           - that: "odoo_id(result.rows[0].payment_account_id) != null"
             else: "'the journal ' + steps.code + ' has no outstanding account for manual ' + input.type + ' payments'"
     result: {id: "steps.found.rows[0].id", journal: "steps.found.rows[0].journal_id[0]", account: "steps.found.rows[0].payment_account_id[0]"}
-
-  find_terms:
-    steps:
-      found:
-        call: search
-        cache: 10m
-        with: {model: "'account.payment.term'", domain: "[['name', '=', input.name]]", fields: "['id']"}
-        expect: [{that: "size(result.rows) == 1", else: "'Odoo has no payment terms named ' + input.name + ', or several'"}]
-    result: {id: "steps.found.rows[0].id"}

@@ -155,7 +155,6 @@ operations:
         expect:
           - that: "size(default(steps.locks, [])) == 0"
             else: "'the books are locked in Odoo up to ' + steps.locks[0] + ', and its day is ' + input.date"
-    result: {}
 
   # Returns an invoice's lines that have one of `skus`. Of a sales order's line, what it counts as invoiced is `left`.
   read_sold:

@@ -14,7 +14,6 @@ operations:
             else: >-
               'the user of the key works for ' + distinct(result.rows.map(row, '%s (%s)'.format([row.company_id[1], row.company_id[0]]))).join(', ')
               + ': give the system ' + system_name() + ' one of these ids as its setting company_id in company.yaml'
-    result: {}
 
   # Gives `customer_id` to the `bookings` that name another contact of that customer: the survivor of a merge, a person or an address.
   follow_contacts:

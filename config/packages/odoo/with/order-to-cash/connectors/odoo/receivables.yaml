@@ -39,7 +39,7 @@ operations:
           model: "'sale.order'"
           domain: "odoo_naming('origin', 'client_order_ref', input.reference, input.number)"
           fields: "steps.fields + ['origin', 'partner_id', 'date_order']"
-        result: "result.rows.filter(row, !(row.state in ['draft', 'sent']) || default(or_null(row.origin), '').split('/')[0] == input.reference)"
+        result: "result.rows.filter(row, !(row.state in ['draft', 'sent']) || is_own_reference(default(or_null(row.origin), ''), input.reference))"
     result:
       documents: >-
         (default(steps.sales, []) + steps.invoices.rows.filter(row, row.posted_before)).map(row, odoo_found(row))
@@ -97,27 +97,29 @@ operations:
         call: search
         with: {model: "'account.move'", domain: "[['id', 'in', steps.credited_ids]]", fields: "['name']"}
         result: "index_by(result.rows, 'id')"
-    result:
-      changes: "steps.found.rows.map(row, odoo_change(row, steps.credited))"
-      more: size(steps.found.rows) == 500
-      next?: "size(steps.found.rows) == 500 ? {'id': last(steps.found.rows).id} : null"
+    result: "page_changes_by_id(steps.found.rows, 500, steps.found.rows.map(row, odoo_change(row, steps.credited)))"
 
   # Cancels the payment. Before version 18, only its reset to draft takes it off the invoice.
   reverse_payment:
     steps:
       company: {when: odoo_relies_on_user(), call: confirm_company}
-      payment:
+      found:
         call: search
         with:
           model: "'account.payment'"
           domain: "[['partner_type', '=', 'customer'], ['payment_reference', '=', input.reference]]"
           fields: "['state', 'amount', 'currency_id', 'reconciled_invoice_ids', 'reconciled_statement_lines_count']"
+      # A cancelled payment is listed as posted, so that a repeat finds it.
+      payment:
+        call: compare_booking
+        with:
+          wanted: {kind: "'payment'", reference: input.reference, total: input.amount}
+          bookings: "steps.found.rows.map(row, {'id': string(row.id), 'standing': 'posted', 'total': odoo_money(row.amount, row.currency_id[1])})"
         expect:
-          - that: "size(result.rows) == 1 && odoo_money(result.rows[0].amount, result.rows[0].currency_id[1]) == input.amount"
-            else: "'Odoo does not have exactly one payment ' + input.reference + ' of ' + input.amount"
-          - that: "result.rows[0].reconciled_invoice_ids.all(id, id == int(input.invoice_id)) && result.rows[0].reconciled_statement_lines_count == 0"
+          - {that: has(result.booking), else: "'Odoo has no payment ' + input.reference"}
+          - that: "steps.found.rows.all(row, row.reconciled_invoice_ids.all(id, id == int(input.invoice_id)) && row.reconciled_statement_lines_count == 0)"
             else: "'somebody has matched the payment ' + input.reference + ' with a bank statement or another invoice in Odoo'"
-        result: "result.rows[0]"
+        result: "steps.found.rows[0]"
       reset:
         unless: "odoo_version() >= 18 || steps.payment.state != 'posted'"
         call: run
@@ -131,6 +133,7 @@ operations:
         with: {payments: "[steps.payment.id]", moves: "[]"}
         expect: [{that: "result.items.all(one, one.standing != 'posted')", else: "'the payment ' + input.reference + ' is still posted in Odoo'"}]
     result: {id: steps.payment.id}
+    expect: []                                        # it books no amount, and only cancels the payment
 
   # A paragraph in the invoice's terms, which replaces an earlier link. A PDF that Odoo has made already does not change.
   add_pay_link:
@@ -140,6 +143,7 @@ operations:
         with: {model: "'account.move'", domain: "[['id', '=', int(input.invoice_id)]]", fields: "['narration']"}
         expect: [{that: "size(result.rows) == 1", else: "'Odoo has no invoice with the id ' + input.invoice_id"}]
         result: "default(or_null(result.rows[0].narration), '')"
+      url: {result: "input.url.replace('&', '&amp;').replace('<', '&lt;').replace('>', '&gt;').replace('\"', '%22')"}
       written:
         call: write
         with:
@@ -148,5 +152,4 @@ operations:
           values:
             narration: >-
               regex.replace(steps.terms, '<p>Pay online: <a [^>]*>[^<]*</a></p>', '')
-              + '<p>Pay online: <a href="' + odoo_html(input.url) + '">' + odoo_html(input.url) + '</a></p>'
-    result: {}
+              + '<p>Pay online: <a href="' + steps.url + '">' + steps.url + '</a></p>'

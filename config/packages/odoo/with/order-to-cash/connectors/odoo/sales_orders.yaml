@@ -9,7 +9,8 @@ extends: odoo
 operations:
   book_order:
     steps:
-      hooks: {expect: [{that: "odoo_check_sales_order_hooks(input.order) == ''", else: "odoo_check_sales_order_hooks(input.order)"}]}
+      lack: {result: "odoo_check_hooks('sales_order_values', sales_order_values(input.order), input.order)"}
+      hooks: {expect: [{that: "steps.lack == ''", else: steps.lack}]}
       company: {when: odoo_relies_on_user(), call: confirm_company}
       wanted: {result: {kind: "'sales_order'", reference: input.reference, customer_id: input.customer_id, total: "input.order.total - default(input.order.tax, 0)"}}
       found: {call: find_order, with: {wanted: steps.wanted, rows?: "default(input.hint.is_new, false) ? [] : null"}}
@@ -79,7 +80,6 @@ operations:
           - that: "size(default(steps.third.left, [])) == 0"
             else: "'Odoo has not delivered ' + steps.third.left.join(', ') + ': finish the transfers of the sales order there'"
       dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
-    result: {}
 
   deliver_goods:
     steps:
@@ -99,7 +99,6 @@ operations:
           - that: "odoo_open_moves(result.moves, false, steps.asked.wanted).all(move, move.part == 0)"
             else: "'Odoo has not delivered these goods: finish the transfers of the sales order there'"
       dated: {call: date_transfers, with: {date: input.date, transfers: "steps.first.transfers + default(steps.second.transfers, []) + default(steps.third.transfers, [])"}}
-    result: {}
 
   # Odoo lowers the delivery with the order. It would take the price from the price list again, so that is written too.
   reduce_order:
@@ -131,7 +130,6 @@ operations:
           model: "'sale.order'"
           ids: "[int(input.id)]"
           values: {order_line: "steps.cuts.map(cut, [1, cut.line.id, {'product_uom_qty': cut.keeps, 'price_unit': cut.line.price_unit, 'discount': cut.line.discount}])"}
-    result: {}
 
   cancel_order:
     steps:
@@ -154,12 +152,10 @@ operations:
         call: read_order_lines
         with: {id: input.id}
         expect: [{that: "result.state == 'cancel'", else: "'Odoo has not cancelled ' + result.number"}]
-    result: {}
 
   return_order:
     steps:
       returned: {call: take_back, with: {id: input.id, date: input.date}}
-    result: {}
 
   return_goods:
     steps:
@@ -170,7 +166,6 @@ operations:
           id: input.id
           date: input.date
           wanted: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"
-    result: {}
 
   # Returns goods as Odoo's Return button does, until `wanted` are back of each product, by its id; without it, all.
   # Odoo 19.3 has dropped that dialog (odoo/odoo, pull request 241646), so there this is refused, and a person books the return.
@@ -200,4 +195,3 @@ operations:
           - that: "size(odoo_to_return(result.moves.filter(move, move.state == 'done'), default(input.wanted, null))) == 0"
             else: "'Odoo has not taken back the goods of ' + steps.order.number + ': finish the return there'"
       dated: {call: date_transfers, with: {date: input.date, transfers: steps.received.transfers}}
-    result: {}

@@ -105,4 +105,3 @@ operations:
         when: "is_past(input.date, now, company_zone()) && size(input.transfers) > 0"
         call: write
         with: {model: "'stock.picking'", ids: input.transfers, values: {date_done: "input.date + ' 12:00:00'"}}
-    result: {}
