@@ -9,10 +9,7 @@ from tests.systems.company import overlay
 
 
 def list_findings(site):
-    return [
-        site.read_entity(one["id"])["fields"]
-        for one in site.list_all("entities/watch_finding")
-    ]
+    return [site.read_entity(one["id"])["fields"] for one in site.list_all("entities/watch_finding")]
 
 
 def test_watch_mode_writes_nothing_and_finds_what_another_has_booked(erp, tmp_path):
@@ -22,9 +19,7 @@ def test_watch_mode_writes_nothing_and_finds_what_another_has_booked(erp, tmp_pa
         site.wait_for_rest([booked])
     watching, before = copy.copy(erp.integration), erp.read_documents()
     watching.folder = shutil.copytree(erp.integration.folder, tmp_path / "integration")
-    overlay(
-        watching.folder, "connectors", erp.system, mode="watch", watch={"within": "1s"}
-    )
+    overlay(watching.folder, "connectors", erp.system, mode="watch", watch={"within": "1s"})
     customers = erp.list_customers()
     with Site(erp, watching) as site:
         for order in (booked, lost):
@@ -55,9 +50,7 @@ def test_a_refusal_after_a_restore_names_the_restore(erp):
             shipped=True,
         )
         site.wait_for_rest([order])
-        assert any(
-            "restored from a backup" in one["summary"] for one in site.list_questions()
-        )
+        assert any("restored from a backup" in one["summary"] for one in site.list_questions())
     assert erp.read_documents() == before
 
 
