@@ -14,7 +14,7 @@ pub(crate) use self::letters::{
 pub(crate) use self::payment_letters::{
     ClaimedInvoices, OrderClaim, PaymentShare, ReceivedPayment, StatedPayout, UNKNOWN_PAYER,
 };
-use crate::rules::{Data, Kept, Money, Text};
+use crate::rules::{Data, Funds, Kept, Text};
 
 /// An invoice as the ERP has it.
 #[derive(Debug, Clone, Data)]
@@ -25,19 +25,19 @@ pub(crate) struct ErpInvoice {
     /// The customer's name.
     pub(crate) customer: Option<Text>,
     pub(crate) due: Option<Date>,
-    pub(crate) total: Money,
-    pub(crate) tax: Money,
+    pub(crate) total: Funds,
+    pub(crate) tax: Funds,
     /// Zero if it is cancelled.
-    pub(crate) open: Money,
+    pub(crate) open: Funds,
     /// By the credit notes that the ERP links to it.
-    pub(crate) credited: Option<Money>,
+    pub(crate) credited: Option<Funds>,
     /// Settled against an expense, without money and without a credit note.
-    pub(crate) written_off: Option<Money>,
+    pub(crate) written_off: Option<Funds>,
     pub(crate) discount: Option<CashDiscount>,
     /// The amount that is booked on it under the reference that the reading has asked for.
-    pub(crate) booked: Option<Money>,
+    pub(crate) booked: Option<Funds>,
     /// The part of `booked` that is set against this invoice, if it is a credit note.
-    pub(crate) applied: Option<Money>,
+    pub(crate) applied: Option<Funds>,
     pub(crate) cancelled: bool,
     /// They add up to `total`.
     pub(crate) parts: Vec<TaxPart>,
@@ -49,15 +49,15 @@ pub(crate) struct ErpInvoice {
 #[derive(Debug, Clone, Data)]
 pub(crate) struct CashDiscount {
     pub(crate) until: Date,
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
 }
 
 /// The share of a document that has one tax rate.
 #[derive(Debug, Clone, PartialEq, Data)]
 pub(crate) struct TaxPart {
     pub(crate) tax_rate: Option<Decimal>,
-    pub(crate) net: Money,
-    pub(crate) tax: Money,
+    pub(crate) net: Funds,
+    pub(crate) tax: Funds,
     /// True if it has only shipping, and absent otherwise.
     pub(crate) shipping: Option<bool>,
     /// The ERP's own account and tax code, which it gets back for a credit note.
@@ -69,7 +69,7 @@ pub(crate) struct TaxPart {
 pub(crate) struct CreditedGoods {
     pub(crate) sku: Text,
     pub(crate) quantity: Decimal,
-    pub(crate) net: Money,
+    pub(crate) net: Funds,
 }
 
 /// A line of a posting. Its amounts are in the posting's currency.
@@ -94,7 +94,7 @@ pub(crate) struct InvoiceMatch {
     pub(crate) id: Text,
     pub(crate) number: Text,
     pub(crate) customer: Option<Text>,
-    pub(crate) open: Money,
+    pub(crate) open: Funds,
 }
 
 /// The way by which money has come. A user's source may name others than these, so it is no enum.
@@ -138,7 +138,7 @@ pub(crate) struct BookedPayment {
     /// The id of the payment's record.
     pub(crate) payment: Text,
     pub(crate) channel: PaymentChannel,
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     pub(crate) reference: Text,
     pub(crate) date: Date,
     pub(crate) account: Option<Text>,

@@ -39,7 +39,7 @@ use crate::commerce::{
     BookedPayment, CreditRequest, ErpInvoice, InvoiceStanding, IssuedInvoice, PostedLines, StandingChange,
     TaxPart,
 };
-use crate::rules::{Data, GivenSignature, Kept, Money, Next, Reply, RuleResult, Ruled, Rules, Text, Turn};
+use crate::rules::{CallEnd, Data, Funds, GivenSignature, Kept, Next, RuleResult, Ruled, Rules, Text, Turn};
 
 /// The time for which the ERP's answer to the issue of an invoice stands for a reading.
 const FRESH_FOR: Duration = Duration::from_secs(10);
@@ -52,7 +52,7 @@ pub(crate) struct Invoice {
     erp: Option<Kept<ErpInvoice>>,
     number: Option<Text>,
     customer: Option<Text>,
-    open: Option<Money>,
+    open: Option<Funds>,
     #[data(name = "status")]
     standing: Option<InvoiceStanding>,
     /// Until then, a payment needs no new reading.
@@ -85,21 +85,21 @@ pub(crate) struct Invoice {
     offered_by: Vec<Text>,
     offer: Option<OfferedPayment>,
     /// The part of `offer` that is being booked.
-    taken: Option<Money>,
+    taken: Option<Funds>,
     release: Option<PaymentRelease>,
 
     wanted: Option<CreditRequest>,
     /// The total of the credit note that is being written.
-    credit: Option<Money>,
+    credit: Option<Funds>,
     credit_parts: Option<Vec<TaxPart>>,
     /// The part of `credit` that is set against the invoice.
-    applied: Option<Money>,
+    applied: Option<Funds>,
     credit_note_id: Option<Text>,
     /// The parts of all our credit notes.
     #[data(default)]
     credited: Vec<TaxPart>,
     /// The part of `credited` that is a bad debt.
-    written_off: Option<Money>,
+    written_off: Option<Funds>,
     /// The quantities that people have credited, by the place of their line.
     #[data(sparse)]
     lines_credited: BTreeMap<Text, Decimal>,
@@ -111,15 +111,15 @@ pub(crate) struct Invoice {
     mark: Option<FactMark>,
 
     /// The amount that the customer is still owed of the last credit note.
-    back: Option<Money>,
+    back: Option<Funds>,
     refund: Option<RefundBooking>,
     refunded_on: Option<Date>,
     /// The day of a refund by transfer, as a person has entered it.
     transferred_on: Option<Date>,
     /// The amount of credit notes that was left on the customer's account.
-    on_account: Option<Money>,
+    on_account: Option<Funds>,
     /// Refunds that were booked on the provider's word, and that the shop may still report.
-    foreseen: Option<Money>,
+    foreseen: Option<Funds>,
     /// The provider's reason for not paying back.
     refusal: Option<Text>,
 
@@ -255,8 +255,8 @@ impl Rules for Invoice {
         outcome: InvoiceOutcome,
         turn: &mut Turn<'_>,
     ) -> Ruled<Self> {
+        use CallEnd::{Dead, Failed, Ok as Done};
         use InvoiceOutcome as Outcome;
-        use Reply::{Dead, Failed, Ok as Done};
         Ok(Next::Enter(match outcome {
             Outcome::Read(Done(erp)) if status == Reading => self.take_reading(erp, turn)?,
             Outcome::Read(Done(erp)) if status == CheckingReversal => self.check_reversal(&erp, turn)?,

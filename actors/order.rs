@@ -42,7 +42,7 @@ use self::vocabulary::OrderStatus::{
 };
 use self::vocabulary::{OrderAnswer, OrderCall, OrderDue, OrderMessage, OrderOutcome};
 use crate::commerce::{InvoiceStanding, OrderClaim};
-use crate::rules::{GivenSignature, Kept, Money, Reply, RuleResult, Ruled, Rules, Turn, require};
+use crate::rules::{CallEnd, Funds, GivenSignature, Kept, RuleResult, Ruled, Rules, Turn, require};
 
 impl Rules for Order {
     const NAME: &'static str = "order";
@@ -97,7 +97,7 @@ impl Rules for Order {
             Held => self.tell_status(self.hook_reason.as_ref(), &mut OrderTurn::new(status, turn)?),
             Asking => self.doubt_stock(turn),
             BookedByHand => {
-                self.settle_credit(self.promised.as_ref().map(Money::zero), turn);
+                self.settle_credit(self.promised.as_ref().map(Funds::zero), turn);
                 Ok(())
             }
             New | Invoiced | Refused | Skipped | AwaitingShipment | AwaitingPayment | AwaitingRefund
@@ -248,7 +248,7 @@ impl Order {
             Ended::PassPayment(reply) => self.end_step(Step::Payment, reply, turn, Self::keep_receipt),
             Ended::ShipOrder(reply) => {
                 // Even a shipment that nobody waits for any more must be stopped if the order is cancelled.
-                if let Reply::Ok(shipment) = &reply {
+                if let CallEnd::Ok(shipment) = &reply {
                     self.shipment_id = Some(shipment.id.clone());
                 }
                 self.end_step(Step::ShipOrder, reply, turn, |_, _, _| Ok(PLAN))
@@ -271,31 +271,31 @@ impl Order {
     fn end_step<T>(
         &mut self,
         step: Step,
-        reply: Reply<T>,
+        reply: CallEnd<T>,
         turn: &mut OrderTurn<'_, '_>,
         keep: impl FnOnce(&mut Self, T, &mut OrderTurn<'_, '_>) -> Moved,
     ) -> Moved {
         let is_awaited = turn.status == Posting && self.step == step;
         Ok(match reply {
-            Reply::Ok(result) if is_awaited => keep(self, result, turn)?,
-            Reply::Ok(_) => STAY,
-            Reply::Failed(_) | Reply::Dead(_) if !is_awaited => OUT_OF_TURN,
+            CallEnd::Ok(result) if is_awaited => keep(self, result, turn)?,
+            CallEnd::Ok(_) => STAY,
+            CallEnd::Failed(_) | CallEnd::Dead(_) if !is_awaited => OUT_OF_TURN,
             // The payment then goes to the invoice like any other, which finds what is booked of it, and asks a person if need be.
-            Reply::Failed(_) | Reply::Dead(_) if step == Step::OwnPayment => {
+            CallEnd::Failed(_) | CallEnd::Dead(_) if step == Step::OwnPayment => {
                 (self.paying, self.step) = (None, Step::Idle);
                 self.record(turn)?
             }
-            Reply::Failed(_) if matches!(step, Step::Payment | Step::VoidTax | Step::StopShipment) => {
+            CallEnd::Failed(_) if matches!(step, Step::Payment | Step::VoidTax | Step::StopShipment) => {
                 OUT_OF_TURN
             }
-            Reply::Failed(why) if step.is_document() && self.awaits_items(&why, turn)? => {
+            CallEnd::Failed(why) if step.is_document() && self.awaits_items(&why, turn)? => {
                 self.items_since.get_or_insert_with(|| turn.now());
                 self.wait_for(Step::Items)
             }
-            Reply::Failed(why) => self.refuse(given::describe_refusal(turn, &why, &self.sale)?),
+            CallEnd::Failed(why) => self.refuse(given::describe_refusal(turn, &why, &self.sale)?),
             // After a restore, a refusal counts as dead, since the call may have been made before.
-            Reply::Dead(why) if step.is_about_stock() => self.refuse(why),
-            Reply::Dead(_) => OUT_OF_TURN,
+            CallEnd::Dead(why) if step.is_about_stock() => self.refuse(why),
+            CallEnd::Dead(_) => OUT_OF_TURN,
         })
     }
 

@@ -33,7 +33,7 @@ use self::calls::{PaymentCall, PaymentOutcome};
 use self::given::PaymentTrouble;
 use self::inputs::{PaymentAnswer, PaymentDue, PaymentMessage};
 pub(crate) use self::record::Payment;
-use crate::rules::{Data, GivenSignature, Next, Reply, RuleResult, Ruled, Rules, Turn};
+use crate::rules::{CallEnd, Data, GivenSignature, Next, RuleResult, Ruled, Rules, Turn};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
 pub(crate) enum PaymentStatus {
@@ -227,38 +227,42 @@ impl Rules for Payment {
         }
         // A receiver that ignores a letter never answers it.
         match outcome {
-            Outcome::FindInvoices(Reply::Ok(found)) => self.take_found(found.invoices, turn),
-            Outcome::SuggestInvoices(Reply::Ok(found)) => self.take_suggestions(found.invoices, turn),
-            Outcome::SuggestInvoices(Reply::Failed(_) | Reply::Dead(_)) => {
+            Outcome::FindInvoices(CallEnd::Ok(found)) => self.take_found(found.invoices, turn),
+            Outcome::SuggestInvoices(CallEnd::Ok(found)) => self.take_suggestions(found.invoices, turn),
+            Outcome::SuggestInvoices(CallEnd::Failed(_) | CallEnd::Dead(_)) => {
                 self.take_suggestions(Vec::new(), turn)
             }
-            Outcome::Claim(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_order(turn),
-            Outcome::Claim(Reply::Failed(_)) => self.skip_order(turn),
-            Outcome::Recall(Reply::Ok(receipt)) if receipt.is_ignored() => self.take_taught(Vec::new(), turn),
-            Outcome::Recall(Reply::Failed(_)) => self.take_taught(Vec::new(), turn),
+            Outcome::Claim(CallEnd::Ok(receipt)) if receipt.is_ignored() => self.skip_order(turn),
+            Outcome::Claim(CallEnd::Failed(_)) => self.skip_order(turn),
+            Outcome::Recall(CallEnd::Ok(receipt)) if receipt.is_ignored() => {
+                self.take_taught(Vec::new(), turn)
+            }
+            Outcome::Recall(CallEnd::Failed(_)) => self.take_taught(Vec::new(), turn),
 
-            Outcome::Offer(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_ended_invoice(turn),
-            Outcome::BookOnAccount(Reply::Ok(())) => {
+            Outcome::Offer(CallEnd::Ok(receipt)) if receipt.is_ignored() => self.skip_ended_invoice(turn),
+            Outcome::BookOnAccount(CallEnd::Ok(())) => {
                 self.on_account = self.on_account.plus(&self.loose)?;
                 self.rest = self.rest.minus(&self.loose)?;
                 self.advance(turn)
             }
-            Outcome::Release(Reply::Ok(receipt)) if receipt.is_ignored() => {
+            Outcome::Release(CallEnd::Ok(receipt)) if receipt.is_ignored() => {
                 self.explain(PaymentTrouble::EndedBeforeRelease, "", turn)?;
                 Ok(Next::Enter(NotReleased))
             }
 
-            Outcome::FindPayouts(Reply::Ok(found)) => self.take_payouts(found, turn),
-            Outcome::TellPayout(Reply::Failed(_)) => self.skip_payout(turn),
-            Outcome::ConfirmPayout(Reply::Ok(receipt)) if receipt.is_ignored() => self.skip_shop_payout(turn),
-            Outcome::TellPayout(Reply::Ok(_)) | Outcome::ConfirmPayout(Reply::Ok(_)) => {
+            Outcome::FindPayouts(CallEnd::Ok(found)) => self.take_payouts(found, turn),
+            Outcome::TellPayout(CallEnd::Failed(_)) => self.skip_payout(turn),
+            Outcome::ConfirmPayout(CallEnd::Ok(receipt)) if receipt.is_ignored() => {
+                self.skip_shop_payout(turn)
+            }
+            Outcome::TellPayout(CallEnd::Ok(_)) | Outcome::ConfirmPayout(CallEnd::Ok(_)) => {
                 Ok(self.end_as_payout())
             }
 
-            Outcome::Claim(Reply::Ok(_))
-            | Outcome::Recall(Reply::Ok(_))
-            | Outcome::Offer(Reply::Ok(_))
-            | Outcome::Release(Reply::Ok(_)) => Ok(Next::Stay),
+            Outcome::Claim(CallEnd::Ok(_))
+            | Outcome::Recall(CallEnd::Ok(_))
+            | Outcome::Offer(CallEnd::Ok(_))
+            | Outcome::Release(CallEnd::Ok(_)) => Ok(Next::Stay),
             // The other failures open an exception.
             Outcome::FindInvoices(_)
             | Outcome::Claim(_)

@@ -11,20 +11,20 @@ use jiff::civil::Date;
 
 use crate::commerce::StatedPayout;
 use crate::rules::{
-    Data, GivenSignature, Incoming, Money, Next, Outgoing, Reply, RuleResult, Ruled, Rules, Text, Turn,
+    CallEnd, Data, Funds, GivenSignature, Incoming, Next, Outgoing, RuleResult, Ruled, Rules, Text, Turn,
     require,
 };
 
 #[derive(Debug, Data)]
 pub(crate) struct Payout {
     /// As the bank has it, or else as the provider has reported it.
-    amount: Option<Money>,
+    amount: Option<Funds>,
     date: Option<Date>,
     /// Its payments, less refunds and chargebacks.
-    gross: Option<Money>,
-    fees: Option<Money>,
+    gross: Option<Funds>,
+    fees: Option<Funds>,
     /// The lines that are neither payments nor fees, such as reserves.
-    other: Option<Money>,
+    other: Option<Funds>,
     provider: Option<Text>,
     /// True if a shop or a person has said what its fees are.
     #[data(sparse)]
@@ -66,21 +66,21 @@ pub(crate) enum PayoutMessage {
 #[derive(Debug, Outgoing)]
 pub(crate) enum PayoutCall {
     SumLines { id: Text, currency: Text, after: Option<Text> },
-    BookPayout { reference: Text, date: Date, amount: Money, fees: Money, provider: Option<Text> },
+    BookPayout { reference: Text, date: Date, amount: Funds, fees: Funds, provider: Option<Text> },
 }
 
 #[derive(Debug, Incoming)]
 pub(crate) enum PayoutOutcome {
-    SumLines(Reply<PayoutPage>),
-    BookPayout(Reply),
+    SumLines(CallEnd<PayoutPage>),
+    BookPayout(CallEnd),
 }
 
 /// The sums of one page of a payout's lines.
 #[derive(Debug, Data)]
 pub(crate) struct PayoutPage {
-    gross: Money,
-    fees: Money,
-    other: Money,
+    gross: Funds,
+    fees: Funds,
+    other: Funds,
     provider: Option<Text>,
     next: Option<Text>,
 }
@@ -110,8 +110,8 @@ mod given {
         fn can_sum() -> bool;
         fn can_book() -> bool;
         fn describe_unknown_fees() -> Text;
-        fn describe_lines(gross: &super::Money, fees: &super::Money, other: &super::Money) -> Text;
-        fn describe_no_booking(fees: &super::Money) -> Text;
+        fn describe_lines(gross: &super::Funds, fees: &super::Funds, other: &super::Funds) -> Text;
+        fn describe_no_booking(fees: &super::Funds) -> Text;
     }
 }
 
@@ -167,11 +167,11 @@ impl Rules for Payout {
         turn: &mut Turn<'_>,
     ) -> Ruled<Self> {
         match outcome {
-            PayoutOutcome::SumLines(Reply::Ok(page)) if status == Summing => {
+            PayoutOutcome::SumLines(CallEnd::Ok(page)) if status == Summing => {
                 self.add(page)?;
                 if self.next.is_some() { Ok(Next::Enter(Summing)) } else { self.check(turn) }
             }
-            PayoutOutcome::BookPayout(Reply::Ok(())) if status == Booking => Ok(Next::Enter(Matched)),
+            PayoutOutcome::BookPayout(CallEnd::Ok(())) if status == Booking => Ok(Next::Enter(Matched)),
             PayoutOutcome::SumLines(_) | PayoutOutcome::BookPayout(_) => Ok(Next::OutOfTurn),
         }
     }
@@ -226,9 +226,9 @@ impl Payout {
     fn take(&mut self, stated: StatedPayout) {
         (self.amount, self.date, self.is_stated) =
             (Some(stated.amount), Some(stated.date), stated.fees.is_some());
-        self.provider = stated.provider.or(self.provider.take());
-        self.fees = stated.fees.or(self.fees.take());
-        self.other = stated.other.or(self.other.take());
+        self.provider = stated.provider.or_else(|| self.provider.take());
+        self.fees = stated.fees.or_else(|| self.fees.take());
+        self.other = stated.other.or_else(|| self.other.take());
     }
 
     /// Finds out what the payout is made of, now that the bank has it.
@@ -253,7 +253,7 @@ impl Payout {
         {
             *sum = Some(part.plus_all(&*sum)?);
         }
-        self.provider = page.provider.or(self.provider.take());
+        self.provider = page.provider.or_else(|| self.provider.take());
         self.next = page.next;
         Ok(())
     }

@@ -17,7 +17,7 @@ use syncline_model::value::Value;
 
 pub(crate) use self::data::{Data, Kept, Text};
 use self::data::{Incoming, Named, Outgoing, Word};
-pub(crate) use self::money::Money;
+pub(crate) use self::money::Funds;
 pub(crate) use self::run::{RuleBook, RuleInput, Ruling};
 pub(crate) use self::turn::{GivenSignature, RuleError, RuleResult, Surroundings, Turn, given, require};
 pub(crate) use syncline_macros::{Data, Incoming, Outgoing};
@@ -37,7 +37,7 @@ pub(crate) trait Rules: Data + Named {
     type Message: Incoming;
     /// The file's effects.
     type Call: Outgoing;
-    /// The effects whose end matters, each with a [`Reply`]. Any other is left to its `failure` in the file.
+    /// The effects whose end matters, each with a [`CallEnd`]. Any other is left to its `failure` in the file.
     type Outcome: Incoming;
     /// The words after `due` in the file's timers.
     type Due: Word;
@@ -114,7 +114,7 @@ pub(crate) enum Next<S> {
 
 /// The end of a call.
 #[derive(Debug)]
-pub(crate) enum Reply<T = ()> {
+pub(crate) enum CallEnd<T = ()> {
     /// It has succeeded.
     Ok(T),
     /// The system has refused it, for this reason.
@@ -123,7 +123,7 @@ pub(crate) enum Reply<T = ()> {
     Dead(Text),
 }
 
-impl<T: Data> Data for Reply<T> {
+impl<T: Data> Data for CallEnd<T> {
     fn decode(value: &Value) -> Result<Self, Misfit> {
         if let Some(result) = value.get("ok") {
             return T::decode(result).map(Self::Ok).map_err(|misfit| misfit.below("result"));

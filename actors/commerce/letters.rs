@@ -4,7 +4,7 @@ use jiff::civil::Date;
 use syncline_model::time::Timestamp;
 
 use super::{BookedPayment, CreditedGoods, ErpInvoice, PaymentChannel, PostedLines, TaxPart};
-use crate::rules::{Data, Kept, Money, Text};
+use crate::rules::{Data, Funds, Kept, Text};
 
 /// `invoice.issued`: an order has issued or adopted an invoice.
 #[derive(Debug, Data)]
@@ -72,7 +72,7 @@ pub(crate) struct PaymentOffer {
     pub(crate) account: Option<Text>,
     pub(crate) provider: Option<Text>,
     pub(crate) date: Date,
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     pub(crate) text: Text,
 }
 
@@ -80,7 +80,7 @@ pub(crate) struct PaymentOffer {
 #[derive(Debug, Data)]
 pub(crate) struct TakenPayment {
     /// Absent or zero if it is declined.
-    pub(crate) amount: Option<Money>,
+    pub(crate) amount: Option<Funds>,
     pub(crate) customer_id: Option<Text>,
     /// The reason why the invoice takes no more.
     pub(crate) why: Text,
@@ -89,14 +89,14 @@ pub(crate) struct TakenPayment {
 /// `invoice.release`: a payment asks for its money back, because a person unapplies it.
 #[derive(Debug, Data)]
 pub(crate) struct ReleaseRequest {
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
 }
 
 /// `invoice.released`: the answer to a [`ReleaseRequest`].
 #[derive(Debug, Data)]
 pub(crate) struct ReleasedPayment {
     /// The amount that the ERP has taken off the invoice.
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     /// The reason why the rest stays; empty if there is none, or if a person has decided so.
     pub(crate) why: Text,
 }
@@ -104,8 +104,8 @@ pub(crate) struct ReleasedPayment {
 /// `invoice.credit_due`: asks for a credit note of `amount`; or of all of a payment but what the invoice `keeps`; or else of what is open.
 #[derive(Debug, Clone, Data)]
 pub(crate) struct CreditRequest {
-    pub(crate) amount: Option<Money>,
-    pub(crate) keeps: Option<Money>,
+    pub(crate) amount: Option<Funds>,
+    pub(crate) keeps: Option<Funds>,
     /// The shop's own figures by tax rate.
     pub(crate) parts: Option<Vec<TaxPart>>,
     pub(crate) goods: Option<Vec<CreditedGoods>>,
@@ -155,7 +155,7 @@ pub(crate) enum CreditPurpose {
 /// `payment.refund_booked`: an invoice has booked that a part of this payment went back.
 #[derive(Debug, Data)]
 pub(crate) struct BookedRefund {
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     /// True if a person has transferred it.
     #[data(default)]
     pub(crate) by_bank: bool,

@@ -4,7 +4,7 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 
 use super::{InvoiceMatch, PaymentChannel};
-use crate::rules::{Data, Money, Text};
+use crate::rules::{Data, Funds, Text};
 
 /// Stands for the name of a payer whom the bank does not name, or who does not matter.
 pub(crate) const UNKNOWN_PAYER: Text = Text::new_static("unknown");
@@ -16,7 +16,7 @@ pub(crate) struct ReceivedPayment {
     pub(crate) payer: Text,
     pub(crate) text: Text,
     pub(crate) date: Date,
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     /// The numbers that it may name.
     pub(crate) invoices: Vec<Text>,
     /// True if the payer is a payment provider.
@@ -40,7 +40,7 @@ pub(crate) struct ReceivedPayment {
 
 impl ReceivedPayment {
     /// Creates the report of a shop's payment that names no invoice.
-    pub(crate) const fn from_shop(payer: Text, text: Text, date: Date, amount: Money) -> Self {
+    pub(crate) const fn from_shop(payer: Text, text: Text, date: Date, amount: Funds) -> Self {
         Self {
             channel: PaymentChannel::SHOP,
             payer,
@@ -71,7 +71,7 @@ pub(crate) struct PaymentShare {
 /// `order.claim`: a transfer names an order, and asks for its invoices.
 #[derive(Debug, Data)]
 pub(crate) struct OrderClaim {
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     pub(crate) payer: Text,
     pub(crate) date: Date,
 }
@@ -88,9 +88,9 @@ pub(crate) struct ClaimedInvoices {
 /// `payout.paid` and `payout.received`: a payout as its provider, a shop or the bank states it.
 #[derive(Debug, Data)]
 pub(crate) struct StatedPayout {
-    pub(crate) amount: Money,
+    pub(crate) amount: Funds,
     pub(crate) date: Date,
     pub(crate) provider: Option<Text>,
-    pub(crate) fees: Option<Money>,
-    pub(crate) other: Option<Money>,
+    pub(crate) fees: Option<Funds>,
+    pub(crate) other: Option<Funds>,
 }

@@ -3,7 +3,7 @@
 use super::Invoice;
 use super::parts::add_up;
 use crate::commerce::{BookedPayment, ErpInvoice, InvoiceStanding};
-use crate::rules::{Money, RuleResult, Text, require};
+use crate::rules::{Funds, RuleResult, Text, require};
 
 impl Invoice {
     pub(super) fn id(&self) -> RuleResult<Text> {
@@ -14,11 +14,11 @@ impl Invoice {
         require(self.erp.as_deref(), "erp")
     }
 
-    pub(super) fn open(&self) -> RuleResult<&Money> {
+    pub(super) fn open(&self) -> RuleResult<&Funds> {
         require(self.open.as_ref(), "open")
     }
 
-    pub(super) fn back(&self) -> RuleResult<&Money> {
+    pub(super) fn back(&self) -> RuleResult<&Funds> {
         require(self.back.as_ref(), "back")
     }
 
@@ -42,19 +42,19 @@ impl Invoice {
     }
 
     /// Returns the sum of the payments that `counts` takes.
-    pub(super) fn sum_payments(&self, counts: impl Fn(&BookedPayment) -> bool) -> RuleResult<Money> {
+    pub(super) fn sum_payments(&self, counts: impl Fn(&BookedPayment) -> bool) -> RuleResult<Funds> {
         let counted = self.payments.iter().filter(|one| counts(one));
         Ok(self.open()?.zero().plus_all(counted.map(|one| &one.amount))?)
     }
 
     /// Returns what our credit notes and those of the ERP have credited. Not every ERP links ours to the invoice.
-    fn find_credited(&self, erp: &ErpInvoice) -> RuleResult<Money> {
+    fn find_credited(&self, erp: &ErpInvoice) -> RuleResult<Funds> {
         let by_erp = erp.total.zero().plus_all(&erp.credited)?;
         Ok(add_up(&self.credited, &erp.total)?.greatest(&by_erp)?)
     }
 
     /// Returns what is left to credit by a reading.
-    pub(super) fn find_creditable(&self, erp: &ErpInvoice) -> RuleResult<Money> {
+    pub(super) fn find_creditable(&self, erp: &ErpInvoice) -> RuleResult<Funds> {
         if erp.cancelled {
             return Ok(erp.total.zero());
         }
@@ -62,7 +62,7 @@ impl Invoice {
     }
 
     /// Returns what is open by our bookings alone. The ERP may have less, since people book there too.
-    pub(super) fn find_open_by_us(&self) -> RuleResult<Money> {
+    pub(super) fn find_open_by_us(&self) -> RuleResult<Funds> {
         let total = &self.erp()?.total;
         let settled = self.sum_payments(|_| true)?.plus(&add_up(&self.credited, total)?)?;
         let owed_to_customer = self.back()?.plus_all(&self.on_account)?;

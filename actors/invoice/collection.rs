@@ -6,7 +6,7 @@ use super::InvoiceStatus::{self, AwaitingDebit, Disputed, Linking, Open, Overdue
 use super::messages::{CreatedLink, InvoiceCall};
 use super::{Invoice, given};
 use crate::commerce::{ErpInvoice, IssuedInvoice};
-use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// A transfer that leaves at most one part in so many of the total has deducted it. A larger rest is taken for an instalment.
 const DEDUCTION_ONE_IN: u8 = 20;
@@ -16,7 +16,7 @@ const DEDUCTION_ONE_IN: u8 = 20;
 pub(super) struct PayLink {
     id: Text,
     url: Text,
-    amount: Money,
+    amount: Funds,
 }
 
 /// The direct debit of an invoice, which is tried once.

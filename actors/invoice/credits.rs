@@ -10,7 +10,7 @@ use super::{Invoice, given, parts};
 use crate::commerce::{
     BookedPayment, CashDiscount, CreditPurpose, CreditRequest, CreditedGoods, PaymentChannel, TaxPart,
 };
-use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The number of digits of a fact's hash in a reference.
 const MARK_DIGITS: usize = 8;
@@ -27,7 +27,7 @@ pub(super) struct FactMark {
 /// The figures of a credit note for some of one line.
 #[derive(Debug, Data)]
 pub(super) struct LineCredit {
-    amount: Money,
+    amount: Funds,
     parts: Vec<TaxPart>,
     goods: Option<Vec<CreditedGoods>>,
 }
@@ -64,7 +64,7 @@ impl Invoice {
             return Ok(Next::Guarded);
         }
         let reason = command.reason.map_or_else(|| given::name_credit(turn), Ok)?;
-        let (amount, all) = (Some(Money(amount.exact()?)), CreditRequest::new(given::today(turn)?, reason));
+        let (amount, all) = (Some(Funds(amount.exact()?)), CreditRequest::new(given::today(turn)?, reason));
         self.dispute = None;
         let request = CreditRequest { amount, parts, goods, by_person: true, ..all };
         Ok(Next::Enter(self.want(request, Some(&turn.message_id()))))
@@ -132,7 +132,7 @@ impl Invoice {
         let excess = discount.map(|discount| open.minus(&discount.amount)).transpose()?;
         let excess = excess.map(|excess| excess.amount).filter(|excess| *excess <= cent);
         let is_whole_discount = excess.is_some_and(|excess| excess >= -cent);
-        let covers = |most: &Money| most.currency() == open.currency() && open.amount <= most.amount;
+        let covers = |most: &Funds| most.currency() == open.currency() && open.amount <= most.amount;
         if !is_whole_discount && given::small_amounts(turn)?.iter().any(covers) {
             return given::name_small_difference(turn).map(Some);
         }
@@ -185,7 +185,7 @@ impl Invoice {
         require(self.wanted.as_ref(), "wanted")
     }
 
-    fn credit(&self) -> RuleResult<&Money> {
+    fn credit(&self) -> RuleResult<&Funds> {
         require(self.credit.as_ref(), "credit")
     }
 
@@ -235,7 +235,7 @@ impl Invoice {
     }
 
     /// Takes an amount off the request. Its goods then no longer fit it.
-    pub(super) fn reduce_wanted(&mut self, booked: &Money) -> RuleResult<()> {
+    pub(super) fn reduce_wanted(&mut self, booked: &Funds) -> RuleResult<()> {
         if let Some(CreditRequest { amount: Some(amount), goods, .. }) = &mut self.wanted {
             (*amount, *goods) = (amount.minus(booked)?, Some(Vec::new()));
         }
@@ -243,7 +243,7 @@ impl Invoice {
     }
 
     /// Returns what is still to be credited. A payment says how much of it the invoice keeps, so that a refund that is booked meanwhile counts.
-    fn find_uncredited(&self) -> RuleResult<Money> {
+    fn find_uncredited(&self) -> RuleResult<Funds> {
         let wanted = self.request()?;
         let Some(keeps) = &wanted.keeps else {
             return Ok(wanted.amount.as_ref().unwrap_or(self.open()?).clone());
@@ -253,7 +253,7 @@ impl Invoice {
     }
 
     /// Says why `credit` needs a person.
-    fn find_credit_trouble(&self, credit: &Money, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
+    fn find_credit_trouble(&self, credit: &Funds, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
         let (erp, wanted, open) = (self.erp()?, self.request()?, self.open()?);
         if credit.currency() != open.currency() {
             return given::describe_other_currency(turn, open).map(Some);
@@ -281,7 +281,7 @@ impl Invoice {
     }
 
     /// Says why a new credit note that a system has asked for may be wrong.
-    fn find_doubt(&self, credit: &Money, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
+    fn find_doubt(&self, credit: &Funds, turn: &Turn<'_>) -> RuleResult<Option<Text>> {
         let (erp, wanted) = (self.erp()?, self.request()?);
         let is_stated = !wanted.by_person && (wanted.amount.is_some() || wanted.keeps.is_some());
         if !is_stated || wanted.confirmed || !self.back()?.is_zero() {

@@ -7,7 +7,7 @@ use super::Invoice;
 use super::collection::CustomerMail;
 use super::credits::LineCredit;
 use crate::commerce::InvoiceStanding;
-use crate::rules::{Money, Text, given};
+use crate::rules::{Funds, Text, given};
 
 given! {
     /// Returns the text with which the company's references begin.
@@ -30,7 +30,7 @@ given! {
     fn discount_percent() -> Decimal;
     fn last_discount_day(issued_on: Date) -> Date;
     /// Returns for each currency the most by which a transfer may fall short.
-    fn small_amounts() -> Vec<Money>;
+    fn small_amounts() -> Vec<Funds>;
     /// Returns the figures that a person has confirmed for a line; `None` if that line cannot be credited.
     fn price_line(record: &Invoice, line: &Text, quantity: Decimal) -> Option<LineCredit>;
 
@@ -40,16 +40,16 @@ given! {
     fn name_write_off(reason: &Text) -> Text;
     fn describe_duplicate() -> Text;
     /// Says why an offer is not taken in full.
-    fn describe_rest(number: &Text, standing: InvoiceStanding, open: &Money, offered: &Money) -> Text;
+    fn describe_rest(number: &Text, standing: InvoiceStanding, open: &Funds, offered: &Funds) -> Text;
     fn describe_refusal(detail: &Text) -> Text;
     fn describe_bound_payment() -> Text;
     fn describe_no_reversal() -> Text;
     fn describe_refused_reversal(detail: &Text) -> Text;
-    fn describe_missing_reversal(open: &Money) -> Text;
-    fn describe_other_currency(open: &Money) -> Text;
+    fn describe_missing_reversal(open: &Funds) -> Text;
+    fn describe_other_currency(open: &Funds) -> Text;
     fn describe_negative_credit() -> Text;
-    fn describe_unpaid_refund(paid: &Money) -> Text;
-    fn describe_excess_credit(left: &Money) -> Text;
+    fn describe_unpaid_refund(paid: &Funds) -> Text;
+    fn describe_excess_credit(left: &Funds) -> Text;
     fn describe_credit_in_erp() -> Text;
     fn describe_lacking_rates() -> Text;
 }

@@ -11,7 +11,7 @@ use crate::commerce::{
     BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice, PaymentOffer,
     ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment, TaxPart,
 };
-use crate::rules::{Data, Incoming, Kept, Money, Outgoing, Reply, Text};
+use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, Outgoing, Text};
 
 #[derive(Debug, Incoming)]
 #[expect(clippy::large_enum_variant, reason = "there is one at a time, on the stack")]
@@ -56,8 +56,8 @@ pub(crate) enum InvoiceCall {
     Read {
         id: Text,
         reference: Option<Text>,
-        amount: Option<Money>,
-        expected: Option<Money>,
+        amount: Option<Funds>,
+        expected: Option<Funds>,
     },
     TellOrder(Text, StandingChange),
     BookPayment {
@@ -67,7 +67,7 @@ pub(crate) enum InvoiceCall {
         account: Text,
         provider: Option<Text>,
         date: Date,
-        amount: Money,
+        amount: Funds,
         text: Text,
     },
     AnswerPayment(Text, TakenPayment),
@@ -76,7 +76,7 @@ pub(crate) enum InvoiceCall {
         reference: Text,
         invoice_id: Text,
         date: Date,
-        amount: Money,
+        amount: Funds,
     },
     AnswerRelease(Text, ReleasedPayment),
     WriteCredit {
@@ -86,8 +86,8 @@ pub(crate) enum InvoiceCall {
         date: Date,
         reason: Text,
         parts: Vec<TaxPart>,
-        total: Money,
-        apply: Money,
+        total: Funds,
+        apply: Funds,
         goods: Option<Vec<CreditedGoods>>,
         purpose: Option<CreditPurpose>,
     },
@@ -95,13 +95,13 @@ pub(crate) enum InvoiceCall {
         reference: Text,
         document: Text,
         date: Date,
-        amount: Money,
-        total: Money,
+        amount: Funds,
+        total: Funds,
     },
     PayBack {
         reference: Text,
         payment: Text,
-        amount: Money,
+        amount: Funds,
     },
     BookRefund {
         reference: Text,
@@ -110,13 +110,13 @@ pub(crate) enum InvoiceCall {
         account: Text,
         provider: Option<Text>,
         date: Date,
-        amount: Money,
+        amount: Funds,
     },
     ExplainRefund(Text, BookedRefund),
     CreateLink {
         reference: Text,
         invoice: Text,
-        amount: Money,
+        amount: Funds,
     },
     ShowLink {
         invoice_id: Text,
@@ -128,7 +128,7 @@ pub(crate) enum InvoiceCall {
     Collect {
         reference: Text,
         invoice: Text,
-        amount: Money,
+        amount: Funds,
         mandate: Text,
     },
     AskForPayment {
@@ -141,22 +141,22 @@ pub(crate) enum InvoiceCall {
 #[derive(Debug, Incoming)]
 #[expect(clippy::large_enum_variant, reason = "there is one at a time, on the stack")]
 pub(crate) enum InvoiceOutcome {
-    Read(Reply<Kept<ErpInvoice>>),
-    BookPayment(Reply),
-    ReversePayment(Reply),
-    WriteCredit(Reply<WrittenCreditNote>),
-    PayBack(Reply),
-    BookRefund(Reply),
-    CreateLink(Reply<CreatedLink>),
-    Collect(Reply),
+    Read(CallEnd<Kept<ErpInvoice>>),
+    BookPayment(CallEnd),
+    ReversePayment(CallEnd),
+    WriteCredit(CallEnd<WrittenCreditNote>),
+    PayBack(CallEnd),
+    BookRefund(CallEnd),
+    CreateLink(CallEnd<CreatedLink>),
+    Collect(CallEnd),
 }
 
 /// A credit note as the ERP has booked it.
 #[derive(Debug, Data)]
 pub(crate) struct WrittenCreditNote {
     pub(super) id: Text,
-    pub(super) total: Money,
-    pub(super) tax: Money,
+    pub(super) total: Funds,
+    pub(super) tax: Funds,
 }
 
 #[derive(Debug, Data)]

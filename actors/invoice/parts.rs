@@ -4,19 +4,19 @@ use rust_decimal::Decimal;
 use syncline_model::money::MoneyError;
 
 use crate::commerce::TaxPart;
-use crate::rules::Money;
+use crate::rules::Funds;
 
 type Parts = Result<Vec<TaxPart>, MoneyError>;
 
 /// Returns the sum of parts with their tax, in the currency of `like`.
-pub(super) fn add_up(parts: &[TaxPart], like: &Money) -> Result<Money, MoneyError> {
+pub(super) fn add_up(parts: &[TaxPart], like: &Funds) -> Result<Funds, MoneyError> {
     like.zero().plus_all(parts.iter().flat_map(|part| [&part.net, &part.tax]))
 }
 
 /// Returns `share` of `whole` of an amount, rounded.
-pub(super) fn scale(amount: &Money, share: Decimal, whole: Decimal) -> Result<Money, MoneyError> {
+pub(super) fn scale(amount: &Funds, share: Decimal, whole: Decimal) -> Result<Funds, MoneyError> {
     let exact = amount.times(share)?.amount.checked_div(whole).ok_or(MoneyError::NoWeight)?;
-    Ok(Money(amount.with(exact).round()))
+    Ok(Funds(amount.with(exact).round()))
 }
 
 /// Returns the parts of an invoice less those that were credited, one for each rate and account.
@@ -39,7 +39,7 @@ pub(super) fn list_left(parts: &[TaxPart], credited: &[TaxPart]) -> Parts {
 }
 
 /// Returns the parts of a credit note: all that is left, or the figures that a shop has `stated`, or without those a share of each part.
-pub(super) fn divide_credit(left: Vec<TaxPart>, amount: &Money, stated: &[TaxPart]) -> Parts {
+pub(super) fn divide_credit(left: Vec<TaxPart>, amount: &Funds, stated: &[TaxPart]) -> Parts {
     if add_up(&left, amount)? == *amount {
         return Ok(left);
     }
@@ -56,7 +56,7 @@ pub(super) fn divide_credit(left: Vec<TaxPart>, amount: &Money, stated: &[TaxPar
 }
 
 /// Returns true if a shop states the tax of a credit note, and the invoice has too little left at those rates.
-pub(super) fn lacks_rates(left: &[TaxPart], amount: &Money, stated: &[TaxPart]) -> Result<bool, MoneyError> {
+pub(super) fn lacks_rates(left: &[TaxPart], amount: &Funds, stated: &[TaxPart]) -> Result<bool, MoneyError> {
     Ok(add_up(stated, amount)? == *amount
         && add_up(left, amount)? != *amount
         && add_up(&place_by_rate(left, stated, amount)?, amount)? != *amount)
@@ -72,7 +72,7 @@ fn select(parts: &[TaxPart], keeps: impl Fn(&TaxPart) -> bool) -> Vec<TaxPart> {
 }
 
 /// Puts the shop's figures on the parts of their rates. A sales tax with too many rates to list is on parts without one.
-fn place_by_rate(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
+fn place_by_rate(left: &[TaxPart], stated: &[TaxPart], like: &Funds) -> Parts {
     let find_home =
         |part: &TaxPart| part.tax_rate.filter(|_| left.iter().any(|own| own.tax_rate == part.tax_rate));
     let (mut rates, mut placed) = (Vec::new(), Vec::new());
@@ -87,7 +87,7 @@ fn place_by_rate(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
 }
 
 /// Gives shipping a part of its own, since it may have its own account. It comes off the invoice's part for shipping if there is one.
-fn place_shipping(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
+fn place_shipping(left: &[TaxPart], stated: &[TaxPart], like: &Funds) -> Parts {
     let split = |parts: &[TaxPart]| -> (Vec<_>, Vec<_>) {
         parts.iter().cloned().partition(|part| part.shipping.is_some())
     };
@@ -103,7 +103,7 @@ fn place_shipping(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
 }
 
 /// Spreads stated figures over parts; returns none if those have too little.
-fn spread(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
+fn spread(left: &[TaxPart], stated: &[TaxPart], like: &Funds) -> Parts {
     let total = add_up(stated, like)?;
     if !total.is_positive() || total.compare(&add_up(left, like)?)?.is_gt() {
         return Ok(Vec::new());
@@ -114,15 +114,15 @@ fn spread(left: &[TaxPart], stated: &[TaxPart], like: &Money) -> Parts {
 }
 
 /// Splits an amount in proportion to parts.
-fn allocate(amount: &Money, parts: &[TaxPart]) -> Result<Vec<Money>, MoneyError> {
+fn allocate(amount: &Funds, parts: &[TaxPart]) -> Result<Vec<Funds>, MoneyError> {
     let weights = parts.iter().map(|part| Ok(part.net.plus(&part.tax)?.amount));
     let weights: Vec<Decimal> = weights.collect::<Result<_, MoneyError>>()?;
-    Ok(amount.allocate(&weights)?.into_iter().map(Money).collect())
+    Ok(amount.allocate(&weights)?.into_iter().map(Funds).collect())
 }
 
 /// Divides an amount into net and tax as in `part`. A cent of tax on so little that its rate gives none is left out, since an ERP has no
 /// line for it.
-fn take_share(part: TaxPart, amount: &Money) -> Result<TaxPart, MoneyError> {
+fn take_share(part: TaxPart, amount: &Funds) -> Result<TaxPart, MoneyError> {
     let mut tax = amount.zero();
     if !amount.is_zero() {
         tax = scale(&part.tax, amount.amount, part.net.plus(&part.tax)?.amount)?;
@@ -139,8 +139,8 @@ mod tests {
 
     use super::*;
 
-    fn euros(amount: &str) -> Money {
-        Money(MoneyAmount::new(amount.parse().unwrap(), "EUR").unwrap())
+    fn euros(amount: &str) -> Funds {
+        Funds(MoneyAmount::new(amount.parse().unwrap(), "EUR").unwrap())
     }
 
     fn part(rate: Option<u8>, net: &str, tax: &str) -> TaxPart {

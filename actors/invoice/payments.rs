@@ -8,7 +8,7 @@ use super::{Invoice, given};
 use crate::commerce::{
     BookedPayment, ErpInvoice, PaymentChannel, PaymentOffer, ReleasedPayment, TakenPayment,
 };
-use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The money that a payment offers, until the invoice has answered.
 #[derive(Debug, Data)]
@@ -20,7 +20,7 @@ pub(super) struct OfferedPayment {
     account: Option<Text>,
     provider: Option<Text>,
     date: Date,
-    pub(super) amount: Money,
+    pub(super) amount: Funds,
     text: Text,
 }
 
@@ -28,9 +28,9 @@ pub(super) struct OfferedPayment {
 #[derive(Debug, Data)]
 pub(super) struct PaymentRelease {
     payment: Text,
-    amount: Money,
+    amount: Funds,
     /// The part that is reversed.
-    done: Money,
+    done: Funds,
 }
 
 /// Answers a payment that is meant for another invoice with the same number.
@@ -117,13 +117,13 @@ impl Invoice {
     }
 
     /// Tells the payment what was taken of its offer, which ends the offer.
-    pub(super) fn answer_offer(&mut self, amount: Option<Money>, why: Text, turn: &mut Turn<'_>) {
+    pub(super) fn answer_offer(&mut self, amount: Option<Funds>, why: Text, turn: &mut Turn<'_>) {
         let Some(offer) = self.offer.take() else { return };
         let customer_id = self.erp.as_ref().map(|erp| erp.customer_id.clone());
         turn.call(&InvoiceCall::AnswerPayment(offer.payment, TakenPayment { amount, customer_id, why }));
     }
 
-    pub(super) fn note_release(&mut self, amount: Money, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {
+    pub(super) fn note_release(&mut self, amount: Funds, turn: &Turn<'_>) -> RuleResult<InvoiceStatus> {
         let payment = require(turn.sender(), "release.payment")?;
         self.release = Some(PaymentRelease { payment, done: amount.zero(), amount });
         Ok(self.read_again())

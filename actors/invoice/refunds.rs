@@ -6,12 +6,12 @@ use super::InvoiceStatus::{self, BookingRefund, PayingBack};
 use super::messages::InvoiceCall;
 use super::{Invoice, given};
 use crate::commerce::{BANK, BookedPayment, BookedRefund, PaymentChannel};
-use crate::rules::{Data, Money, RuleError, RuleResult, Text, Turn, require};
+use crate::rules::{Data, Funds, RuleError, RuleResult, Text, Turn, require};
 
 /// Money that goes back to the customer.
 #[derive(Debug, Clone, Data)]
 pub(super) struct RefundBooking {
-    amount: Money,
+    amount: Funds,
     account: Text,
     provider: Option<Text>,
     /// The id of the payment that it pays back; `None` if a person has transferred it.
@@ -113,7 +113,7 @@ impl Invoice {
 /// Returns a refund of at most one payment that is no transfer: the one that is named, else one of this amount, else the newest.
 pub(super) fn choose_refund(
     payments: &[BookedPayment],
-    amount: &Money,
+    amount: &Funds,
     named: Option<&Text>,
 ) -> RuleResult<RefundBooking> {
     let cards = || payments.iter().rev().filter(|one| one.channel != PaymentChannel::TRANSFER);
@@ -131,7 +131,7 @@ pub(super) fn choose_refund(
 }
 
 /// Takes a refund off the payments, the newest first, and returns what each has lost. A refund that names a payment takes only from that.
-fn take_refund(payments: &mut Vec<BookedPayment>, refund: &RefundBooking) -> RuleResult<Vec<(Text, Money)>> {
+fn take_refund(payments: &mut Vec<BookedPayment>, refund: &RefundBooking) -> RuleResult<Vec<(Text, Funds)>> {
     let (mut rest, mut losses) = (refund.amount.clone(), Vec::new());
     for one in payments.iter_mut().rev() {
         let loss = one.amount.least(&rest)?;
@@ -151,8 +151,8 @@ mod tests {
 
     use super::*;
 
-    fn euros(amount: u8) -> Money {
-        Money(MoneyAmount::new(amount.into(), "EUR").unwrap())
+    fn euros(amount: u8) -> Funds {
+        Funds(MoneyAmount::new(amount.into(), "EUR").unwrap())
     }
 
     fn two_payments() -> Vec<BookedPayment> {

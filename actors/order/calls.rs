@@ -8,7 +8,7 @@ use super::given::{self, OrderTurn};
 use super::report::SkuQuantity;
 use super::vocabulary::{CustomerLookup, OrderCall};
 use crate::commerce::{ErpInvoice, to_key};
-use crate::rules::{Data as _, Kept, Money, RuleResult, Text, Turn, require};
+use crate::rules::{Data as _, Funds, Kept, RuleResult, Text, Turn, require};
 
 impl Order {
     /// Makes the call of its step.
@@ -157,7 +157,7 @@ impl Order {
     }
 
     /// Tells the customer's credit limit what the order has left to invoice, if it has asked that limit before.
-    pub(super) fn settle_credit(&self, amount: Option<Money>, turn: &mut Turn<'_>) {
+    pub(super) fn settle_credit(&self, amount: Option<Funds>, turn: &mut Turn<'_>) {
         if let Some((customer_id, amount)) = self.promised_by.as_ref().zip(amount) {
             turn.call(&OrderCall::SettleCredit { key: to_key(customer_id), amount });
         }

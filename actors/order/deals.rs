@@ -12,7 +12,7 @@ use super::report::{
 };
 use super::vocabulary::OrderCall;
 use crate::commerce::{CreditedGoods, InvoiceStanding, TaxPart};
-use crate::rules::{Data, Kept, Money, RuleError, RuleResult, Text, Turn};
+use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text, Turn};
 
 /// Goods that are back in the ERP's stock.
 #[derive(Debug, Clone, PartialEq, Data)]
@@ -95,8 +95,8 @@ impl GoodsReturn {
                 .0
                 .checked_div(sold)
                 .ok_or_else(|| RuleError("goods that were not sold came back".to_owned()))?;
-            let net = Money(zero.plus_all(lines.iter().map(|line| &line.net))?.times(share)?.round());
-            let tax = Money(
+            let net = Funds(zero.plus_all(lines.iter().map(|line| &line.net))?.times(share)?.round());
+            let tax = Funds(
                 zero.plus_all(lines.iter().filter_map(|line| line.tax.as_ref()))?.times(share)?.round(),
             );
             goods.push(CreditedGoods { sku: sku.clone(), quantity: quantity.0, net: net.clone() });

@@ -16,7 +16,7 @@ use super::report::{
 use super::skus;
 use crate::rules::{Data, RuleResult, Text, Turn};
 
-/// What has left of one sales order.
+/// The shipments of one sales order.
 #[derive(Debug, Clone, PartialEq, Data)]
 pub(crate) struct ErpDelivery {
     pub(super) id: Text,

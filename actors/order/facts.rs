@@ -11,7 +11,7 @@ use super::given::{self, OrderTurn, parse_time};
 use super::report::ReportedMoment;
 use super::vocabulary::OrderStatus;
 use crate::commerce::{InvoiceStanding, OrderClaim, UNKNOWN_PAYER, to_key};
-use crate::rules::{Money, RuleError, RuleResult, Turn};
+use crate::rules::{Funds, RuleError, RuleResult, Turn};
 
 /// The time for which an order waits for the item sync.
 const ITEMS_WAIT: Duration = Duration::from_mins(30);
@@ -267,9 +267,9 @@ impl Order {
     }
 
     /// Returns what it adds to its customer's debt beyond its invoices, if the credit limit counts another amount.
-    pub(super) fn find_new_promise(&self) -> RuleResult<Option<Money>> {
+    pub(super) fn find_new_promise(&self) -> RuleResult<Option<Funds>> {
         let Some(promised) = &self.promised else { return Ok(None) };
-        let mut invoices = self.books.list_invoices().map(|invoice| Money(invoice.amount.clone()));
+        let mut invoices = self.books.list_invoices().map(|invoice| Funds(invoice.amount.clone()));
         let rest = invoices.try_fold(self.sale.total.clone(), |rest, invoiced| rest.minus(&invoiced))?;
         let promise = if self.is_on_credit() && rest.is_positive() { rest } else { rest.zero() };
         Ok(Some(promise).filter(|promise| promise != promised))

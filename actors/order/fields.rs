@@ -12,7 +12,7 @@ use super::deliveries::{ErpDelivery, ShipmentTracking};
 use super::report::{OrderReport, PlacedOrder};
 use crate::commerce::InvoiceStanding;
 use crate::rules::data::{Misfit, Word as _};
-use crate::rules::{Data, Kept, Money, RuleError, RuleResult, Text, require};
+use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text, require};
 
 #[derive(Debug, Data)]
 #[expect(
@@ -28,7 +28,7 @@ pub(crate) struct Order {
     #[data(default)]
     pub(super) customer: Text,
     /// That of its first invoice, if the ERP has added the tax.
-    pub(super) total: Money,
+    pub(super) total: Funds,
     /// The newest, with the ERP's SKUs and shipments once the order has planned with it.
     pub(super) report: Kept<OrderReport>,
     /// The order as it is booked: the report's at its last edit, perhaps with the tax of the tax engine.
@@ -98,7 +98,7 @@ pub(crate) struct Order {
     /// The same, as the customer sync says.
     pub(super) known_id: Option<Text>,
     /// The amount that counts against a credit limit, and is not invoiced.
-    pub(super) promised: Option<Money>,
+    pub(super) promised: Option<Funds>,
     /// The id of the customer who has that limit.
     pub(super) promised_by: Option<Text>,
     /// The digest of the order that fits that limit.

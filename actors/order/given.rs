@@ -11,7 +11,7 @@ use super::questions::{OrderImbalance, QuestionWording};
 use super::report::{OrderReport, PlacedOrder, SkuQuantity};
 use super::vocabulary::OrderStatus;
 use crate::commerce::TaxPart;
-use crate::rules::{Kept, Money, RuleError, RuleResult, Text, Turn, given};
+use crate::rules::{Funds, Kept, RuleError, RuleResult, Text, Turn, given};
 
 type Sale = Kept<PlacedOrder>;
 
@@ -55,7 +55,7 @@ given! {
     fn find_skip(order: &Sale) -> Option<Text>;
     fn find_hold(order: &Sale) -> Option<Text>;
     fn fits_summary(order: &Sale) -> bool;
-    fn find_limit(order: &Sale) -> Option<Money>;
+    fn find_limit(order: &Sale) -> Option<Funds>;
     fn find_class(order: &Sale) -> Option<Text>;
     fn find_mandate(order: &Sale) -> Option<Text>;
 
@@ -75,16 +75,16 @@ given! {
     fn describe_payment(number: &Text) -> Text;
     /// `kind` is that of the posting, or `return` for goods that are back in the ERP.
     fn describe_credit(kind: &Text, number: &Text) -> Text;
-    fn describe_invoice(number: &Text, invoice: &Text, total: &Money) -> Text;
+    fn describe_invoice(number: &Text, invoice: &Text, total: &Funds) -> Text;
     fn describe_goods(goods: &Vec<SkuQuantity>) -> Text;
     fn describe_deal(deal: &super::deals::DealProgress) -> Text;
 
     // The questions.
     /// `sum` is that of the lines, or of their tax.
-    fn ask_balance(fault: OrderImbalance, sum: &Money, order: &Sale, is_invoiced: bool) -> QuestionWording;
+    fn ask_balance(fault: OrderImbalance, sum: &Funds, order: &Sale, is_invoiced: bool) -> QuestionWording;
     fn ask_customer(name: &Text) -> QuestionWording;
-    fn ask_tax(invoiced: &Text, country: &Text, total: &Money) -> QuestionWording;
-    fn ask_invoice(invoice: &Text, total: &Money) -> QuestionWording;
+    fn ask_tax(invoiced: &Text, country: &Text, total: &Funds) -> QuestionWording;
+    fn ask_invoice(invoice: &Text, total: &Funds) -> QuestionWording;
     fn ask_refund(invoice: &Text, is_cancelled: bool) -> QuestionWording;
     fn ask_release(shipment: &Text) -> QuestionWording;
     fn ask_unshipped() -> QuestionWording;

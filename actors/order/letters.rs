@@ -12,7 +12,7 @@ use crate::commerce::{
     BookedPayment, BookedRefund, ClaimedInvoices, CreditRequest, CreditedGoods, FirstReading, InvoiceMatch,
     IssuedInvoice, PaymentChannel, ReceivedPayment, TaxPart, to_key,
 };
-use crate::rules::{Data, Money, RuleError, RuleResult, Text, Turn, require};
+use crate::rules::{Data, Funds, RuleError, RuleResult, Text, Turn, require};
 
 /// The account for money that is taken from a gift card.
 const GIFT_CARD: Text = Text::new_static("gift_card");
@@ -29,7 +29,7 @@ struct SharedMoney {
     payment: Text,
     provider: Option<Text>,
     /// Negative if it went back.
-    amount: Money,
+    amount: Funds,
 }
 
 impl ReportedPayment {
@@ -131,7 +131,7 @@ impl Order {
         Ok(BookedPayment {
             payment: given::name_payment(turn, &key)?,
             channel: PaymentChannel::SHOP,
-            amount: Money(posting.amount.clone()),
+            amount: Funds(posting.amount.clone()),
             reference: format!("{}{key}-1", given::prefix(turn)?).into(),
             date: posting.day,
             account: stated.and_then(ReportedPayment::find_account),
@@ -139,7 +139,7 @@ impl Order {
         })
     }
 
-    fn report_money(&self, date: Date, amount: Money, turn: &Turn<'_>) -> RuleResult<ReceivedPayment> {
+    fn report_money(&self, date: Date, amount: Funds, turn: &Turn<'_>) -> RuleResult<ReceivedPayment> {
         Ok(ReceivedPayment::from_shop(
             self.customer.clone(),
             given::describe_payment(turn, &self.number)?,
@@ -153,7 +153,7 @@ impl Order {
         Ok(ReceivedPayment {
             account: stated.and_then(ReportedPayment::find_account),
             provider: stated.and_then(|stated| stated.provider.clone()),
-            ..self.report_money(posting.day, Money(posting.amount.clone()), turn)?
+            ..self.report_money(posting.day, Funds(posting.amount.clone()), turn)?
         })
     }
 
@@ -163,7 +163,7 @@ impl Order {
             id: invoice.id.clone(),
             number: invoice.number.clone(),
             customer: None,
-            open: Money(invoice.amount.clone()),
+            open: Funds(invoice.amount.clone()),
         };
         let (invoices, found) =
             (self.list_invoice_numbers(), Some(self.books.list_invoices().map(to_match).collect()));
@@ -216,7 +216,7 @@ impl Order {
         } else {
             &posting.goods
         };
-        let to_money = |amount| Money(posting.amount.with_amount(amount));
+        let to_money = |amount| Funds(posting.amount.with_amount(amount));
         let to_part = |line: &SaleLine| TaxPart {
             tax_rate: line.group.rate,
             net: to_money(line.amount.net),
@@ -234,7 +234,7 @@ impl Order {
             .filter(|_| self.books.list_invoices().count() == 1);
         Ok(CreditRequest {
             fact: Some(format!("{kind}/{}", posting.key).into()),
-            amount: (!is_rest).then(|| Money(posting.amount.round())),
+            amount: (!is_rest).then(|| Funds(posting.amount.round())),
             parts: Some(posting.lines.iter().map(to_part).collect()),
             goods: Some(goods.iter().filter(|line| !line.sku.is_empty()).map(to_goods).collect()),
             refunded: refund.is_some_and(|refund| refund.by_bank != Some(true)),

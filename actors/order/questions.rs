@@ -7,7 +7,7 @@ use super::deals::GoodsReturn;
 use super::fields::{Order, OrderPlan, OrderTopic, PlannedAction};
 use super::given::{self, OrderTurn};
 use super::report::{PlacedOrder, SkuQuantity, subtract_goods};
-use crate::rules::{Data, Money, RuleResult, Text, Turn, require};
+use crate::rules::{Data, Funds, RuleResult, Text, Turn, require};
 
 /// The fact of the note that a person has booked the stock of goods without a SKU.
 const UNNAMED_GOODS: &str = "unnamed goods";
@@ -44,7 +44,7 @@ pub(super) enum OrderImbalance {
 
 impl PlacedOrder {
     /// Returns its first fault, with the sum of its lines or of their tax.
-    pub(super) fn find_imbalance(&self) -> RuleResult<Option<(OrderImbalance, Money)>> {
+    pub(super) fn find_imbalance(&self) -> RuleResult<Option<(OrderImbalance, Funds)>> {
         let tax = self.total.zero().plus_all(self.lines.iter().filter_map(|line| line.tax.as_ref()))?;
         let total = tax.plus_all(self.lines.iter().map(|line| &line.net))?;
         let is_taxed = self.tax.is_some();
@@ -103,7 +103,7 @@ impl Order {
     pub(super) fn ask_about_invoice(
         &self,
         number: &Text,
-        total: &Money,
+        total: &Funds,
         turn: &Turn<'_>,
     ) -> RuleResult<OrderPlan> {
         let question =

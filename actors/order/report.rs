@@ -12,7 +12,7 @@ use syncline_model::value::Value;
 use super::vocabulary::LineTax;
 use crate::commerce::{CreditedGoods, TaxPart};
 use crate::rules::data::Misfit;
-use crate::rules::{Data, Kept, Money, RuleError, RuleResult, Text};
+use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text};
 
 /// No quantity is as large as this, so no sum of them overflows.
 const QUANTITY_MAX: i64 = 1_000_000_000_000_000;
@@ -50,8 +50,8 @@ pub(crate) struct PlacedOrder {
     pub(super) ship_to: Option<Value>,
     pub(super) terms: Option<Text>,
     pub(super) lines: Vec<Kept<OrderLine>>,
-    pub(super) tax: Option<Money>,
-    pub(super) total: Money,
+    pub(super) tax: Option<Funds>,
+    pub(super) total: Funds,
     pub(super) extra: Option<Value>,
 }
 
@@ -71,9 +71,9 @@ pub(super) struct OrderLine {
     pub(super) description: Text,
     pub(super) stocked: Option<bool>,
     pub(super) quantity: Quantity,
-    pub(super) unit_price: Money,
-    pub(super) net: Money,
-    pub(super) tax: Option<Money>,
+    pub(super) unit_price: Funds,
+    pub(super) net: Funds,
+    pub(super) tax: Option<Funds>,
     pub(super) tax_rate: Option<Decimal>,
     pub(super) extra: Option<Value>,
 }
@@ -127,7 +127,7 @@ pub(super) struct ReportedPayment {
     pub(super) id: Text,
     pub(super) date: Date,
     pub(super) at: Option<Text>,
-    pub(super) amount: Money,
+    pub(super) amount: Funds,
     pub(super) provider: Option<Text>,
     pub(super) gift_card: Option<bool>,
 }
@@ -137,7 +137,7 @@ pub(super) struct ReportedRefund {
     pub(super) id: Text,
     pub(super) date: Date,
     pub(super) at: Option<Text>,
-    pub(super) amount: Money,
+    pub(super) amount: Funds,
     pub(super) goods: Option<Vec<CreditedGoods>>,
     pub(super) reason: Option<Text>,
     pub(super) parts: Option<Vec<TaxPart>>,

@@ -11,7 +11,7 @@ use crate::commerce::{
     BookedRefund, ClaimedInvoices, CreditRequest, ErpInvoice, IssuedInvoice, OrderClaim, ReceivedPayment,
     StandingChange,
 };
-use crate::rules::{Data, Incoming, Kept, LetterReceipt, Money, Outgoing, Reply, Text};
+use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, LetterReceipt, Outgoing, Text};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
 pub(crate) enum OrderStatus {
@@ -100,13 +100,13 @@ pub(crate) enum OrderCall {
         key: Text,
         customer_id: Text,
         name: Text,
-        amount: Money,
-        limit: Option<Money>,
+        amount: Funds,
+        limit: Option<Funds>,
     },
     SettleCredit {
         #[data(receiver)]
         key: Text,
-        amount: Money,
+        amount: Funds,
     },
     // The tax engine.
     CalculateTax {
@@ -169,7 +169,7 @@ pub(crate) enum OrderCall {
         account: Text,
         provider: Option<Text>,
         date: Date,
-        amount: Money,
+        amount: Funds,
         text: Text,
         hint: Option<Value>,
     },
@@ -241,24 +241,24 @@ pub(crate) struct CustomerLookup {
 #[derive(Debug, Incoming)]
 #[expect(clippy::large_enum_variant, reason = "only one exists at a time")]
 pub(crate) enum OrderOutcome {
-    FindDocuments(Reply<DocumentSearch>),
-    FindCustomer(Reply<CustomerSearch>),
-    CalculateTax(Reply<CalculatedTax>),
-    VoidTax(Reply),
-    BookOrder(Reply<BookedSalesOrder>),
-    ReduceOrder(Reply),
-    CancelOrder(Reply),
-    IssueInvoice(Reply<ErpInvoice>),
-    BookPayment(Reply),
-    PassPayment(Reply<LetterReceipt>),
-    ShipOrder(Reply<RequestedShipment>),
-    StopShipment(Reply<ShipmentStop>),
-    ReadDeliveries(Reply<ErpDelivery>),
-    TellShop(Reply),
-    DeliverOrder(Reply),
-    DeliverGoods(Reply),
-    ReturnOrder(Reply),
-    ReturnGoods(Reply),
+    FindDocuments(CallEnd<DocumentSearch>),
+    FindCustomer(CallEnd<CustomerSearch>),
+    CalculateTax(CallEnd<CalculatedTax>),
+    VoidTax(CallEnd),
+    BookOrder(CallEnd<BookedSalesOrder>),
+    ReduceOrder(CallEnd),
+    CancelOrder(CallEnd),
+    IssueInvoice(CallEnd<ErpInvoice>),
+    BookPayment(CallEnd),
+    PassPayment(CallEnd<LetterReceipt>),
+    ShipOrder(CallEnd<RequestedShipment>),
+    StopShipment(CallEnd<ShipmentStop>),
+    ReadDeliveries(CallEnd<ErpDelivery>),
+    TellShop(CallEnd),
+    DeliverOrder(CallEnd),
+    DeliverGoods(CallEnd),
+    ReturnOrder(CallEnd),
+    ReturnGoods(CallEnd),
 }
 
 #[derive(Debug, Data)]
@@ -279,7 +279,7 @@ pub(crate) struct CalculatedTax {
 
 #[derive(Debug, Data)]
 pub(crate) struct LineTax {
-    pub(super) tax: Money,
+    pub(super) tax: Funds,
     pub(super) tax_rate: Decimal,
 }
 

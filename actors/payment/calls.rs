@@ -14,7 +14,9 @@ use crate::commerce::{
     CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, ReleaseRequest, StatedPayout, UNKNOWN_PAYER,
     to_key,
 };
-use crate::rules::{Data, Incoming, LetterReceipt, Money, Outgoing, Reply, RuleResult, Text, Turn, require};
+use crate::rules::{
+    CallEnd, Data, Funds, Incoming, LetterReceipt, Outgoing, RuleResult, Text, Turn, require,
+};
 
 #[derive(Debug, Outgoing)]
 pub(crate) enum PaymentCall {
@@ -22,7 +24,7 @@ pub(crate) enum PaymentCall {
         numbers: Vec<Text>,
     },
     SuggestInvoices {
-        amount: Money,
+        amount: Funds,
         endings: Vec<Text>,
     },
     Claim(Text, OrderClaim),
@@ -48,7 +50,7 @@ pub(crate) enum PaymentCall {
         account: Text,
         provider: Option<Text>,
         date: Date,
-        amount: Money,
+        amount: Funds,
         text: Text,
     },
     /// Tells the order that has reported the payment that it is booked.
@@ -58,7 +60,7 @@ pub(crate) enum PaymentCall {
     },
     AskForCredit(Text, CreditRequest),
     FindPayouts {
-        amount: Money,
+        amount: Funds,
         date: Date,
     },
     /// Begins the payout's record if there is none.
@@ -73,16 +75,16 @@ pub(crate) enum PaymentCall {
 
 #[derive(Debug, Incoming)]
 pub(crate) enum PaymentOutcome {
-    FindInvoices(Reply<FoundInvoices>),
-    SuggestInvoices(Reply<FoundInvoices>),
-    Claim(Reply<LetterReceipt>),
-    Recall(Reply<LetterReceipt>),
-    Offer(Reply<LetterReceipt>),
-    Release(Reply<LetterReceipt>),
-    BookOnAccount(Reply),
-    FindPayouts(Reply<FoundPayouts>),
-    TellPayout(Reply<LetterReceipt>),
-    ConfirmPayout(Reply<LetterReceipt>),
+    FindInvoices(CallEnd<FoundInvoices>),
+    SuggestInvoices(CallEnd<FoundInvoices>),
+    Claim(CallEnd<LetterReceipt>),
+    Recall(CallEnd<LetterReceipt>),
+    Offer(CallEnd<LetterReceipt>),
+    Release(CallEnd<LetterReceipt>),
+    BookOnAccount(CallEnd),
+    FindPayouts(CallEnd<FoundPayouts>),
+    TellPayout(CallEnd<LetterReceipt>),
+    ConfirmPayout(CallEnd<LetterReceipt>),
 }
 
 impl PaymentOutcome {

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use jiff::civil::Date;
+use syncline_macros::Data;
 
 use crate::commerce::InvoiceMatch;
-use crate::rules::{Data, Money, Text, given};
+use crate::rules::{Funds, Text, given};
 
 /// The reason why money is left, or stays on an invoice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
@@ -39,13 +40,13 @@ given! {
     /// Returns the keys of the orders that a transfer's text may name.
     fn list_order_keys(text: &Text) -> Vec<Text>;
     /// Returns the keys under which a shop would have reported a payout on these days.
-    fn list_payout_keys(amount: &Money, days: &Vec<Date>) -> Vec<Text>;
+    fn list_payout_keys(amount: &Funds, days: &Vec<Date>) -> Vec<Text>;
     /// Returns the ids of the invoices that a person means, as the confirmation has shown them.
-    fn choose_invoices(applied: &BTreeMap<Text, Money>, key: &Text) -> Vec<Text>;
+    fn choose_invoices(applied: &BTreeMap<Text, Funds>, key: &Text) -> Vec<Text>;
     fn describe_trouble(trouble: PaymentTrouble, about: &Text) -> Text;
     fn describe_doubt(invoices: &Vec<InvoiceMatch>) -> Text;
     /// Describes a second report. `booked_in` is empty unless it is booked already.
-    fn describe_report(amount: &Money, day: Date, booked_in: &Text) -> Text;
+    fn describe_report(amount: &Funds, day: Date, booked_in: &Text) -> Text;
     /// Returns the reason on a credit note for a refund that only the provider has reported.
     fn describe_refund() -> Text;
 }

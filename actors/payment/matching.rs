@@ -11,7 +11,7 @@ use super::given::{self, PaymentTrouble};
 use super::offers::share_discount;
 use super::{Payment, drop_first};
 use crate::commerce::{ClaimedInvoices, InvoiceMatch, UNKNOWN_PAYER, to_key};
-use crate::rules::{Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The name of a customer begins with this in an ERP outside the region.
 const WITHHELD: &str = "withheld ";
@@ -226,7 +226,7 @@ fn sort_as_named(invoices: &[InvoiceMatch], numbers: &[Text]) -> Vec<InvoiceMatc
 }
 
 /// Chooses among the invoices of the orders that a transfer names: one with just its amount, or else all that are open, or else all.
-fn choose_by_amount(mut invoices: Vec<InvoiceMatch>, amount: &Money) -> Vec<InvoiceMatch> {
+fn choose_by_amount(mut invoices: Vec<InvoiceMatch>, amount: &Funds) -> Vec<InvoiceMatch> {
     if let Some(same) = invoices.iter().find(|invoice| invoice.open == *amount) {
         return vec![same.clone()];
     }
@@ -242,8 +242,8 @@ pub(super) mod tests {
 
     use super::*;
 
-    pub(in crate::payment) fn parse_money(text: &str) -> Money {
-        Money(MoneyAmount::parse(text).unwrap())
+    pub(in crate::payment) fn parse_money(text: &str) -> Funds {
+        Funds(MoneyAmount::parse(text).unwrap())
     }
 
     /// Returns the invoices A1, A2 and so on, of which these amounts are open.

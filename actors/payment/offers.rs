@@ -11,7 +11,7 @@ use super::given::{self, PaymentTrouble};
 use super::matching::{is_same_number, name_invoice};
 use super::{Payment, drop_first};
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReleasedPayment, TakenPayment};
-use crate::rules::{Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// A cash discount is a multiple of one part in so many: 0.5 %.
 const DISCOUNT_PARTS: i64 = 200;
@@ -32,13 +32,13 @@ impl Payment {
     }
 
     /// Returns the amount that the next invoice is offered: its share if the payment is divided, or else all that is left.
-    pub(super) fn compute_offer(&self) -> RuleResult<Money> {
+    pub(super) fn compute_offer(&self) -> RuleResult<Funds> {
         if self.shares.is_empty() {
             return Ok(self.rest.clone());
         }
         let number = &self.get_next_invoice()?.number;
         let own = self.shares.iter().filter(|share| is_same_number(&share.number, number));
-        Ok(self.rest.least(&Money(sum_shares(own, &self.rest)?.exact()?))?)
+        Ok(self.rest.least(&Funds(sum_shares(own, &self.rest)?.exact()?))?)
     }
 
     /// Takes an invoice's answer to the offer.
@@ -71,7 +71,7 @@ impl Payment {
     }
 
     /// Adds to the money that is on an invoice, and forgets the invoices that have none.
-    pub(super) fn add_applied(&mut self, invoice: &Text, amount: &Money) -> RuleResult<()> {
+    pub(super) fn add_applied(&mut self, invoice: &Text, amount: &Funds) -> RuleResult<()> {
         self.applied.insert(invoice.clone(), amount.plus_all(self.applied.get(invoice))?);
         self.applied.retain(|_, applied| applied.is_positive());
         Ok(())
@@ -162,13 +162,13 @@ impl Payment {
 /// Adds shares up, in the currency of `like`.
 fn sum_shares<'s>(
     shares: impl IntoIterator<Item = &'s PaymentShare>,
-    like: &Money,
-) -> Result<Money, MoneyError> {
+    like: &Funds,
+) -> Result<Funds, MoneyError> {
     shares.into_iter().try_fold(like.zero(), |sum, share| sum.plus(&like.with(share.amount)))
 }
 
 /// Returns true if a person's shares are amounts of the currency, for different invoices, and at most `most` together.
-fn are_valid_shares(shares: &[PaymentShare], most: &Money) -> bool {
+fn are_valid_shares(shares: &[PaymentShare], most: &Funds) -> bool {
     let numbers: BTreeSet<String> = shares.iter().map(|share| share.number.to_uppercase()).collect();
     !shares.is_empty()
         && numbers.len() == shares.len()
@@ -177,7 +177,7 @@ fn are_valid_shares(shares: &[PaymentShare], most: &Money) -> bool {
 }
 
 /// Returns the shares of a transfer that takes the same cash discount off each of several invoices, or else none.
-pub(super) fn share_discount(invoices: &[InvoiceMatch], paid: &Money) -> RuleResult<Vec<PaymentShare>> {
+pub(super) fn share_discount(invoices: &[InvoiceMatch], paid: &Funds) -> RuleResult<Vec<PaymentShare>> {
     let is_open =
         |invoice: &InvoiceMatch| invoice.open.currency() == paid.currency() && invoice.open.is_positive();
     if invoices.len() < 2 || !invoices.iter().all(is_open) {
@@ -195,7 +195,7 @@ pub(super) fn share_discount(invoices: &[InvoiceMatch], paid: &Money) -> RuleRes
 }
 
 /// Returns true if `paid` is `open` less a cash discount. The payer may have rounded it for each of the invoices.
-fn is_discounted(open: &Money, paid: &Money, invoices: usize) -> RuleResult<bool> {
+fn is_discounted(open: &Funds, paid: &Funds, invoices: usize) -> RuleResult<bool> {
     let whole = Decimal::from(DISCOUNT_PARTS);
     let parts =
         open.minus(paid)?.times(whole)?.amount.checked_div(open.amount).ok_or(MoneyError::TooLarge)?;
@@ -203,7 +203,7 @@ fn is_discounted(open: &Money, paid: &Money, invoices: usize) -> RuleResult<bool
     if parts < Decimal::ONE || parts > Decimal::from(DISCOUNT_PARTS_MAX) {
         return Ok(false);
     }
-    let gap = Money(open.times((whole - parts) / whole)?.round()).minus(paid)?;
+    let gap = Funds(open.times((whole - parts) / whole)?.round()).minus(paid)?;
     Ok(gap.amount.abs() <= Decimal::new(1, paid.decimals()) * Decimal::from(invoices))
 }
 

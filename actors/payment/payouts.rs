@@ -7,7 +7,7 @@ use rust_decimal::Decimal;
 use super::PaymentStatus::{self, Finding, FindingPayout, PaidOut, TellingPayout, Unapplied};
 use super::calls::FoundPayouts;
 use super::{Payment, drop_first, given};
-use crate::rules::{Money, Next, Ruled, Text, Turn};
+use crate::rules::{Funds, Next, Ruled, Text, Turn};
 
 /// Maximum number of days between a shop's report of a payout and its arrival at the bank.
 const TRANSIT_DAYS_MAX: i64 = 7;
@@ -39,7 +39,7 @@ impl Payment {
             return Ok(Next::Guarded);
         }
         (self.payouts, self.shop_payouts) = (Some(vec![turn.key().into()]), Vec::new());
-        self.fees = Some(Money(self.amount.with(fees).exact()?));
+        self.fees = Some(Funds(self.amount.with(fees).exact()?));
         self.provider =
             provider.map(str::trim).filter(|name| !name.is_empty()).map(|name| name.to_lowercase().into());
         Ok(Next::Enter(TellingPayout))

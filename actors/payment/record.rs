@@ -8,7 +8,7 @@ use super::PaymentStatus::{self, ReportedTwice};
 use super::given::{self, PaymentTrouble};
 use super::refunds::ReturnedMoney;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
-use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn};
+use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
 
 /// The id of a message has this if a person has retried it with a known id and other content.
 const OTHER_CONTENT: &str = "~other:";
@@ -17,7 +17,7 @@ const OTHER_CONTENT: &str = "~other:";
 #[expect(clippy::struct_excessive_bools, reason = "they are independent, and stored under these names")]
 pub(crate) struct Payment {
     // ---- as it was reported ----
-    pub(super) amount: Money,
+    pub(super) amount: Funds,
     pub(super) payer: Text,
     pub(super) text: Text,
     pub(super) date: Date,
@@ -36,13 +36,13 @@ pub(crate) struct Payment {
 
     // ---- where the money is ----
     /// By the invoice, or by the order that has put it into a summary, less the refunds that are booked there.
-    pub(super) applied: BTreeMap<Text, Money>,
-    pub(super) on_account: Money,
-    pub(super) by_hand: Money,
+    pub(super) applied: BTreeMap<Text, Funds>,
+    pub(super) on_account: Funds,
+    pub(super) by_hand: Funds,
     /// The money that is not booked.
-    pub(super) rest: Money,
+    pub(super) rest: Funds,
     /// The part of `rest` that has not gone back.
-    pub(super) loose: Money,
+    pub(super) loose: Funds,
     /// The sentence that says why money is left.
     pub(super) trouble: Option<Text>,
 
@@ -117,7 +117,7 @@ pub(crate) struct Payment {
     #[data(sparse)]
     pub(super) shop_payouts: Vec<Text>,
     /// The fees, if a person has said that it is a payout.
-    pub(super) fees: Option<Money>,
+    pub(super) fees: Option<Funds>,
 
     // ---- money that goes back ----
     /// The refunds and lost chargebacks, as the provider reports them.
@@ -127,11 +127,11 @@ pub(crate) struct Payment {
     #[data(sparse)]
     pub(super) revoked: Vec<Text>,
     /// The refunds that are booked.
-    pub(super) explained: Money,
+    pub(super) explained: Funds,
     /// The refunds from the bank account, which no provider reports.
-    pub(super) transferred: Option<Money>,
+    pub(super) transferred: Option<Funds>,
     /// The money that went back and is not booked; negative if more is booked than went back.
-    pub(super) uncovered: Option<Money>,
+    pub(super) uncovered: Option<Funds>,
     /// The ids of the chargebacks about which a person was asked.
     #[data(sparse)]
     pub(super) disputes: Vec<Text>,

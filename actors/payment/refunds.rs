@@ -8,13 +8,13 @@ use super::calls::PaymentCall;
 use super::given;
 use crate::commerce::{BookedRefund, CreditRequest};
 use crate::rules::data::Word as _;
-use crate::rules::{Data, Money, Next, RuleResult, Ruled, Text, Turn, require};
+use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// A refund or a lost chargeback.
 #[derive(Debug, PartialEq, Data)]
 pub(crate) struct ReturnedMoney {
     pub(super) id: Text,
-    amount: Money,
+    amount: Funds,
     date: Date,
 }
 
@@ -22,7 +22,7 @@ pub(crate) struct ReturnedMoney {
 #[derive(Debug, Data)]
 pub(crate) struct Chargeback {
     id: Text,
-    amount: Money,
+    amount: Funds,
     /// A [`ChargebackStatus`], or a word of a user's own source, about which a person is asked each time.
     status: Text,
     reason: Text,

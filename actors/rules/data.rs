@@ -77,11 +77,6 @@ pub(crate) struct Kept<T> {
 }
 
 impl<T: Data + Named> Kept<T> {
-    /// Creates a map of only these members.
-    pub(crate) fn new(typed: T) -> Self {
-        Self { value: typed.encode(), typed }
-    }
-
     /// Returns the whole map.
     pub(crate) fn as_value(&self) -> &Value {
         &self.value
@@ -126,9 +121,9 @@ impl<T: Data> Data for Kept<T> {
 
 /// Builds the map of a struct.
 #[derive(Default)]
-pub(crate) struct MapBuilder(Entries);
+pub(crate) struct MemberWriter(Entries);
 
-impl MapBuilder {
+impl MemberWriter {
     pub(crate) fn put_null(mut self, name: &'static str, member: &impl Data) -> Self {
         self.0.insert(Text::new_static(name), member.encode());
         self

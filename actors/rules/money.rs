@@ -12,9 +12,9 @@ use super::data::{Data, Misfit, expect};
 
 /// An amount in a currency.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Money(pub(crate) MoneyAmount);
+pub(crate) struct Funds(pub(crate) MoneyAmount);
 
-impl Money {
+impl Funds {
     /// Returns another amount of its currency.
     pub(crate) fn with(&self, amount: Decimal) -> Self {
         Self(self.0.with_amount(amount))
@@ -75,7 +75,7 @@ impl Money {
     }
 }
 
-impl Deref for Money {
+impl Deref for Funds {
     type Target = MoneyAmount;
 
     fn deref(&self) -> &MoneyAmount {
@@ -83,21 +83,21 @@ impl Deref for Money {
     }
 }
 
-impl Neg for &Money {
-    type Output = Money;
+impl Neg for &Funds {
+    type Output = Funds;
 
-    fn neg(self) -> Money {
+    fn neg(self) -> Funds {
         self.with(-self.amount)
     }
 }
 
-impl fmt::Display for Money {
+impl fmt::Display for Funds {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-impl Data for Money {
+impl Data for Funds {
     fn decode(value: &Value) -> Result<Self, Misfit> {
         MoneyAmount::from_value(value).map(Self).ok_or_else(|| expect("money", value))
     }

@@ -32,7 +32,7 @@ pub(crate) enum RuleInput<'i> {
     Start(&'i str, &'i Value),
     /// A message in any other state.
     Message(&'i str, &'i Value),
-    /// The end of an effect, as [`Reply`](super::Reply) reads it.
+    /// The end of an effect, as [`CallEnd`](super::CallEnd) reads it.
     Outcome(&'i str, &'i Value),
     /// A timer.
     Due(&'i str),

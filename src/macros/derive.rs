@@ -80,7 +80,7 @@ fn encode_members(fields: &Fields) -> (impl ToTokens + use<>, impl ToTokens + us
         let put = format_ident!("put_{way}");
         (!options.has("receiver")).then(|| quote!(.#put(#name, #ident)))
     });
-    (quote!({ #(#idents),* }), quote!(crate::rules::data::MapBuilder::default() #(#puts)* .finish()))
+    (quote!({ #(#idents),* }), quote!(crate::rules::data::MemberWriter::default() #(#puts)* .finish()))
 }
 
 pub(crate) fn derive_data(input: &DeriveInput) -> proc_macro::TokenStream {

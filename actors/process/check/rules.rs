@@ -38,11 +38,11 @@ impl ProcessChecker<'_> {
                 let path = path_of_key(&format!("states.{name}.hold.choices"), &choice.name);
                 match &choice.act {
                     ChoiceAction::SendOn(answer) => {
-                        self.require_word(&choice.place, &path, answer, book.answers)
+                        self.require_word(&choice.place, &path, answer, book.answers);
                     }
                     ChoiceAction::Retry => self.require_word(&choice.place, &path, RETRY, book.answers),
                     ChoiceAction::Command { name, input } => {
-                        self.check_command(&choice.place, &path, name, input)
+                        self.check_command(&choice.place, &path, name, input);
                     }
                     // The parser has refused them.
                     ChoiceAction::Cancel | ChoiceAction::Call(_) => {}
