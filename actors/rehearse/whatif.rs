@@ -14,9 +14,9 @@ use syncline_model::envelope::{
     Action, Body, Envelope, Intervention, Outcome, OutcomeClass, TakenChoice, TimerFired,
 };
 use syncline_model::id::EffectId;
+use syncline_model::money::MoneyAmount;
 use syncline_model::record::Record;
 use syncline_model::time::Timestamp;
-use syncline_model::value::mask::Mask;
 use syncline_model::value::{SmolStr, Value};
 
 use crate::decide::{decide, decide_rejection};
@@ -382,7 +382,7 @@ impl<'r> ReplayRun<'r> {
             cause: String::new(),
             record: 0,
             status,
-            fields: compare_fields(&self.process.mask, &old.fields, &new.fields),
+            fields: compare_fields(self.process, &old.fields, &new.fields),
             effects,
             inputs,
             verdicts: self.verdicts,
@@ -416,8 +416,23 @@ fn record_sent(sent: &mut BTreeMap<Arc<str>, Vec<Value>>, changes: &[Change]) {
     }
 }
 
-fn compare_fields(mask: &Mask, old: &Value, new: &Value) -> BTreeMap<String, (String, String)> {
-    let map = |value: &Value| value.as_map().cloned().unwrap_or_default();
+/// Returns true for a value that says nothing: false, zero or empty.
+fn is_blank(value: &Value) -> bool {
+    let amount = MoneyAmount::from_value(value).map(|money| money.amount).or_else(|| value.as_decimal());
+    let is_zero = amount.is_some_and(|amount| amount.is_zero());
+    is_zero || matches!(value.to_json().as_str(), "false" | "\"\"" | "[]" | "{}")
+}
+
+fn compare_fields(process: &Process, old: &Value, new: &Value) -> BTreeMap<String, (String, String)> {
+    let mask = &process.mask;
+    let map = |value: &Value| {
+        let mut fields = value.as_map().cloned().unwrap_or_default();
+        // Rules store neither such values nor the fields that only served transitions, so each record would differ in them.
+        if process.rules.is_some() {
+            fields.retain(|name, value| process.fields.contains_key(name.as_str()) && !is_blank(value));
+        }
+        fields
+    };
     let (old, new) = (map(old), map(new));
     let names: BTreeSet<&SmolStr> = old.keys().chain(new.keys()).collect();
     let shown = |name: &str, value: Option<&Value>| {
