@@ -11,7 +11,7 @@ use syncline_actors::process::{Process, Transition};
 use syncline_integration::Integration;
 
 use crate::company::Company;
-use crate::history::{Difference, History, Story};
+use crate::history::{Difference, History, SEEDS_WITH_PAGES, Story};
 
 /// The number of histories in the usual tests.
 pub(crate) const HISTORIES_FEW: u64 = 120;
@@ -153,7 +153,7 @@ pub(crate) fn plant_faults<S: Story>() {
             played.is_err_and(|difference| S::excuse(&difference).is_none())
         };
         if !telling.iter().any(shows) {
-            match (0..HISTORIES_FOR_FAULT).find(shows) {
+            match (SEEDS_WITH_PAGES..SEEDS_WITH_PAGES + HISTORIES_FOR_FAULT).find(shows) {
                 Some(seed) => telling.push(seed),
                 None => unnoticed.push(line.to_string()),
             }

@@ -27,7 +27,7 @@ use crate::sight::{describe_calls, describe_verdict, look, look_at_page};
 const BEGINNING: Timestamp = Timestamp(1_799_053_200_000);
 
 /// The number of histories in which pages are compared too, which takes longer than deciding.
-const SEEDS_WITH_PAGES: u64 = 1_000;
+pub(crate) const SEEDS_WITH_PAGES: u64 = 1_000;
 
 /// The world around one kind of record. It may be as unreasonable as it likes, but most of it should make sense.
 pub(crate) trait Story: Sized {
