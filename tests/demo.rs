@@ -23,7 +23,7 @@ const PAGES_PER_KIND: usize = 6;
 /// Words of the engine, which the demo must not say.
 const ENGINE_WORDS: [&str; 7] = ["instance", "entit", "effect", "flow", "quarantin", "dead letter", "_"];
 
-/// What a page has if it shows an error, and if it has nothing to show.
+/// The marks of a page that shows an error, and of one that has nothing to show.
 const ERROR_MARKS: [&str; 2] = ["role=\"alert\"", "class=\"said\""];
 const EMPTY_MARKS: [&str; 3] = ["class=\"empty\"", "No system has checks", "no results yet"];
 

@@ -75,7 +75,7 @@ pub fn rehearse(
     Ok(envelopes)
 }
 
-/// What a node would make of one page of a poll.
+/// The messages that a node would make of one page of a poll.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct RehearsedPage {

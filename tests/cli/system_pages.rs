@@ -14,7 +14,7 @@ use crate::support::program::syncline;
 const SHARED_PAGES: [(&str, &str); 3] =
     [("odoo16", "odoo"), ("odoo_crm", "odoo"), ("tryton_billing", "tryton")];
 
-/// What the package of an ERP must have for a feature.
+/// The parts that the package of an ERP must have for a feature.
 enum Need {
     Role(&'static str),
     /// An operation of its connector in order to cash.

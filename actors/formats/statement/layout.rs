@@ -84,7 +84,7 @@ pub(super) enum DateOrder {
 pub(super) const DATE_ORDERS: [(&str, DateOrder); 3] =
     [("day first", DateOrder::Day), ("month first", DateOrder::Month), ("year first", DateOrder::Year)];
 
-/// What the bank has done with a row.
+/// The bank's handling of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum BookingStatus {
     Booked,
@@ -132,7 +132,7 @@ pub struct BankLayout {
     pub(super) columns: BTreeMap<ColumnRole, Vec<String>>,
     pub(super) dates: Option<DateOrder>,
     pub(super) decimal_mark: Option<char>,
-    /// What an amount without a sign is, if a person has said it. A minus means the opposite.
+    /// The direction of an amount without a sign, if a person has said it. A minus means the opposite.
     pub(super) unsigned: Option<MoneyDirection>,
     /// The folded names of the columns that give neither the direction nor the amount, as a person has said.
     pub(super) ignored: Vec<String>,

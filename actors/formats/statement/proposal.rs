@@ -126,7 +126,7 @@ pub struct LayoutProposal {
     pub words: BTreeMap<String, BTreeMap<String, String>>,
 }
 
-/// What a proposal may have a doubt about.
+/// The subject of a proposal's doubt.
 #[derive(Debug, Clone, Copy)]
 enum LayoutTopic {
     Amount,

@@ -32,7 +32,7 @@ const REPORTED: &str = "order.reported";
 /// Maximum number of messages that one order gets. More means that its process reads in a circle.
 const MESSAGES_MAX: usize = 16;
 
-/// What a node does with an order. Those that need a person come first.
+/// A node's handling of an order. Those that need a person come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum OrderAction {

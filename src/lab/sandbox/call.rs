@@ -121,7 +121,7 @@ impl VendorReply {
 pub struct VendorOperation {
     /// Its name, as connectors use it.
     pub name: &'static str,
-    /// What a repetition does.
+    /// The effect of a repetition.
     pub kind: RepeatBehaviour,
 }
 

@@ -10,7 +10,7 @@ use crate::statement::table::cells::names_direction;
 /// How a layout answers a doubt about a column.
 const ADVICE: &str = ". If it does, name it as the column `direction`; if not, list it in `ignore`";
 
-/// What a file says against a layout, the least first.
+/// The evidence of a file against a layout, the weakest first.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::statement) enum LayoutDoubt {
     /// The file is read, with this note.

@@ -18,7 +18,7 @@ const LISTED_MAX: usize = 6;
 /// The meaning of each word in a column of directions.
 type Directions = BTreeMap<String, String>;
 
-/// What tells money in from money out, if the amounts are in one column.
+/// The mark that tells money in from money out, if the amounts are in one column.
 enum SignSource<'t> {
     Amounts,
     Column(&'t SampledColumn<'t>, Directions),

@@ -32,7 +32,7 @@ const DIRECTIONS: [(&str, &str); 3] = [
 /// The value that stands for an empty cell.
 const EMPTY: &str = "empty";
 
-/// What a word in each kind of column can mean, and what becomes of one without a meaning.
+/// The possible meanings of a word in each kind of column, and the handling of one without a meaning.
 const MEANINGS: [(&str, &[(&str, &str)]); 3] = [
     ("ignore", &[("", "may give the direction"), ("yes", "is to be ignored")]),
     (
