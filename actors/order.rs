@@ -23,6 +23,7 @@ mod moves;
 mod questions;
 mod report;
 mod results;
+mod shipments;
 mod skus;
 #[cfg(test)]
 mod tests;

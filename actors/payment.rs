@@ -17,6 +17,7 @@ mod calls;
 mod given;
 mod inputs;
 mod matching;
+mod names;
 mod offers;
 mod payouts;
 mod record;

@@ -2,9 +2,10 @@
 
 use rust_decimal::Decimal;
 
+use super::Invoice;
 use super::InvoiceStatus::{self, AwaitingDebit, Disputed, Linking, Open, Overdue, Unpaid};
+use super::given::{self, CustomerMail};
 use super::messages::{CreatedLink, InvoiceCall};
-use super::{Invoice, given};
 use crate::commerce::{ErpInvoice, IssuedInvoice};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
@@ -24,12 +25,6 @@ pub(super) struct PayLink {
 pub(super) enum DebitProgress {
     Pending,
     Failed,
-}
-
-#[derive(Debug, Data)]
-pub(super) struct CustomerMail {
-    subject: Text,
-    text: Text,
 }
 
 impl Invoice {

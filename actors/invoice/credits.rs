@@ -4,12 +4,11 @@ use rust_decimal::Decimal;
 use syncline_model::hash::Hash;
 
 use super::InvoiceStatus::{self, CreditRefused, Crediting, Miscredited, OtherInvoice};
+use super::given::{self, LineCredit};
 use super::messages::{CreditCommand, InvoiceCall, WrittenCreditNote};
 use super::refunds::choose_refund;
-use super::{Invoice, given, parts};
-use crate::commerce::{
-    BookedPayment, CashDiscount, CreditPurpose, CreditRequest, CreditedGoods, PaymentChannel, TaxPart,
-};
+use super::{Invoice, parts};
+use crate::commerce::{BookedPayment, CashDiscount, CreditPurpose, CreditRequest, PaymentChannel, TaxPart};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The number of digits of a fact's hash in a reference.
@@ -22,14 +21,6 @@ pub(super) struct FactMark {
     text: Text,
     /// The number of its first booking.
     from: i64,
-}
-
-/// The figures of a credit note for some of one line.
-#[derive(Debug, Data)]
-pub(super) struct LineCredit {
-    amount: Funds,
-    parts: Vec<TaxPart>,
-    goods: Option<Vec<CreditedGoods>>,
 }
 
 // ---- requests ----

@@ -2,12 +2,25 @@
 
 use jiff::civil::Date;
 use rust_decimal::Decimal;
+use syncline_macros::Data;
 
 use super::Invoice;
-use super::collection::CustomerMail;
-use super::credits::LineCredit;
-use crate::commerce::InvoiceStanding;
+use crate::commerce::{CreditedGoods, InvoiceStanding, TaxPart};
 use crate::rules::{Funds, Text, given};
+
+#[derive(Debug, Data)]
+pub(super) struct CustomerMail {
+    pub(super) subject: Text,
+    pub(super) text: Text,
+}
+
+/// The figures of a credit note for some of one line.
+#[derive(Debug, Data)]
+pub(super) struct LineCredit {
+    pub(super) amount: Funds,
+    pub(super) parts: Vec<TaxPart>,
+    pub(super) goods: Option<Vec<CreditedGoods>>,
+}
 
 given! {
     /// Returns the text with which the company's references begin.

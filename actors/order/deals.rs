@@ -1,74 +1,17 @@
 //! The orders of a CRM that the ERP ships: their returns, and their status for the CRM.
 
-use jiff::civil::Date;
 use rust_decimal::Decimal;
 
-use super::deliveries::ErpDelivery;
 use super::fields::Order;
-use super::given::{self, OrderTurn};
+use super::given::{self, DealInvoice, DealProgress, OrderTurn};
 use super::report::{
     OrderLine, PlacedOrder, ReportedRefund, ReportedWithdrawal, SkuQuantity, WithdrawalFate, digest_briefly,
     subtract_goods,
 };
-use super::vocabulary::OrderCall;
+use super::shipments::{ErpDelivery, GoodsReturn};
+use super::vocabulary::{DealCustomer, DealState, DealStatus, OrderCall};
 use crate::commerce::{CreditedGoods, InvoiceStanding, TaxPart};
 use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text, Turn};
-
-/// Goods that are back in the ERP's stock.
-#[derive(Debug, Clone, PartialEq, Data)]
-pub(super) struct GoodsReturn {
-    id: Text,
-    pub(super) date: Date,
-    pub(super) goods: Vec<SkuQuantity>,
-}
-
-/// `deal.changed`: how far a deal has come.
-#[derive(Debug, Data)]
-pub(crate) struct DealStatus {
-    number: Text,
-    state: DealState,
-    text: Text,
-    customer: DealCustomer,
-    customer_id: Option<Text>,
-    sales_order: Option<Text>,
-    /// The SKUs that are still to be shipped.
-    waiting: Vec<Text>,
-}
-
-#[derive(Debug, Clone, Copy, Data)]
-enum DealState {
-    Held,
-    Booked,
-    PartlyShipped,
-    Shipped,
-    Paid,
-    Cancelled,
-}
-
-#[derive(Debug, Data)]
-struct DealCustomer {
-    id: Option<Text>,
-    name: Text,
-}
-
-/// The facts from which the file words a deal's status.
-#[derive(Debug, Data)]
-pub(super) struct DealProgress {
-    /// The reason why it is on hold.
-    hold: Option<Text>,
-    is_cancelled: bool,
-    sales_order: Option<Text>,
-    sent: Vec<SkuQuantity>,
-    to_ship: Vec<SkuQuantity>,
-    returned: Vec<SkuQuantity>,
-    invoices: Vec<DealInvoice>,
-}
-
-#[derive(Debug, Data)]
-struct DealInvoice {
-    number: Text,
-    status: InvoiceStanding,
-}
 
 impl GoodsReturn {
     /// Returns the id of its refund, or the fact of the note that a person has credited it.

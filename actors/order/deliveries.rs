@@ -6,42 +6,15 @@ use jiff::civil::Date;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
-use super::deals::GoodsReturn;
 use super::fields::Order;
 use super::given::{self, CompanyCalendar, OrderTurn, parse_time};
 use super::moves::{OrderMove, PLAN};
 use super::report::{
     ReportedMoment, ReportedShipment, SkuQuantity, digest_briefly, list_unsent, subtract_goods,
 };
+use super::shipments::{ErpDelivery, SentShipment, ShipmentTracking};
 use super::skus;
 use crate::rules::{Data, RuleResult, Text, Turn};
-
-/// The shipments of one sales order.
-#[derive(Debug, Clone, PartialEq, Data)]
-pub(crate) struct ErpDelivery {
-    pub(super) id: Text,
-    pub(super) shipments: Vec<SentShipment>,
-    /// Those of its products that are shipped at all.
-    pub(super) skus: Vec<Text>,
-    /// True once the ERP will ship no more.
-    pub(super) complete: bool,
-    pub(super) returns: Option<Vec<GoodsReturn>>,
-}
-
-#[derive(Debug, Clone, PartialEq, Data)]
-pub(crate) struct SentShipment {
-    pub(super) date: Date,
-    pub(super) at: Option<Text>,
-    pub(super) goods: Vec<SkuQuantity>,
-    pub(super) carrier: Option<Text>,
-    pub(super) tracking: Option<Text>,
-}
-
-#[derive(Debug, Clone, Default, Data)]
-pub(crate) struct ShipmentTracking {
-    carrier: Option<Text>,
-    tracking: Option<Text>,
-}
 
 impl SentShipment {
     /// Without a time, a shipment counts from the start of its day.

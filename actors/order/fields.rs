@@ -8,8 +8,8 @@ use syncline_books::{PostingKind, QuestionTopic, SaleBooks, SaleFacts, SalePlan,
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
-use super::deliveries::{ErpDelivery, ShipmentTracking};
 use super::report::{OrderReport, PlacedOrder};
+use super::shipments::{ErpDelivery, ShipmentTracking};
 use crate::commerce::InvoiceStanding;
 use crate::rules::data::{Misfit, Word as _};
 use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text, require};

@@ -4,16 +4,55 @@ use std::ops::{Deref, DerefMut};
 
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
+use syncline_macros::Data;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
-use super::questions::{OrderImbalance, QuestionWording};
 use super::report::{OrderReport, PlacedOrder, SkuQuantity};
 use super::vocabulary::OrderStatus;
-use crate::commerce::TaxPart;
+use crate::commerce::{InvoiceStanding, TaxPart};
 use crate::rules::{Funds, Kept, RuleError, RuleResult, Text, Turn, given};
 
 type Sale = Kept<PlacedOrder>;
+
+/// The facts from which the file words a deal's status.
+#[derive(Debug, Data)]
+pub(super) struct DealProgress {
+    /// The reason why it is on hold.
+    pub(super) hold: Option<Text>,
+    pub(super) is_cancelled: bool,
+    pub(super) sales_order: Option<Text>,
+    pub(super) sent: Vec<SkuQuantity>,
+    pub(super) to_ship: Vec<SkuQuantity>,
+    pub(super) returned: Vec<SkuQuantity>,
+    pub(super) invoices: Vec<DealInvoice>,
+}
+
+#[derive(Debug, Data)]
+pub(super) struct DealInvoice {
+    pub(super) number: Text,
+    pub(super) status: InvoiceStanding,
+}
+
+#[derive(Debug, Data)]
+pub(super) struct QuestionWording {
+    /// The same for all orders with this question.
+    pub(super) cause: Text,
+    /// Continues "order 1001 …".
+    pub(super) reason: Text,
+}
+
+/// The way in which an order disagrees with itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
+pub(super) enum OrderImbalance {
+    NoLines,
+    Negative,
+    /// Its lines add up to another total.
+    Total,
+    PartlyTaxed,
+    /// The tax of its lines is not its own.
+    Tax,
+}
 
 given! {
     // The company and its systems.
@@ -77,7 +116,7 @@ given! {
     fn describe_credit(kind: &Text, number: &Text) -> Text;
     fn describe_invoice(number: &Text, invoice: &Text, total: &Funds) -> Text;
     fn describe_goods(goods: &Vec<SkuQuantity>) -> Text;
-    fn describe_deal(deal: &super::deals::DealProgress) -> Text;
+    fn describe_deal(deal: &DealProgress) -> Text;
 
     // The questions.
     /// `sum` is that of the lines, or of their tax.

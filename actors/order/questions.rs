@@ -3,10 +3,10 @@
 use jiff::civil::Date;
 use syncline_books::{PostingKind, SalePosting};
 
-use super::deals::GoodsReturn;
 use super::fields::{Order, OrderPlan, OrderTopic, PlannedAction};
-use super::given::{self, OrderTurn};
+use super::given::{self, OrderImbalance, OrderTurn, QuestionWording};
 use super::report::{PlacedOrder, SkuQuantity, subtract_goods};
+use super::shipments::GoodsReturn;
 use crate::rules::{Data, Funds, RuleResult, Text, Turn, require};
 
 /// The fact of the note that a person has booked the stock of goods without a SKU.
@@ -14,32 +14,12 @@ const UNNAMED_GOODS: &str = "unnamed goods";
 
 type Asked = RuleResult<Option<OrderPlan>>;
 
-#[derive(Debug, Data)]
-pub(super) struct QuestionWording {
-    /// The same for all orders with this question.
-    cause: Text,
-    /// Continues "order 1001 …".
-    reason: Text,
-}
-
 impl QuestionWording {
     /// Returns the question. If the person agrees, `postings` are recorded.
     fn ask(self, topic: OrderTopic, postings: Vec<SalePosting>) -> OrderPlan {
         let (cause, reason) = (Some(self.cause), Some(self.reason));
         OrderPlan { next: PlannedAction::Ask, postings, order: None, topic: Some(topic), cause, reason }
     }
-}
-
-/// The way in which an order disagrees with itself.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Data)]
-pub(super) enum OrderImbalance {
-    NoLines,
-    Negative,
-    /// Its lines add up to another total.
-    Total,
-    PartlyTaxed,
-    /// The tax of its lines is not its own.
-    Tax,
 }
 
 impl PlacedOrder {

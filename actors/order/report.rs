@@ -9,7 +9,6 @@ use rust_decimal::{Decimal, RoundingStrategy};
 use syncline_model::hash::Hash;
 use syncline_model::value::Value;
 
-use super::vocabulary::LineTax;
 use crate::commerce::{CreditedGoods, TaxPart};
 use crate::rules::data::Misfit;
 use crate::rules::{Data, Funds, Kept, RuleError, RuleResult, Text};
@@ -149,6 +148,13 @@ pub(super) struct ReportedRefund {
 pub(crate) struct SkuQuantity {
     pub(super) sku: Text,
     pub(super) quantity: Quantity,
+}
+
+/// The tax of one line, as a tax engine has calculated it.
+#[derive(Debug, Data)]
+pub(crate) struct LineTax {
+    pub(super) tax: Funds,
+    pub(super) tax_rate: Decimal,
 }
 
 /// A number of pieces, or of other units.

@@ -7,11 +7,11 @@
 
 use syncline_books::{PostingKind, SalePosting};
 
-use super::deliveries::ErpDelivery;
 use super::fields::{Order, OrderStep, PlannedAction};
 use super::given::OrderTurn;
 use super::moves::{Moved, PLAN, STAY};
 use super::report::PlacedOrder;
+use super::shipments::ErpDelivery;
 use super::vocabulary::{BookedSalesOrder, CalculatedTax, CustomerSearch, DocumentSearch, ShipmentStop};
 use crate::commerce::{ErpInvoice, InvoiceStanding, to_key};
 use crate::rules::{Data as _, LetterReceipt, RuleResult, require};

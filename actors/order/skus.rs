@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use rust_decimal::Decimal;
 use syncline_books::PostingKind;
 
-use super::deliveries::SentShipment;
 use super::fields::Order;
 use super::given;
 use super::report::{OrderLine, OrderReport, PlacedOrder, ReportedGoods, SkuQuantity};
+use super::shipments::SentShipment;
 use crate::rules::{Kept, RuleResult, Text, Turn};
 
 /// SKUs by those that they replace.

@@ -4,11 +4,10 @@ use jiff::civil::date;
 use syncline_model::time::Timestamp;
 use syncline_model::value::Value;
 
-use super::deliveries::SentShipment;
 use super::fields::Order;
-use super::given::CompanyCalendar;
-use super::questions::OrderImbalance;
+use super::given::{CompanyCalendar, OrderImbalance};
 use super::report::{OrderParty, PlacedOrder, SkuQuantity, subtract_goods};
+use super::shipments::SentShipment;
 use super::skus::restore_shop_skus;
 use crate::rules::Data;
 

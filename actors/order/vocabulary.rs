@@ -1,12 +1,10 @@
 //! The names in the order's file: its states, messages, effects, timers and choices.
 
 use jiff::civil::Date;
-use rust_decimal::Decimal;
 use syncline_model::value::Value;
 
-use super::deals::DealStatus;
-use super::deliveries::{ErpDelivery, SentShipment, ShipmentTracking};
-use super::report::{OrderParty, OrderReport, SkuQuantity};
+use super::report::{LineTax, OrderParty, OrderReport, SkuQuantity};
+use super::shipments::{ErpDelivery, SentShipment, ShipmentTracking};
 use crate::commerce::{
     BookedRefund, ClaimedInvoices, CreditRequest, ErpInvoice, IssuedInvoice, OrderClaim, ReceivedPayment,
     StandingChange,
@@ -230,6 +228,35 @@ pub(crate) enum OrderCall {
     },
 }
 
+/// `deal.changed`: how far a deal has come.
+#[derive(Debug, Data)]
+pub(crate) struct DealStatus {
+    pub(super) number: Text,
+    pub(super) state: DealState,
+    pub(super) text: Text,
+    pub(super) customer: DealCustomer,
+    pub(super) customer_id: Option<Text>,
+    pub(super) sales_order: Option<Text>,
+    /// The SKUs that are still to be shipped.
+    pub(super) waiting: Vec<Text>,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(super) enum DealState {
+    Held,
+    Booked,
+    PartlyShipped,
+    Shipped,
+    Paid,
+    Cancelled,
+}
+
+#[derive(Debug, Data)]
+pub(super) struct DealCustomer {
+    pub(super) id: Option<Text>,
+    pub(super) name: Text,
+}
+
 /// Asks the customer sync for the id that a shop's `record` has in `system`.
 #[derive(Debug, Data)]
 pub(crate) struct CustomerLookup {
@@ -275,12 +302,6 @@ pub(crate) struct CustomerSearch {
 #[derive(Debug, Data)]
 pub(crate) struct CalculatedTax {
     pub(super) lines: Vec<LineTax>,
-}
-
-#[derive(Debug, Data)]
-pub(crate) struct LineTax {
-    pub(super) tax: Funds,
-    pub(super) tax_rate: Decimal,
 }
 
 #[derive(Debug, Data)]

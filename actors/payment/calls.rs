@@ -8,7 +8,7 @@ use super::PaymentStatus::{
     self, BookingOnAccount, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing, Suggesting,
     TellingPayout,
 };
-use super::matching::hash_customer;
+use super::names::hash_customer;
 use super::{Payment, given};
 use crate::commerce::{
     CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, ReleaseRequest, StatedPayout, UNKNOWN_PAYER,

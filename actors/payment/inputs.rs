@@ -1,12 +1,12 @@
 //! The messages, timers and choices of a payment.
 
+use jiff::civil::Date;
 use rust_decimal::Decimal;
 
-use super::refunds::{Chargeback, ReturnedMoney};
 use crate::commerce::{
     BookedRefund, ClaimedInvoices, PaymentShare, ReceivedPayment, ReleasedPayment, TakenPayment,
 };
-use crate::rules::{Data, Incoming, Text};
+use crate::rules::{Data, Funds, Incoming, Text};
 
 #[derive(Debug, Incoming)]
 #[expect(clippy::large_enum_variant, reason = "there is one at a time, and most are the large one")]
@@ -43,6 +43,31 @@ pub(crate) enum PaymentMessage {
     RefundBooked(BookedRefund),
     #[data(name = "payment.disputed")]
     Disputed(Chargeback),
+}
+
+/// A refund or a lost chargeback.
+#[derive(Debug, PartialEq, Data)]
+pub(crate) struct ReturnedMoney {
+    pub(super) id: Text,
+    pub(super) amount: Funds,
+    pub(super) date: Date,
+}
+
+/// A chargeback as the provider reports it.
+#[derive(Debug, Data)]
+pub(crate) struct Chargeback {
+    pub(super) id: Text,
+    pub(super) amount: Funds,
+    /// A [`ChargebackStatus`], or a word of a user's own source, about which a person is asked each time.
+    pub(super) status: Text,
+    pub(super) reason: Text,
+}
+
+#[derive(Debug, Clone, Copy, Data)]
+pub(super) enum ChargebackStatus {
+    Open,
+    Won,
+    Lost,
 }
 
 /// The thing that should have come by now.

@@ -4,20 +4,17 @@
 use std::mem::take;
 
 use syncline_books::{InvoiceToMatch, TransferToMatch, guess_numbers, match_invoices};
-use syncline_model::hash::Hash;
 
 use super::PaymentStatus::Unapplied;
 use super::given::{self, PaymentTrouble};
+use super::names::{hash_customer, is_same_number, name_invoice};
 use super::offers::share_discount;
 use super::{Payment, drop_first};
-use crate::commerce::{ClaimedInvoices, InvoiceMatch, UNKNOWN_PAYER, to_key};
+use crate::commerce::{ClaimedInvoices, InvoiceMatch, UNKNOWN_PAYER};
 use crate::rules::{Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
 /// The name of a customer begins with this in an ERP outside the region.
 const WITHHELD: &str = "withheld ";
-
-/// The digits of a hash that stand for a customer.
-const CUSTOMER_KEY_DIGITS: usize = 16;
 
 /// The invoices that an ERP has offered, sorted by what the payment says of them.
 struct SortedInvoices {
@@ -193,20 +190,6 @@ impl Payment {
                 && customer.is_some_and(|name| taught.contains(&hash_customer(name))),
         }
     }
-}
-
-/// Returns the text under which a payer's record knows a customer. It has no personal data.
-pub(super) fn hash_customer(name: &str) -> Text {
-    Hash::of(name.as_bytes()).to_string().chars().take(CUSTOMER_KEY_DIGITS).collect()
-}
-
-/// Returns the id of the record of the invoice with this number.
-pub(super) fn name_invoice(prefix: &str, number: &str) -> Text {
-    format!("{prefix}{}", to_key(number)).into()
-}
-
-pub(super) fn is_same_number(one: &str, other: &str) -> bool {
-    one.to_uppercase() == other.to_uppercase()
 }
 
 /// Returns the invoices once each, in the order in which a payment names them.

@@ -8,7 +8,7 @@ use syncline_model::money::MoneyError;
 use super::PaymentStatus::{BookingOnAccount, Finding, NotReleased, Offering, Unapplied};
 use super::calls::PaymentCall;
 use super::given::{self, PaymentTrouble};
-use super::matching::{is_same_number, name_invoice};
+use super::names::{is_same_number, name_invoice};
 use super::{Payment, drop_first};
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReleasedPayment, TakenPayment};
 use crate::rules::{Funds, Next, RuleResult, Ruled, Text, Turn, require};

@@ -6,7 +6,7 @@ use jiff::civil::Date;
 
 use super::PaymentStatus::{self, ReportedTwice};
 use super::given::{self, PaymentTrouble};
-use super::refunds::ReturnedMoney;
+use super::inputs::ReturnedMoney;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
 

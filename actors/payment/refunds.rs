@@ -1,39 +1,13 @@
 //! Money that goes back. The provider reports refunds and chargebacks, the invoices report what they have booked, and the two must agree.
 
-use jiff::civil::Date;
-
 use super::Payment;
 use super::PaymentStatus::{AwaitingCredit, Uncovered};
 use super::calls::PaymentCall;
 use super::given;
+use super::inputs::{Chargeback, ChargebackStatus, ReturnedMoney};
 use crate::commerce::{BookedRefund, CreditRequest};
 use crate::rules::data::Word as _;
-use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
-
-/// A refund or a lost chargeback.
-#[derive(Debug, PartialEq, Data)]
-pub(crate) struct ReturnedMoney {
-    pub(super) id: Text,
-    amount: Funds,
-    date: Date,
-}
-
-/// A chargeback as the provider reports it.
-#[derive(Debug, Data)]
-pub(crate) struct Chargeback {
-    id: Text,
-    amount: Funds,
-    /// A [`ChargebackStatus`], or a word of a user's own source, about which a person is asked each time.
-    status: Text,
-    reason: Text,
-}
-
-#[derive(Debug, Clone, Copy, Data)]
-enum ChargebackStatus {
-    Open,
-    Won,
-    Lost,
-}
+use crate::rules::{Next, RuleResult, Ruled, Text, Turn, require};
 
 impl Payment {
     /// Works out how much of the rest is still there, and how much has gone back without a booking. Money that goes back before it was
