@@ -30,6 +30,9 @@ use jiff::civil::Date;
 use rust_decimal::Decimal;
 use syncline_model::time::Timestamp;
 
+use syncline_model::value::Value;
+
+use self::balance::InvoiceFigures;
 use self::collection::{DebitProgress, PayLink};
 use self::credits::FactMark;
 use self::messages::{InvoiceAnswer, InvoiceCall, InvoiceDue, InvoiceMessage, InvoiceOutcome};
@@ -39,6 +42,7 @@ use crate::commerce::{
     BookedPayment, CreditRequest, ErpInvoice, InvoiceStanding, IssuedInvoice, PostedLines, StandingChange,
     TaxPart,
 };
+use crate::rules::data::Named as _;
 use crate::rules::{CallEnd, Data, Funds, GivenSignature, Kept, Next, RuleResult, Ruled, Rules, Text, Turn};
 
 /// The time for which the ERP's answer to the issue of an invoice stands for a reading.
@@ -192,6 +196,7 @@ impl Rules for Invoice {
     const NAME: &'static str = "invoice";
     const EDITION: u32 = 1;
     const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
+    const FIGURES: &'static [&'static str] = InvoiceFigures::NAMES;
 
     type Status = InvoiceStatus;
     type Message = InvoiceMessage;
@@ -379,6 +384,10 @@ impl Rules for Invoice {
         } else {
             Ok(Next::Stay)
         }
+    }
+
+    fn compute_figures(&self, status: InvoiceStatus) -> RuleResult<Value> {
+        self.list_figures(status.rests()).map(|figures| figures.encode())
     }
 
     fn find_end(status: InvoiceStatus) -> Option<InvoiceStatus> {

@@ -45,10 +45,13 @@ use self::vocabulary::{OrderAnswer, OrderCall, OrderDue, OrderMessage, OrderOutc
 use crate::commerce::{InvoiceStanding, OrderClaim};
 use crate::rules::{CallEnd, Funds, GivenSignature, Kept, RuleResult, Ruled, Rules, Turn, require};
 
+const CAN_CANCEL: &str = "can_cancel";
+
 impl Rules for Order {
     const NAME: &'static str = "order";
     const EDITION: u32 = 1;
     const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
+    const FIGURES: &'static [&'static str] = &[CAN_CANCEL];
 
     type Status = OrderStatus;
     type Message = OrderMessage;
@@ -111,6 +114,10 @@ impl Rules for Order {
         self.announce_invoice(&mut OrderTurn::new(status, turn)?)
     }
 
+    fn compute_figures(&self, status: OrderStatus) -> RuleResult<Value> {
+        Ok(Value::map([(CAN_CANCEL, self.can_cancel(status).into())]))
+    }
+
     fn find_end(status: OrderStatus) -> Option<OrderStatus> {
         match status {
             Paid => Some(Completed),
@@ -136,7 +143,7 @@ impl Order {
                 (self.cancel_reason, self.cancelled_on) = (Some(reason), Some(turn.today));
                 self.edit(turn)?
             }
-            OrderMessage::Cancel { reason } if is_resting && !self.called_off => {
+            OrderMessage::Cancel { reason } if self.can_cancel(status) => {
                 (self.cancel_reason, self.cancelled_on, self.found) = (Some(reason), Some(turn.today), None);
                 PLAN
             }

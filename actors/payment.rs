@@ -151,10 +151,13 @@ impl Payment {
     }
 }
 
+const CAN_UNAPPLY: &str = "can_unapply";
+
 impl Rules for Payment {
     const NAME: &'static str = "payment";
     const EDITION: u32 = 1;
     const GIVEN: &'static [GivenSignature] = given::SIGNATURES;
+    const FIGURES: &'static [&'static str] = &[CAN_UNAPPLY];
 
     type Status = PaymentStatus;
     type Message = PaymentMessage;
@@ -338,6 +341,10 @@ impl Rules for Payment {
 
     fn reconsider(&mut self, status: PaymentStatus, turn: &mut Turn<'_>) -> Ruled<Self> {
         if status.is_at_rest() { self.advance(turn) } else { Ok(Next::Stay) }
+    }
+
+    fn compute_figures(&self, status: PaymentStatus) -> RuleResult<Value> {
+        Ok(Value::map([(CAN_UNAPPLY, (matches!(status, Applied | Unapplied) && self.can_unapply()).into())]))
     }
 
     fn find_end(status: PaymentStatus) -> Option<PaymentStatus> {

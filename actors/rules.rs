@@ -30,6 +30,8 @@ pub(crate) trait Rules: Data + Named {
     const EDITION: u32;
     /// The values that the file gives.
     const GIVEN: &'static [GivenSignature];
+    /// The members of [`Rules::compute_figures`].
+    const FIGURES: &'static [&'static str] = &[];
 
     /// The file's states.
     type Status: Word;
@@ -88,6 +90,11 @@ pub(crate) trait Rules: Data + Named {
     /// would cause.
     fn reconsider(&mut self, _status: Self::Status, _turn: &mut Turn<'_>) -> Ruled<Self> {
         Ok(Next::Stay)
+    }
+
+    /// Returns the values that the file's pages, buttons and holds read as `rules`, so that they need no copy of a rule.
+    fn compute_figures(&self, _status: Self::Status) -> RuleResult<Value> {
+        Ok(Value::Null)
     }
 
     /// Returns the end that follows a state in which a record only waits for its end. An erased record goes there at once.

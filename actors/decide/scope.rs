@@ -11,6 +11,7 @@ use syncline_model::people::sender;
 use syncline_model::value::Value;
 
 use super::Draft;
+use crate::process::rules::{BoundRules, FIGURES};
 
 /// Crockford's base 32, which has no letters that look like digits.
 const REFERENCE_DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -91,11 +92,12 @@ pub(super) struct Variables<'a, 'd> {
     message: MessageVariable<'a, 'd>,
     steps: LazyVariable<'a, Draft<'d>>,
     now: LazyVariable<'a, Draft<'d>>,
+    figures: Option<LazyVariable<'a, Draft<'d>>>,
 }
 
 impl Variables<'_, '_> {
     pub(super) fn as_scope(&self) -> Scope<'_> {
-        Scope::new()
+        let scope = Scope::new()
             .with(self.kind, self.fields)
             .with("data", &self.payload.data)
             .with("result", &self.payload.result)
@@ -104,7 +106,8 @@ impl Variables<'_, '_> {
             .with("steps", &self.steps)
             .with("entity", &self.entity)
             .with("message", &self.message)
-            .with("now", &self.now)
+            .with("now", &self.now);
+        self.figures.iter().fold(scope, |scope, figures| scope.with(FIGURES, figures))
     }
 }
 
@@ -131,7 +134,14 @@ impl<'d> Draft<'d> {
             message: MessageVariable { draft: self, payload, value: OnceLock::new() },
             steps: LazyVariable::new(self, Self::list_results),
             now: LazyVariable::new(self, Self::describe_now),
+            figures: self.process.rules.as_ref().map(|_| LazyVariable::new(self, Self::compute_figures)),
         }
+    }
+
+    fn compute_figures(&self) -> Value {
+        let compute =
+            |rules: &Arc<BoundRules>| (rules.book.compute_figures)(&self.state.status, &self.state.fields);
+        self.process.rules.as_ref().and_then(compute).unwrap_or_default()
     }
 
     pub(super) fn describe_now(&self) -> Value {

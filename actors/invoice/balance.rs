@@ -3,7 +3,21 @@
 use super::Invoice;
 use super::parts::add_up;
 use crate::commerce::{BookedPayment, ErpInvoice, InvoiceStanding};
-use crate::rules::{Funds, RuleResult, Text, require};
+use crate::rules::{Data, Funds, RuleResult, Text, require};
+
+/// The figures for its page, its buttons and its holds.
+#[derive(Debug, Data)]
+pub(super) struct InvoiceFigures {
+    /// True if no booking is under way, so that a person's command is taken.
+    rests: bool,
+    creditable: Funds,
+    /// By us and in the ERP.
+    written_off: Funds,
+    owed_to_customer: Funds,
+    open_by_us: Funds,
+    /// The booking that is being reversed.
+    next_release: Option<BookedPayment>,
+}
 
 impl Invoice {
     pub(super) fn id(&self) -> RuleResult<Text> {
@@ -26,13 +40,33 @@ impl Invoice {
         require(self.standing, "status")
     }
 
+    pub(super) fn list_figures(&self, rests: bool) -> RuleResult<InvoiceFigures> {
+        let erp = self.erp()?;
+        Ok(InvoiceFigures {
+            rests,
+            creditable: self.find_creditable(erp)?,
+            written_off: self.find_written_off(erp)?,
+            owed_to_customer: self.find_owed_to_customer()?,
+            open_by_us: self.find_open_by_us()?,
+            next_release: self.find_next_reversal().ok().cloned(),
+        })
+    }
+
+    fn find_written_off(&self, erp: &ErpInvoice) -> RuleResult<Funds> {
+        Ok(erp.open.zero().plus_all(self.written_off.iter().chain(&erp.written_off))?)
+    }
+
+    fn find_owed_to_customer(&self) -> RuleResult<Funds> {
+        Ok(self.back()?.plus_all(&self.on_account)?)
+    }
+
     /// Returns how the invoice stands by a reading.
     pub(super) fn judge_standing(&self, erp: &ErpInvoice) -> RuleResult<InvoiceStanding> {
         Ok(if erp.cancelled {
             InvoiceStanding::Cancelled
         } else if erp.open.is_positive() {
             InvoiceStanding::Open
-        } else if erp.open.zero().plus_all(self.written_off.iter().chain(&erp.written_off))?.is_positive() {
+        } else if self.find_written_off(erp)?.is_positive() {
             InvoiceStanding::WrittenOff
         } else if erp.total.is_positive() && self.find_credited(erp)?.compare(&erp.total)?.is_ge() {
             InvoiceStanding::Credited
@@ -65,7 +99,6 @@ impl Invoice {
     pub(super) fn find_open_by_us(&self) -> RuleResult<Funds> {
         let total = &self.erp()?.total;
         let settled = self.sum_payments(|_| true)?.plus(&add_up(&self.credited, total)?)?;
-        let owed_to_customer = self.back()?.plus_all(&self.on_account)?;
-        Ok(total.minus(&settled)?.plus(&owed_to_customer)?.greatest(&total.zero())?)
+        Ok(total.minus(&settled)?.plus(&self.find_owed_to_customer()?)?.greatest(&total.zero())?)
     }
 }

@@ -153,7 +153,7 @@ impl Invoice {
     }
 
     /// Returns the newest booking of the payment that is being unapplied.
-    fn find_next_reversal(&self) -> RuleResult<&BookedPayment> {
+    pub(super) fn find_next_reversal(&self) -> RuleResult<&BookedPayment> {
         let release = require(self.release.as_ref(), "release")?;
         require(self.payments.iter().rfind(|one| one.payment == release.payment), "payments")
     }

@@ -137,6 +137,10 @@ impl Order {
             || status == Asking && matches!(self.plan.topic, Some(Customer | Refund | Delivery | Unshipped))
     }
 
+    pub(super) fn can_cancel(&self, status: OrderStatus) -> bool {
+        self.is_resting(status) && !self.called_off
+    }
+
     /// Also counts a report or a reason with which it has not planned yet.
     pub(super) fn is_called_off(&self) -> bool {
         self.report.cancelled == Some(true) || self.cancel_reason.is_some()

@@ -99,12 +99,17 @@ impl Payment {
     /// Begins to take the payment off invoices. A shop says itself which order its payment is for, and a refund is booked against the
     /// invoice that was paid, so neither can be moved.
     pub(super) fn unapply(&mut self, key: &Text, turn: &mut Turn<'_>) -> Ruled<Self> {
-        let is_refunded = !self.explained.is_zero() || !self.returns.is_empty() || self.transferred.is_some();
         self.releasing = given::choose_invoices(turn, &self.applied, key)?;
-        if self.channel == PaymentChannel::SHOP || is_refunded || self.releasing.is_empty() {
+        if !self.can_unapply() || self.releasing.is_empty() {
             return Ok(Next::Guarded);
         }
         self.advance(turn)
+    }
+
+    /// Returns true if it is applied, and belongs neither to a shop's order nor to a refund.
+    pub(super) fn can_unapply(&self) -> bool {
+        let is_refunded = !self.explained.is_zero() || !self.returns.is_empty() || self.transferred.is_some();
+        !self.applied.is_empty() && self.channel != PaymentChannel::SHOP && !is_refunded
     }
 
     /// Takes the money that an invoice gives back.

@@ -9,6 +9,7 @@ use syncline_model::envelope::OutcomeClass;
 use syncline_model::ownership::root;
 
 use super::form::{ChoiceAction, HoldChoice};
+use super::rules::FIGURES;
 use super::{Hold, Process, StateDef, TimerDue, Transition, Trigger};
 
 /// Collects the fields and results that a process reads from a step onward.
@@ -71,6 +72,9 @@ impl<'p> Lookahead<'p> {
             } else if path[0] == "steps" {
                 &mut self.steps
             } else {
+                if path[0] == FIGURES {
+                    self.add_ruled();
+                }
                 continue;
             };
             names.extend(path.into_iter().nth(1));

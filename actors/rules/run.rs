@@ -19,6 +19,9 @@ pub(crate) struct RuleBook {
     pub(crate) outcomes: &'static [&'static str],
     pub(crate) dues: &'static [&'static str],
     pub(crate) answers: &'static [&'static str],
+    pub(crate) figures: &'static [&'static str],
+    /// Returns the figures for a state and its fields; `None` if the record lacks what they are made of.
+    pub(crate) compute_figures: fn(&str, &Value) -> Option<Value>,
     /// Returns the end for which a state only waits.
     pub(crate) find_end: fn(&str) -> Option<&'static str>,
     /// Decides about an input, given the record's state and fields.
@@ -76,6 +79,10 @@ impl RuleBook {
             outcomes: R::Outcome::NAMES,
             dues: R::Due::NAMES,
             answers: R::Answer::NAMES,
+            figures: R::FIGURES,
+            compute_figures: |status, fields| {
+                R::decode(fields).ok()?.compute_figures(Word::parse(status)?).ok()
+            },
             find_end: |status| R::find_end(Word::parse(status)?).map(Word::word),
             run: run::<R>,
         }

@@ -1,4 +1,4 @@
-# The figures and texts on an invoice's page, and the times of its reminders.
+# The texts on an invoice's page, and the times of its reminders.
 
 functions:
   gross:
@@ -7,39 +7,6 @@ functions:
     is: "sum(parts.map(part, part.net + part.tax))"
     examples:
       - {parts: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}, {tax_rate: 7, net: 100 EUR, tax: 7 EUR}], is: 226 EUR}
-
-  # What is left to credit of an invoice, after our credit notes and what somebody has credited or written off in the ERP.
-  creditable:
-    takes: {invoice: invoice, credited: [part]}
-    returns: money
-    is: >-
-      invoice.cancelled ? invoice.total * 0 : invoice.total - math.greatest(gross(credited), default(invoice.credited, 0)) - default(invoice.written_off, 0)
-    examples:
-      - {invoice: {cancelled: false, total: 226 EUR, credited: 200 EUR}, credited: [{tax_rate: 19, net: 100 EUR, tax: 19 EUR}], is: 26 EUR}
-      - {invoice: {cancelled: false, total: 226 EUR, written_off: 226 EUR}, credited: [], is: 0 EUR}
-
-  all_written_off:
-    takes: {invoice: invoice_progress}
-    returns: money
-    is: "invoice.open * 0 + default(invoice.written_off, 0) + default(invoice.erp.written_off, 0)"
-
-  owed_to_customer:
-    takes: {invoice: invoice_progress}
-    returns: money
-    is: "invoice.back + default(invoice.on_account, 0)"
-
-  # What is open by our bookings alone. The ERP may have less, since people book there too.
-  open_by_us:
-    takes: {invoice: invoice_progress}
-    returns: money
-    is: >-
-      math.greatest(invoice.erp.total - sum(invoice.payments.map(one, one.amount)) - gross(invoice.credited) + owed_to_customer(invoice), invoice.open * 0)
-
-  # The newest booking of the payment that is being unapplied.
-  next_release:
-    takes: {invoice: invoice_progress}
-    returns: booked_payment
-    is: "last(invoice.payments.filter(one, one.payment == invoice.release.payment))"
 
   list_waits:
     takes: {invoice: invoice_progress}
@@ -102,9 +69,3 @@ functions:
         default(invoice.refusal, null) != null ? 'transfer it, because the payment provider has refused: ' + invoice.refusal
         : invoice.payments.exists(one, one.channel == 'shop') ? 'refund it in the shop' : 'transfer it'
     is: "how + (invoice.back > sum(invoice.payments.map(one, one.amount)) ? '. It was settled in the ERP, so check there that money came for it' : '')"
-
-  # True if no booking is under way, so that a person's command is taken.
-  invoice_rests:
-    takes: {state: text}
-    returns: bool
-    is: "state in ['new', 'refund_due', 'no_link', 'awaiting_debit', 'disputed', 'open', 'overdue', 'unpaid', 'settled']"

@@ -89,11 +89,11 @@ messages:
 head:
   Customer: invoice.customer
   Total: invoice.erp.total
-  Paid: "invoice.erp.cancelled ? null : math.greatest(creditable(invoice.erp, invoice.credited) - invoice.open + owed_to_customer(invoice), invoice.open * 0)"
-  Credited: "invoice.erp.total - creditable(invoice.erp, invoice.credited) - all_written_off(invoice)"
-  Written off: "all_written_off(invoice) > 0 ? all_written_off(invoice) : null"
+  Paid: "invoice.erp.cancelled ? null : math.greatest(rules.creditable - invoice.open + rules.owed_to_customer, invoice.open * 0)"
+  Credited: "invoice.erp.total - rules.creditable - rules.written_off"
+  Written off: "rules.written_off > 0 ? rules.written_off : null"
   Open: invoice.open
-  Owed to the customer: "owed_to_customer(invoice) > 0 ? owed_to_customer(invoice) : null"
+  Owed to the customer: "rules.owed_to_customer > 0 ? rules.owed_to_customer : null"
   Due: invoice.erp.due
   Order: invoice.order
   Payments: invoice.payments.map(one, one.payment)
@@ -108,7 +108,7 @@ page:
   related: invoice.offered_by
   mentioned_in: [payment]
   summary: >-
-    (invoice.open < open_by_us(invoice) ? (open_by_us(invoice) - invoice.open) + ' was settled directly in the ERP. ' : '')
+    (invoice.open < rules.open_by_us ? (rules.open_by_us - invoice.open) + ' was settled directly in the ERP. ' : '')
     + (invoice.status == 'open' ? describe_open(invoice.erp, date(now, company_zone())) : '')
   details:
     Lines: "invoice.lines.map(line, describe_posted(line, invoice.open.currency))"
@@ -119,8 +119,8 @@ page:
     read:
       label: Invoice, open part
       amount: result.open
-      ours: "result.open < open_by_us(invoice) ? null : open_by_us(invoice)"
-      status: "result.open < open_by_us(invoice) ? 'also settled by bookings made there' : null"
+      ours: "result.open < rules.open_by_us ? null : rules.open_by_us"
+      status: "result.open < rules.open_by_us ? 'also settled by bookings made there' : null"
     book_payment:
       label: Payment
       number: input.reference
@@ -143,9 +143,9 @@ page:
 
 actions:
   Credit or refund:
-    when: "invoice_rests(entity.status) && invoice.back == 0 && creditable(invoice.erp, invoice.credited) > 0"
+    when: "rules.rests && invoice.back == 0 && rules.creditable > 0"
     command: invoice.credit
-    ask: {amount: {currency: invoice.open.currency, max: "creditable(invoice.erp, invoice.credited)"}, reason: Reason}
+    ask: {amount: {currency: invoice.open.currency, max: rules.creditable}, reason: Reason}
     confirm:
       books: [write_credit, pay_back, book_refund]
       amount: money(data.amount, invoice.open.currency)
@@ -153,7 +153,7 @@ actions:
         describe_credit(system, amount, invoice) + (size(distinct(invoice.erp.parts.map(part, default(part.tax_rate, 0)))) < 2 ? ''
         : ' Its tax is split over the rates of the invoice. For certain goods, use Credit a line.')
   Credit a line:
-    when: "invoice_rests(entity.status) && invoice.back == 0 && creditable(invoice.erp, invoice.credited) > 0 && size(list_creditable_lines(invoice)) > 0"
+    when: "rules.rests && invoice.back == 0 && rules.creditable > 0 && size(list_creditable_lines(invoice)) > 0"
     command: invoice.credit
     ask: {line: {label: Line, choices: list_creditable_lines(invoice)}, quantity: {label: Quantity, type: number}, reason: Reason}
     confirm:
@@ -163,7 +163,7 @@ actions:
         describe_credit(system, amount, invoice) + ' It has ' + credit_line(invoice, data.line, data.quantity).parts[0].tax
         + ' of tax. The stock does not change.'
   Write off:
-    when: "invoice_rests(entity.status) && invoice.back == 0 && invoice.open > 0"
+    when: "rules.rests && invoice.back == 0 && invoice.open > 0"
     command: invoice.write_off
     ask: reason
     confirm:
@@ -171,7 +171,7 @@ actions:
       amount: invoice.open
       text: "system + ' will write ' + amount + ' off with a credit note, which also takes back the tax. Nothing is paid back.'"
   Record a dispute:
-    when: "invoice_rests(entity.status) && invoice.open > 0 && default(invoice.dispute, null) == null"
+    when: "rules.rests && invoice.open > 0 && default(invoice.dispute, null) == null"
     command: invoice.dispute
     ask: reason
 
@@ -278,7 +278,7 @@ states:
     interrupts: paying
     hold:
       reason: >-
-        'delete or reverse payment ' + next_release(invoice).reference + ' of ' + next_release(invoice).amount + ' for invoice ' + invoice.number
+        'delete or reverse payment ' + rules.next_release.reference + ' of ' + rules.next_release.amount + ' for invoice ' + invoice.number
         + ' in the ERP (only to unmatch it would book it twice): ' + invoice.trouble
       cause: "'a payment must be reversed in the ERP'"
       choices:
@@ -367,7 +367,7 @@ states:
         The invoice stands: {retry: true}
         Write a credit note:
           command: invoice.credit
-          ask: {amount: {currency: invoice.open.currency, max: "creditable(invoice.erp, invoice.credited)"}, reason: Reason}
+          ask: {amount: {currency: invoice.open.currency, max: rules.creditable}, reason: Reason}
           confirm:
             books: [write_credit]
             amount: money(data.amount, invoice.open.currency)

@@ -141,9 +141,7 @@ page:
 
 actions:
   Cancel order:
-    when: >-
-      !order.called_off && (entity.status in ['waiting', 'awaiting_shipment', 'awaiting_payment', 'awaiting_refund', 'paid', 'reversed']
-      || entity.status == 'asking' && order.plan.topic in ['customer', 'refund', 'delivery', 'unshipped'])
+    when: rules.can_cancel
     command: order.cancel
     ask: reason
     confirm:

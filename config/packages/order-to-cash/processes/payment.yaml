@@ -129,9 +129,7 @@ actions:
         system + ' will apply ' + amount + ' from ' + payment.payer + ': ' + describe_shares(data.shares, amount.currency) + '.'
         + (payment.loose == amount ? '' : ' The other ' + (payment.loose - amount) + ' stays unapplied.')
   Unapply:
-    when: >-
-      entity.status in ['applied', 'unapplied'] && size(payment.applied) > 0 && payment.channel != 'shop' && payment.explained == 0
-      && size(default(payment.returns, [])) == 0 && !has(payment.transferred)
+    when: rules.can_unapply
     command: payment.unapply
     ask:
       invoice:

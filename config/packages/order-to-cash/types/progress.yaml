@@ -9,13 +9,9 @@ types:
     open: money
     erp: invoice
     payments: [booked_payment]
-    release?: {payment: text, amount: money, done: money}
-    credited: [part]
     back: money
-    on_account?: money
     class?: text
     reminders: number
-    written_off?: money
     refusal?: text
 
   booked_payment: {payment: text, channel: text, amount: money, reference: text, date: date, account?: text, provider?: text}
