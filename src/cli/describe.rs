@@ -285,12 +285,13 @@ fn list_exceptions(process: &Process, integration: &Integration) -> NameGroups {
     group(holds.chain(failures).chain(late).chain(conflicts).chain(synced))
 }
 
-/// Returns the connectors, processes, streams and views whose input reads a field.
+/// Returns the connectors, processes, streams and views whose input reads a field. Rules may pass it to any of their effects.
 fn list_receivers(process: &Process, field: &str, integration: &Integration) -> BTreeSet<String> {
     let is_field =
         |path: &Vec<String>| *path[0] == *process.name && path.get(1).is_none_or(|name| name == field);
     let reads = |effect: &&EffectDef| {
-        effect.input.references().iter().any(is_field)
+        process.rules.is_some()
+            || effect.input.references().iter().any(is_field)
             || effect.each.as_ref().is_some_and(|each| each.references().iter().any(is_field))
     };
     let made = process.effects.values().filter(|effect| has_receiver(effect, integration));

@@ -71,6 +71,7 @@ fn an_assessment_links_processes_and_leaves_out_roles_that_nobody_fills() {
             "process debtor",
             "process invoice",
             "process payment",
+            "process stock",
             "process summary",
             "process xref"
         ])
