@@ -54,14 +54,14 @@ fn lint_warns_of_a_pinned_or_ejected_version_with_a_fault() {
 }
 
 #[test]
-fn copied_files_get_one_hint_that_fails_nothing() {
+fn copied_files_get_one_hint_for_a_fault_that_fails_nothing() {
     let home = tempfile::tempdir().unwrap();
     for (path, text) in template_files(ORDER_TO_CASH, &["odoo16".to_owned()], SystemClock.now()).unwrap() {
         write(&home.path().join(path), &text);
     }
     let said = syncline(["lint", home.path().to_str().unwrap()]).run().assert_exit_code(0).out;
     assert_eq!(said.matches("warning: ").count(), said.matches("is made from `now`").count(), "{said}");
-    assert_eq!(said.matches("hint: your copy of version 1 of `odoo").count(), 1, "{said}");
+    assert_eq!(said.matches("2 fixes it: A document that has Syncline's reference").count(), 1, "{said}");
 }
 
 #[tokio::test]
