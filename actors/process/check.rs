@@ -10,6 +10,7 @@ use syncline_model::builtin::approval::APPROVAL;
 use syncline_model::document::{Place, Problem, Severity, path_of_key, suggest};
 use syncline_model::envelope::OutcomeClass;
 
+use super::rules::FIGURES;
 use super::{
     EffectDef, FailurePath, Field, FieldKind, OutOfTurn, Process, SendDef, StateDef, TimerDue, Transition,
     Trigger,
@@ -655,6 +656,7 @@ impl<'p> ProcessChecker<'p> {
                 root if root == &*self.process.name => {
                     self.check_field_reference(place, path, &reference[1..]);
                 }
+                FIGURES => self.check_figure(place, path, member),
                 _ => {}
             }
         }

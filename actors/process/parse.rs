@@ -79,13 +79,8 @@ fn compile(node: &YamlNode, text: &str, reader: &Reader) -> Option<Process> {
     let names = names.with_alias(alias.as_deref(), &name.value);
     let messages = node.get("messages").and_then(YamlNode::as_map).unwrap_or_default();
     let messages = messages.iter().map(|(name, _)| name.text.clone()).collect();
-    let rules = has_rules(node).then(|| top.map("rules").and_then(BoundRules::parse));
-    let names = match &rules {
-        Some(Some(rules)) => rules.add_figures(&names),
-        Some(None) => names.and(FIGURES),
-        None => names,
-    };
-    let rules = rules.map(RefCell::new);
+    let rules = has_rules(node).then(|| RefCell::new(top.map("rules").and_then(BoundRules::parse)));
+    let names = if rules.is_some() { names.and(FIGURES) } else { names };
     let parser = ProcessParser { names, kinds: form::list_kinds(&fields), messages, rules };
     parser.refuse_flow(&mut top, &["anywhere", "record"]);
     let record = top.optional("record").and_then(|item| parser.parse_record(&item));

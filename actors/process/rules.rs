@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use syncline_expr::mapping::Mapping;
 use syncline_expr::{Names, reading};
-use syncline_model::definitions::DataType;
 use syncline_model::document::{Fields, Place, Spanned, YamlNode, suggest};
 
 use crate::invoice::Invoice;
@@ -91,13 +90,6 @@ impl BoundRules {
         let fields = book.fields.iter().copied().map(Arc::from).collect();
         let (dues, interrupts) = (BTreeMap::new(), BTreeMap::new());
         Some(Self { book, edition: edition.value, given, fields, dues, interrupts, place })
-    }
-
-    /// Adds the variable with their figures, and no other members.
-    pub(super) fn add_figures(&self, names: &Names) -> Names {
-        let declare =
-            |names: Names, figure: &&str| names.with_declared(&format!("{FIGURES}.{figure}"), &DataType::Any);
-        self.book.figures.iter().fold(names.and(FIGURES), declare).with_all_members(FIGURES)
     }
 
     /// Returns true if the end of this effect matters to the rules.

@@ -83,6 +83,7 @@ fn a_file_that_does_not_fit_its_rules_is_refused_with_the_fix() {
         ("  payout.failed:", "  payout.lost:", "the rules `payout` do not know `payout.lost`"),
         ("new: {}", "new: {on: {payout.paid: {to: expected}}}", "`on` has no effect, because `rules` decide"),
         ("erp.book,", "erp.book, with: {a: 1},", "`with` has no effect"),
+        ("reason: payout.reason", "reason: rules.reason", "the rules compute no figure `reason`"),
         ("{due: arrival}", "{due: late}", "`late` is not possible here"),
         ("{due: arrival}", "{to: missing}", "due"),
         ("{answer: keep_waiting}", "{to: expected}", "`to` has no effect"),

@@ -58,6 +58,17 @@ impl ProcessChecker<'_> {
         }
     }
 
+    pub(super) fn check_figure(&mut self, place: &Place, path: &str, figure: Option<&String>) {
+        let Some((rules, figure)) = self.process.rules.as_ref().zip(figure) else { return };
+        if !rules.book.figures.contains(&figure.as_str()) {
+            let fix = match rules.book.figures {
+                [] => "read a field: these rules compute no figures".to_owned(),
+                figures => format!("use one of: {}", figures.join(", ")),
+            };
+            self.error(place, path, format!("the rules compute no figure `{figure}`"), fix);
+        }
+    }
+
     /// Reports the names of a section that only the file has, or only the rules.
     fn compare_names<'n>(
         &mut self,
