@@ -1,4 +1,4 @@
-//! Tests of the order's helpers. Its cases are in `order.test.yaml`, and its histories in `src/integration/tests/rules`.
+//! Tests of the order's small functions. Its cases are in `order.test.yaml`, and its histories in `src/integration/tests/rules`.
 
 use jiff::civil::date;
 use syncline_model::time::Timestamp;

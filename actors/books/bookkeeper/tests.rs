@@ -30,7 +30,7 @@ fn choose(declares: &[&str], customer: &Json, candidates: &[Json]) -> String {
         choose_customer(&Value::Int(1), &describe_ledger(declares), &(&buyer).into(), &(&found).into())
             .unwrap();
     let read = |name| chosen.get(name).and_then(Value::as_text).filter(|text| !text.is_empty());
-    read("id").or(read("refusal")).unwrap_or("new").to_owned()
+    read("id").or_else(|| read("refusal")).unwrap_or("new").to_owned()
 }
 
 #[test]

@@ -23,14 +23,8 @@ class Tally:
             return self.post(row) if request.method == "POST" else row
         if request.method == "GET":
             wanted = parse_json(request.query["any_of"]).items()
-            return [
-                row
-                for row in rows
-                if any(self.fits(row, name, value) for name, value in wanted)
-            ]
-        rows.append(
-            request.json | {"id": str(len(rows)), "changed_at": "2100-01-01T00:00:00Z"}
-        )
+            return [row for row in rows if any(self.fits(row, name, value) for name, value in wanted)]
+        rows.append(request.json | {"id": str(len(rows)), "changed_at": "2100-01-01T00:00:00Z"})
         return self.compute(rows[-1]) if collection == "documents" else rows[-1]
 
     def fits(self, row, name, value):
@@ -40,9 +34,7 @@ class Tally:
 
     def compute(self, row):
         for line in row["lines"]:
-            line["tax"] = (Decimal(line["net"]) * line["tax_rate"] / 100).quantize(
-                Decimal("0.01"), ROUND_HALF_UP
-            )
+            line["tax"] = (Decimal(line["net"]) * line["tax_rate"] / 100).quantize(Decimal("0.01"), ROUND_HALF_UP)
         tax = sum(line["tax"] for line in row["lines"])
         total = tax + sum(line["net"] for line in row["lines"])
         row.update(
@@ -72,9 +64,7 @@ def example(tmp_path):
             "shopify,xero",
             env={"TALLY_URL": server.url, "TALLY_TOKEN": "secret"},
         )
-        for path, text in re.findall(
-            r"(?s)```yaml\n# (\S+)\n(.*?)```", PAGE.read_text()
-        ):
+        for path, text in re.findall(r"(?s)```yaml\n# (\S+)\n(.*?)```", PAGE.read_text()):
             (integration.folder / path).parent.mkdir(parents=True, exist_ok=True)
             (integration.folder / path).write_text(text)
         company = yaml.safe_load((integration.folder / "company.yaml").read_text())
@@ -89,12 +79,8 @@ def test_the_example_passes_lint_and_verify(example):
     integration, tally = example
     integration.lint()
     integration.verify("tally")
-    documents = [
-        (row["kind"], row["state"], row["open"]) for row in tally.rows["documents"]
-    ]
-    assert documents == [
-        (kind, "posted", 0) for kind in ("invoice", "payment", "credit_note", "refund")
-    ]
+    documents = [(row["kind"], row["state"], row["open"]) for row in tally.rows["documents"]]
+    assert documents == [(kind, "posted", 0) for kind in ("invoice", "payment", "credit_note", "refund")]
     assert len(tally.rows["contacts"]) == 3
 
 
@@ -157,9 +143,7 @@ def test_verify_finds_a_wrong_translation(example, path, old, new, finding):
         ),
     ],
 )
-def test_lint_refuses_a_connector_that_does_not_keep_to_the_role(
-    example, old, new, mistake
-):
+def test_lint_refuses_a_connector_that_does_not_keep_to_the_role(example, old, new, mistake):
     integration, _ = example
     integration.edit("connectors/tally/ledger.yaml", old, new)
     with pytest.raises(Refused, match=mistake):

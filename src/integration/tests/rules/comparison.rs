@@ -74,8 +74,8 @@ pub(crate) fn compare_with_release<S: Story>(count: u64) -> Unreached {
     let pairs = Pair::load_all::<S>();
     let mut unreached = list_reachable(pairs[0].get_process());
     let (mut excused, mut faults) = (BTreeMap::<_, u64>::new(), BTreeMap::new());
-    let seeds =
-        read_number("HISTORY").map_or(0..read_number("HISTORIES").unwrap_or(count), |seed| seed..seed + 1);
+    let count = read_number("HISTORIES").unwrap_or(count);
+    let seeds = read_number("HISTORY").map_or(0..count, |seed| seed..seed + 1);
     for seed in seeds {
         let pair = pick(&pairs, seed);
         let mut history = History::<S>::new(&pair.company, seed, pair.get_process(), Some(&pair.released));
