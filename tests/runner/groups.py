@@ -58,6 +58,7 @@ GROUPS = {
         also_marked=("redis",),
     ),
     "long": Group("tests that need nothing but time", 8, environment={"SIM_SEEDS": "full"}),
+    "rules": Group("typed rules against release 0.4, and planted faults", 25),
     "cluster": Group("real clusters, replicas and leases", 15, ("redis",), environment=NEW_SEED, is_serial=True),
     "partitions": Group("cut networks; needs root", 3, ("redis", "network"), environment=NEW_SEED, is_serial=True),
     "tools": Group(

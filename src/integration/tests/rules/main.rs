@@ -27,13 +27,13 @@ macro_rules! compare {
         }
 
         #[test]
-        #[ignore = "full: long"]
+        #[ignore = "full: rules"]
         fn ten_thousand_histories_agree_and_reach_everything() {
             crate::comparison::compare_with_release::<$story>(10_000).require_everything::<$story>();
         }
 
         #[test]
-        #[ignore = "full: long"]
+        #[ignore = "full: rules"]
         fn the_comparison_finds_planted_faults() {
             crate::comparison::plant_faults::<$story>();
         }
