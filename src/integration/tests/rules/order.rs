@@ -41,6 +41,9 @@ impl Story for OrderStory {
     const LENGTH: usize = 70;
     // The rules keep only a refusal there, whose hold is compared. The transitions also passed a question's reason through it.
     const UNCOMPARED: &'static [&'static str] = &["field trouble"];
+    // Three empty transitions for a letter that has arrived. The fourth follows a refused `tell_shop`, whose corrected input has ended the
+    // history before.
+    const HARMLESS_FAULTS_MAX: usize = 4;
 
     fn list_companies() -> Vec<Company> {
         companies::list()
