@@ -93,21 +93,28 @@ impl<'a> Draft<'a> {
             self.arrive(status)?;
         }
         match next {
-            Some(status) => self.arrive(status).and_then(|state| self.stay_in(state, calls))?,
+            Some(status) => {
+                let state = self.arrive(status)?;
+                self.stay_in(state, &Payload::empty(), |draft| draft.emit_ruled(calls))?;
+            }
             None => self.emit_ruled(calls)?,
         }
         Ok(TriggerResult::Taken)
     }
 
     /// Runs the entry actions of a state that was entered without the rules.
-    pub(super) fn enter_unruled(&mut self, rules: &'a BoundRules, state: &StateDef) -> Result<(), Rejection> {
+    pub(super) fn enter_unruled(
+        &mut self,
+        rules: &'a BoundRules,
+        state: &'a StateDef,
+    ) -> Result<(), Rejection> {
         let is_silent = self.state.status == self.process.initial;
         let calls = if is_silent {
             Vec::new()
         } else {
             self.ask_rules(rules, RuleInput::Enter, &Payload::empty())?.calls
         };
-        self.stay_in(state, calls)
+        self.stay_in(state, &Payload::empty(), |draft| draft.emit_ruled(calls))
     }
 
     /// Makes a failed call again from the corrected fields.
@@ -144,14 +151,6 @@ impl<'a> Draft<'a> {
         self.change(Change::Entered { state: name.clone() });
         self.mark_reached();
         Ok(state)
-    }
-
-    fn stay_in(&mut self, state: &StateDef, calls: Vec<EncodedCall>) -> Result<(), Rejection> {
-        self.set_timers(state)?;
-        self.emit_ruled(calls)?;
-        let Some(ending) = state.end else { return self.begin_hold(state, &Payload::empty()) };
-        self.end_instance(ending);
-        Ok(())
     }
 
     fn emit_ruled(&mut self, calls: Vec<EncodedCall>) -> Result<(), Rejection> {
