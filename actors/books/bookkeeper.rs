@@ -114,8 +114,3 @@ fn find_text(record: &PageRecord<'_>, name: &str) -> Option<SmolStr> {
 fn open_member<'p>(record: &PageRecord<'p>, name: &str) -> PageRecord<'p> {
     PageRecord { value: record.value.get(name).unwrap_or(&Value::Null), ..*record }
 }
-
-/// Builds a map of the members that have a value.
-fn build_result<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
-    Value::map(members.into_iter().filter_map(|(name, value)| Some((name, value?))))
-}

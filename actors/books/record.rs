@@ -1,4 +1,4 @@
-//! Reads the members of a map, with errors that name them.
+//! Reads the members of a map, with errors that name them, and builds maps.
 
 use jiff::civil::{Date, Time};
 use jiff::tz::TimeZone;
@@ -125,4 +125,9 @@ pub(crate) fn to_text(value: &Value) -> SmolStr {
 
 pub(crate) fn to_number(value: &Value) -> Option<Decimal> {
     value.as_decimal().filter(|number| number.abs() < Decimal::from(AMOUNT_MAX))
+}
+
+/// Returns a map of the members that have a value.
+pub(crate) fn to_map<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
+    Value::map(members.into_iter().filter_map(|(name, value)| Some((name, value?))))
 }

@@ -2,8 +2,8 @@
 
 use syncline_model::value::{SmolStr, Value};
 
-use super::{Declaration, LedgerProfile, build_result, find_text, open_member};
-use crate::record::PageRecord;
+use super::{Declaration, LedgerProfile, find_text, open_member};
+use crate::record::{PageRecord, to_map};
 
 /// The length of the references that order to cash gives to buyers, in hexadecimal digits.
 const MARK_LENGTH: usize = 16;
@@ -83,7 +83,7 @@ pub(super) fn choose(
         CustomerChoice::Refused(why) => (None, why),
     };
     let is_name_taken = candidates.iter().any(|one| !one.is_archived && fold_name(&one.name) == buyer.name);
-    Ok(build_result([
+    Ok(to_map([
         ("id", id.map(|id| id.as_str().into())),
         ("hint", candidates.iter().find(|one| Some(&one.id) == id).and_then(|one| one.hint.clone())),
         ("is_name_taken", Some(is_name_taken.into())),

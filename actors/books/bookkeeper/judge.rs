@@ -5,8 +5,8 @@ use syncline_model::money::MoneyAmount;
 use syncline_model::value::{SmolStr, Value};
 
 use super::booking::{BookingKind, BookingTarget, FoundBookings, LedgerBooking, Standing, WantedBooking};
-use super::{Declaration, LedgerProfile, build_result};
-use crate::record::PageRecord;
+use super::{Declaration, LedgerProfile};
+use crate::record::{PageRecord, to_map};
 
 /// The error is a sentence for a person.
 type BookingCheck<T = ()> = Result<T, String>;
@@ -28,12 +28,12 @@ impl BookingJudge {
                     if stage == "found" { self.check_found(&found) } else { self.check_listed(&found) };
                 let must_save =
                     booking.is_none_or(|one| one.standing == Standing::Draft && !self.wanted.kind.is_money());
-                let adds = build_result([
+                let adds = to_map([
                     ("booking", booking.map(|one| one.value.clone())),
                     ("target", answer.get("target").cloned()),
                     ("context", answer.get("context").cloned()),
                 ]);
-                build_result([refusal(verdict), ("must_save", Some(must_save.into())), ("adds", Some(adds))])
+                to_map([refusal(verdict), ("must_save", Some(must_save.into())), ("adds", Some(adds))])
             }
             "saved" | "discarded" => {
                 let booking = LedgerBooking::read(answer)?;
@@ -41,28 +41,28 @@ impl BookingJudge {
                 let must_discard =
                     is_wrong && booking.standing == Standing::Posted && self.wanted.kind.is_document();
                 let verdict = self.check_saved(&booking, stage == "discarded");
-                build_result([refusal(verdict), ("must_discard", Some(must_discard.into()))])
+                to_map([refusal(verdict), ("must_discard", Some(must_discard.into()))])
             }
             "posted" => {
                 let booking = LedgerBooking::read(answer)?;
-                build_result([
+                to_map([
                     refusal(self.check_posted(&booking)),
                     ("rest", self.find_rest(&booking).map(Value::from)),
                 ])
             }
-            "applied" => build_result([refusal(self.check_applied(&LedgerBooking::read(answer)?))]),
+            "applied" => to_map([refusal(self.check_applied(&LedgerBooking::read(answer)?))]),
             "lost" => {
                 let found = FoundBookings::read(answer)?;
                 let booking = select_booking(&found).filter(|one| self.is_taken_over(one));
                 let is_note = self.wanted.kind == BookingKind::CreditNote;
-                let adds = build_result([
+                let adds = to_map([
                     ("booked", booking.map(|one| one.total.clone().into())),
                     (
                         "applied",
                         booking.filter(|_| is_note).and_then(|one| one.applied.clone()).map(Value::from),
                     ),
                 ]);
-                build_result([refusal(self.check_search(&found)), ("adds", Some(adds))])
+                to_map([refusal(self.check_search(&found)), ("adds", Some(adds))])
             }
             _ => return Err(format!("there is no stage `{stage}`")),
         })

@@ -13,7 +13,7 @@ use super::sale::{
     SaleShipment,
 };
 use super::{QuestionTopic, SalePlan};
-use crate::record::PageRecord;
+use crate::record::{PageRecord, to_map};
 
 const KINDS: [(&str, PostingKind); 17] = [
     ("sales_order", PostingKind::SalesOrder),
@@ -279,11 +279,6 @@ pub(super) fn read_erp(erp: &Value) -> Result<ErpView, String> {
         customer: erp.read_text("customer_id"),
         not_before: erp.read_optional("not_before", PageRecord::read_day)?,
     })
-}
-
-/// Returns a map of the members that have a value.
-pub(super) fn to_map<const N: usize>(members: [(&str, Option<Value>); N]) -> Value {
-    Value::map(members.into_iter().filter_map(|(name, value)| Some((name, value?))))
 }
 
 pub(super) fn to_text(text: &str) -> Option<Value> {

@@ -5,9 +5,10 @@ use syncline_model::value::Value;
 
 use super::books::{PostingKind, SaleBooks, SalePosting};
 use super::check_edition;
-use super::convert::{read_books, read_sale, to_map, to_text};
+use super::convert::{read_books, read_sale, to_text};
 use super::lines::{GroupSums, LineGroup, LineKind, NetAndTax, SaleLine, add_up, sum_groups};
 use super::sale::{SaleFacts, SalePayment, SaleRefund};
+use crate::record::to_map;
 
 /// The share of one posting in the summary of its day.
 #[derive(Default)]
