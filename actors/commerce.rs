@@ -132,6 +132,22 @@ pub(crate) const BANK: Text = Text::new_static("bank");
 /// The account for money that a payment provider holds.
 pub(crate) const CLEARING: Text = Text::new_static("clearing");
 
+/// The input of `receivables.book_payment`.
+#[derive(Debug, Data)]
+pub(crate) struct PaymentToBook {
+    pub(crate) reference: Text,
+    pub(crate) customer_id: Text,
+    /// Without an invoice, the money is booked on the customer's account.
+    pub(crate) invoice_id: Option<Text>,
+    pub(crate) account: Text,
+    pub(crate) provider: Option<Text>,
+    pub(crate) date: Date,
+    pub(crate) amount: Funds,
+    pub(crate) text: Text,
+    /// The connector's own notes from an earlier call.
+    pub(crate) hint: Option<Value>,
+}
+
 /// One booking of a payment on an invoice.
 #[derive(Debug, Clone, Data)]
 pub(crate) struct BookedPayment {

@@ -9,7 +9,7 @@ use super::InvoiceStatus::{
 };
 use crate::commerce::{
     BookedRefund, CreditPurpose, CreditRequest, CreditedGoods, ErpInvoice, IssuedInvoice, PaymentOffer,
-    ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment, TaxPart,
+    PaymentToBook, ReleaseRequest, ReleasedPayment, StandingChange, TakenPayment, TaxPart,
 };
 use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, Outgoing, Text};
 
@@ -60,16 +60,7 @@ pub(crate) enum InvoiceCall {
         expected: Option<Funds>,
     },
     TellOrder(Text, StandingChange),
-    BookPayment {
-        reference: Text,
-        customer_id: Text,
-        invoice_id: Text,
-        account: Text,
-        provider: Option<Text>,
-        date: Date,
-        amount: Funds,
-        text: Text,
-    },
+    BookPayment(PaymentToBook),
     AnswerPayment(Text, TakenPayment),
     DeclinePayment(Text, TakenPayment),
     ReversePayment {

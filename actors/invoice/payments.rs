@@ -6,7 +6,7 @@ use super::InvoiceStatus::{self, NotReversed, Paying, Reversing};
 use super::messages::InvoiceCall;
 use super::{Invoice, given};
 use crate::commerce::{
-    BookedPayment, ErpInvoice, PaymentChannel, PaymentOffer, ReleasedPayment, TakenPayment,
+    BookedPayment, ErpInvoice, PaymentChannel, PaymentOffer, PaymentToBook, ReleasedPayment, TakenPayment,
 };
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn, require};
 
@@ -79,16 +79,17 @@ impl Invoice {
 
     pub(super) fn build_payment(&self) -> RuleResult<InvoiceCall> {
         let offer = self.offer()?;
-        Ok(InvoiceCall::BookPayment {
+        Ok(InvoiceCall::BookPayment(PaymentToBook {
             reference: offer.reference.clone(),
             customer_id: self.erp()?.customer_id.clone(),
-            invoice_id: self.id()?,
+            invoice_id: Some(self.id()?),
             account: offer.channel.choose_account(offer.account.as_ref()),
             provider: offer.provider.clone(),
             date: offer.date,
             amount: require(self.taken.clone(), "taken")?,
             text: offer.text.clone(),
-        })
+            hint: None,
+        }))
     }
 
     pub(super) fn finish_payment(&mut self, turn: &mut Turn<'_>) -> RuleResult<InvoiceStatus> {

@@ -7,7 +7,7 @@ use super::fields::{Order, OrderStep as Step, OrderTopic};
 use super::given::{self, OrderTurn};
 use super::report::SkuQuantity;
 use super::vocabulary::{CustomerLookup, OrderCall};
-use crate::commerce::{ErpInvoice, to_key};
+use crate::commerce::{ErpInvoice, PaymentToBook, to_key};
 use crate::rules::{Data as _, Funds, Kept, RuleResult, Text, Turn, require};
 
 impl Order {
@@ -133,17 +133,17 @@ impl Order {
     fn book_own_payment(&self, turn: &Turn<'_>) -> RuleResult<OrderCall> {
         let payment = self.to_booked(require(self.paying.as_ref(), "paying")?, turn)?;
         let invoice = require(find_issued_invoice(turn)?, "invoice")?;
-        Ok(OrderCall::BookPayment {
+        Ok(OrderCall::BookPayment(PaymentToBook {
             account: payment.channel.choose_account(payment.account.as_ref()),
             reference: payment.reference,
             customer_id: invoice.customer_id.clone(),
-            invoice_id: invoice.id.clone(),
+            invoice_id: Some(invoice.id.clone()),
             provider: payment.provider,
             date: payment.date,
             amount: payment.amount,
             text: given::describe_payment(turn, &self.number)?,
             hint: find_hint(turn),
-        })
+        }))
     }
 
     /// Asks to be told the customer's id in the ERP, as soon as the sync has brought them there.

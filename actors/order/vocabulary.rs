@@ -6,8 +6,8 @@ use syncline_model::value::Value;
 use super::report::{LineTax, OrderParty, OrderReport, SkuQuantity};
 use super::shipments::{ErpDelivery, SentShipment, ShipmentTracking};
 use crate::commerce::{
-    BookedRefund, ClaimedInvoices, CreditRequest, ErpInvoice, IssuedInvoice, OrderClaim, ReceivedPayment,
-    StandingChange,
+    BookedRefund, ClaimedInvoices, CreditRequest, ErpInvoice, IssuedInvoice, OrderClaim, PaymentToBook,
+    ReceivedPayment, StandingChange,
 };
 use crate::rules::{CallEnd, Data, Funds, Incoming, Kept, LetterReceipt, Outgoing, Text};
 
@@ -160,17 +160,7 @@ pub(crate) enum OrderCall {
         number: Text,
     },
     // The money.
-    BookPayment {
-        reference: Text,
-        customer_id: Text,
-        invoice_id: Text,
-        account: Text,
-        provider: Option<Text>,
-        date: Date,
-        amount: Funds,
-        text: Text,
-        hint: Option<Value>,
-    },
+    BookPayment(PaymentToBook),
     PassPayment(Text, ReceivedPayment),
     NoteOwnPayment(Text, ReceivedPayment),
     NotePayment(Text, ReceivedPayment),

@@ -11,8 +11,8 @@ use super::PaymentStatus::{
 use super::names::hash_customer;
 use super::{Payment, given};
 use crate::commerce::{
-    CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, ReleaseRequest, StatedPayout, UNKNOWN_PAYER,
-    to_key,
+    CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook, ReleaseRequest, StatedPayout,
+    UNKNOWN_PAYER, to_key,
 };
 use crate::rules::{
     CallEnd, Data, Funds, Incoming, LetterReceipt, Outgoing, RuleResult, Text, Turn, require,
@@ -44,15 +44,7 @@ pub(crate) enum PaymentCall {
     },
     Offer(Text, PaymentOffer),
     Release(Text, ReleaseRequest),
-    BookOnAccount {
-        reference: Text,
-        customer_id: Text,
-        account: Text,
-        provider: Option<Text>,
-        date: Date,
-        amount: Funds,
-        text: Text,
-    },
+    BookOnAccount(PaymentToBook),
     /// Tells the order that has reported the payment that it is booked.
     TellOrder {
         #[data(receiver)]
@@ -164,15 +156,17 @@ impl Payment {
     pub(super) fn build_booking_on_account(&self, turn: &Turn<'_>) -> RuleResult<PaymentCall> {
         // The reference has what is on account already, so that a decision that is made again after a restore finds its booking.
         let before = self.on_account.times(Decimal::ONE_HUNDRED)?.amount.trunc();
-        Ok(PaymentCall::BookOnAccount {
+        Ok(PaymentCall::BookOnAccount(PaymentToBook {
             reference: format!("{}{}-A{before}", given::prefix(turn)?, turn.key()).into(),
             customer_id: require(self.customer_id.clone(), "customer_id")?,
+            invoice_id: None,
             account: self.channel.choose_account(self.account.as_ref()),
             provider: self.provider.clone(),
             date: self.date,
             amount: self.loose.clone(),
             text: self.text.clone(),
-        })
+            hint: None,
+        }))
     }
 
     pub(super) fn build_release(&self) -> RuleResult<PaymentCall> {
