@@ -161,7 +161,7 @@ pub(crate) struct BookedPayment {
     pub(crate) provider: Option<Text>,
 }
 
-/// Returns the key of a record for a document's number, as the function `to_key` of the package `commerce` does.
+/// Returns the key of a record for a document's number, as the function `to_key` of the package `texts` does.
 pub(crate) fn to_key(number: &str) -> Text {
     let (mut key, mut is_in_gap) = (String::new(), false);
     for letter in number.trim().chars().filter(|letter| *letter != '#') {
