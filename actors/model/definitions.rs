@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::document::table::TypedColumn;
-use crate::document::{Fields, Item, Place, Spanned, YamlNode, suggest};
+use crate::document::{Fields, Item, Place, Spanned, YamlNode, suggest_among};
 
 mod data_type;
 mod function;
@@ -148,16 +148,6 @@ fn refuse_twice(item: &Item<'_>, what: &str, first: &Place) {
         format!("{what} is defined twice, also at {first}"),
         "give one of them another name, or delete it",
     );
-}
-
-/// Returns the fix for an unknown name.
-fn suggest_among<'n>(name: &str, names: impl Iterator<Item = &'n str> + Clone) -> String {
-    let all: Vec<&str> = names.clone().collect();
-    match suggest(name, names) {
-        Some(near) => format!("did you mean `{near}`?"),
-        None if all.is_empty() => "add it: there is none yet".to_owned(),
-        None => format!("use one of: {}", all.join(", ")),
-    }
 }
 
 #[cfg(test)]

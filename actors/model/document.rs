@@ -46,6 +46,8 @@ pub use key::{InnerKeys, Key, KeyPresence, KeyTable, MapCount};
 pub use parse::{DEPTH_MAX, SIZE_MAX, parse, parse_up_to};
 pub use problem::{Problem, Problems, Severity};
 pub use suggest::suggest;
+#[doc(hidden)]
+pub use suggest::suggest_among;
 
 /// A position in a file. Displayed as `file:line:column`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -25,6 +25,17 @@ pub fn suggest<'c>(word: &str, candidates: impl IntoIterator<Item = &'c str>) ->
         .map(|(_, candidate)| candidate)
 }
 
+/// Returns the fix for an unknown name.
+#[doc(hidden)]
+pub fn suggest_among<'n>(name: &str, names: impl Iterator<Item = &'n str> + Clone) -> String {
+    let all: Vec<&str> = names.clone().collect();
+    match suggest(name, names) {
+        Some(near) => format!("did you mean `{near}`?"),
+        None if all.is_empty() => "add it: there is none yet".to_owned(),
+        None => format!("use one of: {}", all.join(", ")),
+    }
+}
+
 fn normalize(word: &str) -> Vec<char> {
     word.chars().flat_map(char::to_lowercase).map(|c| if c == '-' { '_' } else { c }).collect()
 }

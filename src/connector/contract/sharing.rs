@@ -3,7 +3,7 @@
 
 mod role;
 
-use syncline_model::document::{Item, Place, Reader, Spanned, YamlKey, YamlKind, YamlNode, suggest};
+use syncline_model::document::{Item, Place, Reader, Spanned, YamlKey, YamlKind, YamlNode, suggest_among};
 
 type YamlEntries = Vec<(YamlKey, YamlNode)>;
 
@@ -127,10 +127,7 @@ impl SharingRole {
 
 fn refuse_unknown(words: &[Spanned<String>], what: &str, known: &[String], reader: &Reader) {
     for word in words.iter().filter(|word| !known.contains(&word.value)) {
-        let fix = suggest(&word.value, known.iter().map(String::as_str)).map_or_else(
-            || format!("use one of: {}", known.join(", ")),
-            |near| format!("did you mean `{near}`?"),
-        );
+        let fix = suggest_among(&word.value, known.iter().map(String::as_str));
         word.refuse(reader, format!("the role has no {what} `{}`", word.value), fix);
     }
 }
