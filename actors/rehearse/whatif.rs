@@ -418,9 +418,16 @@ fn record_sent(sent: &mut BTreeMap<Arc<str>, Vec<Value>>, changes: &[Change]) {
 
 /// Returns true for a value that says nothing: false, zero or empty.
 fn is_blank(value: &Value) -> bool {
-    let amount = MoneyAmount::from_value(value).map(|money| money.amount).or_else(|| value.as_decimal());
-    let is_zero = amount.is_some_and(|amount| amount.is_zero());
-    is_zero || matches!(value.to_json().as_str(), "false" | "\"\"" | "[]" | "{}")
+    match value {
+        Value::Bool(is_true) => !is_true,
+        Value::Text(text) => text.is_empty(),
+        Value::List(items) => items.is_empty(),
+        Value::Map(entries) if entries.is_empty() => true,
+        _ => {
+            let amount = MoneyAmount::from_value(value).map(|money| money.amount);
+            amount.or_else(|| value.as_decimal()).is_some_and(|amount| amount.is_zero())
+        }
+    }
 }
 
 fn compare_fields(process: &Process, old: &Value, new: &Value) -> BTreeMap<String, (String, String)> {
