@@ -57,8 +57,8 @@ operations:
         unless: "steps.order.standing != 'draft'"
         call: run
         with: {model: "'sale.order'", method: "'action_confirm'", ids: "[int(steps.order.id)]"}
-      dated:                                          # confirming sets the date to now
-        when: "input.order.date != date(now) && steps.order.standing != 'cancelled'"
+      dated:                                          # confirming sets the date to now, whose day may differ between UTC and the company's zone
+        when: "(input.order.date != date(now) || input.order.date != date(now, company_zone())) && steps.order.standing != 'cancelled'"
         call: write
         with: {model: "'sale.order'", ids: "[int(steps.order.id)]", values: {date_order: "input.order.date + ' 12:00:00'"}}
       sale:
