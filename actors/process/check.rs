@@ -7,7 +7,7 @@ use std::sync::Arc;
 use syncline_expr::Expr;
 use syncline_expr::mapping::Mapping;
 use syncline_model::builtin::approval::APPROVAL;
-use syncline_model::document::{Place, Problem, Severity, path_of_key, suggest};
+use syncline_model::document::{Place, Problem, Severity, path_of_key, suggest_among};
 use syncline_model::envelope::OutcomeClass;
 
 use super::rules::FIGURES;
@@ -230,15 +230,10 @@ impl<'p> ProcessChecker<'p> {
     }
 
     fn require_known(&mut self, place: &Place, path: &str, what: &str, name: &str, names: &[&str]) {
-        if names.contains(&name) {
-            return;
+        if !names.contains(&name) {
+            let fix = suggest_among(name, names.iter().copied());
+            self.error(place, path, format!("there is no {what} `{name}`"), fix);
         }
-        let fix = match suggest(name, names.iter().copied()) {
-            Some(near) => format!("did you mean `{near}`?"),
-            None if names.is_empty() => format!("declare it: there is no {what} yet"),
-            None => format!("declare it, or use one of: {}", names.join(", ")),
-        };
-        self.error(place, path, format!("there is no {what} `{name}`"), fix);
     }
 
     fn check_reachability(&mut self) {

@@ -84,11 +84,11 @@ fn a_file_that_does_not_fit_its_rules_is_refused_with_the_fix() {
         ("new: {}", "new: {on: {payout.paid: {to: expected}}}", "`on` has no effect, because `rules` decide"),
         ("erp.book,", "erp.book, with: {a: 1},", "`with` has no effect"),
         ("reason: payout.reason", "reason: rules.reason", "the rules compute no figure `reason`"),
-        ("{due: arrival}", "{due: late}", "`late` is not possible here"),
+        ("{due: arrival}", "{due: late}", "there is no due time `late`"),
         ("{due: arrival}", "{to: missing}", "due"),
         ("{answer: keep_waiting}", "{to: expected}", "`to` has no effect"),
         ("{answer: keep_waiting}", "{answer: wait}", "use one of: keep_waiting"),
-        ("interrupts: expected", "interrupts: summing", "`summing` is not possible here"),
+        ("interrupts: expected", "interrupts: summing", "there is no usual step `summing`"),
     ] {
         let found = problems(&PAYOUT.replacen(old, new, 1));
         assert!(found.contains(expected), "{new}: {found}");

@@ -27,20 +27,23 @@ impl ProcessChecker<'_> {
             }
         }
         for due in rules.dues.values() {
-            self.require_word(&due.place, "due", &due.value, book.dues);
+            self.require_known(&due.place, "due", "due time", &due.value, book.dues);
         }
         let steps: Vec<&str> = process.usual_path.iter().map(|step| step.value.as_str()).collect();
         for (name, step) in &rules.interrupts {
-            self.require_word(&step.place, &format!("states.{name}.interrupts"), &step.value, &steps);
+            let path = format!("states.{name}.interrupts");
+            self.require_known(&step.place, &path, "usual step", &step.value, &steps);
         }
         for (name, state) in &process.states {
             for choice in state.hold.iter().flat_map(|hold| &hold.choices) {
                 let path = path_of_key(&format!("states.{name}.hold.choices"), &choice.name);
                 match &choice.act {
                     ChoiceAction::SendOn(answer) => {
-                        self.require_word(&choice.place, &path, answer, book.answers);
+                        self.require_known(&choice.place, &path, "answer", answer, book.answers);
                     }
-                    ChoiceAction::Retry => self.require_word(&choice.place, &path, RETRY, book.answers),
+                    ChoiceAction::Retry => {
+                        self.require_known(&choice.place, &path, "answer", RETRY, book.answers);
+                    }
                     ChoiceAction::Command { name, input } => {
                         self.check_command(&choice.place, &path, name, input);
                     }
@@ -85,17 +88,6 @@ impl ProcessChecker<'_> {
         for name in lacking {
             let message = format!("the rules `{}` need `{name}`", rules.book.name);
             self.error(&rules.place, section, message, format!("declare it under `{section}`"));
-        }
-    }
-
-    fn require_word(&mut self, place: &Place, path: &str, word: &str, known: &[&str]) {
-        if !known.contains(&word) {
-            self.error(
-                place,
-                path,
-                format!("`{word}` is not possible here"),
-                format!("use one of: {}", known.join(", ")),
-            );
         }
     }
 }
