@@ -75,8 +75,16 @@ impl MoneyAmount {
     /// Reads a map that has a number and a currency, and nothing else.
     pub fn from_value(value: &Value) -> Option<Self> {
         let map = value.as_map().filter(|map| map.len() == 2)?;
-        let (amount, currency) = (map.get("amount")?.as_decimal()?, map.get("currency")?.as_text()?);
-        Some(Self { amount, currency: currency.into(), decimals: find_decimals(currency)? })
+        let ((first, amount), (second, currency)) = (map.first_key_value()?, map.last_key_value()?);
+        let ("amount", "currency", Value::Text(currency)) = (first.as_str(), second.as_str(), currency)
+        else {
+            return None;
+        };
+        Some(Self {
+            amount: amount.as_decimal()?,
+            currency: currency.clone(),
+            decimals: find_decimals(currency)?,
+        })
     }
 
     /// Returns true if a value is money with just its currency's decimals, so that converting it would change nothing.
@@ -193,6 +201,9 @@ impl MoneyAmount {
 
     /// Returns the amount with at least the currency's decimals, and no sign if it is zero.
     fn to_written(&self) -> Decimal {
+        if self.amount.scale() == self.decimals && !self.amount.is_zero() {
+            return self.amount;
+        }
         let mut amount = self.amount.normalize();
         amount.rescale(amount.scale().max(self.decimals));
         amount
@@ -201,7 +212,8 @@ impl MoneyAmount {
 
 impl From<MoneyAmount> for Value {
     fn from(money: MoneyAmount) -> Self {
-        Self::map([("amount", Self::Decimal(money.to_written())), ("currency", Self::Text(money.currency))])
+        let [amount, currency] = const { [SmolStr::new_inline("amount"), SmolStr::new_inline("currency")] };
+        Self::map([(amount, Self::Decimal(money.to_written())), (currency, Self::Text(money.currency))])
     }
 }
 

@@ -17,9 +17,11 @@ use serde::{Deserialize, Serialize};
 mod digits;
 mod json;
 pub mod mask;
+mod member;
 mod tolerant;
 
 use digits::Digits;
+use member::MemberName;
 
 pub use json::JsonError;
 pub use smol_str::SmolStr;
@@ -136,29 +138,31 @@ impl Value {
     /// Returns the value of a key; `None` if it is absent or this is not a map.
     #[inline]
     pub fn get(&self, key: &str) -> Option<&Self> {
-        self.as_map()?.get(key)
+        self.as_map()?.get(MemberName::new(key))
     }
 
     /// Returns the value at a dotted path of map keys and list indices.
     pub fn path(&self, path: &str) -> Option<&Self> {
-        path.split('.').try_fold(self, |value, part| match value {
-            Self::Map(map) => map.get(part),
-            Self::List(list) => list.get(part.parse::<usize>().ok()?),
-            _ => None,
-        })
+        let (head, rest) = split_path(path);
+        let part = match self {
+            Self::List(list) => list.get(head.parse::<usize>().ok()?),
+            other => other.get(head),
+        };
+        rest.map_or(part, |rest| part?.path(rest))
     }
 
     /// Sets the value at a dotted path. Creates missing maps, and replaces any other value in the way.
     pub fn set_path(&mut self, path: &str, value: Self) {
-        let (head, rest) = path.split_once('.').map_or((path, None), |(head, rest)| (head, Some(rest)));
+        let (head, rest) = split_path(path);
         if !matches!(self, Self::Map(_)) {
             *self = Self::Map(Arc::default());
         }
         let Self::Map(map) = self else { unreachable!("it was made a map") };
         let map = Arc::make_mut(map);
-        match rest {
-            None => drop(map.insert(head.into(), value)),
-            Some(rest) => map.entry(head.into()).or_default().set_path(rest, value),
+        match (rest, map.get_mut(MemberName::new(head))) {
+            (None, Some(known)) => *known = value,
+            (None, None) => drop(map.insert(head.into(), value)),
+            (Some(rest), _) => map.entry(head.into()).or_default().set_path(rest, value),
         }
     }
 
@@ -306,6 +310,13 @@ impl Value {
     pub fn parse_decimal(text: &str) -> Option<Decimal> {
         json::parse_decimal(text)
     }
+}
+
+/// Returns the first part of a dotted path, and the rest.
+fn split_path(path: &str) -> (&str, Option<&str>) {
+    path.bytes()
+        .position(|byte| byte == b'.')
+        .map_or((path, None), |dot| (&path[..dot], Some(&path[dot + 1..])))
 }
 
 /// Returns the bytes that a text allocates outside its own struct.
