@@ -135,9 +135,9 @@ impl<T: Data> Data for CallEnd<T> {
         if let Some(result) = value.get("ok") {
             return T::decode(result).map(Self::Ok).map_err(|misfit| misfit.below("result"));
         }
-        match data::decode_member(value, "failed")? {
-            Some(detail) => Ok(Self::Failed(detail)),
-            None => data::decode_member(value, "dead").map(Self::Dead),
+        match value.get("failed") {
+            Some(detail) => data::decode_member(detail, "failed").map(Self::Failed),
+            None => data::decode_member(value.get("dead").unwrap_or(&Value::Null), "dead").map(Self::Dead),
         }
     }
 

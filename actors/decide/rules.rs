@@ -13,6 +13,7 @@ use syncline_model::value::Value;
 
 use super::by_hand::reject;
 use super::page::build_viewing;
+use super::splice::list_changed_members;
 use super::{Draft, Payload, TriggerResult};
 use crate::process::rules::{BoundRules, RETRY};
 use crate::process::{Process, StateDef, Trigger};
@@ -82,7 +83,12 @@ impl<'a> Draft<'a> {
             Next::Guarded => return Ok(TriggerResult::Guarded),
             Next::OutOfTurn => return Ok(TriggerResult::None),
         };
+        let before = self.state.fields.clone();
+        let changed = (!self.counts_assignments()).then(|| list_changed_members(&before, &fields));
         for field in &rules.fields {
+            if changed.as_ref().is_some_and(|changed| !changed.contains(&&**field)) {
+                continue;
+            }
             match fields.get(field) {
                 Some(value) => self.write(field, value.clone())?,
                 None if self.state.field(field).is_some() => self.write(field, Value::Null)?,
@@ -173,17 +179,6 @@ struct DraftSurroundings<'s, 'd> {
     now: LazyVariable<'s, Draft<'d>>,
 }
 
-impl DraftSurroundings<'_, '_> {
-    fn read_message(&self, member: &str) -> Text {
-        self.draft
-            .describe_message(self.payload)
-            .get(member)
-            .and_then(Value::as_text)
-            .unwrap_or_default()
-            .into()
-    }
-}
-
 impl Surroundings for DraftSurroundings<'_, '_> {
     fn edition(&self) -> u32 {
         self.rules.edition
@@ -210,11 +205,11 @@ impl Surroundings for DraftSurroundings<'_, '_> {
     }
 
     fn message_id(&self) -> Text {
-        self.read_message("id")
+        self.draft.name_message(self.payload).0.into()
     }
 
     fn message_reference(&self) -> Text {
-        self.read_message("reference")
+        self.draft.make_reference(self.payload).into()
     }
 
     fn find_result(&self, effect: &str) -> Option<Value> {

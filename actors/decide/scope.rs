@@ -161,10 +161,7 @@ impl<'d> Draft<'d> {
 
     /// Describes the message whose data is processed. A deferred message keeps its own id and sender, whatever made it take effect.
     pub(super) fn describe_message(&self, payload: &Payload) -> Value {
-        let (id, name, source) = match &payload.message {
-            Some((id, name)) => (&**id, &**name, &*self.writer),
-            None => (&*self.envelope.id, self.envelope.body.name(), &*self.envelope.source),
-        };
+        let (id, name, source) = self.name_message(payload);
         let choice = match &self.envelope.body {
             Body::Intervention(Intervention { action: Action::Decide(taken), .. })
                 if payload.message.is_none() =>
@@ -175,7 +172,7 @@ impl<'d> Draft<'d> {
         };
         Value::map([
             ("id", Value::from(id)),
-            ("reference", self.make_reference(id, source, payload.message.is_some())),
+            ("reference", Value::from(self.make_reference(payload))),
             ("source", Value::from(source)),
             ("type", Value::from(name)),
             ("correlation_id", Value::from(&*self.envelope.correlation_id)),
@@ -185,19 +182,23 @@ impl<'d> Draft<'d> {
         ])
     }
 
+    /// Returns the id, the type and the source of the current message.
+    pub(super) fn name_message<'p>(&'p self, payload: &'p Payload) -> (&'p str, &'p str, &'p str) {
+        match &payload.message {
+            Some((id, name)) => (id, name, &self.writer),
+            None => (&self.envelope.id, self.envelope.body.name(), &self.envelope.source),
+        }
+    }
+
     /// Returns a short text that is the same whenever a sender repeats a message, and stands for no other one, even after a restore. The
     /// ids of outcomes and timers are made of record numbers, which a restore gives out again, so their time counts too.
-    fn make_reference(&self, id: &str, source: &str, was_deferred: bool) -> Value {
+    pub(super) fn make_reference(&self, payload: &Payload) -> String {
+        let ((id, _, source), was_deferred) = (self.name_message(payload), payload.message.is_some());
         let is_counted = !was_deferred && matches!(self.envelope.body, Body::Outcome(_) | Body::Timer(_));
         let at = if is_counted { self.envelope.at.0 } else { 0 };
         let named = format!("{}\n{}\n{id}\n{at}", self.envelope.subject, sender::system(source));
         let bytes = Hash::of(named.as_bytes()).0;
-        Value::from(
-            bytes[..12]
-                .iter()
-                .map(|byte| char::from(REFERENCE_DIGITS[usize::from(byte % 32)]))
-                .collect::<String>(),
-        )
+        bytes[..12].iter().map(|byte| char::from(REFERENCE_DIGITS[usize::from(byte % 32)])).collect()
     }
 
     /// Returns the id of a sender without the region of the process, as the process itself writes ids.

@@ -18,12 +18,15 @@ const LENGTH_MIN: usize = 16;
 const LOOK_AHEAD: usize = 8;
 
 impl Draft<'_> {
-    /// Returns true if assigning would leave a field as it is, and no subscriber or owner counts the assignment itself.
-    pub(super) fn is_unchanged(&self, field: &str, value: &Value) -> bool {
+    /// Returns true if a subscriber or an owner counts an assignment even if it changes nothing.
+    pub(super) fn counts_assignments(&self) -> bool {
         let Process { is_master_data, has_owners, subscribers, .. } = self.process;
-        !(*is_master_data || *has_owners)
-            && subscribers.is_empty()
-            && self.state.field(field).is_some_and(|old| is_identical(old, value))
+        *is_master_data || *has_owners || !subscribers.is_empty()
+    }
+
+    /// Returns true if assigning would leave a field as it is, and nobody counts the assignment itself.
+    pub(super) fn is_unchanged(&self, field: &str, value: &Value) -> bool {
+        !self.counts_assignments() && self.state.field(field).is_some_and(|old| is_identical(old, value))
     }
 
     /// Assigns a field that no system owns.
@@ -41,6 +44,23 @@ impl Draft<'_> {
             self.change(Change::Assigned { field: field.clone(), value });
         }
     }
+}
+
+/// Returns the names of the members in which two maps differ, or that only one of them has.
+pub(super) fn list_changed_members<'v>(old: &'v Value, new: &'v Value) -> Vec<&'v str> {
+    let mut old = old.as_map().into_iter().flatten().peekable();
+    let mut changed = Vec::new();
+    for (name, value) in new.as_map().into_iter().flatten() {
+        // Both are sorted by name, so one pass pairs them.
+        while let Some((gone, _)) = old.next_if(|(known, _)| *known < name) {
+            changed.push(gone.as_str());
+        }
+        if !old.next_if(|(known, _)| *known == name).is_some_and(|(_, known)| is_identical(known, value)) {
+            changed.push(name.as_str());
+        }
+    }
+    changed.extend(old.map(|(gone, _)| gone.as_str()));
+    changed
 }
 
 /// Returns the changes that turn `old` into `new`, in order.
@@ -133,6 +153,12 @@ mod tests {
             changes.iter().any(|change| matches!(change, Change::Assigned { .. }))
         });
         assert_eq!(is_recorded, [true, false, true]);
+    }
+
+    #[test]
+    fn a_member_has_changed_if_it_is_new_gone_or_written_otherwise() {
+        let (old, new) = (json(r#"{"a":1,"b":1.0,"d":[1],"z":1}"#), json(r#"{"b":1.00,"c":1,"d":[1]}"#));
+        assert_eq!(list_changed_members(&old, &new), ["a", "b", "c", "z"]);
     }
 
     #[test]

@@ -154,8 +154,22 @@ pub(crate) fn require_map(value: &Value) -> Result<(), Misfit> {
     if matches!(value, Value::Map(_) | Value::Null) { Ok(()) } else { Err(expect("a map", value)) }
 }
 
-pub(crate) fn decode_member<T: Data>(map: &Value, name: &str) -> Result<T, Misfit> {
-    T::decode(map.get(name).unwrap_or(&Value::Null)).map_err(|misfit| misfit.below(name))
+/// Returns the members of a map, each at the place that `locate` gives its name. An absent one is null.
+pub(crate) fn find_members<const N: usize>(
+    map: &Value,
+    locate: impl Fn(&str) -> Option<usize>,
+) -> [&Value; N] {
+    let mut found = [&Value::Null; N];
+    for (name, member) in map.as_map().into_iter().flatten() {
+        if let Some(place) = locate(name) {
+            found[place] = member;
+        }
+    }
+    found
+}
+
+pub(crate) fn decode_member<T: Data>(member: &Value, name: &str) -> Result<T, Misfit> {
+    T::decode(member).map_err(|misfit| misfit.below(name))
 }
 
 pub(crate) fn decode_word<W: Word>(value: &Value) -> Result<W, Misfit> {

@@ -56,18 +56,25 @@ fn list_variants(input: &DeriveInput) -> (Vec<&Variant>, Vec<String>) {
     variants.iter().map(|variant| (variant, to_name(&variant.attrs, &variant.ident))).unzip()
 }
 
-/// Returns `{ member: …, … }`, read from the variable `value`.
-fn decode_members(fields: &Fields) -> impl ToTokens + use<> {
-    let members = fields.iter().map(|field| {
+/// Returns the expression that reads the struct or variant `own` from the variable `value`, in one pass over its members.
+fn decode_members(own: &dyn ToTokens, fields: &Fields) -> impl ToTokens + use<> {
+    let names: Vec<_> = fields.iter().map(|field| to_name(&field.attrs, get_ident(field))).collect();
+    let (count, places) = (names.len(), 0..names.len());
+    let members = fields.iter().zip(&names).enumerate().map(|(place, (field, name))| {
         let (ident, options) = (get_ident(field), DataOptions::of(&field.attrs));
-        let name = to_name(&field.attrs, ident);
         if options.has("default") || options.has("sparse") {
-            quote!(#ident: crate::rules::data::decode_member::<Option<_>>(value, #name)?.unwrap_or_default())
+            quote!(#ident: crate::rules::data::decode_member::<Option<_>>(found[#place], #name)?.unwrap_or_default())
         } else {
-            quote!(#ident: crate::rules::data::decode_member(value, #name)?)
+            quote!(#ident: crate::rules::data::decode_member(found[#place], #name)?)
         }
     });
-    quote!({ #(#members),* })
+    quote!({
+        let found = crate::rules::data::find_members::<#count>(value, |name| match name {
+            #(#names => Some(#places),)*
+            _ => None,
+        });
+        #own { #(#members),* }
+    })
 }
 
 /// Returns the pattern that binds the members, and the expression that makes a map of them.
@@ -87,7 +94,8 @@ pub(crate) fn derive_data(input: &DeriveInput) -> proc_macro::TokenStream {
     let own = &input.ident;
     let Data::Struct(body) = &input.data else { return derive_words(input) };
     let names = body.fields.iter().map(|field| to_name(&field.attrs, get_ident(field)));
-    let (decoded, (pattern, encoded)) = (decode_members(&body.fields), encode_members(&body.fields));
+    let (decoded, (pattern, encoded)) =
+        (decode_members(&quote!(Self), &body.fields), encode_members(&body.fields));
     quote! {
         #[automatically_derived]
         impl crate::rules::data::Named for #own {
@@ -97,7 +105,7 @@ pub(crate) fn derive_data(input: &DeriveInput) -> proc_macro::TokenStream {
         impl crate::rules::data::Data for #own {
             fn decode(value: &crate::value::Value) -> Result<Self, crate::rules::data::Misfit> {
                 crate::rules::data::require_map(value)?;
-                Ok(Self #decoded)
+                Ok(#decoded)
             }
             fn encode(&self) -> crate::value::Value {
                 let Self #pattern = self;
@@ -143,10 +151,7 @@ pub(crate) fn derive_incoming(input: &DeriveInput) -> proc_macro::TokenStream {
     let decoded = variants.iter().map(|Variant { ident, fields, .. }| match fields {
         Fields::Unit => quote!(Self::#ident),
         Fields::Unnamed(_) => quote!(Self::#ident(crate::rules::data::Data::decode(value)?)),
-        Fields::Named(_) => {
-            let members = decode_members(fields);
-            quote!(Self::#ident #members)
-        }
+        Fields::Named(_) => decode_members(&quote!(Self::#ident), fields).into_token_stream(),
     });
     quote! {
         #[automatically_derived]
