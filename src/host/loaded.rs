@@ -344,11 +344,9 @@ impl LoadedEntity {
         let entity = &record.envelope.subject;
         if !rows.emitted.is_empty() {
             let message = &record.envelope;
-            if matches!(message.body, Body::Outcome(_)) || message.id.starts_with(LETTER_PREFIX) {
-                core.hints.on_follow_ups(record.epoch, &rows.emitted);
-            } else {
-                core.hints.on_effects(record.epoch, &rows.emitted);
-            }
+            let is_follow_up =
+                matches!(message.body, Body::Outcome(_)) || message.id.starts_with(LETTER_PREFIX);
+            core.hints.on_emitted(record.epoch, &rows.emitted, is_follow_up, &self.state);
         }
         if !rows.called_off.is_empty() {
             core.hints.on_called_off(entity, &rows.called_off);

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use syncline_base::deliver::{DeliverError, Priority};
 use syncline_model::decision::{Answer, Ending, Exception};
+use syncline_model::entity::State;
 use syncline_model::envelope::Envelope;
 use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_model::outbox::{ExceptionRow, OutboxRow, TimerRow};
@@ -24,6 +25,11 @@ pub trait WorkHints: Debug + Send + Sync + 'static {
     /// Announces effects that an outcome or a letter has caused, in place of [`Self::on_effects`].
     fn on_follow_ups(&self, epoch: Epoch, rows: &[OutboxRow]) {
         self.on_effects(epoch, rows);
+    }
+    /// Announces effects with the state to which their record has led, in place of the two above.
+    #[doc(hidden)]
+    fn on_emitted(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool, _sender: &State) {
+        if is_follow_up { self.on_follow_ups(epoch, rows) } else { self.on_effects(epoch, rows) }
     }
     /// Announces that effects of `entity` were called off.
     fn on_called_off(&self, entity: &EntityId, effects: &[EffectId]) {

@@ -7,8 +7,6 @@ use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::{Mutex, MutexGuard};
-use syncline_model::id::Epoch;
-use syncline_model::outbox::OutboxRow;
 use syncline_model::time::Timestamp;
 use tokio::sync::Notify;
 
@@ -57,13 +55,12 @@ pub(super) struct WorkerStatus {
 }
 
 impl WorkerControl {
-    /// Announces an effect that was stored under `epoch`.
-    pub(super) fn hint(&self, row: &OutboxRow, epoch: Epoch, is_follow_up: bool) {
+    /// Announces an effect that was just stored.
+    pub(super) fn hint(&self, work: PendingEffect) {
         let mut inbox = lock(&self.inbox);
-        let lane = row.latency as usize;
+        let lane = work.row.latency as usize;
         if inbox.works[lane].len() < QUEUE_MAX {
-            inbox.works[lane]
-                .push_back(PendingEffect { is_follow_up, ..PendingEffect::new(row.clone(), epoch) });
+            inbox.works[lane].push_back(work);
         } else {
             inbox.overflow[lane] = true;
         }

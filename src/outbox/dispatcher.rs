@@ -16,6 +16,7 @@ use syncline_connector::step_run::StepFailure;
 use syncline_connector::{ConnectorClients, ConnectorDeps, Error, SignInAddress, SignInError};
 use syncline_journal::OutboxStore;
 use syncline_model::class::Latency;
+use syncline_model::entity::State;
 use syncline_model::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_model::outbox::OutboxRow;
 use syncline_model::value::Value;
@@ -29,7 +30,11 @@ use super::deps::DispatcherDeps;
 use super::direct_read::{self, DirectReadError};
 use super::shards::HeldShards;
 use super::status::ConnectorStatus;
+use super::work::{PendingEffect, must_precede};
 use super::worker::ConnectorWorker;
+
+/// A new effect is compared with at most this many pending ones of its entity. With more, one read of the store serves all.
+const COMPARED_MAX: usize = 16;
 
 /// Restarts a connector's worker after a panic. The store still has its effects.
 async fn supervise(site: Arc<ConnectorContext>, control: Arc<WorkerControl>) {
@@ -131,18 +136,27 @@ impl Dispatcher {
 
     /// Announces effects that were stored under `epoch`. Never waits: effects that do not fit into memory are found in the store.
     pub fn hint(&self, epoch: Epoch, rows: &[OutboxRow]) {
-        self.announce(epoch, rows, false);
+        self.announce(epoch, rows, false, None);
     }
 
     /// Like [`Self::hint`], for effects that an outcome or a letter has caused. They go before others of their latency.
     pub fn hint_follow_ups(&self, epoch: Epoch, rows: &[OutboxRow]) {
-        self.announce(epoch, rows, true);
+        self.announce(epoch, rows, true, None);
     }
 
-    fn announce(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool) {
+    /// Like [`Self::hint`]. With the state of their entity, an effect that has no other before it is sent without a read of the store.
+    #[doc(hidden)]
+    pub fn announce(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool, sender: Option<&State>) {
+        let pending = sender.map(|state| &state.pending).filter(|pending| pending.len() <= COMPARED_MAX);
         for row in rows {
             if let Some((_, control)) = self.lanes.get(&row.effect.connector) {
-                control.hint(row, epoch, is_follow_up);
+                let is_first =
+                    pending.is_some_and(|all| !all.values().any(|other| must_precede(other, &row.effect)));
+                control.hint(PendingEffect {
+                    is_follow_up,
+                    is_first,
+                    ..PendingEffect::new(row.clone(), epoch)
+                });
             } else {
                 tracing::error!(
                     connector = %row.effect.connector,

@@ -143,7 +143,7 @@ pub(super) struct Scheduler {
     known: BTreeMap<EffectKey, EffectStage>,
     ready: ReadyQueues,
     parked: BTreeMap<EntityId, Vec<PendingEffect>>,
-    /// Ready letters that the store has shown to be the first for their receiver.
+    /// Ready effects that the store or their entity has shown to be the first for their receiver.
     first_letters: BTreeSet<EffectKey>,
     /// Number of calls under way.
     running: usize,
@@ -592,7 +592,7 @@ impl Scheduler {
 fn is_behind(work: &PendingEffect, earlier: &PendingEffect) -> bool {
     earlier.epoch == work.epoch
         && earlier.row.latency <= work.row.latency
-        && must_precede(&earlier.row, &work.row)
+        && must_precede(&earlier.row.effect, &work.row.effect)
 }
 
 /// Returns true if a call of the effect may start here, as far as its shard is concerned.

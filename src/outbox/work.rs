@@ -7,6 +7,7 @@ use syncline_connector::contract::{ConnectorDef, OperationDef, UncertaintyPolicy
 use syncline_connector::step_run::{StepCall, StepRun};
 use syncline_journal::stream::is_event;
 use syncline_model::builtin::letter::ENTITY;
+use syncline_model::decision::Effect;
 use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::id::{EffectId, EntityId, Epoch};
 use syncline_model::outbox::{AttemptProgress, OutboxRow};
@@ -31,6 +32,8 @@ pub(super) struct PendingEffect {
     pub(super) epoch: Epoch,
     /// An outcome or a letter has caused it, so it continues work that has begun. The store does not keep this.
     pub(super) is_follow_up: bool,
+    /// Its entity knew no effect that must precede it when it was stored. The store does not keep this either.
+    pub(super) is_first: bool,
     /// The credentials were refused once in this round; after a second refusal the effect waits.
     pub(super) refused: bool,
     /// A probe found that the effect was not applied, so it may be sent.
@@ -67,6 +70,7 @@ impl PendingEffect {
             row,
             epoch,
             is_follow_up: false,
+            is_first: false,
             refused: false,
             probed_absent: false,
             refusal: None,
@@ -275,8 +279,7 @@ impl OperationRules for OperationDef {
 
 /// Returns true if `earlier` must be sent before `later`, given that both are of one entity: the calls to one system keep their order,
 /// and so do the messages to one entity. Events of streams and effects never wait for each other.
-pub(super) fn must_precede(earlier: &OutboxRow, later: &OutboxRow) -> bool {
-    let (earlier, later) = (&earlier.effect, &later.effect);
+pub(super) fn must_precede(earlier: &Effect, later: &Effect) -> bool {
     earlier.connector == later.connector
         && earlier.id < later.id
         && is_event(earlier.id) == is_event(later.id)

@@ -8,10 +8,11 @@ use std::time::Duration;
 use syncline_base::telemetry::trace;
 use syncline_connector::auth::NO_TOKEN;
 use syncline_journal::share::{Share, ShareRequest};
+use syncline_model::builtin::letter::ENTITY;
 use syncline_model::class::Latency;
-use syncline_model::envelope::Outcome;
+use syncline_model::envelope::{Outcome, OutcomeClass};
 use syncline_model::id::Epoch;
-use syncline_model::outbox::AttemptProgress;
+use syncline_model::outbox::{AttemptProgress, OutboxRow};
 use syncline_model::time::Timestamp;
 use tokio::task::{Id, JoinError, JoinSet};
 
@@ -246,17 +247,7 @@ impl ConnectorWorker {
     fn settle(&mut self, work: PendingEffect, outcome: Outcome) {
         let (key, epoch, row) = (work.key(), work.epoch, &work.row);
         self.control.retries.remove(row);
-        let _logs = trace::enter_logs(row.traceparent.as_deref());
-        tracing::info!(
-            connector = %self.site.contract.name,
-            operation = %row.effect.operation,
-            entity = %row.entity,
-            effect = %row.effect.id,
-            correlation_id = %row.correlation_id,
-            class = outcome.class.word(),
-            attempts = outcome.attempts,
-            "effect ended"
-        );
+        log_end(row, &outcome);
         let deps = self.site.deps.clone();
         let task = self.settling.spawn(async move { Box::pin(deliver_outcome(&deps, work, outcome)).await });
         self.tasks.insert(task.id(), (key, epoch));
@@ -399,6 +390,24 @@ impl ConnectorWorker {
             .since(now.at)
             .max(Duration::from_millis(1))
     }
+}
+
+/// Logs the end of an effect. A letter that has arrived at once is no news: the journals of both entities have it.
+fn log_end(row: &OutboxRow, outcome: &Outcome) {
+    if *row.effect.connector == *ENTITY && outcome.class == OutcomeClass::Ok && outcome.attempts <= 1 {
+        return;
+    }
+    let _logs = trace::enter_logs(row.traceparent.as_deref());
+    tracing::info!(
+        connector = %row.effect.connector,
+        operation = %row.effect.operation,
+        entity = %row.entity,
+        effect = %row.effect.id,
+        correlation_id = %row.correlation_id,
+        class = outcome.class.word(),
+        attempts = outcome.attempts,
+        "effect ended"
+    );
 }
 
 /// Writes this node's count of calls, if there is one, and returns those of all nodes; `None` if the store does not answer.

@@ -174,9 +174,9 @@ impl Deliver for HostRouter {
 struct DispatcherWaker(Mutex<Option<Arc<Dispatcher>>>);
 
 impl WorkHints for DispatcherWaker {
-    fn on_effects(&self, epoch: Epoch, rows: &[OutboxRow]) {
+    fn on_emitted(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool, sender: &State) {
         if let Some(delivery) = &*self.0.lock().unwrap() {
-            delivery.hint(epoch, rows);
+            delivery.announce(epoch, rows, is_follow_up, Some(sender));
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use syncline_actors::decision::Exception;
+use syncline_actors::entity::State;
 use syncline_actors::id::{EffectId, EntityId, Epoch, ShardId};
 use syncline_actors::outbox::{ExceptionRow, OutboxRow, TimerRow};
 use syncline_host::WorkHints;
@@ -53,15 +54,9 @@ impl HintForwarder {
 }
 
 impl WorkHints for HintForwarder {
-    fn on_effects(&self, epoch: Epoch, rows: &[OutboxRow]) {
+    fn on_emitted(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool, sender: &State) {
         if let Some(dispatcher) = self.dispatcher.get() {
-            dispatcher.hint(epoch, rows);
-        }
-    }
-
-    fn on_follow_ups(&self, epoch: Epoch, rows: &[OutboxRow]) {
-        if let Some(dispatcher) = self.dispatcher.get() {
-            dispatcher.hint_follow_ups(epoch, rows);
+            dispatcher.announce(epoch, rows, is_follow_up, Some(sender));
         }
     }
 

@@ -29,7 +29,9 @@ impl Scheduler {
             // An effect in memory may have been issued again since; the store knows.
             self.refill.expect_more(latency);
         } else {
+            let first = (work.is_first && self.contract.ordered).then(|| work.key());
             self.admit(work, now);
+            self.first_letters.extend(first.filter(|key| self.known.get(key) == Some(&EffectStage::Ready)));
         }
     }
 
@@ -141,7 +143,7 @@ impl Scheduler {
         if *self.contract.name == *ENTITY && earlier.len() >= MANY_LETTERS {
             self.note_first_letters(&earlier, &work);
         }
-        earlier.retain(|row| must_precede(row, &work.row));
+        earlier.retain(|row| must_precede(&row.effect, &work.row.effect));
         let Some(first) = earlier.first().cloned() else {
             let call = self.start(work, kind, now);
             return self.decided.extend(call);
@@ -161,7 +163,7 @@ impl Scheduler {
             let key = (row.entity.clone(), row.effect.id);
             if self.known.get(&key) == Some(&EffectStage::Ready)
                 && !self.first_letters.contains(&key)
-                && !rows.iter().any(|earlier| must_precede(earlier, row))
+                && !rows.iter().any(|earlier| must_precede(&earlier.effect, &row.effect))
             {
                 self.first_letters.insert(key);
             }

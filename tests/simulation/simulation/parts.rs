@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use syncline_actors::document::Reader;
+use syncline_actors::entity::State;
 use syncline_actors::envelope::Envelope;
 use syncline_actors::id::{EffectId, EntityId, Epoch};
 use syncline_actors::outbox::{OutboxRow, TimerRow};
@@ -54,15 +55,9 @@ impl HintForwarder {
 }
 
 impl WorkHints for HintForwarder {
-    fn on_effects(&self, epoch: Epoch, rows: &[OutboxRow]) {
+    fn on_emitted(&self, epoch: Epoch, rows: &[OutboxRow], is_follow_up: bool, sender: &State) {
         if let Some(delivery) = self.delivery() {
-            delivery.hint(epoch, rows);
-        }
-    }
-
-    fn on_follow_ups(&self, epoch: Epoch, rows: &[OutboxRow]) {
-        if let Some(delivery) = self.delivery() {
-            delivery.hint_follow_ups(epoch, rows);
+            delivery.announce(epoch, rows, is_follow_up, Some(sender));
         }
     }
 

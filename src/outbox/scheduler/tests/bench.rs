@@ -311,8 +311,10 @@ impl Bench {
         assert!(around.may_start(key.0.shard(), work.epoch), "{key:?} is called by a node that may not");
         let row = self.store.get(&key).unwrap_or_else(|| panic!("{key:?} is called though it has ended"));
         assert!(row.progress.due <= around.at, "{key:?} is called before it is due");
-        let earlier =
-            self.store.values().find(|earlier| earlier.entity == row.entity && must_precede(earlier, row));
+        let earlier = self
+            .store
+            .values()
+            .find(|earlier| earlier.entity == row.entity && must_precede(&earlier.effect, &row.effect));
         if self.contract.ordered || is_event(key.1) {
             assert!(earlier.is_none(), "{key:?} is called before {earlier:?}");
         }
