@@ -73,7 +73,7 @@ pub use rewrite::RewriteRows;
 pub use salvage::{SALVAGED, SalvageReport, SalvageRequest, salvage};
 use tables::TableBatch;
 pub(crate) use tables::TableName;
-use writer::{Writer, WriterMessage};
+use writer::{WriteWaiter, Writer, WriterMessage};
 
 /// The time for which dropping the journal waits for its thread, so that the same process can open the file again.
 const DROP_WAIT: Duration = Duration::from_secs(5);
@@ -267,7 +267,16 @@ impl Redb {
         weight: usize,
         work: impl FnOnce(&mut TableBatch) -> Result<T, TransactionFailure> + Send + 'static,
     ) -> Result<T, Error> {
-        let (job, answer) = writer::new_job(weight, work);
+        self.write_for(WriteWaiter::Caller, weight, work).await
+    }
+
+    async fn write_for<T: Send + 'static>(
+        &self,
+        waiter: WriteWaiter,
+        weight: usize,
+        work: impl FnOnce(&mut TableBatch) -> Result<T, TransactionFailure> + Send + 'static,
+    ) -> Result<T, Error> {
+        let (job, answer) = writer::new_job(weight, waiter, work);
         self.queue().send(WriterMessage::Job(job)).await.map_err(|_closed| store_closed_error())?;
         answer.await.map_err(|_dropped| store_closed_error())?
     }
@@ -321,7 +330,8 @@ impl Redb {
     fn finish_read<T>(&self, outcome: Result<T, TransactionFailure>) -> Result<T, Error> {
         if let Err(TransactionFailure::Io(_)) = outcome {
             // The writer reopens a failed store before it writes, even if the job writes nothing.
-            let _ = self.queue().try_send(WriterMessage::Job(writer::new_job(0, |_| Ok(())).0));
+            let (job, _answer) = writer::new_job(0, WriteWaiter::Caller, |_| Ok(()));
+            let _ = self.queue().try_send(WriterMessage::Job(job));
         }
         outcome.map_err(TransactionFailure::into_error)
     }
@@ -365,7 +375,10 @@ impl EntityStore for Redb {
     async fn append(&self, append: Append) -> Result<AppendResult, Error> {
         // Encode in the caller's task, so that the single writing thread only moves bytes.
         let prepared = PreparedAppend::new(append)?;
-        self.write(prepared.weight(), move |tables| apply::append(tables, &prepared)).await
+        self.write_for(prepared.find_waiter(), prepared.weight(), move |tables| {
+            apply::append(tables, &prepared)
+        })
+        .await
     }
 
     fn can_append_runs(&self) -> bool {
@@ -375,7 +388,9 @@ impl EntityStore for Redb {
     async fn append_run(&self, appends: Vec<Append>) -> Result<Vec<AppendResult>, Error> {
         let run = appends.into_iter().map(PreparedAppend::new).collect::<Result<Vec<_>, _>>()?;
         let weight: usize = run.iter().map(PreparedAppend::weight).sum();
-        self.write(weight, move |tables| apply::append_run(tables, &run)).await
+        let is_own = run.iter().all(|prepared| prepared.find_waiter() == WriteWaiter::Node);
+        let waiter = if is_own { WriteWaiter::Node } else { WriteWaiter::Caller };
+        self.write_for(waiter, weight, move |tables| apply::append_run(tables, &run)).await
     }
 
     async fn load(&self, entity: &EntityId) -> Result<StoredHistory, Error> {
@@ -444,7 +459,10 @@ impl OutboxStore for Redb {
         progress: AttemptProgress,
     ) -> Result<bool, Error> {
         let entity = entity.clone();
-        self.write(512, move |tables| apply::save_progress(tables, epoch, &entity, effect, progress)).await
+        self.write_for(WriteWaiter::Node, 512, move |tables| {
+            apply::save_progress(tables, epoch, &entity, effect, progress)
+        })
+        .await
     }
 
     async fn remove_event(&self, epoch: Epoch, entity: &EntityId, event: EffectId) -> Result<(), Error> {

@@ -11,7 +11,7 @@ use smallvec::SmallVec;
 
 use super::TransactionFailure;
 use super::cursor::{MergedRows, RowCursor};
-use super::runs::{RunCache, RunReader};
+use super::runs::{RunCache, RunReader, decode_block, encode_block};
 use super::tables::TableName;
 use crate::{keys, rows};
 
@@ -114,22 +114,49 @@ impl Layer {
         }
     }
 
-    /// Appends the layer to `bytes`: for each write the table, the key, and the value or its absence, with their lengths.
-    pub(super) fn encode(&self, bytes: &mut Vec<u8>) {
+    /// Appends the layer to `bytes`: for each write the table, the key, and the value or its absence, with their lengths. Returns the
+    /// number of bytes that compression has saved.
+    ///
+    /// The lists of a busy node repeat their keys, and are half of what it writes. So they follow as one block. The records stay
+    /// readable one by one, since a salvage needs those of a damaged group.
+    pub(super) fn encode(&self, bytes: &mut Vec<u8>) -> usize {
+        let mut start = bytes.len();
         for (name, key, value) in self.iter_rows() {
             encode_row(bytes, name, key, value);
+            if name < TableName::Dedup {
+                start = bytes.len();
+            }
         }
+        let lists = &bytes[start..];
+        let block = (lists.len() >= PACKED_MIN).then(|| encode_block(lists));
+        let Some(block) = block.filter(|block| block.len() < lists.len()) else { return 0 };
+        let saved = lists.len() - block.len();
+        bytes.truncate(start);
+        bytes.extend(block);
+        saved
     }
 
     /// Adds the writes that [`Layer::encode`] encoded.
-    pub(super) fn decode(&mut self, mut bytes: &[u8]) -> Result<(), TransactionFailure> {
+    pub(super) fn decode(&mut self, bytes: &[u8]) -> Result<(), TransactionFailure> {
+        let rest = self.decode_rows(bytes);
+        if rest.is_empty() || decode_block(rest).is_some_and(|lists| self.decode_rows(&lists).is_empty()) {
+            return Ok(());
+        }
+        Err(rows::corruption_error("a group of the log").into())
+    }
+
+    /// Adds the rows at the start of `bytes`, and returns the rest. A block is no row: no table has its first byte as its number.
+    fn decode_rows<'b>(&mut self, mut bytes: &'b [u8]) -> &'b [u8] {
         while let Some(((name, key, value), rest)) = split_row(bytes) {
             self.put(name, key, value);
             bytes = rest;
         }
-        if bytes.is_empty() { Ok(()) } else { Err(rows::corruption_error("a group of the log").into()) }
+        bytes
     }
 }
+
+/// The lists of a group are compressed from this many bytes on. Less than a page would save no write.
+const PACKED_MIN: usize = 4096;
 
 /// The most bytes that an encoded row has besides its key and its value.
 pub(super) const ROW_OVERHEAD: usize = 10;
@@ -319,6 +346,25 @@ mod tests {
         active.absorb(layer(&[(1, Some(2))]));
         active.absorb(layer(&[(1, None)]));
         assert!(active.is_empty(), "{active:?}");
+    }
+
+    #[test]
+    fn long_lists_are_compressed_and_their_damage_spares_the_records() {
+        let mut written = layer(&[(1, Some(1)), (2, None)]);
+        for number in 0..400 {
+            let key = format!("order/webshop-{number}");
+            written.put(TableName::Outbox, key.as_bytes(), (number % 2 == 0).then_some(b"call"));
+        }
+        let mut bytes = Vec::new();
+        assert!(written.encode(&mut bytes) > bytes.len(), "less than half is left");
+        let mut read = Layer::default();
+        read.decode(&bytes).unwrap();
+        assert_eq!(format!("{read:?}"), format!("{written:?}"));
+
+        let mut remains = Layer::default();
+        bytes[100] ^= 0xff;
+        assert!(remains.decode(&bytes).is_err());
+        assert_eq!(format!("{remains:?}"), format!("{:?}", layer(&[(1, Some(1)), (2, None)])));
     }
 
     proptest! {

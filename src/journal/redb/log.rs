@@ -84,6 +84,10 @@ pub(super) struct WriteAheadLog {
     number: u64,
     /// The group being written.
     frame: Vec<u8>,
+    /// The bytes that compression has saved in that group, and in the region before it. They count towards the region's size, which also
+    /// bounds the writes that wait in memory.
+    frame_saved: u64,
+    region_saved: u64,
 }
 
 impl fmt::Debug for WriteAheadLog {
@@ -108,7 +112,18 @@ impl WriteAheadLog {
     pub(super) fn new(file: Box<dyn StorageBackend>, mark: LogMark) -> Result<Self, TransactionFailure> {
         let length = file.len().map_err(io)?;
         let (generation, number) = (mark.generation + 1, mark.number);
-        Ok(Self { file, length, region: mark.region, generation, place: 0, number, frame: Vec::new() })
+        let (region, frame) = (mark.region, Vec::new());
+        Ok(Self {
+            file,
+            length,
+            region,
+            generation,
+            place: 0,
+            number,
+            frame,
+            frame_saved: 0,
+            region_saved: 0,
+        })
     }
 
     /// Reads the writes that the tables lack. `last` is the last group known to be flushed. Flushes the file: data that was only in the
@@ -239,18 +254,23 @@ impl WriteAheadLog {
     pub(super) fn prepare(&mut self, layer: &Layer) -> bool {
         self.frame.clear();
         self.frame.resize(HEADER, 0);
-        layer.encode(&mut self.frame);
-        group_size(self.frame.len() - HEADER) <= self.region && u32::try_from(self.frame.len()).is_ok()
+        self.frame_saved = layer.encode(&mut self.frame) as u64;
+        self.measure_group() <= self.region && u32::try_from(self.frame.len()).is_ok()
+    }
+
+    /// Returns the part of a region that the prepared group uses up.
+    fn measure_group(&self) -> u64 {
+        group_size(self.frame.len() - HEADER) + self.frame_saved
     }
 
     /// Returns true if the current region has room for the prepared group.
     pub(super) fn has_room(&self) -> bool {
-        self.place + group_size(self.frame.len() - HEADER) <= self.region
+        self.place + self.region_saved + self.measure_group() <= self.region
     }
 
-    /// Returns the bytes that are written in the current region, and its size.
+    /// Returns the bytes that are used up of the current region, and its size.
     pub(super) fn measure_region(&self) -> (u64, u64) {
-        (self.place, self.region)
+        (self.place + self.region_saved, self.region)
     }
 
     /// Writes and flushes the prepared group, and returns its identity. After an error the log must be reopened.
@@ -289,6 +309,7 @@ impl WriteAheadLog {
         self.file.write(at, &self.frame).map_err(io)?;
         self.file.sync_data().map_err(io)?;
         self.place += self.frame.len() as u64;
+        self.region_saved += self.frame_saved;
         self.number += 1;
         Ok(LastGroup { number: self.number, checksum })
     }
@@ -316,7 +337,7 @@ impl WriteAheadLog {
     /// Continues in the other region, whose contents must be in the tables.
     pub(super) fn switch_region(&mut self) {
         self.generation += 1;
-        self.place = 0;
+        (self.place, self.region_saved) = (0, 0);
     }
 
     /// Assigns the next number to a group that goes directly into the tables.

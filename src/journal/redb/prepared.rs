@@ -5,6 +5,7 @@ use syncline_model::id::EffectId;
 use syncline_model::outbox::{OutboxRow, RowChanges, TimerRow};
 use syncline_model::time::Timestamp;
 
+use super::writer::WriteWaiter;
 use crate::index::encode_list;
 use crate::rows::{encode_dedup, encode_effect, encode_error, encode_head, encode_timer_value, encode_value};
 use crate::{Append, Error, keys};
@@ -107,6 +108,14 @@ impl PreparedAppend {
             counters,
             append,
         })
+    }
+
+    /// Returns who waits for it, by the source of its message.
+    pub(super) fn find_waiter(&self) -> WriteWaiter {
+        match self.append.dedup.first().map(|key| &*key.scope) {
+            Some("source:delivery" | "source:entity") => WriteWaiter::Node,
+            _ => WriteWaiter::Caller,
+        }
     }
 
     /// Returns the approximate number of bytes that it will write.

@@ -32,7 +32,7 @@ mod list;
 mod read;
 mod write;
 
-pub(super) use block::{BLOCK_MAGIC, decode_block};
+pub(super) use block::{BLOCK_MAGIC, decode_block, encode_block};
 use list::RunList;
 pub(super) use read::{RunCache, RunCursor, RunReader};
 pub(super) use write::{MergePlan, add_segment, merge_segment, plan_merges, start_merges, weigh_row};

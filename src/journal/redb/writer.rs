@@ -35,6 +35,20 @@ const GROUP_BYTES_MAX: usize = 8 << 20;
 /// never waits, nor does anyone on a disk whose flush takes this long.
 const GROUP_INTERVAL: Duration = Duration::from_millis(1);
 
+/// The same after a group of at least [`BUSY_GROUP_MIN`] calls for which no sender waited. The node is then working off a backlog, where
+/// the cost of a flush counts for more than its delay.
+const BACKLOG_INTERVAL: Duration = Duration::from_millis(3);
+const BUSY_GROUP_MIN: usize = 6;
+
+/// Says who waits for a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum WriteWaiter {
+    /// A sender or an operator may wait.
+    Caller,
+    /// Only the node's own work waits: an outcome, a letter or an attempt.
+    Node,
+}
+
 /// A message to the writing thread.
 pub(super) enum WriterMessage {
     /// Run a job that writes.
@@ -52,6 +66,7 @@ type ViewRequests = Vec<oneshot::Sender<Result<Option<BackupView>, Error>>>;
 pub(super) trait WriteJob: Send {
     /// Returns the approximate number of bytes that it writes.
     fn weight(&self) -> usize;
+    fn waiter(&self) -> WriteWaiter;
     /// Runs the call and keeps its result. An error means that the whole group must fail.
     fn run(&mut self, tables: &mut TableBatch) -> Result<(), TransactionFailure>;
     /// Sends the answer: `failure` if given, otherwise the result of `run`.
@@ -60,6 +75,7 @@ pub(super) trait WriteJob: Send {
 
 struct WriterCall<T, F> {
     weight: usize,
+    waiter: WriteWaiter,
     work: Option<F>,
     outcome: Option<Result<T, Error>>,
     reply: oneshot::Sender<Result<T, Error>>,
@@ -68,6 +84,7 @@ struct WriterCall<T, F> {
 /// Creates a job and the receiver of its answer.
 pub(super) fn new_job<T, F>(
     weight: usize,
+    waiter: WriteWaiter,
     work: F,
 ) -> (Box<dyn WriteJob>, oneshot::Receiver<Result<T, Error>>)
 where
@@ -75,7 +92,7 @@ where
     F: FnOnce(&mut TableBatch) -> Result<T, TransactionFailure> + Send + 'static,
 {
     let (reply, answer) = oneshot::channel();
-    (Box::new(WriterCall { weight, work: Some(work), outcome: None, reply }), answer)
+    (Box::new(WriterCall { weight, waiter, work: Some(work), outcome: None, reply }), answer)
 }
 
 impl<T: Send, F: FnOnce(&mut TableBatch) -> Result<T, TransactionFailure> + Send> WriteJob
@@ -83,6 +100,10 @@ impl<T: Send, F: FnOnce(&mut TableBatch) -> Result<T, TransactionFailure> + Send
 {
     fn weight(&self) -> usize {
         self.weight
+    }
+
+    fn waiter(&self) -> WriteWaiter {
+        self.waiter
     }
 
     fn run(&mut self, tables: &mut TableBatch) -> Result<(), TransactionFailure> {
@@ -165,7 +186,9 @@ impl Writer {
                 bytes += collect_message(&mut group, &mut asking, message, queue);
             }
             if (2..GROUP_MAX).contains(&group.len()) && bytes < GROUP_BYTES_MAX {
-                next_group_at = Instant::now() + GROUP_INTERVAL;
+                let is_backlog = group.len() >= BUSY_GROUP_MIN
+                    && group.iter().all(|job| job.waiter() == WriteWaiter::Node);
+                next_group_at = Instant::now() + if is_backlog { BACKLOG_INTERVAL } else { GROUP_INTERVAL };
             }
             self.write(&mut group);
             for reply in asking.drain(..) {

@@ -16,7 +16,7 @@ const HEADER: usize = 12;
 const RATIO_MAX: usize = 255;
 
 /// Compresses encoded rows into a block.
-pub(super) fn encode_block(rows: &[u8]) -> Vec<u8> {
+pub(crate) fn encode_block(rows: &[u8]) -> Vec<u8> {
     let to_bytes = |length: usize| u32::try_from(length).expect("a block is far below 4 GiB").to_be_bytes();
     let mut block = vec![0; HEADER + lz4_flex::block::get_maximum_output_size(rows.len())];
     let length = lz4_flex::block::compress_into(rows, &mut block[HEADER..]).expect("it has the maximum size");
