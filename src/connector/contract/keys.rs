@@ -340,6 +340,7 @@ pub static KIT: KeyTable = KeyTable {
     keys: &[
         Key::optional("sample", "the `input` of its steps, which `--set` changes; `run` (a unique text) and `today` are added"),
         Key::mandatory("steps", "[steps](#steps-of-an-operation) that call this role's operations, or `role.operation`").by_name().table(&STEP),
+        Key::optional("may_fail", "the steps whose call the connector may refuse; such a step then counts as skipped"),
     ],
 };
 

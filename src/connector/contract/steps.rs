@@ -62,6 +62,9 @@ pub struct RoleKit {
     pub sample: Value,
     /// The steps.
     pub steps: Arc<StepList>,
+    /// The names of the steps whose call the connector may refuse.
+    #[doc(hidden)]
+    pub may_fail: Vec<String>,
 }
 
 impl StepList {

@@ -113,6 +113,11 @@ impl<'a, L: Fn(&str) -> Option<String>> TrialSession<'a, L> {
             let mut lost = LostWrites::new();
             let answer =
                 if is_repeated { self.disturb(&call, &mut lost).await? } else { self.run(&call).await? };
+            let step = call.path.split('.').next().unwrap_or_default();
+            if answer.is_err() && kit.may_fail.iter().any(|name| name == step) {
+                turn = run.skip(self.deps.clock.now());
+                continue;
+            }
             turn = run.answer(answer, self.deps.clock.now());
             if !matches!(&turn, StepTurn::Failed(failure) if failure.path == call.path) {
                 see(VerifiedStep {

@@ -130,7 +130,7 @@ def test_the_roles_own_steps_leave_the_books_as_they_were_in_another_currency(bo
     after = books.erp.read_books()
     for name in ("receivables", "revenue", "tax", "bank", "stock", "drafts"):
         assert after[name] == before[name], name
-    assert after["credit_notes"] == before["credit_notes"] + 1 and after["sales_orders"] == before["sales_orders"] + 2
+    assert after["credit_notes"] == before["credit_notes"] + 2 and after["sales_orders"] == before["sales_orders"] + 2
 
 
 def test_checks_say_what_is_missing(books):

@@ -1,8 +1,9 @@
 # The books of what customers owe: an ERP or an accounting system. A connector that fills the role `ledger` gets the operations that book.
 #
 # Each `reference` is unique, and stays the same when a call is repeated. An operation that gets a known reference completes what is
-# missing and returns the same result. Amounts are booked exactly as given, tax as tax; if the system would book others, the operation
-# fails before anything is posted. `account` is `bank`, `clearing` for money that a payment provider holds, or `gift_card` for the liability.
+# missing and returns the same result, but never another customer's booking. Amounts are booked exactly as given, tax as tax; if the system
+# would book others, the operation fails before anything is posted.
+# `account` is `bank`, `clearing` for money that a payment provider holds, or `gift_card` for the liability.
 # `provider` says which provider that is, for a system that keeps an account for each.
 # An operation fails if the period of its `date` is locked.
 #
@@ -11,7 +12,7 @@
 
 role: receivables
 
-leaves: [reference, id, number, numbers, endings, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
+leaves: [reference, wanted.kind, id, number, numbers, endings, customer_id, invoice_id, sales_order_id, credit_note_id, hint, booking, cursor, currency, country, account,
          provider, purpose, sku, liability, terms, url]
 
 operations:
@@ -70,6 +71,9 @@ operations:
     input: {reference: text, customer_id: text, account: text, provider?: text, date: date, amount: money, invoice_id?: text, text?: text, hint?: map}
     returns: {id: text, hint?: map}
 
+  # Looks for the `wanted` bookings on the invoices with these numbers, and on their customers' accounts. Only a restore leaves any.
+  find_lost_payments: {optional: true, input: {numbers: [text], wanted: [ledger_request]}, returns: {payments: [map]}}
+
   # Takes back what `book_payment` has booked for an invoice under `reference`, as of its own `date`: the invoice is open again, and the
   # money is off the account. Without it, a person does that in the ERP.
   reverse_payment:
@@ -116,11 +120,14 @@ operations:
     input: {invoice_id: text, url: text}
     returns: {}
 
-# `syncline connectors verify` runs these steps. They leave three customers with a balance of zero. Each booking is made twice, as after a restore.
+# `syncline connectors verify` runs these steps. They leave four customers with a balance of zero. Each kind of booking is repeated, as after a restore.
 verify:
   sample: {currency: EUR, country: DE, tax_rate: 19}
+  may_fail: [foreign]
   steps:
     order: {result: "sample_order(input)"}
+    # References are as long as real ones, and a later one is the beginning of an earlier one.
+    stem: {result: "input.run + '-' + sha256(input.run).substring(0, 28)"}
     customer:
       call: ensure_customer
       with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
@@ -129,6 +136,12 @@ verify:
       call: find_customer
       with: {reference: input.run, customer: steps.order.customer, currency: input.currency}
       expect: [{that: "default(result.id, '') == steps.customer.id", else: "'the customer is not found again'"}]
+    mailed:
+      call: ensure_customer
+      with: {reference: "input.run + '-M'", customer: steps.order.customer, currency: input.currency}
+      expect: [{that: "result.id == steps.customer.id", else: "'a buyer is not found by their email address. Search by it, and return `emails` with each candidate'"}]
+    guest: {call: ensure_customer, with: {reference: steps.stem, customer: {name: "'Syncline guest ' + input.run", address: steps.order.ship_to}, currency: input.currency},
+            fix: "A buyer without an email address is found only by the reference. Return it in `marks`; if it is too long, save a hash and return that as `mark`"}
     namesakes:
       each: "[['-A', '10115'], ['-B', '80331'], ['-C', '10115']]"
       call: ensure_customer
@@ -144,13 +157,15 @@ verify:
     invoices:
       each: "[1, 2]"
       call: issue_invoice
-      with: {reference: input.run, customer_id: steps.customer.id, date: input.today, order: steps.order}
-      expect:
-        - that: "result.total == steps.order.total && result.tax == steps.order.tax && result.open == result.total"
-          else: "'sent ' + steps.order.total + ' with ' + steps.order.tax + ' tax; booked ' + result.total + ' with ' + result.tax + ', ' + result.open + ' open'"
-        - that: "sum(result.parts.map(part, part.net + part.tax)) == result.total"
-          else: "'the parts do not add up to the total'"
+      with: {reference: "steps.stem + '-10'", customer_id: steps.customer.id, date: input.today, order: steps.order}
+      fix: If the reference is too long for the ERP, save and search a hash of it
     invoice: {result: "steps.invoices[0]"}
+    amounts:
+      each: steps.invoices
+      expect:
+        - that: "item.total == steps.order.total && item.tax == steps.order.tax && item.open == item.total"
+          else: "'sent ' + steps.order.total + ' with ' + steps.order.tax + ' tax; booked ' + item.total + ' with ' + item.tax + ', ' + item.open + ' open'"
+        - {that: "sum(item.parts.map(part, part.net + part.tax)) == item.total", else: "'the parts do not add up to the total'"}
     found:
       call: find_invoices
       with: {numbers: "[steps.invoice.number, 'NO-SUCH-0']"}
@@ -158,39 +173,59 @@ verify:
     searched:
       when: "has_role('receivables.find_documents')"
       call: find_documents
-      with: {reference: input.run, number: steps.order.number, sales_orders: false}
+      with: {reference: "steps.stem + '-10'", number: steps.order.number, sales_orders: false}
       expect: [{that: "result.documents.map(one, one.id) == [steps.invoice.id]", else: "'the invoice is not found by its reference'"}]
     suggested:
       when: "has_role('receivables.suggest_invoices')"
       call: suggest_invoices
       with: {amount: steps.invoice.total}
       expect: [{that: "size(result.invoices) > 0", else: "'no invoice is found by its open amount'"}]
+    second:
+      call: issue_invoice
+      with: {reference: "steps.stem + '-1'", customer_id: steps.customer.id, date: input.today, order: "merge(steps.order, {'number': input.run + '-2'})"}
+      expect:
+        - that: "result.id != steps.invoice.id"
+          else: "'a second order gets the invoice of the first. Compare the whole reference; if it is too long for the ERP, save a hash of it'"
+    # An ERP that searches only among one customer's bookings makes a new invoice. Any other refuses.
+    foreign:
+      call: issue_invoice
+      with: {reference: "steps.stem + '-1'", customer_id: "steps.namesakes[0]", date: input.today, order: "merge(steps.order, {'number': input.run + '-3'})"}
+      expect:
+        - that: "result.id != steps.second.id"
+          else: "'an order gets the invoice of another customer that has its reference. Return each booking with the `customer_id` that the ERP has'"
     polled:
       call: list_changed_invoices
       with: {cursor: {since: "string(add_days(input.today, -1))"}}
+      expect:
+        - that: "result.more || result.changes.exists(one, one.id == steps.invoice.id)"
+          else: "'the new invoice is not listed, so payments in the ERP would go unnoticed. List each invoice that has changed since `cursor.since`'"
     payments:
-      each: "[default(steps.invoice.hint, null), null]"
+      each: "[['-P10', default(steps.invoice.hint, null)], ['-P10', null], ['-P1', null]]"
       call: book_payment
       with:
-        reference: "input.run + '-P'"
+        reference: "steps.stem + item[0]"
         customer_id: steps.customer.id
         account: "'bank'"
         date: input.today
         amount: "money(10, input.currency)"
         invoice_id: steps.invoice.id
-        hint?: item
+        hint?: "item[1]"
+    instalments:
+      expect:
+        - that: "steps.payments[2].id != steps.payments[0].id"
+          else: "'a second payment of the same amount is taken for the first. Return only the payments that have the whole reference, or its hash'"
     partly_paid:
       call: read_invoice
-      with: {id: steps.invoice.id, reference: "input.run + '-P'", amount: steps.invoice.total}
+      with: {id: steps.invoice.id, reference: "steps.stem + '-P10'", amount: steps.invoice.total}
       expect:
         - {that: "default(result.booked, 0) == money(10, input.currency)", else: "'the payment is not found by its reference, so a restore could book it twice'"}
-        - that: "result.open == result.total - money(10, input.currency)"
-          else: "result.open + ' of ' + result.total + ' are open after a payment of 10'"
+        - that: "result.open == result.total - money(20, input.currency)"
+          else: "result.open + ' of ' + result.total + ' are open after two payments of 10'"
     credit_notes:
       each: "[1, 2]"
       call: credit_invoice
       with:
-        reference: "input.run + '-C'"
+        reference: "steps.stem + '-C10'"
         invoice_id: steps.invoice.id
         customer_id: steps.customer.id
         date: input.today
@@ -202,10 +237,10 @@ verify:
         - that: "result.total == steps.invoice.total && result.tax == steps.invoice.tax"
           else: "'credited ' + result.total + ' with ' + result.tax + ' tax, not the whole invoice'"
     refunds:
-      each: "[1, 2]"
+      each: "['-R10', '-R10', '-R1']"
       call: book_refund
       with:
-        reference: "input.run + '-R'"
+        reference: "steps.stem + item"
         credit_note_id: steps.credit_notes[0].id
         customer_id: steps.customer.id
         account: "'bank'"
@@ -213,10 +248,23 @@ verify:
         amount: "money(10, input.currency)"
     settled:
       call: read_invoice
-      with: {id: steps.invoice.id, reference: "input.run + '-C'"}
+      with: {id: steps.invoice.id, reference: "steps.stem + '-C10'"}
       expect:
         - {that: "result.open == 0", else: "result.open + ' are open after the credit note'"}
         - {that: "default(result.booked, 0) == result.total && default(result.applied, 0) == steps.partly_paid.open", else: "'the credit note is not found by its reference'"}
+        - that: "default(result.credited, 0) >= steps.partly_paid.open"
+          else: "'the invoice does not show its credit note, so one that a person has made would be made again. Return `credited` with the invoice'"
+    unused:
+      call: read_invoice
+      with: {id: steps.invoice.id, reference: "steps.stem + '-C1'"}
+      expect:
+        - that: "default(result.booked, 0) == 0 && steps.refunds[2].id != steps.refunds[0].id"
+          else: "'a second credit note or refund is taken for the first. Return only those that have the whole reference, or its hash'"
+    undone:
+      each: "[['-D2', steps.second], ['-D3', steps.foreign]].filter(pair, pair[1] != null)"
+      call: credit_invoice
+      with: {reference: "steps.stem + item[0]", invoice_id: "item[1].id", customer_id: "item[1].customer_id", date: input.today,
+             reason: "'Test of the connector'", parts: "item[1].parts", total: "item[1].total", apply: "item[1].total"}
     once:
       each: "[steps.invoices, steps.payments, steps.credit_notes, steps.refunds]"
       expect: [{that: "item[0].id == item[1].id", else: "'a booking was made twice: ' + item[0].id + ' and ' + item[1].id"}]

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use syncline_expr::reading;
 use syncline_model::definitions::BusinessRole;
-use syncline_model::document::{Fields, Item, Spanned, suggest};
+use syncline_model::document::{Fields, Item, Spanned, suggest, suggest_among};
 use syncline_model::value::Value;
 
 use super::{compile, parse_expr, parse_tree, types};
@@ -121,7 +121,13 @@ pub fn parse_kit(
     let mut fields = root.fields()?;
     let sample = fields.optional("sample").and_then(|item| reading::to_value(item.node()));
     let entries = fields.entries("steps").unwrap_or_default();
+    let may_fail = fields.texts("may_fail");
     fields.finish();
+    let names = entries.iter().map(|(name, _)| name.value.as_str());
+    for name in may_fail.iter().filter(|name| !names.clone().any(|step| step == name.value)) {
+        let fix = suggest_among(&name.value, names.clone());
+        name.refuse(root.reader(), format!("there is no step `{}`", name.value), fix);
+    }
     let definitions = root.reader().tables().definitions();
     let steps = parse_list(&entries, &mut |at, name| {
         let (role, name) = name.split_once('.').unwrap_or((&role.name, name));
@@ -137,7 +143,8 @@ pub fn parse_kit(
         let operation = connectors.get(&connector).and_then(|found| found.operations.get(name)).cloned();
         Some(StepTarget { connector, operation })
     });
-    Some(RoleKit { sample: sample.unwrap_or_default(), steps: Arc::new(steps) })
+    let may_fail = may_fail.into_iter().map(|name| name.value).collect();
+    Some(RoleKit { sample: sample.unwrap_or_default(), steps: Arc::new(steps), may_fail })
 }
 
 fn parse_list(entries: &WrittenEntries<'_>, resolve: &mut Resolve<'_>) -> StepList {
