@@ -181,7 +181,8 @@ impl Args {
             .filter(|plan| self.company.as_ref().is_none_or(|name| *name == plan.company));
         let plans: Vec<TieOutPlan> = wanted.cloned().collect();
         if known.is_empty() {
-            let fix = "write one that can: `syncline init --template order-to-cash --use shopify,odoo`";
+            let fix = "give the connector that fills the role `receivables` the operation `read_figures`,\n       \
+                       or begin with an ERP that has it: `syncline init --template order-to-cash --use shopify,odoo`";
             return Err(CliError::input("this integration has no ERP whose ledger can be read").fix(fix));
         }
         if plans.is_empty() {
