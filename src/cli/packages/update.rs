@@ -126,6 +126,8 @@ async fn update(
     if !args.yes {
         if change.is_some() {
             note("\nNothing was written. Add --yes to write it.");
+        } else if node.is_some() {
+            note("That is about the files. Add --yes to apply them and to migrate older records.");
         }
         return Ok(());
     }
