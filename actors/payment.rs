@@ -2,7 +2,7 @@
 //! books its share. Money that fits no invoice waits for a person, and so does money that goes back without a credit note.
 //!
 //! ```text
-//! new ─► finding ─► offering ─► applied ─► closed
+//! new ─► finding ─► checking ─► offering ─► applied ─► closed
 //!  │        └► claiming, expecting, recalling, suggesting ─► unapplied     it looks further
 //!  ├► finding_payout ─► telling_payout ─► paid_out                         it is a provider's payout
 //!  └► withdrawn                                                            it takes a payment back
@@ -16,6 +16,7 @@
 mod calls;
 mod given;
 mod inputs;
+mod lost;
 mod matching;
 mod names;
 mod offers;
@@ -26,9 +27,9 @@ mod refunds;
 use syncline_model::value::Value;
 
 use self::PaymentStatus::{
-    Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Claiming, Closed, Contested, Expecting,
-    Finding, FindingPayout, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling, Releasing,
-    ReportedTwice, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
+    Applied, AwaitingCredit, AwaitingRefund, BookingOnAccount, Checking, Claiming, Closed, Contested,
+    Expecting, Finding, FindingPayout, New, NotPaidBack, NotReleased, Offering, PaidOut, Recalling,
+    Releasing, ReportedTwice, Suggesting, TellingPayout, Unapplied, Uncovered, Withdrawn,
 };
 use self::calls::{PaymentCall, PaymentOutcome};
 use self::given::PaymentTrouble;
@@ -41,6 +42,8 @@ pub(crate) enum PaymentStatus {
     New,
     /// Asks the ERP for the invoices that it names.
     Finding,
+    /// Looks for bookings of its own that a restore has lost.
+    Checking,
     /// Waits for an invoice to book its share. The invoice may have done so without an answer, so no other gets the money meanwhile.
     Offering,
     /// Asks an order that it names for its invoices.
@@ -78,8 +81,9 @@ impl PaymentStatus {
         match self {
             Expecting | Unapplied | Applied | Contested | AwaitingCredit | Uncovered | AwaitingRefund
             | NotPaidBack | PaidOut => true,
-            New | Finding | Offering | Claiming | Recalling | Suggesting | BookingOnAccount | Releasing
-            | NotReleased | Withdrawn | ReportedTwice | FindingPayout | TellingPayout | Closed => false,
+            New | Finding | Checking | Offering | Claiming | Recalling | Suggesting | BookingOnAccount
+            | Releasing | NotReleased | Withdrawn | ReportedTwice | FindingPayout | TellingPayout
+            | Closed => false,
         }
     }
 }
@@ -232,6 +236,10 @@ impl Rules for Payment {
         // A receiver that ignores a letter never answers it.
         match outcome {
             Outcome::FindInvoices(CallEnd::Ok(found)) => self.take_found(found.invoices, turn),
+            Outcome::FindLost(CallEnd::Ok(found)) | Outcome::FindLostOnInvoices(CallEnd::Ok(found)) => {
+                self.take_lost(found.payments, turn)
+            }
+            Outcome::FindLost(CallEnd::Failed(_)) => self.check_invoices(turn),
             Outcome::SuggestInvoices(CallEnd::Ok(found)) => self.take_suggestions(found.invoices, turn),
             Outcome::SuggestInvoices(CallEnd::Failed(_) | CallEnd::Dead(_)) => {
                 self.take_suggestions(Vec::new(), turn)
@@ -248,6 +256,10 @@ impl Rules for Payment {
                 self.on_account = self.on_account.plus(&self.loose)?;
                 self.rest = self.rest.minus(&self.loose)?;
                 self.advance(turn)
+            }
+            Outcome::BookOnAccount(CallEnd::Failed(why)) => {
+                self.explain(PaymentTrouble::RefusedOnAccount, &why, turn)?;
+                Ok(Next::Enter(Unapplied))
             }
             Outcome::Release(CallEnd::Ok(receipt)) if receipt.is_ignored() => {
                 self.explain(PaymentTrouble::EndedBeforeRelease, "", turn)?;
@@ -269,6 +281,8 @@ impl Rules for Payment {
             | Outcome::Release(CallEnd::Ok(_)) => Ok(Next::Stay),
             // The other failures open an exception.
             Outcome::FindInvoices(_)
+            | Outcome::FindLost(_)
+            | Outcome::FindLostOnInvoices(_)
             | Outcome::Claim(_)
             | Outcome::Recall(_)
             | Outcome::Offer(_)
@@ -324,6 +338,7 @@ impl Rules for Payment {
     fn enter(&self, status: PaymentStatus, turn: &mut Turn<'_>) -> RuleResult<()> {
         let call = match status {
             Finding => PaymentCall::FindInvoices { numbers: self.list_asked_numbers() },
+            Checking => self.build_check(turn)?,
             Offering => return self.send_offer(turn),
             Claiming => self.build_claim()?,
             Recalling => self.build_recall()?,
@@ -345,6 +360,10 @@ impl Rules for Payment {
 
     fn compute_figures(&self, status: PaymentStatus) -> RuleResult<Value> {
         Ok(Value::map([(CAN_UNAPPLY, (matches!(status, Applied | Unapplied) && self.can_unapply()).into())]))
+    }
+
+    fn find_request(status: PaymentStatus, _: &Value) -> Option<&'static str> {
+        (status == Offering).then_some("offer").or((status == Releasing).then_some("release"))
     }
 
     fn find_end(status: PaymentStatus) -> Option<PaymentStatus> {

@@ -1,15 +1,15 @@
 //! The calls and letters of a payment, and their results.
 
 use jiff::civil::Date;
-use rust_decimal::Decimal;
 use syncline_books::guess_numbers;
 
+use super::Payment;
 use super::PaymentStatus::{
-    self, BookingOnAccount, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing, Suggesting,
-    TellingPayout,
+    self, BookingOnAccount, Checking, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing,
+    Suggesting, TellingPayout,
 };
+use super::lost::{SightedPayment, SoughtPayment};
 use super::names::hash_customer;
-use super::{Payment, given};
 use crate::commerce::{
     CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook, ReleaseRequest, StatedPayout,
     UNKNOWN_PAYER, to_key,
@@ -22,6 +22,15 @@ use crate::rules::{
 pub(crate) enum PaymentCall {
     FindInvoices {
         numbers: Vec<Text>,
+    },
+    /// Looks for these bookings on the invoices with these numbers, and on their customers' accounts.
+    FindLost {
+        numbers: Vec<Text>,
+        wanted: Vec<SoughtPayment>,
+    },
+    FindLostOnInvoices {
+        numbers: Vec<Text>,
+        wanted: Vec<SoughtPayment>,
     },
     SuggestInvoices {
         amount: Funds,
@@ -68,6 +77,8 @@ pub(crate) enum PaymentCall {
 #[derive(Debug, Incoming)]
 pub(crate) enum PaymentOutcome {
     FindInvoices(CallEnd<FoundInvoices>),
+    FindLost(CallEnd<FoundLostBookings>),
+    FindLostOnInvoices(CallEnd<FoundLostBookings>),
     SuggestInvoices(CallEnd<FoundInvoices>),
     Claim(CallEnd<LetterReceipt>),
     Recall(CallEnd<LetterReceipt>),
@@ -84,6 +95,7 @@ impl PaymentOutcome {
     pub(super) const fn get_waiting_state(&self) -> PaymentStatus {
         match self {
             Self::FindInvoices(_) => Finding,
+            Self::FindLost(_) | Self::FindLostOnInvoices(_) => Checking,
             Self::SuggestInvoices(_) => Suggesting,
             Self::Claim(_) => Claiming,
             Self::Recall(_) => Recalling,
@@ -102,6 +114,11 @@ pub(crate) struct FoundInvoices {
 }
 
 #[derive(Debug, Data)]
+pub(crate) struct FoundLostBookings {
+    pub(super) payments: Vec<SightedPayment>,
+}
+
+#[derive(Debug, Data)]
 pub(crate) struct FoundPayouts {
     pub(super) payouts: Vec<FoundPayout>,
 }
@@ -117,7 +134,10 @@ impl Payment {
         let invoice = self.get_next_invoice()?;
         let offer = PaymentOffer {
             id: invoice.id.clone(),
-            reference: format!("{}{}-{}", given::prefix(turn)?, turn.key(), self.offers).into(),
+            reference: match self.find_next_lost() {
+                Some(lost) => lost.reference.clone(),
+                None => Self::name_offer(self.offers, turn)?,
+            },
             channel: self.channel.clone(),
             account: self.account.clone(),
             provider: self.provider.clone(),
@@ -154,10 +174,8 @@ impl Payment {
     }
 
     pub(super) fn build_booking_on_account(&self, turn: &Turn<'_>) -> RuleResult<PaymentCall> {
-        // The reference has what is on account already, so that a decision that is made again after a restore finds its booking.
-        let before = self.on_account.times(Decimal::ONE_HUNDRED)?.amount.trunc();
         Ok(PaymentCall::BookOnAccount(PaymentToBook {
-            reference: format!("{}{}-A{before}", given::prefix(turn)?, turn.key()).into(),
+            reference: self.name_booking_on_account(turn)?,
             customer_id: require(self.customer_id.clone(), "customer_id")?,
             invoice_id: None,
             account: self.channel.choose_account(self.account.as_ref()),

@@ -25,6 +25,10 @@ pub(super) enum PaymentTrouble {
     EndedBeforeOffer,
     EndedBeforeRelease,
     NoCustomer,
+    /// The ERP has refused the booking on account, for this reason.
+    RefusedOnAccount,
+    /// The ERP has these bookings, which a restore has lost.
+    BookedBeforeRestore,
     Unapplied,
     Reopened,
 }
@@ -36,6 +40,7 @@ given! {
     fn invoice_prefix() -> Text;
     fn today() -> Date;
     fn can_suggest() -> bool;
+    fn can_find_lost() -> bool;
     fn can_find_payouts() -> bool;
     /// Returns the keys of the orders that a transfer's text may name.
     fn list_order_keys(text: &Text) -> Vec<Text>;

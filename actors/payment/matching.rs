@@ -5,7 +5,7 @@ use std::mem::take;
 
 use syncline_books::{InvoiceToMatch, TransferToMatch, guess_numbers, match_invoices};
 
-use super::PaymentStatus::Unapplied;
+use super::PaymentStatus::{Checking, Unapplied};
 use super::given::{self, PaymentTrouble};
 use super::names::{hash_customer, is_same_number, name_invoice};
 use super::offers::share_discount;
@@ -55,7 +55,7 @@ impl Payment {
                 self.shares = share_discount(&self.found, &self.rest)?;
             }
         }
-        self.advance(turn)
+        self.begin_offers(turn)
     }
 
     /// Notes why money may be left of a payment that its payer has divided.
@@ -108,7 +108,7 @@ impl Payment {
         if !self.found.is_empty() {
             self.shares = share_discount(&self.found, &self.rest)?;
             self.suggested.clear();
-            return self.offer(turn);
+            return if self.prepare_check(turn)? { Ok(Next::Enter(Checking)) } else { self.offer(turn) };
         }
         self.suggested = self.suggestions.iter().map(|invoice| invoice.number.clone()).collect();
         if !self.doubted.is_empty() && !self.checked {

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use rust_decimal::{Decimal, RoundingStrategy};
 use syncline_model::money::MoneyError;
 
-use super::PaymentStatus::{BookingOnAccount, Finding, NotReleased, Offering, Unapplied};
+use super::PaymentStatus::{BookingOnAccount, Checking, Finding, NotReleased, Offering, Unapplied};
 use super::calls::PaymentCall;
 use super::given::{self, PaymentTrouble};
+use super::lost::LostBooking;
 use super::names::{is_same_number, name_invoice};
 use super::{Payment, drop_first};
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReleasedPayment, TakenPayment};
@@ -26,8 +27,14 @@ impl Payment {
 
     /// Offers money to the next invoice.
     pub(super) fn offer(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
+        if !self.choose_safe_invoice() {
+            return self.ask_about_lost(turn);
+        }
         self.passed.push(name_invoice(&given::invoice_prefix(turn)?, &self.get_next_invoice()?.number));
-        self.offers = self.offers.saturating_add(1);
+        self.offers = match self.find_next_lost().and_then(LostBooking::find_offer) {
+            Some(offer) => self.offers.max(offer),
+            None => self.offers.saturating_add(1),
+        };
         Ok(Next::Enter(Offering))
     }
 
@@ -48,6 +55,11 @@ impl Payment {
         let has_its_share = !self.shares.is_empty() && amount == self.compute_offer()?;
         if !has_its_share {
             self.trouble = Some(taken.why);
+        }
+        if amount.is_positive()
+            && let Some(reference) = self.find_next_lost().map(|lost| lost.reference.clone())
+        {
+            self.lost.retain(|lost| lost.reference != reference);
         }
         self.add_applied(&invoice, &amount)?;
         self.rest = self.rest.minus(&amount)?;
@@ -140,7 +152,8 @@ impl Payment {
 
     pub(super) fn leave_on_account(&mut self, turn: &Turn<'_>) -> Ruled<Self> {
         if self.customer_id.is_some() {
-            return Ok(Next::Enter(BookingOnAccount));
+            self.found.clear();
+            return Ok(Next::Enter(if self.prepare_check(turn)? { Checking } else { BookingOnAccount }));
         }
         self.explain(PaymentTrouble::NoCustomer, "", turn)?;
         Ok(Next::Enter(Unapplied))

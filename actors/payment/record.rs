@@ -7,6 +7,7 @@ use jiff::civil::Date;
 use super::PaymentStatus::{self, ReportedTwice};
 use super::given::{self, PaymentTrouble};
 use super::inputs::ReturnedMoney;
+use super::lost::LostBooking;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
 
@@ -110,6 +111,14 @@ pub(crate) struct Payment {
     #[data(sparse)]
     pub(super) releasing: Vec<Text>,
 
+    // ---- after a restore ----
+    /// The numbers of all invoices that it may have paid.
+    #[data(sparse)]
+    pub(super) candidates: Vec<Text>,
+    /// Its bookings that are not taken over yet.
+    #[data(sparse)]
+    pub(super) lost: Vec<LostBooking>,
+
     // ---- as a payout ----
     /// The provider's payouts that it may be; `None` if it is not taken for one.
     pub(super) payouts: Option<Vec<Text>>,
@@ -183,6 +192,8 @@ impl Payment {
             customer_id: None,
             order: None,
             releasing: Vec::new(),
+            candidates: Vec::new(),
+            lost: Vec::new(),
             payouts: report.payout.then(Vec::new),
             shop_payouts: Vec::new(),
             fees: None,

@@ -157,11 +157,10 @@ impl RollbackLog {
         effect.id.idempotency_key(entity) + &self.find_suffix(entity, effect)
     }
 
-    /// Returns true if the entity's shard had gone back before `at`, and nobody had confirmed that yet.
+    /// Returns true if the entity's shard has gone back, and nobody had confirmed that by `at`, which may be before it went back.
     #[doc(hidden)]
-    pub fn was_unconfirmed(&self, entity: &EntityId, at: Timestamp) -> bool {
-        let was_open =
-            |rollback: &Rollback| rollback.at <= at && rollback.confirmed.is_none_or(|end| at <= end);
+    pub fn is_before_confirmation(&self, entity: &EntityId, at: Timestamp) -> bool {
+        let was_open = |rollback: &Rollback| rollback.confirmed.is_none_or(|end| at <= end);
         self.0.read().iter().any(|rollback| rollback.covers(entity.shard()) && was_open(rollback))
     }
 

@@ -16,7 +16,7 @@ use syncline_journal::{self as journal, ExceptionFilter};
 use syncline_outbox::LOST_TIME;
 use syncline_tasks::archiver::close_mended_forks;
 use syncline_tasks::overrides::{Override, OverrideKey, new_override};
-use syncline_tasks::rollbacks::{self, BACKUP_REASON};
+use syncline_tasks::rollbacks::{self, BACKUP_REASON, RESTORE_WARNING};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
@@ -117,18 +117,18 @@ impl OperationsService {
         Ok(())
     }
 
-    /// Names the restore in a question that arose before its confirmation. A person's answer could repeat a booking of the lost time.
+    /// Names the restore in an exception that arose before its confirmation, also in one that the backup had. A person's answer could
+    /// repeat a booking of the lost time.
     pub(super) fn name_restore(&self, exception: &mut api::ExceptionInfo) {
-        let opened_at = exception.opened_at.as_deref().and_then(Timestamp::parse);
-        if exception.class == ExceptionClass::Hold.word()
-            && let Some((entity, at)) = EntityId::parse(&exception.entity).ok().zip(opened_at)
+        let since = exception.first_opened_at.as_deref().or(exception.opened_at.as_deref());
+        let since = since.and_then(Timestamp::parse).unwrap_or(Timestamp(0));
+        if !exception.summary.contains(LOST_TIME)
+            && !exception.summary.contains("restored from a backup")
+            && let Ok(entity) = EntityId::parse(&exception.entity)
             && entity.kind() != UPKEEP
-            && self.overrides.rollbacks.was_unconfirmed(&entity, at)
+            && self.overrides.rollbacks.is_before_confirmation(&entity, since)
         {
-            exception.summary = format!(
-                "{}. Syncline was restored from a backup, so first check whether this was settled before the restore",
-                exception.summary.trim_end_matches('.')
-            );
+            exception.summary = format!("{}{RESTORE_WARNING}", exception.summary.trim_end_matches('.'));
         }
     }
 

@@ -226,13 +226,18 @@ fn to_open(exception: api::ExceptionInfo, now: Timestamp) -> Option<OpenExceptio
         let value = ExactDecimal(Value::parse_decimal(&money.value)?);
         Some(Amount { value, currency: money.currency.into() })
     });
+    // A notice shows only the start of a summary.
+    let summary = match exception.summary.strip_suffix(crate::rollbacks::RESTORE_WARNING) {
+        Some(problem) => format!("after a restore, first check whether this is settled: {problem}"),
+        None => exception.summary.clone(),
+    };
     let snoozed_until = exception.triage.and_then(|triage| Timestamp::parse(&triage.snoozed_until?));
     Some(OpenException {
         process: entity.kind().to_owned(),
         key: entity.key().to_owned(),
         number: exception.id.rsplit_once('#')?.1.parse().ok()?,
         class: exception.class,
-        summary: exception.summary,
+        summary,
         amount,
         is_snoozed: snoozed_until.is_some_and(|until| until > now),
         opened_at,

@@ -26,6 +26,11 @@ pub const FORK_KEY: &str = "fork:";
 /// The time within which every node that reaches the store has read a new note.
 const SPREAD: Duration = Duration::from_secs(3);
 
+/// Ends the summary of each exception that was opened before a restore was confirmed.
+#[doc(hidden)]
+pub const RESTORE_WARNING: &str = ". Syncline was restored from a backup, and may have forgotten a decision. Before you decide, check in \
+                                   the other system whether this is already booked or settled, also in another way";
+
 /// The longest time that a starting node waits for its clock to pass a rollback.
 const WAIT_MAX: Duration = Duration::from_mins(1);
 

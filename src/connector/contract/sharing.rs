@@ -64,7 +64,7 @@ impl SharingRole {
             _ => Vec::new(),
         };
         let lacking = role.add_types(&mut operations, &item);
-        let given = role.list_given(&fills, |name| !lacking.contains(&name));
+        let given = role.list_given(&fills, |name| operations.iter().any(|(own, _)| own.text == name));
         let title = document.get("title").or_else(|| document.get("connector"));
         let description = build_description(&role.name.value, title, fills.get("declares"), &fills.place);
         let added = role.shared.iter().filter(|(name, _)| given.contains(&name.text)).cloned();

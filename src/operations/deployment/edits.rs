@@ -33,6 +33,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Returns the words of an exception that name a table and the row that it lacks.
 fn find_gap(summary: &str) -> Option<&str> {
+    let summary = summary.strip_suffix(syncline_tasks::rollbacks::RESTORE_WARNING).unwrap_or(summary);
     summary.get(summary.find("tables/")?..).filter(|gap| gap.contains(".csv"))
 }
 

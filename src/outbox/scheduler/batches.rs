@@ -25,7 +25,7 @@ impl Scheduler {
             && let Some(whole) = self.contract.operation(&work.row)
             && whole.steps.is_some()
             && whole.has_batch()
-            && let Ok(running) = begin_steps(work, whole, now.at)
+            && let Ok(running) = begin_steps(work, whole, now.shards.find_doubt(&work.row).is_some(), now.at)
         {
             work.steps = Some(running);
             work.row.progress.attempts = work.row.progress.attempts.saturating_add(1);

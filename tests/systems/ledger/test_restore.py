@@ -1,8 +1,10 @@
 """A node is restored from a backup, and gets again what it had booked since."""
 
+import contextlib
 import os
 
 import pytest
+from kit import Refused
 from shop import Changes, Site, build_buyer, build_order, make_reference
 
 
@@ -55,3 +57,71 @@ def test_paid_orders_with_a_restore_in_their_midst_are_booked_once_and_ask_nobod
     assert changes.read_balances() == {"clearing": total, "sales": tax - total, "tax": -tax}
     assert [invoice.open for invoice in changes.list_new("invoice")] == [0] * count
     assert len(erp.list_customers()) - len(customers) == len(buyers)
+
+
+def issue_invoices(erp, site, count):
+    """Returns a new buyer, the numbers of their unpaid invoices, and the total of each."""
+    buyer = build_buyer(erp)
+    orders = [build_order(erp, buyer) for _ in range(count)]
+    for order in orders:
+        site.report(order, shipped=True)
+        site.wait_for_rest([order])
+    return buyer, [site.read_order(order)["fields"]["invoice"] for order in orders], orders[0]["total"]["amount"]
+
+
+def decide(site, choice, *options):
+    [question] = site.list_questions()
+    site.run_program("exceptions", "decide", question["id"], choice, "--reason", "Checked", *options)
+    site.wait_for_rest([])
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize("is_applied_first", [True, False])
+def test_an_overpayment_that_is_decided_otherwise_after_a_restore_is_booked_once(erp, is_applied_first):
+    with Site(erp, erp.integration) as site:
+        buyer, (paid, other), total = issue_invoices(erp, site, 2)
+        line, changes = make_reference(), Changes(erp)
+        site.import_transfer(line, total + 50, buyer["name"], f"Invoice {paid}")
+        site.wait_for_rest([])
+        choices = [("Leave it on the customer's account",), ("Apply it", "--set", f"named={other}")]
+        first, second = reversed(choices) if is_applied_first else choices
+        site.back_up()
+        decide(site, *first)
+        booked = erp.read_documents()
+        site.restore()
+        [question] = site.list_questions()
+        assert "restored from a backup" in question["summary"]
+        # Xero's connector finds a payment only on an invoice that the payment knows of, so only the question warns there.
+        if not (is_applied_first and erp.system == "xero"):
+            # The command fails if the question is back before it ends.
+            with contextlib.suppress(Refused):
+                decide(site, *second)
+            site.wait_for_rest([])
+            [question] = site.list_questions()
+            assert f"50.00 {erp.currency} as {line}-{2 if is_applied_first else 'A0'} from before the restore" in question["summary"]
+        decide(site, *first)
+        assert (site.list_questions(), site.read_entity(f"payment/{line}")["status"]) == ([], "applied")
+    assert erp.read_documents() == booked
+    assert changes.read_balances()["bank"] == total + 50
+
+
+@pytest.mark.quick
+def test_a_transfer_that_would_now_pay_another_of_its_invoices_is_taken_over(erp):
+    with Site(erp, erp.integration) as site:
+        buyer, (first, second), total = issue_invoices(erp, site, 2)
+        line = make_reference()
+        site.back_up()
+        site.import_transfer(line, 50, buyer["name"], f"Invoice {second}")
+        site.wait_for_rest([])
+        booked = erp.read_documents()
+        site.restore()
+        # The other text stands in for an invoice that did not exist at first, or was paid then.
+        site.import_transfer(line, 50, buyer["name"], f"Invoices {first} {second}")
+        site.wait_for_rest([])
+        assert (site.list_questions(), erp.read_documents()) == ([], booked)
+        assert len(site.read_entity(f"payment/{line}")["fields"]["applied"]) == 1
+        changes = Changes(erp)
+        site.import_transfer(make_reference(), total, buyer["name"], f"Invoice {first}")
+        site.wait_for_rest([])
+        assert site.list_questions() == []
+    assert changes.read_balances() == {"bank": total, "receivables": -total}

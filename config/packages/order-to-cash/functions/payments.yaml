@@ -21,11 +21,6 @@ functions:
     returns: [text]
     is: "keys(applied).filter(id, key == 'all' || id == 'invoice/' + key)"
 
-  describe_shares:
-    takes: {shares: [payment_share], currency: text}
-    returns: text
-    is: "shares.map(one, money(one.amount, currency) + ' to invoice ' + one.number).join(', ')"
-
   describe_payment_wait:
     takes: {state: text}
     returns: text
@@ -53,6 +48,8 @@ functions:
         ended_before_offer: "'invoice ' + about + ' has ended'"
         ended_before_release: "'that invoice has ended'"
         no_customer: "'the customer is not known: name one of their invoices first'"
+        refused_on_account: "'the ERP has refused to leave it on the account: ' + about"
+        booked_before_restore: "'the ERP has ' + about + ' from before the restore. Choose as it is booked there, or say that it is booked by hand'"
         unapplied: "'it was unapplied'"
         reopened: "'it was reopened'"
     is: sentences[trouble]
@@ -68,7 +65,7 @@ functions:
         - ["trouble.startsWith('the bank marks') || trouble.startsWith('its type ')", "'Receipt that may be no payment'"]
         - ["trouble.contains(' had only ')", "'Overpayment'"]
         - ["trouble.endsWith(' is paid')", "'Payment for a settled invoice'"]
-        - ["trouble.contains(' is in ')", "'Payment in another currency'"]
+        - ["trouble.contains(' is in ') && !trouble.contains(' on the account: ')", "'Payment in another currency'"]
         - ["trouble.startsWith('it fits no payout')", "'Unknown payout'"]
     is: "(causes.map(one, one[0], one[1]) + ['Unapplied payment'])[0]"
 

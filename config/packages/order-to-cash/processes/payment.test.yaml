@@ -1,5 +1,5 @@
 process: payment
-roles: {receivables: true, receivables.suggest_invoices: false, payments: true}
+roles: {receivables: true, receivables.suggest_invoices: false, receivables.find_lost_payments: false, payments: true}
 from: invoice/INV1
 
 data:
@@ -56,6 +56,49 @@ cases:
       - decide: Leave it on the customer's account
         then: {calls: {book_on_account: {reference: L1-A0, customer_id: C1, account: bank, amount: 80.90 EUR, invoice_id: null}}}
       - {when: book_on_account.ok, then: {state: applied, fields: {rest: 0 EUR, on_account: 80.90 EUR}}}
+
+  - name: a booking on account that the ERP refuses leads back to the question
+    steps:
+      - {when: payment.received, data: {amount: 130 EUR}}
+      - run: true
+      - decide: Leave it on the customer's account
+      - when: book_on_account.failed
+        detail: no payments on account
+        then: {state: unapplied, exceptions: [{summary: "11.00 EUR of a payment by Ada fit no invoice: the ERP has refused to leave it on the account: no payments"}]}
+      - {decide: It is booked by hand, data: {reason: booked}, then: {state: applied, fields: {by_hand: 11 EUR}}}
+
+  - name: a booking that a restore has lost is taken over before another invoice is paid
+    key: L1
+    roles: {receivables.find_lost_payments: true}
+    steps:
+      - {when: payment.received, data: {text: INV2 INV1, invoices: [INV2, INV1]}}
+      - when: find_invoices.ok
+        result: {invoices: [{id: 1, number: INV1, open: 81 EUR}, {id: 2, number: INV2, open: 119 EUR}]}
+        then: {calls: {find_lost: {numbers: [INV2, INV1]}}}
+      - {when: find_lost.failed, detail: no payments on account, then: {exceptions: []}}
+      - when: find_lost_on_invoices.ok
+        result:
+          payments:
+            - {reference: L1-2, standing: posted, total: {amount: 119, currency: EUR}, target_id: "2", applied: {amount: 0, currency: EUR}}
+            - {reference: L1-2, standing: posted, total: {amount: 119, currency: EUR}, target_id: "1"}
+        then: {calls: {offer: {to: invoice/INV1, data: {reference: L1-2}}}}
+      - {when: invoice.taken, then: {state: applied, calls: []}}
+
+  - name: while a lost booking is elsewhere, nothing is booked until a person has deleted it
+    key: L1
+    roles: {receivables.find_lost_payments: true}
+    steps:
+      - when: payment.received
+      - when: find_invoices.ok
+      - when: find_lost.ok
+        result: {payments: [{reference: L1-A0, standing: posted, total: {amount: 119, currency: EUR}}]}
+        then: {calls: [], exceptions: [{summary: the ERP has 119.00 EUR as L1-A0 from before the restore}]}
+      - decide: Apply it
+      - when: find_invoices.ok
+      - when: find_lost.ok
+        result: {payments: [{reference: L1-A0, standing: cancelled, total: {amount: 119, currency: EUR}}]}
+        then: {calls: {offer: {to: invoice/INV1, data: {reference: L1-1}}}}
+      - {when: invoice.taken, then: {state: applied}}
 
   - name: an equal amount is only a suggestion, and a person names the invoice
     roles: {receivables.suggest_invoices: true}

@@ -28,6 +28,8 @@ fields:
   stated: [payment_share]
   asked: [text]
   releasing: [text]
+  candidates: [text]
+  lost: [{reference: text, amount: money, invoice_id?: text}]
   applied: map
   rest: money
   loose: money
@@ -126,8 +128,8 @@ actions:
       books: [book_on_account]                   # names the ERP; the invoices book it
       amount: "money(sum(data.shares.map(one, one.amount)), payment.amount.currency)"
       text: >-
-        system + ' will apply ' + amount + ' from ' + payment.payer + ': ' + describe_shares(data.shares, amount.currency) + '.'
-        + (payment.loose == amount ? '' : ' The other ' + (payment.loose - amount) + ' stays unapplied.')
+        system + ' will apply ' + amount + ' from ' + payment.payer + ': ' + data.shares.map(one, money(one.amount, amount.currency) + ' to invoice ' + one.number).join(', ')
+        + '.' + (payment.loose == amount ? '' : ' The other ' + (payment.loose - amount) + ' stays unapplied.')
   Unapply:
     when: rules.can_unapply
     command: payment.unapply
@@ -153,6 +155,7 @@ rules:
     invoice_prefix: "'invoice/'"
     today: date(now, company_zone())
     can_suggest: "has_role('receivables.suggest_invoices')"
+    can_find_lost: "has_role('receivables.find_lost_payments')"
     can_find_payouts: "has_role('payments.find_payouts')"
     list_order_keys: list_order_keys(text)
     list_payout_keys: "days.map(day, payout_key(amount, day))"
@@ -165,6 +168,8 @@ rules:
 
 effects:
   find_invoices: {call: receivables.find_invoices, failure: exception}
+  find_lost: {call: receivables.find_lost_payments}
+  find_lost_on_invoices: {call: receivables.find_lost_payments, failure: exception}
   suggest_invoices: {call: receivables.suggest_invoices}
   claim: {send: {to: {process: order, key: item}, command: order.claim}}
   recall: {send: {to: {process: payer, key: item}, command: payer.recall}}
@@ -172,7 +177,7 @@ effects:
   forget: {send: {to: {process: payer, key: item}, command: payer.forget}, failure: exception}
   offer: {send: {to: {process: invoice, key: item}, event: invoice.pay}, failure: exception}
   release: {send: {to: {entity: item}, event: invoice.release}, failure: exception}
-  book_on_account: {call: receivables.book_payment, failure: exception}
+  book_on_account: {call: receivables.book_payment}
   tell_order: {send: {to: {entity: item}, event: payment.booked}, failure: exception}
   ask_for_credit: {send: {to: {entity: item}, event: invoice.credit_due}, failure: exception}
   find_payouts: {call: payments.find_payouts, failure: exception}
@@ -186,6 +191,7 @@ states:
   expecting: {interrupts: finding, after: {1h: {due: order}}}
   recalling: {interrupts: finding, call: [recall], after: {10m: {due: payer}}}
   suggesting: {interrupts: finding, call: [suggest_invoices]}
+  checking: {interrupts: finding, call: [find_lost, find_lost_on_invoices]}
   offering: {call: [offer, teach], waits_for: [invoice.taken]}
 
   unapplied:

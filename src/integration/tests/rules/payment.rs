@@ -8,7 +8,7 @@ use syncline_actors::value::Value;
 
 use crate::company::Company;
 use crate::dice::Dice;
-use crate::history::{Scene, Sent, Story};
+use crate::history::{Difference, Scene, Sent, Story};
 
 /// The number, the customer and the open amount of each invoice of the ERP.
 const INVOICES: [(&str, Option<&str>, &str); 8] = [
@@ -204,20 +204,28 @@ impl Story for PaymentStory {
     const LENGTH: usize = 60;
     // Each is now stored only where a hold can show it, and holds are compared.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field suggestions"];
+    // No history has a restore, so the companies lack the search that the release did not have. The process's cases cover it.
+    const UNREACHED: &'static [&'static str] =
+        &["effect find_lost", "effect find_lost_on_invoices", "state checking"];
     // The empty transitions for a letter that has arrived.
     const HARMLESS_FAULTS_MAX: usize = 4;
 
     fn list_companies() -> Vec<Company> {
+        const LOST: &str = "receivables.find_lost_payments";
         let company = |name, lacks, uses| Company { name, lacks, uses, ..Company::default() };
         vec![
-            company("whole", &[], "{settings: {own_shops: [shop]}}"),
+            company("whole", &[LOST], "{settings: {own_shops: [shop]}}"),
             company(
                 "no second look",
-                &["receivables.suggest_invoices"],
+                &[LOST, "receivables.suggest_invoices"],
                 "{settings: {own_shops: [shop, crm], end_after: 30d}}",
             ),
-            company("no provider", &["payments"], "{settings: {own_shops: [shop]}}"),
-            company("no list of payouts", &["payments.find_payouts", "receivables.reverse_payment"], ""),
+            company("no provider", &[LOST, "payments"], "{settings: {own_shops: [shop]}}"),
+            company(
+                "no list of payouts",
+                &[LOST, "payments.find_payouts", "receivables.reverse_payment"],
+                "",
+            ),
         ]
     }
 
@@ -292,6 +300,14 @@ impl Story for PaymentStory {
             }
             _ => (Json::Null, Json::Null),
         }
+    }
+
+    fn excuse(difference: &Difference) -> Option<&'static str> {
+        let is_asked_again = |(aspect, _, today): &(String, String, String)| {
+            aspect == "exceptions" && today.contains("the ERP has refused to leave it on the account")
+        };
+        (difference.status == "booking_on_account" && difference.aspects.iter().any(is_asked_again))
+            .then_some("a refused booking on account leads back to the question")
     }
 }
 
