@@ -34,6 +34,18 @@ functions:
       rows.map(row, has(row.value) && row.name.matches('^((bank|clearing|fees)(_.+)?|gift_card_account)$'),
       merge(row, {'use': row.name == 'gift_card_account' ? 'gift_cards' : row.name.split('_')[0]}))
 
+  # A receivable as a line for each of `shares`, which `settles` a document, and one for the rest.
+  split_receivable:
+    takes: {whole: money, shares: [{amount: money, settles: text}]}
+    returns: [ledger_line]
+    let:
+      rest: "whole - sum(shares.map(one, one.amount))"
+    is: "shares.map(one, merge({'account': 'receivable'}, one)) + (rest == 0 ? [] : [{'account': 'receivable', 'amount': rest}])"
+    examples:
+      - whole: -10 EUR
+        shares: [{amount: -4 EUR, settles: "7"}]
+        is: [{account: receivable, amount: -4 EUR, settles: "7"}, {account: receivable, amount: -6 EUR}]
+
   # Money that is booked straight to revenue is a sale and its payment, or a credit and its refund. Tax alone makes no sale of an entry
   # of the kind `other`.
   split_cash_sale:

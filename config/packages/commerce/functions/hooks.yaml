@@ -16,3 +16,9 @@ functions:
         values: {Quantity: 2, x_project: P-1}
         reserved: [quantity]
         is: "the hook line_values may not set Quantity, on which the booking depends: remove that from company.yaml. "
+
+  # The same for a document: first for the values that `line_values` gives its `lines`, then for those of its own `hook`.
+  check_document_hooks:
+    takes: {hook: text, values: map, reserved: [text], lines: [map], of_line: [text]}
+    returns: text
+    is: "distinct(lines.map(line, check_hook('line_values', line, of_line))).join('') + check_hook(hook, values, reserved)"

@@ -16,12 +16,8 @@ functions:
       credited: "default(invoice.lines, []).transformList(i, line, default(invoice.lines_credited[string(i + 1)], 0))"
     is: >-
       default(invoice.lines, []).transformList(i, line, has(line.tax) && line.net > 0 && !has(line.liability)
-      && credited[i] < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency) + describe_credited(credited[i])})
-
-  describe_credited:
-    takes: {quantity: number}
-    returns: text
-    is: "quantity == 0 ? '' : ', of which ' + string(quantity) + ' credited'"
+      && credited[i] < line.quantity, {'value': string(i + 1), 'label': describe_posted(line, invoice.open.currency)
+      + (credited[i] == 0 ? '' : ', of which ' + string(credited[i]) + ' credited')})
 
   credit_line:
     takes: {invoice: invoice_progress, place: text, quantity: number}

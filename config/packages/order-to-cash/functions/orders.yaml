@@ -7,7 +7,6 @@ functions:
     returns: text
     is: "key.split('-')[0]"
 
-  # True if the system that an order's key names and the ERP are both among the systems of a sync.
   joins_sync:
     takes: {key: text, systems: [text]}
     returns: bool

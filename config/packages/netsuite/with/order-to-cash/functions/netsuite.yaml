@@ -6,7 +6,6 @@ functions:
     returns: text
     is: "default(lookup('netsuite', name, 'value'), '')"
 
-  # A reference to the record whose internal id is in tables/netsuite.csv; null if there is none.
   netsuite_link:
     takes: {name: text}
     returns?: map

@@ -187,23 +187,15 @@ functions:
         merge(merge(netsuite_head(row, chart), netsuite_party(row)), {'kind': kind,
         'void': row.posting == 'F' || row.type in ['CustInvc', 'CustCred'] && default(row.voided, 'F') == 'T',
         'corrects': kind == 'credit_note' && default(row.origintype, '') in ['CustInvc', 'CashSale'] ? row.origin : null})
+      applied: >-
+        links.map(link, has(row.on_receivable) && has(link.amount),
+        {'amount': netsuite_exact(link.amount, row.symbol) * (row.type == 'CustRfnd' ? 1 : -1), 'settles': link.target})
+      owed: "split_receivable(netsuite_exact(default(row.on_receivable, 0), row.symbol), applied)"
       lines: >-
-        netsuite_receivable_lines(row, links) + netsuite_sale_lines(row, details, chart)
+        owed + netsuite_sale_lines(row, details, chart)
         + ['clearing', 'bank', 'fees', 'gift_cards', 'other']
         .map(use, 'on_' + use in row, {'account': use, 'amount': netsuite_exact(row['on_' + use], row.symbol)}).filter(line, line.amount != 0)
     is: "row.type in ['CashSale', 'CashRfnd'] ? split_cash_sale(merge(head, {'lines': lines})) : [merge(head, {'lines': lines})]"
-
-  # A line for each transaction that this one is applied to, and one for the rest.
-  netsuite_receivable_lines:
-    takes: {row: map, links: list}
-    returns: [ledger_line]
-    let:
-      sign: "row.type == 'CustRfnd' ? 1 : -1"
-      applied: >-
-        links.map(link, has(row.on_receivable) && has(link.amount),
-        {'account': 'receivable', 'amount': netsuite_exact(link.amount, row.symbol) * sign, 'settles': link.target})
-      rest: "netsuite_exact(default(row.on_receivable, 0), row.symbol) - sum(applied.map(line, line.amount))"
-    is: "applied + (rest == 0 ? [] : [{'account': 'receivable', 'amount': rest}])"
 
   # Revenue and tax, each split by the tax details if those add up to it. A detail's rate is taken as a fraction, as a published query takes it.
   netsuite_sale_lines:
@@ -228,11 +220,6 @@ functions:
     is: >-
       whole == 0 ? [] : sum(amounts) * sign != whole ? [{'account': account, 'amount': whole}]
       : amounts.transformList(i, amount, amount != 0, {'account': account, 'amount': amount * sign, 'tax': taxes[i]})
-
-  netsuite_open_item:
-    takes: {row: map, chart: map}
-    returns: map
-    is: "merge(merge(netsuite_head(row, chart), netsuite_party(row)), {'open': netsuite_exact(row.amount, row.symbol)})"
 
   netsuite_stock_move:
     takes: {row: map, chart: map}

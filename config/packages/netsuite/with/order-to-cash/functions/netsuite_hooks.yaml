@@ -11,4 +11,4 @@ functions:
         ['externalId', 'entity', 'subsidiary', 'currency', 'exchangeRate', 'tranDate', 'item', 'taxDetails', 'taxDetailsOverride',
          'discountItem', 'discountRate', 'shippingCost', 'handlingCost', own]
       of_line: "['item', 'line', 'orderLine', 'quantity', 'units', 'price', 'rate', 'amount', 'grossAmt', 'taxDetailsReference', 'isClosed']"
-    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook(hook, values, head)"
+    is: "check_document_hooks(hook, values, head, order.lines.map(line, line_values(line, order)), of_line)"

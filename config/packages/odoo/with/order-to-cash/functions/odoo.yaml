@@ -12,13 +12,11 @@ functions:
     returns: list
     is: "table('odoo').filter(row, has(row.value) && row.name.matches('^(' + accounts + ')_journal'))"
 
-  # Fields and methods whose names depend on the version.
   odoo_names:
-    returns: odoo_names
+    returns: {sale_taxes: text, memo: text, moved: text}
     is:
       sale_taxes: "odoo_version() < 19 ? 'tax_id' : 'tax_ids'"
       memo: "odoo_version() < 18 ? 'ref' : 'memo'"
-      create_returns: "odoo_version() < 18 ? 'create_returns' : 'action_create_returns'"
       moved: "odoo_version() < 17 ? 'quantity_done' : 'quantity'"
 
   # Odoo sends floats.
@@ -43,7 +41,6 @@ functions:
     returns: text
     is: "string(parse_time(written, '%Y-%m-%d %H:%M:%S'))"
 
-  # A domain for the next page of a poll.
   odoo_changed_since:
     takes: {cursor: map}
     returns: list
@@ -72,7 +69,6 @@ functions:
     is: >-
       text.replace('\\', '\\\\').replace('%', '\\%').replace('_', '\\_')
 
-  # A domain for the contacts that may be a customer.
   odoo_buyer_domain:
     takes: {reference: text, customer: party}
     returns: list
@@ -83,17 +79,6 @@ functions:
         (default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]] : [])
         + (email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : [])
     is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
-
-  odoo_address_domain:
-    takes: {address: address, name: text}
-    returns: list
-    is:
-      - "['name', '=', default(address.name, name)]"
-      - "['street', '=', default(address.street, false)]"
-      - "['street2', '=', default(address.street2, false)]"
-      - "['zip', '=', default(address.postal_code, false)]"
-      - "['city', '=', default(address.city, false)]"
-      - "has(address.country) ? ['country_id.code', '=', address.country.upper()] : ['country_id', '=', false]"
 
   # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`.
   odoo_tax_row:
@@ -322,7 +307,6 @@ functions:
       total: "odoo_money(row.amount_total, row.currency_id[1])"
       cancelled: "row.state == 'cancel'"
 
-  # A domain for the documents whose `source` is our reference, or whose `source` or `text` is the order's number.
   odoo_naming:
     takes: {source: text, text: text, reference: text, number: text}
     returns: list
@@ -378,9 +362,9 @@ functions:
     returns: bool
     is: "move.done > 0 && move.state != 'assigned' && move[odoo_names().moved] < move.part"
 
-  # What is left to return of each move to the customer.
-  odoo_returnable:
-    takes: {moves: list}
+  # What is left to return of each move to the customer, as far as it is needed for `wanted` of each product to be back.
+  odoo_to_return:
+    takes: {moves: list, wanted?: map}
     returns: list
     let:
       moved: odoo_names().moved
@@ -388,36 +372,20 @@ functions:
         index_by(moves.filter(move, odoo_id(move.origin_returned_move_id) != null)
         .map(move, {'of': move.origin_returned_move_id[0], 'quantity': move.state == 'done' ? move[moved] : move.product_uom_qty}), 'of')
       sent: "moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"
-    is: >-
-      sent.map(move, {'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
-      'quantity': round(move[moved] - sum(default(returns[string(move.id)], []).map(one, one.quantity)), 6)}).filter(one, one.quantity > 0)
-
-  # The same, as far as it is needed for `wanted` of each product to be back.
-  odoo_to_return:
-    takes: {moves: list, wanted?: map}
-    returns: list
-    let:
-      left: odoo_returnable(moves)
-      sent: "moves.filter(move, move.state == 'done' && move.picking_code == 'outgoing')"
+      left: >-
+        sent.map(move, {'picking': move.picking_id[0], 'location': move.location_id[0], 'move_id': move.id, 'product_id': move.product_id[0],
+        'quantity': round(move[moved] - sum(default(returns[string(move.id)], []).map(one, one.quantity)), 6)}).filter(one, one.quantity > 0)
     is: >-
       wanted == null ? left : flatten(keys(wanted).map(id, odoo_take(left.filter(one, one.product_id == int(id)),
-      wanted[id] - sum(sent.map(move, move.product_id[0] == int(id), move[odoo_names().moved])))))
+      sum(sent.map(move, move.product_id[0] == int(id), move[moved])) - wanted[id])))
 
-  # Takes from `rows` until only `-short` is left of them.
+  # The rows that must shrink so that `left` remains, each with the `quantity` that is taken, and what it `keeps`.
   odoo_take:
-    takes: {rows: list, short: number}
+    takes: {rows: list, left: number}
     returns: list
     let:
-      taken: "take_quantities(rows.map(row, row.quantity), short + sum(rows.map(row, row.quantity)))"
-    is: "rows.transformList(i, row, taken[i] > 0, merge(row, {'quantity': taken[i]}))"
-
-  # The lines of a sales order that must shrink so that `left` remains, each with the quantity that it `keeps`.
-  odoo_cuts:
-    takes: {lines: list, left: number}
-    returns: list
-    let:
-      taken: "take_quantities(lines.map(line, line.product_uom_qty), sum(lines.map(line, line.product_uom_qty)) - left)"
-    is: "lines.transformList(i, line, taken[i] > 0, {'line': line, 'keeps': line.product_uom_qty - taken[i]})"
+      taken: "take_quantities(rows.map(row, row.quantity), sum(rows.map(row, row.quantity)) - left)"
+    is: "rows.transformList(i, row, taken[i] > 0, merge(row, {'quantity': taken[i], 'keeps': row.quantity - taken[i]}))"
 
   odoo_shipment:
     takes: {transfer: map, moves: list, skus: map}
@@ -427,23 +395,3 @@ functions:
       carrier: "odoo_id(default(transfer.carrier_id, false)) == null ? null : transfer.carrier_id[1]"
       tracking: "or_null(default(transfer.carrier_tracking_ref, null))"
       goods: "moves.map(move, skus[string(move.product_id[0])] != null, {'sku': skus[string(move.product_id[0])], 'quantity': move[odoo_names().moved]})"
-
-  odoo_rate_values:
-    takes: {rate: map, tax_ids: any, accounts: any}
-    returns: map
-    is:
-      rate: rate.rate
-      tax_ids: tax_ids
-      any_rate: "rate.row.rate == '*' || rate.rate.contains(' ')"
-      account_id: "has(rate.row.account) ? accounts[rate.row.account][0].id : null"
-
-  # The automatic fiscal positions that fit a place, apart from their postal codes.
-  odoo_position_domain:
-    takes: {country: text, region: text, has_vat: bool}
-    returns: list
-    let:
-      countries: >-
-        ['|', ['country_id', '=', false], ['country_id.code', '=', country],
-        '|', ['country_group_id', '=', false], ['country_group_id.country_ids.code', '=', country]]
-      regions: "['|', '|', ['state_ids', '=', false], ['state_ids.code', '=', region], ['state_ids.name', '=', region]]"
-    is: "[['auto_apply', '=', true]] + countries + regions + (has_vat ? [] : [['vat_required', '=', false]])"

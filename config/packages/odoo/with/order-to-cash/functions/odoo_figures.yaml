@@ -25,7 +25,6 @@ functions:
     examples:
       - {values: [shop-1, false, "", shop-1, "1"], is: [shop-1, "1"]}
 
-  # The sum in each currency, unless it is zero.
   odoo_totals:
     takes: {amounts: [money]}
     returns: [money]
@@ -140,7 +139,6 @@ functions:
         : other.type == 'exchange' || kind == 'exchange' ? null : {'account': 'receivable', 'amount': own, 'group': string(partial.id)}
     is: "!other.is_posted || kind == 'credit_note' && !(other.type in ['out_invoice', 'out_receipt']) ? null : {'own': own, 'line': line}"
 
-  # A receivable as one line for each reconciliation, and one for the rest.
   odoo_split_item:
     takes: {item: map, kind: text, matches: map}
     returns: list
@@ -212,7 +210,7 @@ functions:
 
   # `texts` are the references of the sales order. A product without an internal reference goes by its name.
   odoo_stock_move:
-    takes: {row: map, quantity: number, zone: text, product: map, texts: list}
+    takes: {row: map, quantity: number, zone: text, sku?: text, texts: list}
     returns: stock_move
     is:
       id: string(row.id)
@@ -220,14 +218,5 @@ functions:
       link?: "row.picking_id == false ? null : odoo_link('stock.picking', row.picking_id[0])"
       day: "date(parse_time(row.date, '%Y-%m-%d %H:%M:%S'), zone)"
       references: "odoo_texts(texts + [row.origin])"
-      sku: "default(or_null(product.default_code), row.product_id[1])"
+      sku: "default(sku, row.product_id[1])"
       quantity: "round(row.location_dest_usage == 'customer' ? quantity : -quantity, 6)"
-
-  # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
-  # A sales receipt is an invoice in all but name: it has a receivable, which a separate payment settles (`is_sale_document` in account_move.py).
-  odoo_entry_domain:
-    takes: {books: map}
-    returns: list
-    is: >-
-      ['|', ['move_type', 'in', ['out_invoice', 'out_receipt', 'out_refund']], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
-      '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']], ['line_ids.account_id', 'in', keys(books.accounts).map(id, int(id))]]

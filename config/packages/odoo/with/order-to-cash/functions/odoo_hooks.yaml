@@ -15,6 +15,4 @@ functions:
       goods: "['product_id', 'quantity', 'product_uom_qty', 'product_uom', 'product_uom_id', 'display_type']"
       amounts: "['price_unit', 'discount', 'tax_id', 'tax_ids', 'price_subtotal', 'price_total', 'balance', 'debit', 'credit', 'amount_currency']"
       links: "['currency_id', 'partner_id', 'company_id', 'order_id', 'move_id', 'sale_line_ids']"
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), goods + amounts + links))).join('')
-      + check_hook(hook, values, of_both + (hook == 'invoice_values' ? of_invoice : of_sale))
+    is: "check_document_hooks(hook, values, of_both + (hook == 'invoice_values' ? of_invoice : of_sale), order.lines.map(line, line_values(line, order)), goods + amounts + links)"

@@ -1,7 +1,6 @@
 # The shapes that Odoo's functions pass to each other.
 
 types:
-  odoo_names: {sale_taxes: text, memo: text, create_returns: text, moved: text}
   odoo_tax_row: {country?: text, rate: text, supply?: text, code?: text, account?: text}
   odoo_piece: {quantity: number, price: number}
   odoo_line: {quantity: number, price: number, name: text, code: text, rate: text, tax: money, values: map}

@@ -17,7 +17,6 @@ functions:
     returns: text
     is: "field + ' in (' + distinct(texts).map(text, quickbooks_quote(text)).join(', ') + ')'"
 
-  # Conditions that have up to `most` of the texts each.
   quickbooks_filters:
     takes: {field: text, texts: [text], most: number}
     returns: [text]
@@ -35,7 +34,6 @@ functions:
     returns: text
     is: "'[Syncline ' + urlencode(reference) + ']'"
 
-  # The references in a note.
   quickbooks_marks:
     takes: {note: text}
     returns: [text]

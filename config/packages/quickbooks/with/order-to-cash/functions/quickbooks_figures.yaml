@@ -50,7 +50,6 @@ functions:
       rate?: "table('quickbooks_taxes').exists(row, row.code in names && row.rate == '*') ? null : rate.RateValue"
       countries: "distinct(flatten(names.map(name, list_tax_countries(table('quickbooks_taxes'), name, home))))"
 
-  # The balance of these accounts in a trial balance.
   quickbooks_balance:
     takes: {rows: list, ids: [text]}
     returns: number
@@ -133,12 +132,6 @@ functions:
     is: >-
       lines.map(line, {'id': coalesce(line.SalesItemLineDetail.ItemAccountRef.value, line.DiscountLineDetail.DiscountAccountRef.value, ''),
       'amount': has(line.DiscountLineDetail) ? -default(line.Amount, 0) : default(line.Amount, 0)})
-
-  # False if a deposit was taken off the total.
-  quickbooks_has_whole_total:
-    takes: {row: map}
-    returns: bool
-    is: "sum(quickbooks_sold(row).map(line, line.amount)) == row.TotalAmt - quickbooks_tax(row)"
 
   # Revenue is what the tax and the lines on other accounts leave of the total. It is split by tax if the taxed amounts add up to it.
   quickbooks_sale_lines:
@@ -242,22 +235,13 @@ functions:
       : [{'payment': payment.Id, 'memo': memos[0].TxnId, 'target': targets[0].TxnId, 'amount': memos[0].amount,
       'is_refund': targets[0].TxnType != 'Invoice'}]
 
-  # Splits the receivable of an entry into a line for each of `shares`, and one for the rest.
   quickbooks_settle:
     takes: {entry: ledger_entry, shares: list}
     returns: map
     let:
       whole: "sum(entry.lines.map(line, line.account == 'receivable', line.amount))"
-      applied: "shares.map(one, {'account': 'receivable', 'amount': money(one.amount, whole.currency), 'settles': one.settles})"
-      rest: "[{'account': 'receivable', 'amount': whole - sum(applied.map(line, line.amount))}].filter(line, line.amount != 0)"
+      owed: "split_receivable(whole, shares.map(one, {'amount': money(one.amount, whole.currency), 'settles': one.settles}))"
       settled: "distinct(shares.map(one, one.settles))"
     is: >-
-      merge(entry, {'lines': applied + rest + entry.lines.filter(line, line.account != 'receivable'),
+      merge(entry, {'lines': owed + entry.lines.filter(line, line.account != 'receivable'),
       'corrects': entry.kind == 'credit_note' && size(settled) == 1 ? settled[0] : null})
-
-  quickbooks_open_item:
-    takes: {kind: text, row: map, chart: map}
-    returns: map
-    let:
-      open: "kind == 'Invoice' ? row.Balance : -row.RemainingCredit"
-    is: "merge(quickbooks_head(kind, row, chart), {'open': money(open, default(row.CurrencyRef.value, chart.currency))})"

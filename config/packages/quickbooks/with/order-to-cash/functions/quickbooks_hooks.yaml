@@ -10,4 +10,4 @@ functions:
         ['Id', 'SyncToken', 'sparse', 'PrivateNote', 'CustomerRef', 'TxnDate', 'CurrencyRef', 'ExchangeRate', 'Line', 'LinkedTxn',
          'TxnTaxDetail', 'GlobalTaxCalculation', 'Deposit', 'DiscountAmt', 'DiscountRate', 'TotalAmt']
       of_line: "['ItemRef', 'Qty', 'UnitPrice', 'RatePercent', 'DiscountAmt', 'DiscountRate', 'TaxCodeRef', 'TaxInclusiveAmt']"
-    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook('invoice_values', invoice_values(order), head)"
+    is: "check_document_hooks('invoice_values', invoice_values(order), head, order.lines.map(line, line_values(line, order)), of_line)"

@@ -40,7 +40,6 @@ functions:
     returns: tax_place
     is: "has(line.country) ? {'country': line.country} : place"
 
-  # Outside the US, a line has `code` if `is_stated`, and else its item's.
   quickbooks_code_line:
     takes: {setup: quickbooks_setup, line: quickbooks_line, is_stated: bool, code?: text}
     returns: quickbooks_line
@@ -65,7 +64,6 @@ functions:
         merge({'ItemRef': {'value': line.item}, 'Qty': is_exact ? line.quantity : 1, 'UnitPrice': is_exact ? unit : line.net.amount},
         merge(line.code == null ? {} : {'TaxCodeRef': {'value': line.code}}, default(line.values, {})))
 
-  # Like `allocate`, and in equal shares if the weights add up to zero.
   quickbooks_share:
     takes: {total: money, weights: list}
     returns: [money]

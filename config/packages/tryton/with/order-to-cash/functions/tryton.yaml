@@ -68,13 +68,6 @@ functions:
     is: >-
       [['name', 'in', names], ['company', '=', tryton_company()], ['parent', '=', null], ['OR', ['group', '=', null], ['group.kind', 'in', ['sale', 'both']]]]
 
-  tryton_rule_domain:
-    takes: {rule: number, day: date}
-    returns: list
-    is: >-
-      [['rule', '=', rule], ['OR', ['start_date', '=', null], ['start_date', '<=', tryton_date(day)]],
-      ['OR', ['end_date', '=', null], ['end_date', '>=', tryton_date(day)]]]
-
   tryton_period_domain:
     takes: {day: date}
     returns: list
@@ -88,7 +81,6 @@ functions:
       code: "default(lookup('tryton', 'warehouse', 'value'), '')"
     is: "[['type', '=', 'warehouse']] + (code == '' ? [] : [['code', '=', code]])"
 
-  # The fields that the steps read.
   tryton_fields:
     takes: {prefix: text, names: text}
     returns: text

@@ -117,15 +117,8 @@ functions:
     returns: number
     is: "sum(distinct(group.rows.filter(row, default(row.tax.rate, null) != null).map(row, row.tax)).map(tax, tryton_number(tax.rate))) / 0.01"
 
-  # The new tax lines that give each group its tax in `expected`. The difference is a manual line of the tax with the largest base,
+  # The new tax line that gives a group its `tax`. The difference is a manual line of the tax with the largest base,
   # since Tryton's own credit note copies manual tax lines, and computes all others again (Invoice._credit).
-  tryton_tax_corrections:
-    takes: {invoice: map, expected: [tryton_tax]}
-    returns: list
-    is: >-
-      size(expected) == 0 ? [] : flatten(tryton_groups(invoice).filter(group, size(group.rows) > 0).map(group,
-      tryton_tax_correction(group.rows, sum(expected.filter(one, one.key == group.key).map(one, one.tax)))))
-
   tryton_tax_correction:
     takes: {rows: list, tax: number}
     returns: list
@@ -168,20 +161,16 @@ functions:
         'net': tryton_money(sum(group.lines.map(line, tryton_number(line.amount))), currency),
         'tax': tryton_money(sum(group.rows.map(one, tryton_number(one.amount))), currency)})
 
-  # A move that has only expenses and their tax beside the customer's account has brought no money.
-  tryton_is_write_off:
-    takes: {lines: list}
-    returns: bool
-    is: >-
-      lines.exists(line, tryton_is_set(line.account.type.expense))
-      && lines.all(line, tryton_is_set(line.account.type.expense) || tryton_is_set(line.account.type.receivable) || size(line.tax_lines) > 0)
-
   tryton_written_off:
     takes: {row: map, invoice: invoice}
     returns: money
     let:
       lines: "index_by(row.payment_lines + row.reconciliation_lines, 'id').transformList(id, same, same[0])"
-      amounts: "lines.map(line, tryton_is_write_off(line.move.lines), tryton_line_amount(line, row.company.currency.code))"
+      # A move that has only expenses and their tax beside the customer's account has brought no money.
+      write_offs: >-
+        lines.filter(line, line.move.lines.exists(one, tryton_is_set(one.account.type.expense))
+        && line.move.lines.all(one, tryton_is_set(one.account.type.expense) || tryton_is_set(one.account.type.receivable) || size(one.tax_lines) > 0))
+      amounts: "write_offs.map(line, tryton_line_amount(line, row.company.currency.code))"
       total: "invoice.total * 0 - sum(amounts.filter(amount, amount.currency == invoice.total.currency))"
     is: "math.greatest(invoice.total * 0, math.least(total, invoice.total - invoice.open - invoice.credited))"
 
@@ -311,7 +300,6 @@ functions:
       line.second_currency == null ? tryton_money(tryton_number(line.debit) - tryton_number(line.credit), currency)
       : tryton_money(line.amount_second_currency, line.second_currency.code)
 
-  # The clauses that search for a text in any case; none without one.
   tryton_like:
     takes: {field: text, text?: text}
     returns: list

@@ -1,14 +1,6 @@
 # Tryton's moves, stock moves and open items as the tie-out reads them.
 
 functions:
-  # The kind of each account in tables/tryton.csv, by its code.
-  tryton_named_accounts:
-    returns: map
-    let:
-      kinds: "{'bank': 'bank', 'clearing': 'clearing', 'fees': 'fees', 'gift_card': 'gift_cards'}"
-      rows: "index_by(table('tryton').filter(row, has(row.value) && row.name.split('_account')[0] in kinds), 'value')"
-    is: "rows.transformMap(code, same, kinds[same[0].name.split('_account')[0]])"
-
   # The kind of each account that the tie-out compares, by its id. The accounts for exchange differences are no revenue.
   tryton_account_kinds:
     takes: {accounts: list, taxes: list, named: map, settings: map}
@@ -41,14 +33,6 @@ functions:
     is: >-
       ['OR', ['origin.write_date', '>=', time, 'account.invoice'], ['lines', 'where', [['account', 'in', debts], ['reconciliation', '=', null]]]]
       + ['create_date', 'write_date', 'lines.create_date', 'lines.write_date', 'lines.party.write_date'].map(name, [name, '>=', time])
-
-  # A part of a tax has the countries of the whole.
-  tryton_taxes_by_id:
-    takes: {taxes: list, home?: text}
-    returns: map
-    is: >-
-      index_by(taxes, 'id').transformMap(id, same, {'name': same[0].name, 'rate': same[0].rate == null ? null : tryton_number(same[0].rate) * 100,
-      'countries': list_tax_countries(table('tryton_taxes'), default(same[0].parent.name, same[0].name), home)})
 
   # In the web client, which is served beside the API.
   tryton_link:

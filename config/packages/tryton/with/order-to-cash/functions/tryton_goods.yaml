@@ -51,15 +51,11 @@ functions:
       flatten(index_by(moves.map(move, merge(move, {'sku': default(move.product.code, '')})), 'sku').transformList(sku, same,
       take_quantities(same.map(move, move.quantity), default(due[sku], 0)).transformList(i, keeps, {'move': same[i], 'keeps': keeps})))
 
-  tryton_dropped_move:
-    takes: {move: map, quantity: number}
-    returns: map
-    is: "merge(tryton_copy_move(move, quantity), {'origin': move.origin, 'from_location': move.from_location, 'to_location': move.to_location.id})"
-
   tryton_copy_move:
     takes: {move: map, quantity: number}
     returns: map
-    is: {product: move.product.id, unit: move.unit, quantity: quantity, unit_price: move.unit_price, currency: move.currency}
+    is: {product: move.product.id, unit: move.unit, quantity: quantity, unit_price: move.unit_price, currency: move.currency,
+         origin: move.origin, from_location: move.from_location, to_location: move.to_location.id}
 
   tryton_sent_moves:
     takes: {sale: map}
@@ -68,7 +64,7 @@ functions:
       flatten(sale.line_lines.map(line, line.moves))
       .map(move, move.state == 'done' && move.to_location.type == 'customer', merge(move, {'sku': default(move.product.code, '')}))
 
-  # The new moves by which `wanted` of one product has come back in all.
+  # The new moves by which `wanted` of one product has come back in all. `return_goods` gives them their `to_location`.
   tryton_returns:
     takes: {sent: list, back: list, wanted: number}
     returns: list

@@ -11,6 +11,4 @@ functions:
       of_sale: "['invoice_party', 'invoice_method', 'shipment_method']"
       of_invoice: "['number', 'type', 'alternative_payees', 'invoice_date', 'accounting_date', 'payment_term_date', 'taxes', 'payment_lines']"
       of_line: "['type', 'product', 'quantity', 'unit', 'unit_price', 'taxes', 'currency', 'party', 'company', 'sale', 'invoice']"
-    is: >-
-      distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('')
-      + check_hook(hook, values, of_both + (hook == 'invoice_values' ? of_invoice : of_sale))
+    is: "check_document_hooks(hook, values, of_both + (hook == 'invoice_values' ? of_invoice : of_sale), order.lines.map(line, line_values(line, order)), of_line)"

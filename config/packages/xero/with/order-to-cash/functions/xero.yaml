@@ -44,7 +44,6 @@ functions:
         : [{'key': tax_key(order.lines[0]), 'place': tax_place(order), 'rate': 0}]
     is: "rates.map(one, merge(one, {'row': find_tax_row(table('xero_taxes'), one.place, one.rate)}))"
 
-  # Says what the tables lack for an order; empty if nothing.
   xero_find_lack:
     takes: {order: order}
     returns: text
@@ -52,7 +51,6 @@ functions:
       (xero_rates(order).map(one, one.row == null, describe_missing_tax('tables/xero_taxes.csv', table('xero_taxes'), one.place, one.rate))
       + order.lines.map(line, xero_line_account(line) == '', 'tables/xero.csv has no ' + line.liability + '_account') + [''])[0]
 
-  # The account of a line; empty for a liability that tables/xero.csv does not name.
   xero_line_account:
     takes: {line: line}
     returns: text
@@ -77,7 +75,6 @@ functions:
       merge({'Description': text.substring(0, 4000), 'Quantity': is_exact ? line.quantity : 1, 'UnitAmount': is_exact ? unit : line.net.amount,
       'AccountCode': xero_line_account(line)}, taxed)
 
-  # An order without tax takes the contact's `tax_type`.
   xero_lines:
     takes: {order: order, tax_type?: text}
     returns: list
@@ -278,18 +275,6 @@ functions:
       LineItems:
         - Description: "('[' + xero_reference(wanted.reference, 255) + '] ' + default(wanted.text, '')).substring(0, 4000).trim()"
           LineAmount: wanted.total.amount
-
-  xero_invoice_change:
-    takes: {row: map}
-    returns: map
-    let:
-      at: "parse_time(row.UpdatedDateUTC, 'odata')"
-    is:
-      id: row.InvoiceID
-      number: "default(row.InvoiceNumber, '')"
-      revision: "'%s %s %s'.format([at, row.Status, row.AmountDue])"
-      changed_at: string(at)
-      paid: "row.Status == 'PAID'"
 
   xero_credit_line:
     takes: {part: map, reason: text}

@@ -18,7 +18,7 @@ functions:
       + (sales + advances).map(one, {'kind': one[0], 'where': one[1] + 'Status=="AUTHORISED" AND Date<' + start, 'open': true})
 
   xero_figure_limits:
-    takes: {missing: [text], has_journals: bool, clearing: list, opening?: map}
+    takes: {missing: [text], has_journals: bool, clearing: list, report?: map}
     returns: [text]
     let:
       always:
@@ -28,9 +28,9 @@ functions:
       journals: >-
         has_journals ? [] : ['Manual journals in Xero are left out, because the connection lacks the scope accounting.manualjournals.read.']
       reason: >-
-        opening == null ? 'Xero reports it only in the currency of the books' : 'the connection lacks the scope accounting.reports.banksummary.read'
+        report == null ? 'Xero reports it only in the currency of the books' : 'the connection lacks the scope accounting.reports.banksummary.read'
       balance: >-
-        size(clearing) == 0 || default(opening.balances, null) != null ? []
+        size(clearing) == 0 || default(report.rows, null) != null ? []
         : ['The earlier balance of the clearing account is not known, because ' + reason + '.']
     is: "always + accounts + journals + balance"
 
@@ -108,18 +108,14 @@ functions:
       [{'account': use, 'amount': net, 'tax': use == 'revenue' ? tax : null}] + (amount == 0 ? []
       : [{'account': is_sale || use in ['revenue', 'gift_cards'] ? 'tax' : 'other', 'amount': money(sign * amount, currency), 'tax': tax}])
 
-  # The receivable of a credit note, overpayment or prepayment: a line for each invoice that it is allocated to, and one for the rest.
+  # The receivable of a credit note, overpayment or prepayment.
   xero_credit_lines:
     takes: {row: map, allocations: list}
     returns: [ledger_line]
-    let:
-      applied: >-
-        allocations.map(one, !default(one.IsDeleted, false),
-        {'account': 'receivable', 'amount': money(-one.Amount, row.CurrencyCode), 'settles': one.Invoice.InvoiceID})
-      rest: "-row.Total - sum(applied.map(line, line.amount.amount))"
-    is: "applied + (rest == 0 ? [] : [{'account': 'receivable', 'amount': money(rest, row.CurrencyCode)}])"
+    is: >-
+      split_receivable(money(-row.Total, row.CurrencyCode),
+      allocations.map(one, !default(one.IsDeleted, false), {'amount': money(-one.Amount, row.CurrencyCode), 'settles': one.Invoice.InvoiceID}))
 
-  # An invoice or a credit note.
   xero_sale_entry:
     takes: {row: map, chart: map}
     returns: ledger_entry

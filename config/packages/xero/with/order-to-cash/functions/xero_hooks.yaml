@@ -10,4 +10,4 @@ functions:
         ['InvoiceID', 'InvoiceNumber', 'Type', 'Status', 'Reference', 'Contact', 'Date', 'CurrencyCode', 'CurrencyRate',
          'LineAmountTypes', 'LineItems', 'SubTotal', 'TotalTax', 'Total']
       of_line: "['LineItemID', 'Quantity', 'UnitAmount', 'LineAmount', 'DiscountRate', 'DiscountAmount', 'TaxType', 'TaxAmount']"
-    is: "distinct(order.lines.map(line, check_hook('line_values', line_values(line, order), of_line))).join('') + check_hook('invoice_values', invoice_values(order), head)"
+    is: "check_document_hooks('invoice_values', invoice_values(order), head, order.lines.map(line, line_values(line, order)), of_line)"

@@ -5,7 +5,6 @@
 extends: netsuite
 
 operations:
-  # `id` is null if no record has this external id.
   find:
     method: GET
     path: "/services/rest/record/v1/{input.type}/eid:{input.key}"
@@ -44,14 +43,12 @@ operations:
         with: {sql: "'SELECT symbol FROM currency WHERE id = ' + string(int(steps.record.currency.id))"}
     result: "merge(steps.record, {'symbol': coalesce(steps.other.rows[0].symbol, input.currency.symbol)})"
 
-  # Returns the transaction of this kind and reference, in a list that may be empty.
   find_transaction:
     steps:
       found: {call: find, with: {type: netsuite_kind(input.kind).type, key: "netsuite_key(netsuite_kind(input.kind).key, input.reference)"}}
       record: {when: steps.found.id != null, call: read_transaction, with: "merge(input, steps.found)"}
     result: {records: "steps.record == null ? [] : [steps.record]"}
 
-  # Creates the transaction of a `request`, from its `origin` if it has one, and reads it back.
   save_transaction:
     idempotency: none
     steps:
@@ -85,7 +82,6 @@ operations:
           sql: "\"SELECT id FROM account WHERE isinactive = 'F' AND \" + netsuite_text(input.name) + ' IN (acctnumber, fullname)'"
     result: steps.found.row
 
-  # Returns the active rows of a table by their names, which are in `column`.
   find_named:
     steps:
       pages:

@@ -42,7 +42,9 @@ operations:
           steps.last != null ? {'list': steps.list, 'after': {'id': int(steps.last.id), 'item': int(default(steps.last.item, 0))}}
           : steps.following != null ? {'list': steps.following} : null
       limits: {when: steps.is_first, result: "netsuite_figure_limits(steps.fresh.missing, steps.chart.has_tax_details)"}
-      open_items: {when: "steps.list == 'open_items'", result: "steps.page.rows.map(row, netsuite_open_item(row, steps.chart))"}
+      open_items:
+        when: "steps.list == 'open_items'"
+        result: "steps.page.rows.map(row, merge(merge(netsuite_head(row, steps.chart), netsuite_party(row)), {'open': netsuite_exact(row.amount, row.symbol)}))"
       stock_moves: {when: "steps.list == 'stock_moves'", result: "steps.page.rows.map(row, netsuite_stock_move(row, steps.chart))"}
       services: {when: "steps.list == 'services'", result: "steps.page.rows.map(row, row.itemid)"}
     result:

@@ -111,7 +111,7 @@ cases:
               product_id: [31, Mug]
               location_dest_usage: internal
               quantity_product_uom: 2.0
-      - {step: stock_moves.products, answer: {body: [{id: 31, default_code: MUG}]}}
+      - {step: stock_moves.skus.found, answer: {body: [{id: 31, default_code: MUG}]}}
       - {step: stock_moves.orders, answer: {body: [{id: 50, name: S00050, origin: shop-1001, client_order_ref: "1001", picking_ids: [2, 3]}]}}
     result:
       stock_moves: [{day: "2025-11-10", sku: MUG, quantity: -2, references: [shop-1001, "1001", S00050, Return of WH/OUT/1]}]

@@ -146,8 +146,14 @@ operations:
   read_entry_figures:
     steps:
       books: {result: input.cursor.books}
+      # An entry for tax on a cash basis repeats the tax of its invoice (`_create_tax_cash_basis_moves` in account_partial_reconcile.py).
+      # A sales receipt is an invoice in all but name: it has a receivable, which a separate payment settles (`is_sale_document` in account_move.py).
+      counted:
+        result: >-
+          ['|', ['move_type', 'in', ['out_invoice', 'out_receipt', 'out_refund']], '&', '&', ['state', '=', 'posted'], ['tax_cash_basis_origin_move_id', '=', false],
+          '|', ['line_ids.account_id.account_type', 'in', ['income', 'asset_receivable']], ['line_ids.account_id', 'in', keys(steps.books.accounts).map(id, int(id))]]
       wanted:
-        result: "[['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until]] + odoo_entry_domain(steps.books)"
+        result: "[['id', '>', input.cursor.after], ['date', '>=', input.from], ['date', '<=', input.until]] + steps.counted"
       ids:
         when: has(input.since)
         call: search
@@ -327,14 +333,10 @@ operations:
           fields: "['reference', 'origin', 'date', 'picking_id', 'product_id', 'location_dest_usage', steps.quantity]"
           limit: 5000
         result: result.rows
-      products:
+      skus:
         when: size(steps.found) > 0
-        call: search
-        with:
-          model: "'product.product'"
-          domain: "[['id', 'in', steps.found.map(row, row.product_id[0])], ['active', 'in', [true, false]]]"
-          fields: "['default_code']"
-        result: "index_by(result.rows, 'id')"
+        call: read_skus
+        with: {ids: "steps.found.map(row, row.product_id[0])"}
       orders:
         when: "size(steps.found) > 0 && input.cursor.has_sales"
         call: search
@@ -348,7 +350,7 @@ operations:
       moves:
         each: "steps.found.filter(row, row[steps.quantity] != 0)"
         result: >-
-          odoo_stock_move(item, item[steps.quantity], input.zone, steps.products[string(item.product_id[0])][0],
+          odoo_stock_move(item, item[steps.quantity], input.zone, steps.skus[string(item.product_id[0])],
           default(steps.orders[string(odoo_id(item.picking_id))][0].texts, []))
     result:
       stock_moves: steps.moves

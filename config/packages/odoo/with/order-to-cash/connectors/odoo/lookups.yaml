@@ -70,13 +70,18 @@ operations:
       home: {result: "find_home(table('odoo_taxes'))"}
       is_billed: {result: "steps.home != '' && steps.tax_id.startsWith(steps.home) || !has(input.order.ship_to)"}
       address: {result: "steps.is_billed ? default(input.order.customer.address, {}) : input.order.ship_to"}
+      region: {result: "default(steps.address.region, '')"}
+      regions: {result: "['|', '|', ['state_ids', '=', false], ['state_ids.code', '=', steps.region], ['state_ids.name', '=', steps.region]]"}
       found:
         when: has(steps.address.country)
         call: search
         cache: 10m
         with:
           model: "'account.fiscal.position'"
-          domain: "odoo_position_domain(steps.address.country.upper(), default(steps.address.region, ''), steps.tax_id != '')"
+          domain: >-
+            [['auto_apply', '=', true], '|', ['country_id', '=', false], ['country_id.code', '=', steps.address.country.upper()],
+             '|', ['country_group_id', '=', false], ['country_group_id.country_ids.code', '=', steps.address.country.upper()]]
+            + steps.regions + (steps.tax_id != '' ? [] : [['vat_required', '=', false]])
           fields: "['name', 'zip_from', 'zip_to']"
           order: "'sequence, id'"
       zip: {result: "default(steps.address.postal_code, '')"}
@@ -128,9 +133,15 @@ operations:
         known: "default(input.hint.sale, null) == null ? null : {'rows': [{'id': input.hint.sale.ship_to}]}"
         with:
           model: "'res.partner'"
-          domain: >-
-            [['commercial_partner_id', '=', int(input.customer_id)], ['active', 'in', [true, false]]]
-            + odoo_address_domain(input.order.ship_to, input.order.customer.name)
+          domain:
+            - "['commercial_partner_id', '=', int(input.customer_id)]"
+            - "['active', 'in', [true, false]]"
+            - "['name', '=', default(input.order.ship_to.name, input.order.customer.name)]"
+            - "['street', '=', default(input.order.ship_to.street, false)]"
+            - "['street2', '=', default(input.order.ship_to.street2, false)]"
+            - "['zip', '=', default(input.order.ship_to.postal_code, false)]"
+            - "['city', '=', default(input.order.ship_to.city, false)]"
+            - "has(input.order.ship_to.country) ? ['country_id.code', '=', input.order.ship_to.country.upper()] : ['country_id', '=', false]"
           fields: "['id']"
           limit: 1
       address:
@@ -221,10 +232,14 @@ operations:
         call: search
         with: {model: "'sale.order.line'", domain: "[['order_id', '=', int(input.part_of)], ['display_type', '=', false]]", fields: "['product_id']"}
         result: "index_by(result.rows.map(row, {'id': row.id, 'product': row.product_id[0]}), 'product')"
-      by_rate:
-        result: >-
-          index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.rates.transformList(i, one, odoo_rate_values(one,
-          steps.taxes == null ? null : steps.taxes.ids[i], steps.accounts)), 'rate')
+      of_rate:
+        each: "steps.rates.transformList(i, one, merge(one, {'tax_ids': steps.taxes == null ? null : steps.taxes.ids[i]}))"
+        result:
+          rate: item.rate
+          tax_ids: item.tax_ids
+          any_rate: "item.row.rate == '*' || item.rate.contains(' ')"
+          account_id: "has(item.row.account) ? steps.accounts[item.row.account][0].id : null"
+      by_rate: {result: "index_by([{'rate': '', 'tax_ids': null, 'account_id': null, 'any_rate': true}] + steps.of_rate, 'rate')"}
       of_sale:
         each: "default(steps.sold.rows, []).transformList(i, row, i < size(steps.lines), row)"
         result: {product_id: "item.product_id[0]", tax_ids: "item[odoo_names().sale_taxes]", sale_line: item.id}
@@ -259,7 +274,6 @@ operations:
             else: "'the tax \"' + item.code + '\" does not have the rate ' + item.rate + ' %'"
     result: {ids: "input.rows.map(row, has(row.code) ? [steps.found[row.code][0].id] : [])"}
 
-  # Returns the SKU of each product that has one of `skus`, by its id.
   find_products:
     steps:
       found:
@@ -268,7 +282,6 @@ operations:
         with: {model: "'product.product'", domain: "[['default_code', 'in', input.skus], ['active', 'in', [true, false]]]", fields: "['default_code']"}
     result: {skus: "index_by(steps.found.rows, 'id').transformMap(id, same, same[0].default_code)"}
 
-  # Returns accounts by their codes.
   find_accounts:
     steps:
       found:

@@ -105,13 +105,12 @@ operations:
     steps:
       products: {call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
       order: {call: read_order_lines, with: {id: input.id}}
-      cuts:
-        result: >-
-          flatten(input.goods.map(one, odoo_cuts(
-          steps.order.lines.filter(line, default(steps.products.skus[string(odoo_id(line.product_id))], '') == one.sku), one.quantity)))
+      lines:
+        result: "steps.order.lines.map(line, merge(line, {'sku': default(steps.products.skus[string(odoo_id(line.product_id))], ''), 'quantity': line.product_uom_qty}))"
+      cuts: {result: "flatten(input.goods.map(one, odoo_take(steps.lines.filter(line, line.sku == one.sku), one.quantity)))"}
       unshipped:
         expect:
-          - that: "steps.cuts.all(cut, cut.keeps >= cut.line.qty_delivered)"
+          - that: "steps.cuts.all(cut, cut.keeps >= cut.qty_delivered)"
             else: "'the goods of ' + steps.order.number + ' are delivered in Odoo'"
       promised: {when: "size(steps.cuts) > 0", call: search, with: {model: "'sale.order'", domain: "[['id', '=', int(input.id)]]", fields: "['commitment_date']"}}
       # Odoo lowers only a move with the deadline that the order has now, and else adds a return (`_prepare_merge_moves_distinct_fields` in
@@ -129,7 +128,7 @@ operations:
         with:
           model: "'sale.order'"
           ids: "[int(input.id)]"
-          values: {order_line: "steps.cuts.map(cut, [1, cut.line.id, {'product_uom_qty': cut.keeps, 'price_unit': cut.line.price_unit, 'discount': cut.line.discount}])"}
+          values: {order_line: "steps.cuts.map(cut, [1, cut.id, {'product_uom_qty': cut.keeps, 'price_unit': cut.price_unit, 'discount': cut.discount}])"}
 
   cancel_order:
     steps:
@@ -159,21 +158,17 @@ operations:
 
   return_goods:
     steps:
-      products: {call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
-      returned:
-        call: take_back
-        with:
-          id: input.id
-          date: input.date
-          wanted: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"
+      returned: {call: take_back, with: input}
 
-  # Returns goods as Odoo's Return button does, until `wanted` are back of each product, by its id; without it, all.
+  # Returns goods as Odoo's Return button does, until `goods` are back; without them, all.
   # Odoo 19.3 has dropped that dialog (odoo/odoo, pull request 241646), so there this is refused, and a person books the return.
   take_back:
     steps:
+      products: {when: has(input.goods), call: find_products, with: {skus: "input.goods.map(one, one.sku)"}}
+      wanted: {when: has(input.goods), result: "steps.products.skus.transformMap(id, sku, sum(input.goods.map(one, one.sku == sku, one.quantity)))"}
       order: {call: read_order_lines, with: {id: input.id}}
       before: {call: read_moves, with: {id: input.id}}
-      left: {result: "index_by(odoo_to_return(steps.before.moves, default(input.wanted, null)), 'picking')"}
+      left: {result: "index_by(odoo_to_return(steps.before.moves, steps.wanted), 'picking')"}
       forms:
         each: keys(steps.left)
         call: open_form
@@ -186,12 +181,12 @@ operations:
         each: steps.forms
         unless: size(steps.left) == 0
         call: run
-        with: {model: "'stock.return.picking'", method: odoo_names().create_returns, ids: "[item.id]"}
+        with: {model: "'stock.return.picking'", method: "odoo_version() < 18 ? 'create_returns' : 'action_create_returns'", ids: "[item.id]"}
       received: {call: validate_transfers, with: {id: input.id, returns: true}}
       after:
         call: read_moves
         with: {id: input.id}
         expect:
-          - that: "size(odoo_to_return(result.moves.filter(move, move.state == 'done'), default(input.wanted, null))) == 0"
+          - that: "size(odoo_to_return(result.moves.filter(move, move.state == 'done'), steps.wanted)) == 0"
             else: "'Odoo has not taken back the goods of ' + steps.order.number + ': finish the return there'"
       dated: {call: date_transfers, with: {date: input.date, transfers: steps.received.transfers}}

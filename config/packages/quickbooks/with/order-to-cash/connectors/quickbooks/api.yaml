@@ -35,7 +35,6 @@ operations:
     query: {sourcecurrencycode: input.currency, asofdate: input.date, minorversion: "75"}
     result: {rate: body.ExchangeRate.Rate}
 
-  # Returns the records whose private note has this reference.
   find_marked:
     steps:
       all: {call: query, with: {kind: input.kind, where: input.where}, result: result.rows}
@@ -73,7 +72,6 @@ operations:
       CurrencyRef: {value: input.currency}
       ExchangeRate?: steps.exchange.rate
 
-  # Returns the company's settings, its two items, and its tax codes with their rates.
   read_setup:
     steps:
       company: {call: query, cache: 10m, with: {kind: "'CompanyInfo'"}, result: "result.rows[0]"}
@@ -105,7 +103,6 @@ operations:
         : default(code.SalesTaxRateList.TaxRateDetail, []).map(one, {'id': one.TaxRateRef.value,
           'percent': default(steps.rates[one.TaxRateRef.value][0].RateValue, 0)})})
 
-  # Reads an invoice or a credit memo.
   find_document:
     steps:
       found:
@@ -118,7 +115,6 @@ operations:
               + '. Its audit log says who deleted it; a voided one would count as cancelled'
     result: "steps.found.rows[0]"
 
-  # Creates a record with the date, the currency and the reference of the bookkeeper's `request`.
   save_booking:
     idempotency: none
     steps:

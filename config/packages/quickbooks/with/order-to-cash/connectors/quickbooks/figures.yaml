@@ -32,10 +32,12 @@ operations:
         result: >-
           (flatten(steps.documents) + default(steps.offsets.entries, []))
           .filter(entry, entry.kind != 'other' || entry.lines.exists(line, line.account != 'other' && line.amount != 0))
+      # A deposit may have been taken off the total.
       unbalanced:
         result: >-
           steps.entries.map(entry, sum(entry.lines.map(line, line.amount.amount)) != 0, entry.number)
-          + steps.page.rows.map(row, default(row.Deposit, 0) != 0 && !quickbooks_has_whole_total(row), quickbooks_number(row))
+          + steps.page.rows.map(row, default(row.Deposit, 0) != 0
+          && sum(quickbooks_sold(row).map(line, line.amount)) != row.TotalAmt - quickbooks_tax(row), quickbooks_number(row))
       balanced:
         expect:
           - that: "size(steps.unbalanced) == 0"
@@ -50,7 +52,9 @@ operations:
       next: "advance_figures_cursor(steps.page.next == null ? null : {'since': steps.page.next}, steps.position, size(steps.lists), steps.chart)"
       limits?: steps.limits
       entries: steps.entries
-      open_items: "steps.list.open ? steps.page.rows.map(row, quickbooks_open_item(steps.list.kind, row, steps.chart)) : []"
+      open_items: >-
+        !steps.list.open ? [] : steps.page.rows.map(row, merge(quickbooks_head(steps.list.kind, row, steps.chart),
+        {'open': money(steps.list.kind == 'Invoice' ? row.Balance : -row.RemainingCredit, default(row.CurrencyRef.value, steps.chart.currency))}))
       clearing_before?: "[steps.opening].filter(one, one != 0)"
 
   # Pages follow the time of creation, so that a record which is deleted meanwhile hides no other. A full page leaves its last second to the

@@ -96,7 +96,6 @@ operations:
       - {when: "status == 200 && body.error[0] == 'UserWarning'", is: failed, detail: "body.error[1][1]"}
       - {when: "status == 200", is: retry, detail: "string(body.error[0])"}
 
-  # Runs the wizard `name` from `state` for the records `ids` of `model`, with `forms` filled in.
   run_wizard:
     steps:
       session: {call: rpc, with: {method: "'wizard.' + input.name + '.create'", arguments: "[]"}, result: "result.value[0]"}

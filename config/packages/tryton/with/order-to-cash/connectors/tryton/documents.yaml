@@ -3,7 +3,6 @@
 extends: tryton
 
 operations:
-  # Returns the values of a new `address`.
   prepare_address:
     steps:
       country:
@@ -142,7 +141,8 @@ operations:
         with:
           model: "'account.tax.rule.line'"
           domain: >-
-            tryton_rule_domain(input.rule.id, input.order.date)
+            [['rule', '=', input.rule.id], ['OR', ['start_date', '=', null], ['start_date', '<=', tryton_date(input.order.date)]],
+             ['OR', ['end_date', '=', null], ['end_date', '>=', tryton_date(input.order.date)]]]
             + steps.by_country.rows.map(row, ['OR', ['to_country', '=', null], ['to_country.code', '=', tax_country(input.order)]])
           fields: "'group origin_tax tax keep_origin'"
       kept:
@@ -317,9 +317,11 @@ operations:
         with: {model: "'account.invoice'", line_model: "'account.invoice.line'", document: steps.dated, fields: tryton_invoice_fields()}
       # The tax of other lines than these differs by more than rounding. Such a draft keeps its own, and the bookkeeper refuses it.
       corrections:
-        result: "sum(steps.dated.line_lines.map(line, tryton_number(line.amount))) == input.net.amount ? tryton_tax_corrections(steps.dated, input.expected) : []"
+        each: "sum(steps.dated.line_lines.map(line, tryton_number(line.amount))) == input.net.amount && size(input.expected) > 0 ? tryton_groups(steps.dated) : []"
+        when: "size(item.rows) > 0"
+        result: "tryton_tax_correction(item.rows, sum(input.expected.map(one, one.key == item.key, one.tax)))"
       corrected:
-        when: "size(steps.corrections) > 0"
+        when: "size(flatten(steps.corrections)) > 0"
         call: write
-        with: {model: "'account.invoice'", id: input.id, values: {taxes: steps.corrections}, fields: tryton_invoice_fields()}
+        with: {model: "'account.invoice'", id: input.id, values: {taxes: flatten(steps.corrections)}, fields: tryton_invoice_fields()}
     result: "coalesce(steps.corrected, steps.filled, steps.dated)"

@@ -33,7 +33,12 @@ operations:
           domain: "[['company', '=', tryton_company()], ['OR', ['group', '=', null], ['group.kind', 'in', ['sale', 'both']]]]"
           context: {active_test: "false"}
           fields: "'name rate parent.name invoice_account credit_note_account'"
-      named: {result: tryton_named_accounts()}
+      uses: {result: "{'bank': 'bank', 'clearing': 'clearing', 'fees': 'fees', 'gift_card': 'gift_cards'}"}
+      # The kind of each account in tables/tryton.csv, by its code.
+      named:
+        result: >-
+          index_by(table('tryton').filter(row, has(row.value) && row.name.split('_account')[0] in steps.uses), 'value')
+          .transformMap(code, same, steps.uses[same[0].name.split('_account')[0]])
       accounts:
         call: find
         with:
@@ -48,12 +53,16 @@ operations:
             else: "'tables/tryton.csv names accounts that Tryton lacks: ' + keys(steps.named).filter(code, !result.rows.exists(row, row.code == code)).join(', ')"
       kinds: {result: "tryton_account_kinds(steps.accounts.rows, steps.taxes.rows, steps.named, steps.settings)"}
       clearing: {result: "tryton_accounts_of(steps.kinds, 'clearing')"}
+      home: {result: "size(distinct(steps.company.homes)) == 1 ? steps.company.homes[0] : null"}
       chart:
         result:
           kinds: steps.kinds
           currency: steps.company.currency
           exchange: "default(steps.settings.currency_exchange_journal, 0)"
-          taxes: "tryton_taxes_by_id(steps.taxes.rows, size(distinct(steps.company.homes)) == 1 ? steps.company.homes[0] : null)"
+          # A part of a tax has the countries of the whole.
+          taxes: >-
+            index_by(steps.taxes.rows, 'id').transformMap(id, same, {'name': same[0].name, 'rate': same[0].rate == null ? null : tryton_number(same[0].rate) * 100,
+            'countries': list_tax_countries(table('tryton_taxes'), default(same[0].parent.name, same[0].name), steps.home)})
       foreign:
         call: find
         with:

@@ -19,7 +19,7 @@ operations:
         each: steps.cuts
         unless: "item.short <= 0 || size(steps.cuts) == 0"
         call: create
-        with: {model: "'stock.move'", values: "tryton_dropped_move(item.moves[0], item.short)"}
+        with: {model: "'stock.move'", values: "tryton_copy_move(item.moves[0], item.short)"}
       after: {call: read, with: {model: "'sale.sale'", id: input.id, fields: tryton_goods_fields()}}
       loose: {result: "steps.after.line_lines.map(line, {'id': line.id, 'moves': line.moves.filter(move, tryton_is_loose(move))})"}
       cancelled:

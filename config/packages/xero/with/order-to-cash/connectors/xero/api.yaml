@@ -74,14 +74,13 @@ operations:
   find_bank_account:
     steps:
       row: {result: "xero_account(input.use, input.booking)"}
-      currency: {result: input.booking.total.currency}
       accounts:
         call: search
         cache: 10m
         with: {kind: "'Accounts'", where: "'Type==\"BANK\"'"}
         expect:
-          - that: "result.rows.exists(row, default(row.Code, '') == steps.row.value && row.CurrencyCode == steps.currency)"
+          - that: "result.rows.exists(row, default(row.Code, '') == steps.row.value && row.CurrencyCode == input.booking.total.currency)"
             else: >-
-              'Xero has no bank account in ' + steps.currency + ' with the code ' + steps.row.value + ': name one as '
-              + steps.row.name + '_' + steps.currency + ' in tables/xero.csv'
+              'Xero has no bank account in ' + input.booking.total.currency + ' with the code ' + steps.row.value + ': name one as '
+              + steps.row.name + '_' + input.booking.total.currency + ' in tables/xero.csv'
     result: {code: steps.row.value}

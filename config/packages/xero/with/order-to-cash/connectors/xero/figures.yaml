@@ -46,22 +46,31 @@ operations:
         expect:
           - that: "size(steps.unbalanced) == 0"
             else: "'the lines that Xero shows of ' + steps.unbalanced.join(', ').substring(0, 200) + ' do not add up to the total'"
-      opening:
+      # Its `rows` are those of the example in xero_accounting.yaml, and null if the app may not read the report.
+      report:
         when: "steps.is_first && size(steps.fresh.clearing) > 0 && steps.fresh.clearing.all(one, one.currency == steps.chart.currency)"
-        call: read_opening_balance
-        with: {from: input.from, ids: "steps.fresh.clearing.map(one, one.id)", currency: steps.chart.currency}
+        call: read_bank_summary
+        with: {from: input.from}
+        expect:
+          - that: "result.rows == null || result.rows[0].Cells[1].Value == 'Opening Balance'"
+            else: "'the second column of the bank summary in Xero is not the opening balance'"
+      balances:
+        each: "flatten(default(steps.report.rows, []).map(section, default(section.Rows, [])))"
+        when: "steps.fresh.clearing.exists(one, one.id == default(item.Cells[0].Attributes[0].Value, ''))"
+        result: "dec(item.Cells[1].Value)"
+      opening: {when: "default(steps.report.rows, null) != null", result: "[money(sum(steps.balances), steps.chart.currency)].filter(one, one != 0)"}
       # A row that leaves the list moves another to a page that was read already, so the list then begins again.
       within:
         result: >-
           steps.page.count < default(input.cursor.count, 0) ? {'page': 1}
           : steps.page.more ? {'page': default(input.cursor.page, 1) + 1, 'count': steps.page.count} : null
-      limits: {when: steps.is_first, result: "xero_figure_limits(steps.fresh.missing, steps.page.allowed, steps.fresh.clearing, steps.opening)"}
+      limits: {when: steps.is_first, result: "xero_figure_limits(steps.fresh.missing, steps.page.allowed, steps.fresh.clearing, steps.report)"}
     result:
       next: "advance_figures_cursor(steps.within, steps.position, size(steps.lists), steps.chart)"
       limits?: steps.limits
       entries: steps.entries
       open_items: "steps.list.open ? steps.page.rows.map(row, xero_open_item(steps.list.kind, row)).filter(one, one.open != 0) : []"
-      clearing_before?: steps.opening.balances
+      clearing_before?: steps.opening
 
   # With `page`, documents come with their lines. Transfers have no pages (xero_accounting.yaml, getBankTransfers).
   # Ids give a stable order. A 401 for manual journals is a missing scope, since the same token has just read the accounts.
@@ -100,20 +109,6 @@ operations:
         taxes: "index_by(steps.rates, 'TaxType').transformMap(code, rows, xero_ledger_tax(rows[0], steps.organisation.country))"
       clearing: "steps.uses.filter(one, one.use == 'clearing')"
       missing: "steps.named.map(row, !steps.uses.exists(one, one.code == row.value), row.name + ' (' + row.value + ')')"
-
-  # `balances` is null if the app may not read the report. Its rows are those of the example in xero_accounting.yaml.
-  read_opening_balance:
-    steps:
-      report:
-        call: read_bank_summary
-        with: {from: input.from}
-        expect:
-          - that: "result.rows == null || result.rows[0].Cells[1].Value == 'Opening Balance'"
-            else: "'the second column of the bank summary in Xero is not the opening balance'"
-      rows: {result: "flatten(default(steps.report.rows, []).map(section, default(section.Rows, [])))"}
-      balance: {result: "sum(steps.rows.map(row, default(row.Cells[0].Attributes[0].Value, '') in input.ids, dec(row.Cells[1].Value)))"}
-    result:
-      balances: "steps.report.rows == null ? null : [money(steps.balance, input.currency)].filter(one, one != 0)"
 
   read_bank_summary:
     method: GET
