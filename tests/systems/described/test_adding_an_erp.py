@@ -45,6 +45,8 @@ class Tally:
         return row.get(name) in (value if isinstance(value, list) else [value])
 
     def compute(self, row):
+        if "target" in row:
+            row["target_number"] = f"T-{row['target']}"
         for line in row["lines"]:
             line["tax"] = (Decimal(line["net"]) * line["tax_rate"] / 100).quantize(Decimal("0.01"), ROUND_HALF_UP)
         tax = sum(line["tax"] for line in row["lines"])
@@ -103,10 +105,10 @@ def test_the_example_passes_lint_and_verify(example):
     assert len(tally.rows["contacts"]) == 4
 
 
-def issue_invoice(integration):
+def issue_invoice(integration, reference="shop-1"):
     line = {"description": "A lamp", "quantity": 1, "unit_price": money(100), "net": money(100), "tax": money(19), "tax_rate": 19}
     order = {"number": "1", "date": "2027-01-04", "customer": {"name": "Anna"}, "lines": [line]}
-    wanted = {"reference": "shop-1", "customer_id": "0", "date": order["date"]}
+    wanted = {"reference": reference, "customer_id": "0", "date": order["date"]}
     return integration.call("tally", "issue_invoice", wanted | {"order": order | {"tax": money(19), "total": money(119)}})
 
 
@@ -129,6 +131,17 @@ def test_the_example_replaces_a_discarded_draft(example):
     issue_invoice(integration)
     tally.rows["documents"][0]["state"] = "discarded"
     assert issue_invoice(integration)["id"] == issue_invoice(integration)["id"] == "1"
+
+
+def test_the_example_does_not_take_the_payment_of_another_invoice(example):
+    integration, tally = example
+    first, second = issue_invoice(integration), issue_invoice(integration, "shop-2")
+    payment = {"reference": "bank-1", "customer_id": "0", "account": "bank", "date": "2027-01-04", "amount": money(10)}
+    integration.call("tally", "book_payment", payment | {"invoice_id": first["id"]})
+    with pytest.raises(Refused, match=first["number"]):
+        integration.call("tally", "book_payment", payment | {"invoice_id": second["id"]})
+    integration.call("tally", "book_payment", payment | {"invoice_id": second["id"], "reference": "bank-2"})
+    assert [row["open"] for row in tally.rows["documents"]] == [109, 109, 0, 0]
 
 
 def test_the_tie_out_names_the_operation_that_the_example_lacks(example):
@@ -173,8 +186,8 @@ def test_the_tie_out_names_the_operation_that_the_example_lacks(example):
         (LEDGER, "row.state in ['posted', 'cancelled']", "row.state == 'open'", "the new invoice is not listed"),
         (
             LEDGER,
-            "tally_booking(row))",
-            "merge(tally_booking(row), {'customer_id': input.customer_id}))",
+            "tally_booking(row, input))",
+            "merge(tally_booking(row, input), {'customer_id': input.customer_id}))",
             "the invoice of another customer",
         ),
         (LEDGER, BY_REFERENCE, search_by_target("payment"), "a second payment of the same amount is taken for the first"),
