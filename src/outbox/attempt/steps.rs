@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use syncline_connector::auth::TokenNumber;
 use syncline_connector::classify::{
-    AnsweredEffect, AttemptResult, UnconfirmedResult, classify, classify_probe, outcome_label,
+    AnsweredEffect, AttemptResult, UnconfirmedResult, classify, classify_probe, clip, outcome_label,
 };
 use syncline_connector::client::RequestError;
 use syncline_connector::contract::OperationDef;
 use syncline_connector::http::wire::{WireError, WireResponse};
-use syncline_connector::step_run::{StepAttempt, StepCall, StepRun, StepTurn};
+use syncline_connector::step_run::{StepAttempt, StepCall, StepFailure, StepRun, StepTurn};
 use syncline_model::envelope::OutcomeClass;
 use syncline_model::outbox::AttemptProgress;
 use syncline_model::time::Timestamp;
@@ -30,6 +30,9 @@ const SETTLE_DEFAULT: Duration = Duration::from_secs(2);
 /// Maximum age of an effect whose steps rely on `known`. People change the system meanwhile.
 const KNOWN_FOR: Duration = Duration::from_hours(1);
 
+/// The operation by which the bookkeeper's steps are recognized. They find their work by its reference, whatever their idempotency key is.
+const BOOKKEEPER_MARK: &str = "describe_ledger";
+
 impl ConnectorContext {
     /// Makes the next call of `whole`, or its first.
     pub(super) async fn make_step(&self, mut work: PendingEffect, whole: &OperationDef) -> StepReport {
@@ -37,7 +40,8 @@ impl ConnectorContext {
             return self.call_step(work, whole, running).await;
         }
         work.row.progress.attempts = work.row.progress.attempts.saturating_add(1);
-        match begin_steps(&work, whole, self.deps.clock.now()) {
+        let is_after_restore = self.shards.find_doubt(&work.row).is_some();
+        match begin_steps(&work, whole, is_after_restore, self.deps.clock.now()) {
             Ok(running) => self.call_step(work, whole, running).await,
             Err(ended) => StepReport::without_call(work, *ended),
         }
@@ -116,6 +120,7 @@ impl ConnectorContext {
         let (operation, path) = (running.call.operation.clone(), running.call.path.clone());
         let is_probe = running.must_probe && operation.probe.is_some();
         let (writes, before) = (!is_probe && !operation.is_read, work.row.progress.uncertain);
+        let is_unreadable = matches!(result, Some(AttemptResult::Unreadable { .. }));
         let answered = match result {
             None if work.is_looking() => {
                 let ended = StepResult::Sighted(Sighting::Absent(describe_undone(&running.run, &path)));
@@ -145,6 +150,11 @@ impl ConnectorContext {
             Some(AttemptResult::Failed { detail }) => Err(detail.to_string()),
             Some(AttemptResult::Retry(mut retry)) => {
                 retry.uncertain &= writes;
+                if retry.uncertain && may_be_under_way(answer, retry.not_before) {
+                    let timeout = operation.timeout.unwrap_or(self.contract.timeout);
+                    let ended_at = self.find_settled_time(&operation, self.deps.clock.now()).plus(timeout);
+                    retry.not_before = retry.not_before.max(Some(ended_at));
+                }
                 retry.not_before = retry
                     .not_before
                     .max(retry.uncertain.then(|| self.find_settled_time(&operation, started_at)));
@@ -160,6 +170,9 @@ impl ConnectorContext {
             }
         };
         let mut ended = self.take_answer(&work, *running, answered);
+        if is_unreadable && let StepResult::Settled(outcome) = &mut ended {
+            outcome.result = Value::Null; // The system has not refused anything.
+        }
         if writes && matches!(ended, StepResult::Next(_)) {
             ended = self.record_step(&work, &path).await.unwrap_or(ended);
         }
@@ -184,11 +197,12 @@ impl ConnectorContext {
         let RunningSteps { mut run, is_repeat, .. } = running;
         let now = self.deps.clock.now();
         let turn = run.answer(answer, now);
-        let next =
-            match self.contract.operation(&work.row).filter(|whole| work.is_looking() && !whole.is_read) {
-                Some(whole) => follow_watched_turn(whole, run, turn, now),
-                None => follow_turn(work, run, self.name_restore(work, turn), is_repeat),
-            };
+        let next = match self.contract.operation(&work.row) {
+            Some(whole) if work.is_looking() && !whole.is_read => follow_watched_turn(whole, run, turn, now),
+            whole => {
+                follow_turn(work, whole.map(|whole| &**whole), run, self.name_restore(work, turn), is_repeat)
+            }
+        };
         match next {
             Ok(running) => {
                 StepResult::Next(PendingEffect { steps: Some(running), refused: false, ..work.clone() })
@@ -219,10 +233,12 @@ impl ConnectorContext {
     }
 }
 
-/// Begins the steps of `whole`. Returns the run with its first call, or else the end of the effect.
+/// Begins the steps of `whole`. Returns the run with its first call, or else the end of the effect. After a restore, not even a read relies
+/// on `known`, since the system may have more than the record remembers.
 pub(crate) fn begin_steps(
     work: &PendingEffect,
     whole: &OperationDef,
+    is_after_restore: bool,
     now: Timestamp,
 ) -> Result<Box<RunningSteps>, Box<StepResult>> {
     if work.is_looking() && !whole.is_read {
@@ -232,9 +248,13 @@ pub(crate) fn begin_steps(
     let row = &work.row;
     let may_have_written = row.progress.uncertain || work.watched.is_some();
     let is_stale = row.since > row.effect.due || now.since(row.effect.due) > KNOWN_FOR;
-    let attempt = if may_have_written || is_stale { StepAttempt::Repeat } else { StepAttempt::First };
+    let attempt = if may_have_written || is_stale || is_after_restore {
+        StepAttempt::Repeat
+    } else {
+        StepAttempt::First
+    };
     let (run, turn) = StepRun::begin_cached(whole, &row.effect.input, attempt, now);
-    follow_turn(work, run, turn, may_have_written && !whole.is_read)
+    follow_turn(work, Some(whole), run, turn, may_have_written && !whole.is_read)
 }
 
 /// Returns the run with its next read or probe, or else what the steps have shown. A write that nothing can show is left out.
@@ -276,6 +296,7 @@ fn describe_undone(run: &StepRun, path: &str) -> String {
 /// Returns the run with its next call, or else the end of the effect.
 fn follow_turn(
     work: &PendingEffect,
+    whole: Option<&OperationDef>,
     run: StepRun,
     turn: StepTurn,
     is_repeat: bool,
@@ -287,10 +308,33 @@ fn follow_turn(
         }
         StepTurn::Done(result) => (OutcomeClass::Ok, result, String::new()),
         // A refusal says that nothing was applied, so one after a write is a dead letter: its retry keeps the key, and an undo waits for it.
+        StepTurn::Failed(failure) if work.row.progress.uncertain => {
+            let refusal =
+                whole.filter(|whole| uses_bookkeeper(whole)).map(|whole| build_refusal(whole, &failure));
+            (OutcomeClass::Dead, refusal.unwrap_or_default(), failure.describe(run.list_written()))
+        }
         StepTurn::Failed(failure) => {
-            let class = if work.row.progress.uncertain { OutcomeClass::Dead } else { OutcomeClass::Failed };
-            (class, Value::Null, failure.describe(run.list_written()))
+            (OutcomeClass::Failed, Value::Null, failure.describe(run.list_written()))
         }
     };
     Err(Box::new(StepResult::Settled(build_outcome(&work.row, class, result, &detail, None))))
+}
+
+fn uses_bookkeeper(operation: &OperationDef) -> bool {
+    let steps = operation.steps.iter().flat_map(|list| &list.steps);
+    let mut called = steps.filter_map(|step| step.call.as_ref()?.operation.as_deref());
+    *operation.name == *BOOKKEEPER_MARK || called.any(uses_bookkeeper)
+}
+
+/// Builds the result of a dead letter that typed rules take as a refusal. Its reason names no steps, since a clerk reads it.
+fn build_refusal(whole: &OperationDef, failure: &StepFailure) -> Value {
+    let reason = clip(&StepFailure { path: String::new(), ..failure.clone() }.describe(&[]));
+    let leftover = if whole.is_read { "" } else { ". The ERP may have kept a part of it, such as a draft" };
+    Value::map([("refused", Value::from(format!("{}{leftover}", reason.trim_end_matches('.'))))])
+}
+
+/// Returns true if a gateway has given up on a request, and the connector's outcome names no wait. `Retry-After` says only when the
+/// gateway takes requests again.
+fn may_be_under_way(answer: &WireResponse, not_before: Option<Timestamp>) -> bool {
+    matches!(answer.status, 502 | 504) && (not_before.is_none() || answer.headers.contains_key("retry-after"))
 }

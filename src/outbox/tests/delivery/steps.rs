@@ -148,6 +148,47 @@ async fn a_refusal_says_what_exists_and_is_final_only_if_nothing_does() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn only_the_bookkeepers_dead_letter_says_that_it_is_a_refusal() {
+    let bookkeeper = ERP.replace(
+        "  draft:\n    steps:\n",
+        "  describe_ledger: {steps: {found: {call: find}}}\n  draft:\n    steps:\n      ledger: {call: describe_ledger}\n",
+    );
+    let refusal = r#"{"refused":"period closed. The ERP may have kept a part of it, such as a draft"}"#;
+    for (file, result) in [(ERP, "null"), (&bookkeeper, refusal)] {
+        let (world, mut books) = (World::running(&[file]).await, Books::default());
+        world.vendor.behave(move |call| match call.operation.as_str() {
+            "post" => (ms(10), answer(200, r#"{"error": "period closed"}"#)),
+            _ => (ms(10), books.apply(call)),
+        });
+        world.emit("SO-1", INVOICE).await;
+        let outcome = world.outcome().await;
+        assert_eq!((outcome.class, outcome.result.to_json().as_str()), (OutcomeClass::Dead, result));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn after_a_gateways_error_the_search_waits_for_the_timeout_unless_an_outcome_names_a_wait() {
+    for (status, outcome, seconds) in [
+        (504, "", 22),
+        (502, "", 22),
+        (500, "", 2),
+        (504, "\n  - {when: status == 504, is: retry, wait: '8'}", 8),
+    ] {
+        let file = ERP.replace("outcomes:", &format!("timeout: 20s\noutcomes:{outcome}"));
+        let (world, books) = (World::running(&[&file]).await, Arc::new(Mutex::new(Books::default())));
+        let own = books.clone();
+        world.vendor.behave(move |call| {
+            let usual = own.lock().unwrap().apply(call);
+            (ms(10), if call.operation == "create" { answer(status, "") } else { usual })
+        });
+        world.emit("SO-1", INVOICE).await;
+        assert_booked_once(&world, &books, outcome).await;
+        let calls = world.vendor.calls();
+        assert_eq!((calls[2].at - calls[1].at) / 1_000, seconds, "{status} {outcome}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_unmet_expectation_ends_the_operation_with_its_sentence() {
     let (world, books) = start(0, true, fail_as_lost()).await;
     books.lock().unwrap().drafts = 2;
