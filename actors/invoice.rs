@@ -43,7 +43,9 @@ use crate::commerce::{
     TaxPart,
 };
 use crate::rules::data::Named as _;
-use crate::rules::{CallEnd, Data, Funds, GivenSignature, Kept, Next, RuleResult, Ruled, Rules, Text, Turn};
+use crate::rules::{
+    CallEnd, Data, Funds, GivenSignature, Kept, Next, RuleError, RuleResult, Ruled, Rules, Text, Turn,
+};
 
 /// The time for which the ERP's answer to the issue of an invoice stands for a reading.
 const FRESH_FOR: Duration = Duration::from_secs(10);
@@ -90,6 +92,9 @@ pub(crate) struct Invoice {
     offer: Option<OfferedPayment>,
     /// The part of `offer` that is being booked.
     taken: Option<Funds>,
+    /// True if the ERP has refused `offer`, and may have kept a part of its booking.
+    #[data(sparse)]
+    has_leftover: bool,
     release: Option<PaymentRelease>,
 
     wanted: Option<CreditRequest>,
@@ -219,6 +224,9 @@ impl Rules for Invoice {
                 self.debit = Some(DebitProgress::Failed);
                 Next::Stay
             }
+            Message::Issued(issued) if !self.is_other(&issued.id) && self.is_of_other_order(turn) => {
+                return Err(self.report_second_order(turn));
+            }
             Message::Issued(_)
             | Message::Pay(_)
             | Message::Release(_)
@@ -274,6 +282,7 @@ impl Rules for Invoice {
 
             Outcome::BookPayment(Done(())) if status == Paying => self.finish_payment(turn)?,
             Outcome::BookPayment(Failed(why)) if status == Paying => {
+                self.has_leftover |= turn.has_leftover;
                 self.hold(PaymentRefused, given::describe_refusal(turn, &why)?)
             }
             Outcome::ReversePayment(Done(())) if status == Reversing => self.finish_reversal()?,
@@ -430,6 +439,20 @@ impl Invoice {
     /// Returns true if `id` is that of another invoice with the same number.
     fn is_other(&self, id: &Text) -> bool {
         self.id.as_ref().is_some_and(|own| own != id)
+    }
+
+    /// Returns true if the invoice belongs to another order than the one that has sent the message.
+    fn is_of_other_order(&self, turn: &Turn<'_>) -> bool {
+        self.order.as_ref().is_some_and(|own| turn.sender().is_some_and(|sender| sender != *own))
+    }
+
+    /// The second order's message waits in an exception, so that the invoice goes on for the first.
+    fn report_second_order(&self, turn: &Turn<'_>) -> RuleError {
+        let (first, second) = (self.order.clone().unwrap_or_default(), turn.sender().unwrap_or_default());
+        RuleError(format!(
+            "{second} has taken this invoice as its own, but it belongs to {first}. Check in the ERP that both orders are invoiced, and \
+             then resolve this"
+        ))
     }
 
     fn take_issue(

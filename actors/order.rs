@@ -43,6 +43,7 @@ use self::vocabulary::OrderStatus::{
 };
 use self::vocabulary::{OrderAnswer, OrderCall, OrderDue, OrderMessage, OrderOutcome};
 use crate::commerce::{InvoiceStanding, OrderClaim};
+use crate::rules::data::Word as _;
 use crate::rules::{CallEnd, Funds, GivenSignature, Kept, RuleResult, Ruled, Rules, Turn, require};
 
 const CAN_CANCEL: &str = "can_cancel";
@@ -116,6 +117,10 @@ impl Rules for Order {
 
     fn compute_figures(&self, status: OrderStatus) -> RuleResult<Value> {
         Ok(Value::map([(CAN_CANCEL, self.can_cancel(status).into())]))
+    }
+
+    fn find_request(status: OrderStatus, fields: &Value) -> Option<&'static str> {
+        Step::parse(fields.get("step")?.as_text()?).filter(|_| status == Posting)?.name_letter()
     }
 
     fn find_end(status: OrderStatus) -> Option<OrderStatus> {
@@ -284,6 +289,9 @@ impl Order {
         keep: impl FnOnce(&mut Self, T, &mut OrderTurn<'_, '_>) -> Moved,
     ) -> Moved {
         let is_awaited = turn.status == Posting && self.step == step;
+        if is_awaited && step.is_document() && turn.has_leftover {
+            self.note_leftover()?;
+        }
         Ok(match reply {
             CallEnd::Ok(result) if is_awaited => keep(self, result, turn)?,
             CallEnd::Ok(_) => STAY,
@@ -331,6 +339,10 @@ impl Order {
             Answer::BookedByHand => self.take_as_booked(turn)?,
             Answer::Release if turn.status == Held => self.release(turn)?,
             Answer::Release => OUT_OF_TURN,
+            Answer::Agree if self.plan.topic == Some(Topic::Leftover) => {
+                self.leftovers.clear();
+                PLAN
+            }
             Answer::Agree => self.record(turn)?,
             Answer::PassOver => self.pass_documents_over(turn)?,
             Answer::GoodsBack => self.take_back(turn.today, turn)?,
@@ -356,6 +368,8 @@ impl Order {
         } else if self.step == Step::TellShop {
             Ok(self.note_told())
         } else if self.step.is_document() && self.invoice.is_some() {
+            let reference = &self.plan.get_posting()?.reference;
+            self.leftovers.retain(|left| left != reference);
             self.plan.turn_into(PostingKind::Edit);
             self.record(turn)
         } else {
@@ -388,9 +402,9 @@ impl Order {
     fn follow_report(&mut self, turn: &mut OrderTurn<'_, '_>) -> Staged {
         let is_edited = self.is_edited();
         Ok(Some(if let Some(why) = self.report.left_out.clone().filter(|_| self.books.is_empty()) {
-            self.skip(why)
+            self.skip(why, turn)?
         } else if self.plan.next == Action::LeaveOut {
-            self.skip(given::describe_old_order(turn)?)
+            self.skip(given::describe_old_order(turn)?, turn)?
         } else if self.find_unread_order(turn).is_some() {
             self.call(Step::ReadDeliveries)
         } else if self.shipment_id.is_some() && !self.left_warehouse && (self.called_off || is_edited) {
@@ -410,7 +424,7 @@ impl Order {
             if self.books.is_empty()
                 && let Some(why) = given::find_skip(turn, &self.sale)?
             {
-                return Ok(Some(self.skip(why)));
+                return self.skip(why, turn).map(Some);
             }
             if let Some(question) = self.ask_about_balance(turn)? {
                 return Ok(Some(self.ask(question)));

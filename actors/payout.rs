@@ -172,6 +172,9 @@ impl Rules for Payout {
                 if self.next.is_some() { Ok(Next::Enter(Summing)) } else { self.check(turn) }
             }
             PayoutOutcome::BookPayout(CallEnd::Ok(())) if status == Booking => Ok(Next::Enter(Matched)),
+            PayoutOutcome::BookPayout(CallEnd::Failed(why)) if status == Booking => {
+                Ok(self.leave_unbooked(why))
+            }
             PayoutOutcome::SumLines(_) | PayoutOutcome::BookPayout(_) => Ok(Next::OutOfTurn),
         }
     }

@@ -97,6 +97,11 @@ pub(crate) trait Rules: Data + Named {
         Ok(Value::Null)
     }
 
+    /// Returns the letter whose answer a state waits for. It is asked after most inputs, so it reads only the fields that it needs.
+    fn find_request(_status: Self::Status, _fields: &Value) -> Option<&'static str> {
+        None
+    }
+
     /// Returns the end that follows a state in which a record only waits for its end. An erased record goes there at once.
     fn find_end(_status: Self::Status) -> Option<Self::Status> {
         None
@@ -124,7 +129,7 @@ pub(crate) enum Next<S> {
 pub(crate) enum CallEnd<T = ()> {
     /// It has succeeded.
     Ok(T),
-    /// The system has refused it, for this reason.
+    /// The system has refused it, for this reason. [`Turn::has_leftover`] says whether a part of it may be in that system all the same.
     Failed(Text),
     /// It was given up, and may have been applied.
     Dead(Text),

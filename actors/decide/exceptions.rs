@@ -8,6 +8,7 @@ use syncline_model::id::EffectId;
 use syncline_model::value::Value;
 
 use super::Draft;
+use super::rules::find_refusal;
 use crate::process::FailurePath;
 
 impl Draft<'_> {
@@ -71,7 +72,12 @@ impl Draft<'_> {
             (OutcomeClass::Failed, _) => ExceptionClass::Failure,
             (OutcomeClass::Dead, _) => ExceptionClass::DeadLetter,
         };
-        self.open_for_effect(effect, outcome, class, "");
+        if let Some(reason) = find_refusal(&outcome.result).filter(|_| self.process.rules.is_some()) {
+            let refusal = Outcome { detail: reason.into(), result: Value::Null, ..outcome.clone() };
+            self.open_for_effect(effect, &refusal, ExceptionClass::Failure, "");
+        } else {
+            self.open_for_effect(effect, outcome, class, "");
+        }
     }
 
     /// Opens an exception for an effect whose outcome cannot be processed. A person can retry the effect or enter its result.

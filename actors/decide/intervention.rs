@@ -202,6 +202,7 @@ impl Draft<'_> {
         }
         if let Some(waiting) = waiting {
             self.change(Change::Resumed { id: waiting.id });
+            self.check_answer_comes(waiting.body.name())?;
         }
         if exception.class == ExceptionClass::Stalled && !self.state.has_begun() {
             // Closing the exception about unclaimed messages discards them.
@@ -209,6 +210,7 @@ impl Draft<'_> {
         }
         let Some(effect) = parked else { return Ok(()) };
         if effect.undoes.is_none() && result.is_null() {
+            self.check_answer_comes(&effect.name)?;
             // It was not applied, so there is nothing to undo.
             return self.compensate_next();
         }
@@ -219,6 +221,7 @@ impl Draft<'_> {
             let payload = self.read_outcome(&effect, &outcome)?;
             self.keep_result(&effect, &outcome, &payload)?;
             self.follow_outcome(&effect, &outcome, &payload)?;
+            self.check_answer_comes(&effect.name)?;
         }
         self.continue_after_effect()
     }

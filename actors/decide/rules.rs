@@ -38,6 +38,12 @@ pub fn foretell_calls(
     Some(draft.state.pending.into_values().filter(|effect| effect.id.seq == draft.seq).collect())
 }
 
+/// Returns the reason why a booking was refused after it may have written. The outbox puts it into the result of a dead letter, if the
+/// operation finds its work by its reference. Typed rules may then make the call anew, so they take it as a refusal.
+pub(super) fn find_refusal(result: &Value) -> Option<&str> {
+    result.get("refused")?.as_text()
+}
+
 impl<'a> Draft<'a> {
     /// Passes a trigger to the rules. An outcome reaches them also after the end, because they may keep its result.
     pub(super) fn trigger_rules(
@@ -51,9 +57,10 @@ impl<'a> Draft<'a> {
             Trigger::Effect(name, class) if rules.takes_outcome(name) => {
                 reply = match class {
                     OutcomeClass::Ok => Value::map([("ok", payload.result.clone())]),
-                    OutcomeClass::Failed | OutcomeClass::Dead => {
-                        Value::map([(class.word(), payload.find_detail())])
-                    }
+                    OutcomeClass::Failed | OutcomeClass::Dead => match find_refusal(&payload.result) {
+                        Some(reason) => Value::map([("failed", reason.into()), ("leftover", true.into())]),
+                        None => Value::map([(class.word(), payload.find_detail())]),
+                    },
                     OutcomeClass::Cancelled => return Ok(TriggerResult::None),
                 };
                 RuleInput::Outcome(name, &reply)

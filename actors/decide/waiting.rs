@@ -4,6 +4,8 @@
 //! Milestone timers do not count, because they only report delays. Neither do exceptions whose resolution does not move the instance:
 //! missed milestones and conflicts about fields.
 //!
+//! A state in which typed rules make calls waits only for those calls, or for the answer to a letter among them.
+//!
 //! Messages that wait for an instance that never begins open an exception too.
 
 use std::collections::BTreeSet;
@@ -105,12 +107,30 @@ fn is_awaited(process: &Process, def: Option<&StateDef>, state: &State) -> bool 
         // A person must act as long as the state lasts; an approval must not disappear.
         return state.exceptions.values().any(|exception| exception.class == ExceptionClass::Hold);
     }
+    if def.is_some_and(|def| is_moved_by_calls(process, def)) {
+        return def.is_some_and(|def| has_call(def, state)) || find_request(process, state).is_some();
+    }
     !state.pending.is_empty()
         || def.is_some_and(|def| def.rests)
         || state.timers.keys().any(|name| !name.starts_with(MILESTONE))
         || state.exceptions.values().any(|exception| advances_instance(exception.class))
         || (process.is_master_data && super::sync::is_braked(state))
         || def.is_some_and(|def| awaits_next_change(process, def, state))
+}
+
+/// Returns true if only the calls of a state can move a record on.
+fn is_moved_by_calls(process: &Process, def: &StateDef) -> bool {
+    process.rules.is_some() && !def.call.is_empty() && def.timers.is_empty()
+}
+
+/// Returns true if one of a state's calls is under way, or waits for a person.
+fn has_call(def: &StateDef, state: &State) -> bool {
+    state.pending.values().chain(state.parked.values()).any(|effect| def.call.contains(&effect.name))
+}
+
+/// Returns the letter whose answer a record with typed rules waits for.
+fn find_request(process: &Process, state: &State) -> Option<&'static str> {
+    (process.rules.as_ref()?.book.find_request)(&state.status, &state.fields)
 }
 
 /// Returns true if a record waits for a subscriber whose update failed, in a process without `waits_for`. Such a process cannot say where
@@ -163,6 +183,23 @@ impl<'a> Draft<'a> {
         let choices = self.list_recovery_options();
         self.open_stalled(&choices);
         Ok(())
+    }
+
+    /// Checks a decision that has closed an exception about `name`, which is an effect or a message. A person cannot stand in for another
+    /// record, so no answer would come any more if this was the letter that the state waits on, or the answer to it.
+    pub(super) fn check_answer_comes(&self, name: &str) -> Result<(), Rejection> {
+        let def = self.process.states.get(&self.state.status);
+        let (Some(def), Some(request)) = (def, find_request(self.process, &self.state)) else {
+            return Ok(());
+        };
+        let is_needed = name == request || def.waits_for.iter().any(|answer| **answer == *name);
+        let mut calls = self.state.pending.values().chain(self.state.parked.values());
+        let has_moved = self.changes.iter().any(|change| matches!(change, Change::Entered { .. }));
+        if !is_needed || has_moved || calls.any(|effect| *effect.name == *request) {
+            return Ok(());
+        }
+        let choices = self.list_recovery_options().describe(Some(ExceptionClass::Stalled)).into();
+        Err(Rejection::Stranded { state: self.state.status.clone(), choices })
     }
 
     /// Opens a `stalled` exception that lists what a person can do.

@@ -120,6 +120,7 @@ impl Invoice {
     /// Tells the payment what was taken of its offer, which ends the offer.
     pub(super) fn answer_offer(&mut self, amount: Option<Funds>, why: Text, turn: &mut Turn<'_>) {
         let Some(offer) = self.offer.take() else { return };
+        self.has_leftover = false;
         let customer_id = self.erp.as_ref().map(|erp| erp.customer_id.clone());
         turn.call(&InvoiceCall::AnswerPayment(offer.payment, TakenPayment { amount, customer_id, why }));
     }

@@ -33,7 +33,7 @@ impl Order {
                 reference: posting?.reference.clone(),
                 customer_id: self.require_customer()?,
                 order: self.write_planned_order(),
-                hint: find_hint(turn),
+                hint: self.find_hint(turn),
             },
             Step::Reduction => {
                 posting.map(|one| OrderCall::ReduceOrder { id: one.id.clone(), goods: list_goods(one) })?
@@ -59,7 +59,7 @@ impl Order {
                 id: one.id.clone(),
                 reference: one.reference.clone(),
                 date: one.day,
-                hint: find_hint(turn),
+                hint: self.find_hint(turn),
             })?,
             Step::PartDelivery => posting.map(|one| OrderCall::DeliverGoods {
                 id: one.id.clone(),
@@ -81,6 +81,12 @@ impl Order {
         };
         turn.call(&call);
         Ok(())
+    }
+
+    /// Returns what the ERP's connector has learnt in the call that has just ended. That holds only for a call which follows at once. A
+    /// hint can spare the search for a draft, so there is none while a refusal may have left one.
+    fn find_hint(&self, turn: &Turn<'_>) -> Option<Value> {
+        turn.result.as_ref().filter(|_| self.leftovers.is_empty())?.get("hint").cloned()
     }
 
     fn require_customer(&self) -> RuleResult<Text> {
@@ -126,7 +132,7 @@ impl Order {
             order: self.write_planned_order(),
             sales_order_id: Some(invoice.id.clone()).filter(|id| !id.is_empty()),
             is_part: self.is_billed_in_parts(turn) && self.plan.order.is_some(),
-            hint: find_hint(turn),
+            hint: self.find_hint(turn),
         })
     }
 
@@ -142,7 +148,7 @@ impl Order {
             date: payment.date,
             amount: payment.amount,
             text: given::describe_payment(turn, &self.number)?,
-            hint: find_hint(turn),
+            hint: self.find_hint(turn),
         }))
     }
 
@@ -192,11 +198,6 @@ impl Order {
 /// Returns the ERP's answer to the issue of the newest invoice.
 pub(super) fn find_issued_invoice(turn: &Turn<'_>) -> RuleResult<Option<Kept<ErpInvoice>>> {
     Ok(turn.find_result("issue_invoice").as_ref().map(Kept::decode).transpose()?)
-}
-
-/// Returns what the ERP's connector has learnt in the call that has just ended. That holds only for a call which follows at once.
-fn find_hint(turn: &Turn<'_>) -> Option<Value> {
-    turn.result.as_ref()?.get("hint").cloned()
 }
 
 fn list_goods(posting: &SalePosting) -> Vec<SkuQuantity> {

@@ -64,6 +64,9 @@ pub(crate) struct Order {
     pub(super) step: OrderStep,
     /// The payment that it books itself, right after the invoice.
     pub(super) paying: Option<SalePosting>,
+    /// The references of refused documents of which the ERP may have a part, until they are completed or a person has removed them.
+    #[data(sparse)]
+    pub(super) leftovers: Vec<Text>,
     /// A person's word that earlier periods are locked.
     pub(super) not_before: Option<Date>,
     /// Its reference in the tax engine.
@@ -203,6 +206,17 @@ impl OrderStep {
         matches!(self, Self::SalesOrder | Self::Invoice)
     }
 
+    /// Returns the letter of a step that ends with another record's answer.
+    pub(super) fn name_letter(self) -> Option<&'static str> {
+        [
+            (Self::Identify, "ask_debtor"),
+            (Self::CreditCheck, "ask_for_credit"),
+            (Self::Payment, "pass_payment"),
+        ]
+        .into_iter()
+        .find_map(|(step, letter)| (step == self).then_some(letter))
+    }
+
     pub(super) const fn is_about_stock(self) -> bool {
         use OrderStep::{Closing, Delivery, PartDelivery, PartReturn, Reduction, Return};
         matches!(self, Closing | Reduction | Delivery | PartDelivery | Return | PartReturn)
@@ -336,6 +350,8 @@ pub(super) enum OrderTopic {
     Delivery,
     /// It is cancelled, and not refunded.
     Refund,
+    /// The ERP may have a part of a refused document that it no longer needs.
+    Leftover,
 }
 
 impl OrderPlan {

@@ -125,6 +125,7 @@ given! {
     fn ask_tax(invoiced: &Text, country: &Text, total: &Funds) -> QuestionWording;
     fn ask_invoice(invoice: &Text, total: &Funds) -> QuestionWording;
     fn ask_refund(invoice: &Text, is_cancelled: bool) -> QuestionWording;
+    fn ask_leftover(references: &Vec<Text>) -> QuestionWording;
     fn ask_release(shipment: &Text) -> QuestionWording;
     fn ask_unshipped() -> QuestionWording;
     fn ask_unnamed(lines: &Vec<Value>) -> QuestionWording;

@@ -87,6 +87,11 @@ impl Order {
     pub(super) fn record(&mut self, turn: &mut OrderTurn<'_, '_>) -> Moved {
         for posting in &self.plan.postings {
             self.books.add(posting)?;
+            if matches!(posting.kind, PostingKind::SalesOrder | PostingKind::Invoice) && !self.summarized {
+                // A document that is taken over has its own reference as its key.
+                let booked = if self.plan.next.is_document() { &posting.reference } else { &posting.key };
+                self.leftovers.retain(|left| left != booked);
+            }
         }
         let sales_order = self.books.as_planned().list_sales_orders().next();
         self.sales_order_id = sales_order.map(|order| order.id.clone());
@@ -140,9 +145,21 @@ impl Order {
         PLAN
     }
 
-    pub(super) fn skip(&mut self, why: Text) -> OrderMove {
+    pub(super) fn skip(&mut self, why: Text, turn: &OrderTurn<'_, '_>) -> Moved {
+        if let Some(question) = self.ask_about_leftovers(turn)? {
+            return Ok(self.ask(question));
+        }
         self.hook_reason = Some(why);
-        enter(OrderStatus::Skipped)
+        Ok(enter(OrderStatus::Skipped))
+    }
+
+    /// Notes that the ERP may have a part of the plan's document, although it has refused that.
+    pub(super) fn note_leftover(&mut self) -> RuleResult<()> {
+        let reference = &self.plan.get_posting()?.reference;
+        if !self.leftovers.contains(reference) {
+            self.leftovers.push(reference.clone());
+        }
+        Ok(())
     }
 
     /// No digest equals the status that a held deal is noted with, so its CRM hears of whatever follows.

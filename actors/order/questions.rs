@@ -99,7 +99,8 @@ impl Order {
     // ---- once all is posted ----
 
     pub(super) fn find_question(&self, turn: &OrderTurn<'_, '_>) -> Asked {
-        let finders: [fn(&Self, &OrderTurn<'_, '_>) -> Asked; 5] = [
+        let finders: [fn(&Self, &OrderTurn<'_, '_>) -> Asked; 6] = [
+            Self::ask_about_leftovers,
             Self::ask_about_delivery,
             Self::ask_about_returns,
             Self::ask_about_unnamed_goods,
@@ -107,6 +108,14 @@ impl Order {
             Self::ask_about_unshipped,
         ];
         finders.into_iter().find_map(|find| find(self, turn).transpose()).transpose()
+    }
+
+    /// Asks about refused documents that no later call has completed, because the order was edited, cancelled or left out.
+    pub(super) fn ask_about_leftovers(&self, turn: &OrderTurn<'_, '_>) -> Asked {
+        if self.leftovers.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(given::ask_leftover(turn, &self.leftovers)?.ask(OrderTopic::Leftover, Vec::new())))
     }
 
     /// Asks if the ERP has ended its deliveries with too few goods, or has shipped too many.

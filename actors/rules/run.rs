@@ -24,6 +24,8 @@ pub(crate) struct RuleBook {
     pub(crate) compute_figures: fn(&str, &Value) -> Option<Value>,
     /// Returns the end for which a state only waits.
     pub(crate) find_end: fn(&str) -> Option<&'static str>,
+    /// Returns the letter whose answer a state waits for, given the record's fields.
+    pub(crate) find_request: fn(&str, &Value) -> Option<&'static str>,
     /// Decides about an input, given the record's state and fields.
     pub(crate) run: fn(&dyn Surroundings, &str, &Value, RuleInput<'_>) -> RuleResult<Ruling>,
 }
@@ -84,6 +86,7 @@ impl RuleBook {
                 R::decode(fields).ok()?.compute_figures(Word::parse(status)?).ok()
             },
             find_end: |status| R::find_end(Word::parse(status)?).map(Word::word),
+            find_request: |status, fields| R::find_request(Word::parse(status)?, fields),
             run: run::<R>,
         }
     }
@@ -127,6 +130,7 @@ fn run<R: Rules>(
             RuleInput::Outcome(name, reply) => {
                 let outcome = R::Outcome::decode(name, reply)?.ok_or_else(|| report_unknown(name))?;
                 turn.result = reply.get("ok").cloned();
+                turn.has_leftover = reply.get("leftover").is_some();
                 record.on_outcome(status, outcome, &mut turn)?
             }
             RuleInput::Due(due) => record.on_due(status, parse_word(due)?, &mut turn)?,

@@ -70,13 +70,15 @@ pub(crate) struct Turn<'t> {
     surroundings: &'t dyn Surroundings,
     /// The input, if it is the result of a call that has succeeded.
     pub(crate) result: Option<Value>,
+    /// True if the input is the refusal of a booking that may have written before. Only a call with the same reference completes that.
+    pub(crate) has_leftover: bool,
     pub(super) calls: Vec<EncodedCall>,
     pub(super) passed: Vec<&'static str>,
 }
 
 impl<'t> Turn<'t> {
     pub(super) fn new(surroundings: &'t dyn Surroundings) -> Self {
-        Self { surroundings, result: None, calls: Vec::new(), passed: Vec::new() }
+        Self { surroundings, result: None, has_leftover: false, calls: Vec::new(), passed: Vec::new() }
     }
 
     /// Makes a call, or sends a letter.

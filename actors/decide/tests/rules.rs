@@ -132,19 +132,21 @@ fn a_decision_and_an_approval_are_stale_after_a_change_of_a_field_that_the_hold_
 
 #[test]
 fn a_failed_call_is_made_again_from_the_corrected_fields() {
-    let process = process(PAYOUT);
-    let mut payout = begin(&process);
+    let process = process(&PAYOUT.replace("can_sum: false", "can_sum: true"));
+    let mut payout = TestEntity::new(&process, "po_1");
+    payout.event(&process, "payout.paid", r#"{"amount": "97.00 EUR", "date": "2027-01-04"}"#);
     let confirm = Command { name: "payout.confirm".into(), data: json(r#"{"date": "2027-01-05"}"#) };
     payout.take(&process, Body::Command(confirm));
-    payout.answer(&process, "book_payout", OutcomeClass::Failed, "null");
+    payout.answer(&process, "sum_lines", OutcomeClass::Failed, "null");
     let exception = find_exception(&payout);
     assert!(ResultForm::of(&process, &payout.state, exception).is_some_and(|form| form.is_awaited));
-    payout.act(&process, Action::Retry { exception, set: json(r#"{"date": "2027-02-01"}"#) });
+    payout.act(&process, Action::Retry { exception, set: json(r#"{"next": "page 2"}"#) });
     let input = &payout.state.pending.values().next().expect("it is sent again").input;
-    assert_eq!(
-        [input.get("date"), input.get("reference")],
-        [Some(&"2027-02-01".into()), Some(&"de-po_1".into())]
-    );
+    assert_eq!([input.get("after"), input.get("id")], [Some(&"page 2".into()), Some(&"po_1".into())]);
+    let [gross, fees, other] =
+        [100, 3, 0].map(|amount| format!(r#"{{"amount": {amount}, "currency": "EUR"}}"#));
+    let sums = format!(r#"{{"gross": {gross}, "fees": {fees}, "other": {other}}}"#);
+    payout.answer(&process, "sum_lines", OutcomeClass::Ok, &sums);
     payout.answer(&process, "book_payout", OutcomeClass::Ok, "{}");
     assert_eq!(&*payout.state.status, "matched");
 }

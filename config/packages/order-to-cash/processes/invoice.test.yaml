@@ -72,6 +72,37 @@ cases:
       - when: book_payment.failed
       - {decide: Leave it unapplied, reason: later, then: {state: open, calls: {answer_payment: {data: {amount: 0 EUR}}}}}
 
+  - name: a payment that the ERP may have kept in part is handed back only once it is removed there
+    steps:
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: book_payment.dead, result: {refused: it cannot be applied}, then: {state: payment_refused, exceptions: [{summary: it cannot be applied}]}}
+      - {decide: Try again, then: {calls: {book_payment: {reference: pi_1-1}}}}
+      - {when: book_payment.failed, detail: "step `applied`: still not", then: {exceptions: [{summary: "refused it: still not"}]}}
+      - {decide: Leave it unapplied, reason: later, then: {verdict: rejected}}
+      - {decide: It is removed from the ERP; leave it unapplied, reason: deleted, then: {state: open, exceptions: []}}
+
+  - name: a refund that is refused after a write is a failure with the plain reason
+    steps:
+      - when: invoice.issued
+      - {when: invoice.pay, from: payment/pi_1}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - {when: read.ok, result: {id: 9, number: INV9, customer_id: C1, total: 952 EUR, tax: 152 EUR, open: 952 EUR, cancelled: false, parts: []}}
+      - run: true
+      - when: invoice.credit_due
+      - when: read.ok
+      - when: write_credit.ok
+      - {when: book_refund.dead, result: {refused: the period is closed}, then: {exceptions: [{class: failure, summary: the period is closed}]}}
+      - when: retry
+      - {run: true, then: {state: settled, exceptions: []}}
+
+  - name: a second order that claims the invoice reaches a person, and the invoice stays with the first
+    steps:
+      - when: invoice.issued
+      - run: true
+      - {when: invoice.issued, from: order/shop-2, then: {exceptions: [{summary: "order/shop-2 has taken this invoice as its own, but it belongs to order/shop-1"}]}}
+      - {when: resolve, then: {state: settled, fields: {order: order/shop-1}, exceptions: []}}
+
   - name: changes in the ERP during a reading cause one more, and the order learns of a cancellation
     steps:
       - when: invoice.issued

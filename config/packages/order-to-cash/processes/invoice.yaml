@@ -38,6 +38,7 @@ fields:
   reminders: number
   offer: {type: {payment: text, reference: text, channel: text, account?: text, provider?: text, date: date, amount: money, text: text}}
   taken: money                 # of that offer
+  has_leftover: bool
   payments: [booked_payment]
   earlier: [text]
   offered_by: [text]           # all payments that have named it, also those that it did not take or has lost
@@ -207,7 +208,7 @@ rules:
     describe_rest: >-
       'invoice ' + number + (offered.currency != open.currency ? ' is in ' + open.currency
       : standing == 'open' ? ' had only ' + open + ' open' : ' is ' + standing)
-    describe_refusal: "'the ERP has refused it: ' + detail"
+    describe_refusal: "'the ERP has refused it: ' + without_step(detail)"
     describe_bound_payment: "'that invoice is cancelled, or the money is credited to the customer'"
     describe_no_reversal: "'its connector cannot do that'"
     describe_refused_reversal: "'it has refused: ' + detail"
@@ -269,7 +270,8 @@ states:
       fix: {offer.date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Try again: {retry: true}
-        Leave it unapplied: {answer: leave_unapplied, ask: reason}
+        Leave it unapplied: {when: "!default(invoice.has_leftover, false)", answer: leave_unapplied, ask: reason}
+        It is removed from the ERP; leave it unapplied: {when: "default(invoice.has_leftover, false)", answer: leave_unapplied, ask: reason}
 
   reversing: {interrupts: paying, call: [reverse_payment]}
   checking_reversal: {interrupts: paying, call: [read]}

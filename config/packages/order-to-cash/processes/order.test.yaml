@@ -154,6 +154,41 @@ cases:
       - when: issue_invoice.failed
       - {decide: It is booked by hand, reason: done, then: {ended: completed}}
 
+  - name: a call that got no answer is closed only with its result, and a letter only by its answer
+    roles: {sales_orders: false}
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - when: ask_debtor.dead
+      - {when: resolve, result: {}, then: {verdict: rejected}}
+      - when: retry
+      - when: ask_debtor.ok
+      - when: debtor.found
+      - {when: issue_invoice.dead, then: {state: posting, exceptions: [{class: dead_letter}]}}
+      - {when: resolve, then: {verdict: rejected}}
+      - when: retry
+      - {when: issue_invoice.ok, then: {state: awaiting_payment, exceptions: []}}
+
+  - name: an invoice that is refused after its draft is held, and the next try searches for that draft
+    roles: {sales_orders: false, receivables.find_documents: true}
+    steps:
+      - {when: order.reported, data: {shipped: true}}
+      - {when: find_documents.ok, result: {documents: [], customer_id: C1}}
+      - {when: issue_invoice.dead, result: {refused: the period is closed}, then: {state: refused, exceptions: [{summary: "invoice: the period is closed"}]}}
+      - {decide: Try again, set: {not_before: "2025-12-01"}}
+      - when: find_documents.ok
+        result: {documents: [], customer_id: C1, hint: {is_new: true}}
+        then: {calls: {issue_invoice: {date: "2025-12-01", hint: null}}}
+      - {when: issue_invoice.ok, then: {state: awaiting_payment, exceptions: []}}
+
+  - name: a draft that a refusal has left is asked about if the order is then cancelled
+    key: shop-1
+    steps:
+      - when: order.reported
+      - when: debtor.found
+      - {when: book_order.dead, result: {refused: the tax differs}}
+      - {when: order.reported, data: {cancelled: true}, then: {calls: [], exceptions: [{summary: with the reference shop-1 in the ERP}]}}
+      - {decide: It is removed from the ERP, reason: deleted, then: {state: withdrawn, exceptions: []}}
+
   - name: a refused delivery does not hold up the money
     steps:
       - {when: order.reported, data: {shipped: true, payments: [{id: pi_1, date: "2025-11-24", amount: 952 EUR}]}}

@@ -27,6 +27,7 @@ fields:
   plan: plan
   step: text
   paying: posting
+  leftovers: [text]
   not_before: date
   taxed: text
   sales_order_id: text
@@ -230,6 +231,9 @@ rules:
       reason: >-
         (is_cancelled ? 'is cancelled, and invoice ' + invoice + ' is not credited in full'
         : 'has cancelled goods, and invoice ' + invoice + ' is not credited for them') + ': refund it in the shop, or credit it'
+    ask_leftover:
+      cause: "'Refused document left in the ERP'"
+      reason: "'may have left a draft or document with the reference ' + references.join(' or ') + ' in the ERP, and no longer needs it: delete or cancel it'"
     ask_release:
       cause: "'Stopped shipment to release'"
       reason: "'was reopened or edited: release its shipment ' + shipment + ' in the warehouse, as it is now'"
@@ -358,6 +362,7 @@ states:
         Book it without the sync: {when: "order.plan.topic == 'customer'", answer: skip_sync, ask: reason}
         It is released: {when: "order.plan.topic == 'shipment'", answer: shipment_released}
         Leave it as booked: {when: "order.plan.topic == 'unshipped'", answer: keep_shipment, ask: reason}
+        It is removed from the ERP: {when: "order.plan.topic == 'leftover'", answer: agree, ask: reason}
         We keep the money: {when: "order.plan.topic == 'refund'", answer: keep_money, ask: reason}
         It is booked by hand: {when: "order.plan.topic in ['change', 'stock', 'go_live', 'balance', 'delivery']", answer: booked_by_hand, ask: reason}
 

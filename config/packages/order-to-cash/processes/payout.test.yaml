@@ -37,6 +37,17 @@ cases:
       - decide: Read it again
       - {run: true, then: {calls: {book_payout: {fees: 29.50 EUR}}}}
 
+  - name: a refused payout is held, also after a write, and can be booked on another day
+    steps:
+      - when: payout.received
+      - when: sum_lines.ok
+      - {when: book_payout.dead, result: {refused: the period is closed}, then: {state: unbooked, exceptions: [{summary: the period is closed}]}}
+      - decide: Read it again
+      - when: sum_lines.ok
+      - {when: book_payout.failed, detail: "step `posted`: still closed", then: {exceptions: [{summary: "not booked: still closed"}]}}
+      - {decide: Read it again, set: {date: "2025-12-01"}}
+      - {run: true, then: {state: matched, calls: {book_payout: {date: "2025-12-01"}}}}
+
   - name: a reserve is left to a person
     steps:
       - when: payout.received

@@ -61,7 +61,8 @@ states:
     interrupts: booking
     hold:
       cause: "'Payout not booked'"
-      reason: "'the bank has ' + payout.amount + ' of payout ' + entity.key + ', which is not booked: ' + payout.reason"
+      reason: "'the bank has ' + payout.amount + ' of payout ' + entity.key + ', which is not booked: ' + without_step(payout.reason)"
+      fix: {date: {label: Day of the booking, help: Change it only if its period is locked.}}
       choices:
         Read it again: {answer: read_again}
         Book it with its fees; the others are booked by hand: {retry: true, ask: reason}

@@ -81,7 +81,7 @@ pub(crate) fn compare_with_release<S: Story>(count: u64) -> Unreached {
         let mut history = History::<S>::new(&pair.company, seed, pair.get_process(), Some(&pair.released));
         let is_migrated = (seed / pairs.len() as u64).is_multiple_of(3);
         if let Err(difference) = history.play(pair.find_migration().filter(|_| is_migrated)) {
-            match S::excuse(&difference) {
+            match find_excuse::<S>(&difference) {
                 Some(why) => *excused.entry(why).or_default() += 1,
                 None => keep_shortest(&mut faults, &difference, &history.text),
             }
@@ -96,6 +96,31 @@ pub(crate) fn compare_with_release<S: Story>(count: u64) -> Unreached {
         faults.into_values().take(6).collect::<Vec<_>>().join("\n")
     );
     Unreached(unreached)
+}
+
+/// Names a difference that is intended, in this process or in all.
+fn find_excuse<S: Story>(difference: &Difference) -> Option<&'static str> {
+    let Difference { input, aspects, .. } = difference;
+    let is_stranding =
+        |(aspect, _, today): &(String, String, String)| aspect == "verdict" && today.contains("Stranded");
+    if input.starts_with("resolve") && aspects.iter().any(is_stranding) {
+        Some("a letter whose answer is awaited can no longer be marked as done")
+    } else if input.starts_with("book_payout.failed") {
+        Some("a refused payout returns to its hold")
+    } else {
+        S::excuse(difference)
+    }
+}
+
+/// Requires that no way of closing an exception leaves a record waiting for a call that is not under way.
+pub(crate) fn close_carelessly<S: Story>() {
+    let companies: Vec<_> =
+        S::list_companies().into_iter().map(|company| (company, company.load_today(None))).collect();
+    for seed in 0..read_number("HISTORIES").unwrap_or(300) {
+        let (company, integration) = pick(&companies, seed);
+        History::<S>::new(company, seed, integration.catalog.newest(S::PROCESS).unwrap(), None)
+            .play_carelessly();
+    }
 }
 
 /// Keeps the shortest history for each kind of difference.
@@ -150,7 +175,7 @@ pub(crate) fn plant_faults<S: Story>() {
             let played =
                 History::<S>::new(&pair.company, *seed, pair.get_process(), Some(pick(&faulty, *seed)))
                     .play(None);
-            played.is_err_and(|difference| S::excuse(&difference).is_none())
+            played.is_err_and(|difference| find_excuse::<S>(&difference).is_none())
         };
         if !telling.iter().any(shows) {
             match (SEEDS_WITH_PAGES..SEEDS_WITH_PAGES + HISTORIES_FOR_FAULT).find(shows) {

@@ -109,6 +109,8 @@ enum Input {
     Choice(usize, String, Value, Value),
     Retry(usize, Value),
     Resolve(usize, Value),
+    SendOn(usize, String),
+    Cancel(usize),
 }
 
 /// A record under one definition.
@@ -149,6 +151,10 @@ impl Side<'_> {
             Input::Resolve(place, result) => {
                 (None, act(Action::Resolve { exception: find(place), result: result.clone() }))
             }
+            Input::SendOn(place, to) => {
+                (None, act(Action::SendOn { exception: find(place), to: to.as_str().into() }))
+            }
+            Input::Cancel(place) => (None, act(Action::Cancel { exception: find(place) })),
         };
         let envelope = Envelope {
             id: own_id.map_or_else(|| format!("input-{}", state.seq).into(), Into::into),
@@ -181,6 +187,8 @@ pub(crate) struct History<'p, S> {
     now: Timestamp,
     today: Side<'p>,
     released: Option<Side<'p>>,
+    /// True if a letter of the current state has reached its receiver, and the answer to it may still come.
+    has_asked: bool,
     /// Its inputs and decisions, for people.
     pub(crate) text: String,
     /// Its states and calls, for the recording.
@@ -207,6 +215,7 @@ impl<'p, S: Story> History<'p, S> {
             now: BEGINNING,
             today: begin(today),
             released: released.map(begin),
+            has_asked: false,
             text: format!("seed {seed}, company {}, key {key}\n", company.name),
             calls: String::new(),
             reached: BTreeSet::new(),
@@ -227,9 +236,55 @@ impl<'p, S: Story> History<'p, S> {
         Ok(())
     }
 
+    /// Plays it with people who close exceptions in any way, and with an ERP that refuses bookings half-way.
+    pub(crate) fn play_carelessly(&mut self) {
+        for _ in 0..S::LENGTH {
+            let (mut input, open) = (self.draw_input(), self.today.state.exceptions.len());
+            if let Input::Message { body: Body::Outcome(end), .. } = &mut input
+                && *self.today.state.pending[&end.effect].connector != *ENTITY
+                && self.dice.chance(10)
+            {
+                (end.class, end.result) =
+                    (OutcomeClass::Dead, Value::map([("refused", "it is locked".into())]));
+            }
+            if open > 0 && self.dice.chance(50) {
+                let place = self.dice.below(open);
+                input = match self.dice.below(6) {
+                    0..3 => Input::Resolve(place, Value::Null),
+                    3 => Input::Resolve(place, Value::from(&serde_json::json!({}))),
+                    4 => Input::SendOn(place, self.today.state.status.to_string()),
+                    _ => Input::Cancel(place),
+                };
+            }
+            self.step(&input).unwrap();
+        }
+    }
+
+    /// Requires that a state which only its calls can end has one under way, awaits an answer, or has a person's attention.
+    fn require_progress(&mut self, record: &Record, answered: Option<&Effect>) {
+        let Side { process, state } = &self.today;
+        let Some(def) = process.states.get(&state.status) else { return };
+        let is_own = |call: &Effect| def.call.contains(&call.name);
+        self.has_asked |=
+            answered.is_some_and(|call| is_own(call) && *call.connector == *ENTITY && *call.name != *"teach");
+        self.has_asked &= !record.changes.iter().any(|change| matches!(change, Change::Entered { .. }));
+        let goes_on = def.call.is_empty()
+            || !def.timers.is_empty()
+            || self.has_asked
+            || state.pending.values().chain(state.parked.values()).any(is_own)
+            || state.exceptions.values().any(|open| open.class == ExceptionClass::Stalled);
+        assert!(goes_on, "nothing will move this record on:\n{}", self.text);
+    }
+
     fn step(&mut self, input: &Input) -> Result<(), Difference> {
         let (status, input_text) =
             (self.today.state.status.to_string(), describe_input(input, &self.today.state));
+        let answered = match input {
+            Input::Message { body: Body::Outcome(end), .. } if end.class == OutcomeClass::Ok => {
+                self.today.state.pending.get(&end.effect).cloned()
+            }
+            _ => None,
+        };
         let record = self.today.take(&self.subject, input, self.now);
         let (state, verdict) = (&self.today.state, &record.answer.verdict);
         writeln!(self.text, "{} {input_text}\n    {verdict:?}, in {}", self.now, state.status).unwrap();
@@ -249,6 +304,7 @@ impl<'p, S: Story> History<'p, S> {
         if let (Input::Choice(_, name, ..), Verdict::Applied) = (input, verdict) {
             self.reached.insert(format!("choice {status}: {name}"));
         }
+        self.require_progress(&record, answered.as_ref());
         let Some(released) = &mut self.released else { return Ok(()) };
         let earlier = released.take(&self.subject, input, self.now).answer.verdict;
         let verdicts = (describe_verdict(&earlier) != describe_verdict(verdict))
@@ -415,5 +471,7 @@ fn describe_input(input: &Input, state: &State) -> String {
         Input::Choice(_, name, set, data) => format!("choice {name} {set} {data}"),
         Input::Retry(place, set) => format!("retry {place} {set}"),
         Input::Resolve(place, result) => format!("resolve {place} {result}"),
+        Input::SendOn(place, to) => format!("resolve {place} to {to}"),
+        Input::Cancel(place) => format!("cancel {place}"),
     }
 }

@@ -327,6 +327,9 @@ impl InvoiceStory {
 
 impl Story for InvoiceStory {
     const PROCESS: &'static str = "invoice";
+    // The release takes no refusal after a write as one. The cases of the process reach this.
+    const UNREACHED: &'static [&'static str] =
+        &["choice payment_refused: It is removed from the ERP; leave it unapplied"];
     const LENGTH: usize = 60;
     // The release overwrote these also on its way past the states that use them. Holds, the close and calls show them where they count.
     const UNCOMPARED: &'static [&'static str] = &["field trouble", "field taken", "field credit"];
@@ -412,7 +415,9 @@ impl Story for InvoiceStory {
             _ => 2,
         };
         if scene.dice.chance(percent) {
-            return Err("step `post`: the period is locked".to_owned());
+            // An intended difference, which would end too many histories: the hold of a payment no longer names the step.
+            let step = if *call.name == *"book_payment" { "" } else { "step `post`: " };
+            return Err(format!("{step}the period is locked"));
         }
         let reference = call.input.get("reference").map(Value::to_plain_text).unwrap_or_default();
         let units = to_units(call.input.get("amount"));

@@ -27,6 +27,11 @@ macro_rules! compare {
         }
 
         #[test]
+        fn no_intervention_leaves_a_record_waiting_for_nothing() {
+            crate::comparison::close_carelessly::<$story>();
+        }
+
+        #[test]
         #[ignore = "full: rules"]
         fn ten_thousand_histories_agree_and_reach_everything() {
             crate::comparison::compare_with_release::<$story>(10_000).require_everything::<$story>();
