@@ -73,7 +73,7 @@ cases:
     steps:
       - {when: payment.received, data: {text: INV2 INV1, invoices: [INV2, INV1]}}
       - when: find_invoices.ok
-        result: {invoices: [{id: 1, number: INV1, open: 81 EUR}, {id: 2, number: INV2, open: 119 EUR}]}
+        result: {invoices: [{id: 1, number: INV1, open: 81 EUR}, {id: 2, number: INV2, open: 100 EUR}]}
         then: {calls: {find_lost: {numbers: [INV2, INV1]}}}
       - {when: find_lost.failed, detail: no payments on account, then: {exceptions: []}}
       - when: find_lost_on_invoices.ok
