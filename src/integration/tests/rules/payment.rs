@@ -303,10 +303,7 @@ impl Story for PaymentStory {
     }
 
     fn excuse(difference: &Difference) -> Option<&'static str> {
-        let is_asked_again = |(aspect, _, today): &(String, String, String)| {
-            aspect == "exceptions" && today.contains("the ERP has refused to leave it on the account")
-        };
-        (difference.status == "booking_on_account" && difference.aspects.iter().any(is_asked_again))
+        (difference.status == "booking_on_account" && difference.input.starts_with("book_on_account.failed"))
             .then_some("a refused booking on account leads back to the question")
     }
 }
