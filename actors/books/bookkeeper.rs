@@ -6,6 +6,7 @@
 mod booking;
 mod customer;
 mod judge;
+mod spelling;
 #[cfg(test)]
 mod tests;
 
@@ -75,6 +76,7 @@ enum Declaration {
     NoGiftCards,
     NoNegativePayments,
     NoArchivedCustomers,
+    SearchesByCustomer,
     Idempotent,
 }
 
@@ -93,6 +95,7 @@ impl LedgerProfile {
             "no_gift_cards" => Some(Declaration::NoGiftCards),
             "no_negative_payments" => Some(Declaration::NoNegativePayments),
             "no_archived_customers" => Some(Declaration::NoArchivedCustomers),
+            "searches_by_customer" => Some(Declaration::SearchesByCustomer),
             "idempotent" => Some(Declaration::Idempotent),
             _ => None,
         };

@@ -7,7 +7,7 @@
 //! | its digits alone | pays if the amount fits | pays if the amount fits and there is no other word | nothing |
 //! | no number of an invoice | pays the only invoice of that amount, if a person has taught the payer | nothing | nothing |
 
-mod names;
+pub(crate) mod names;
 mod numbers;
 mod text;
 

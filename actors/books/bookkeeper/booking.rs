@@ -77,6 +77,8 @@ pub(super) struct WantedBooking {
     pub(super) kind: BookingKind,
     pub(super) reference: SmolStr,
     pub(super) customer_id: Option<SmolStr>,
+    /// The customer of its target, once that is found.
+    pub(super) target_customer_id: Option<SmolStr>,
     /// Absent if it is only looked for. Without `tax`, that of a document comes on top.
     pub(super) total: Option<MoneyAmount>,
     pub(super) tax: Option<MoneyAmount>,
@@ -100,6 +102,7 @@ impl WantedBooking {
             kind: record.read_word("kind", &BookingKind::WORDS)?,
             reference: record.read_text("reference"),
             customer_id: find_text(record, "customer_id"),
+            target_customer_id: find_text(&open_member(record, "target"), "customer_id"),
             total: read_money("total")?,
             tax: read_money("tax")?,
             fees: read_money("fees")?,
@@ -126,6 +129,10 @@ pub(super) struct LedgerBooking {
     pub(super) tax: MoneyAmount,
     pub(super) fees: MoneyAmount,
     pub(super) applied: Option<MoneyAmount>,
+    /// The document that it is set against instead of the wanted target.
+    pub(super) other_target: Option<SmolStr>,
+    /// True for an invoice that credit notes have taken back in full.
+    pub(super) is_credited: bool,
     pub(super) is_unfinished: bool,
     pub(super) details: Vec<BookingDetail>,
     pub(super) advice: Option<SmolStr>,
@@ -156,11 +163,18 @@ impl LedgerBooking {
             tax: read_part("tax")?.unwrap_or_else(|| zero.clone()),
             fees: read_part("fees")?.unwrap_or(zero),
             applied: record.read_optional("applied", PageRecord::read_money)?,
+            other_target: find_text(record, "other_target"),
+            is_credited: false,
             is_unfinished: record.is_set("is_unfinished"),
             details: record.read_all("details", read_detail)?,
             advice: find_text(record, "advice"),
             total,
         })
+    }
+
+    /// Returns the name by which a person finds it in the ERP.
+    pub(super) fn find_label(&self) -> &SmolStr {
+        self.number.as_ref().unwrap_or(&self.id)
     }
 }
 
@@ -200,7 +214,7 @@ pub(super) struct BookingTarget {
     pub(super) standing: Standing,
 }
 
-/// The result of `find_bookings`.
+/// The result of `find_bookings`. The bookkeeper may have added `invoices`, from `show_invoice`.
 pub(super) struct FoundBookings {
     pub(super) bookings: Vec<LedgerBooking>,
     pub(super) is_partial: bool,
@@ -220,8 +234,18 @@ impl FoundBookings {
             })
         };
         let open = |name| record.get(name).map(|_| open_member(record, name));
+        let read_credited = |invoice: &PageRecord<'_>| {
+            Ok((invoice.read_text("id"), invoice.read_optional("credited", PageRecord::read_money)?))
+        };
+        let mut bookings = record.read_all("bookings", LedgerBooking::read)?;
+        for (id, credited) in record.read_all("invoices", read_credited)? {
+            let credited = credited.map_or(Decimal::ZERO, |money| money.amount);
+            for booking in bookings.iter_mut().filter(|one| one.id == id) {
+                booking.is_credited = credited > Decimal::ZERO && credited >= booking.total.amount;
+            }
+        }
         Ok(Self {
-            bookings: record.read_all("bookings", LedgerBooking::read)?,
+            bookings,
             is_partial: record.is_set("is_partial"),
             target: open("target").map(read_target).transpose()?,
             source: open("source").as_ref().map(LedgerBooking::read).transpose()?,

@@ -1,7 +1,9 @@
 //! Chooses the customer of an ERP that a buyer is.
 
+use syncline_model::hash::Hash;
 use syncline_model::value::{SmolStr, Value};
 
+use super::spelling::{NameLikeness, compare_names};
 use super::{Declaration, LedgerProfile, find_text, open_member};
 use crate::record::{PageRecord, to_map};
 
@@ -25,7 +27,7 @@ struct WantedCustomer {
     kind: BuyerKind,
     known_id: Option<SmolStr>,
     mark: SmolStr,
-    name: String,
+    name: SmolStr,
     tax_id: String,
     email: String,
     postal_code: String,
@@ -82,7 +84,9 @@ pub(super) fn choose(
         CustomerChoice::New => (None, String::new()),
         CustomerChoice::Refused(why) => (None, why),
     };
-    let is_name_taken = candidates.iter().any(|one| !one.is_archived && fold_name(&one.name) == buyer.name);
+    let is_name_taken = candidates
+        .iter()
+        .any(|one| !one.is_archived && compare_names(&one.name, &buyer.name) == NameLikeness::Same);
     Ok(to_map([
         ("id", id.map(|id| id.as_str().into())),
         ("hint", candidates.iter().find(|one| Some(&one.id) == id).and_then(|one| one.hint.clone())),
@@ -102,7 +106,7 @@ impl WantedCustomer {
             },
             known_id: find_text(buyer, "known_id"),
             mark: find_text(found, "mark").unwrap_or_else(|| buyer.read_text("reference")),
-            name: fold_name(&find_text(found, "name").unwrap_or_else(|| party.read_text("name"))),
+            name: find_text(found, "name").unwrap_or_else(|| party.read_text("name")),
             tax_id: compact(&party.read_text("tax_id")),
             email: party.read_text("email").trim().to_lowercase(),
             postal_code: compact(&open_member(&party, "address").read_text("postal_code")),
@@ -138,7 +142,17 @@ impl WantedCustomer {
                 self.tax_id
             ));
         }
-        let Some(first) = best.first() else { return CustomerChoice::New };
+        let Some(first) = best.first() else {
+            let Some(similar) = candidates.iter().find(|one| !is_closed(one) && self.may_be(one)) else {
+                return CustomerChoice::New;
+            };
+            return CustomerChoice::Refused(format!(
+                "the firm {} may be the customer {} in {title}. If it is, give that customer the order's name and postal code there. \
+                 Otherwise create a customer with them",
+                self.name,
+                similar.describe()
+            ));
+        };
         if best.iter().any(|one| one.find_booked_id() != first.find_booked_id()) {
             let names: Vec<String> = best.iter().map(|one| one.describe()).collect();
             return CustomerChoice::Refused(format!(
@@ -159,8 +173,9 @@ impl WantedCustomer {
     fn list_evidence(&self, one: &LedgerCustomer) -> Vec<MatchReason> {
         let tax_id = self.compare_tax_id(one);
         let is_other_firm = tax_id == FactMatch::Different;
-        let has_name = fold_name(&one.name) == self.name;
-        let is_in_place = match self.compare_postal_code(one) {
+        let (likeness, postal_code) = (self.compare_name(one), self.compare_postal_code(one));
+        let has_name = likeness == NameLikeness::Same;
+        let is_in_place = match postal_code {
             FactMatch::Same => true,
             FactMatch::Different => false,
             FactMatch::Unknown => {
@@ -169,9 +184,10 @@ impl WantedCustomer {
             }
         };
         // One that was created for another buyer, under another name, only shares the email address: an employee and their firm.
-        let is_other_buyer = !has_name && one.marks.iter().any(|mark| is_mark(mark) && *mark != self.mark);
-        let has_email = !self.email.is_empty()
-            && one.emails.iter().any(|email| email.trim().to_lowercase() == self.email);
+        let is_shortened = likeness == NameLikeness::Shortened && postal_code == FactMatch::Same;
+        let is_other_buyer =
+            !has_name && !is_shortened && one.marks.iter().any(|mark| is_mark(mark) && *mark != self.mark);
+        let has_email = self.has_email(one);
         let all = [
             (MatchReason::KnownId, self.known_id.as_ref() == Some(&one.id)),
             (
@@ -189,6 +205,38 @@ impl WantedCustomer {
             ),
         ];
         all.into_iter().filter_map(|(evidence, holds)| holds.then_some(evidence)).collect()
+    }
+
+    /// Returns true if a candidate that does not fit is so much like the firm that only a person can tell.
+    fn may_be(&self, one: &LedgerCustomer) -> bool {
+        let least =
+            match (self.compare_postal_code(one), self.kind == BuyerKind::NamedFirm && self.has_email(one)) {
+                (FactMatch::Same | FactMatch::Unknown, true) => NameLikeness::Contained,
+                (FactMatch::Same, false) => NameLikeness::OtherForm,
+                (FactMatch::Unknown, false) | (FactMatch::Different, _) => return false,
+            };
+        self.kind != BuyerKind::Person
+            && !one.is_branch
+            && self.compare_tax_id(one) != FactMatch::Different
+            && self.compare_name(one) >= least
+    }
+
+    /// A firm is often named after its owner, so a similar name counts only between firms. A person's reference is made of their email
+    /// address (`debtor_key`).
+    fn compare_name(&self, one: &LedgerCustomer) -> NameLikeness {
+        let is_own_mark = |email: &SmolStr| {
+            let digest = Hash::of(email.to_lowercase().as_bytes()).to_string();
+            one.marks.iter().any(|mark| is_mark(mark) && digest.starts_with(mark.as_str()))
+        };
+        match compare_names(&one.name, &self.name) {
+            NameLikeness::Same => NameLikeness::Same,
+            _ if self.kind == BuyerKind::Person || one.emails.iter().any(is_own_mark) => NameLikeness::Other,
+            likeness => likeness,
+        }
+    }
+
+    fn has_email(&self, one: &LedgerCustomer) -> bool {
+        !self.email.is_empty() && one.emails.iter().any(|email| email.trim().to_lowercase() == self.email)
     }
 
     /// A tax id is the same with and without the letters of its country.
@@ -212,10 +260,15 @@ impl WantedCustomer {
         }
     }
 
-    /// A ZIP code is the same with and without its four further digits.
+    /// A ZIP code is the same with and without its four further digits, and a code of digits with and without the letters of its country.
     fn compare_postal_code(&self, one: &LedgerCustomer) -> FactMatch {
-        let extends =
-            |long: &str, short: &str| (long.len(), short.len()) == (9, 5) && long.starts_with(short);
+        let extends = |long: &str, short: &str| {
+            let is_country =
+                |head: &str| head.len() <= 3 && head.bytes().all(|letter| letter.is_ascii_alphabetic());
+            let is_number = short.len() >= 4 && short.bytes().all(|digit| digit.is_ascii_digit());
+            ((long.len(), short.len()) == (9, 5) && long.starts_with(short))
+                || (is_number && long.strip_suffix(short).is_some_and(is_country))
+        };
         let is_same = |code: &String| {
             *code == self.postal_code || extends(code, &self.postal_code) || extends(&self.postal_code, code)
         };
@@ -257,16 +310,12 @@ impl LedgerCustomer {
     }
 
     fn describe(&self) -> String {
-        self.code.as_ref().map_or_else(|| self.name.to_string(), |code| format!("{} ({code})", self.name))
+        format!("{} ({})", self.name, self.code.as_ref().unwrap_or(&self.id))
     }
 }
 
 fn is_mark(text: &str) -> bool {
     text.len() == MARK_LENGTH && text.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
-}
-
-fn fold_name(name: &str) -> String {
-    name.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }
 
 /// Returns the letters and digits of a tax id or a postal code, in upper case.

@@ -22,7 +22,8 @@ impl BookingJudge {
         let refusal = |verdict: BookingCheck| ("refusal", Some(verdict.err().unwrap_or_default().into()));
         Ok(match stage {
             "found" | "listed" => {
-                let found = FoundBookings::read(answer)?;
+                let mut found = FoundBookings::read(answer)?;
+                self.set_aside_void_invoices(&mut found.bookings);
                 let booking = select_booking(&found);
                 let verdict =
                     if stage == "found" { self.check_found(&found) } else { self.check_listed(&found) };
@@ -33,13 +34,18 @@ impl BookingJudge {
                     ("target", answer.get("target").cloned()),
                     ("context", answer.get("context").cloned()),
                 ]);
-                to_map([refusal(verdict), ("must_save", Some(must_save.into())), ("adds", Some(adds))])
+                to_map([
+                    refusal(verdict),
+                    ("must_save", Some(must_save.into())),
+                    ("adds", Some(adds)),
+                    ("doubted", Some(self.list_doubted(&found.bookings).into())),
+                ])
             }
             "saved" | "discarded" => {
                 let booking = LedgerBooking::read(answer)?;
-                let is_wrong = self.find_difference(&booking).is_some();
-                let must_discard =
-                    is_wrong && booking.standing == Standing::Posted && self.wanted.kind.is_document();
+                let must_discard = self.is_wrong(&booking)
+                    && booking.standing == Standing::Posted
+                    && self.wanted.kind.is_document();
                 let verdict = self.check_saved(&booking, stage == "discarded");
                 to_map([refusal(verdict), ("must_discard", Some(must_discard.into()))])
             }
@@ -68,18 +74,40 @@ impl BookingJudge {
         })
     }
 
+    /// Returns the ids of the posted invoices that stand in the way unless they are credited in full, which only `show_invoice` tells.
+    fn list_doubted(&self, bookings: &[LedgerBooking]) -> Vec<Value> {
+        let has_several = bookings.iter().filter(|one| one.standing != Standing::Cancelled).count() > 1;
+        let is_doubted = |one: &&LedgerBooking| {
+            self.wanted.kind == BookingKind::Invoice
+                && one.standing == Standing::Posted
+                && (has_several || self.is_wrong(one))
+        };
+        bookings.iter().filter(is_doubted).map(|one| one.id.as_str().into()).collect()
+    }
+
+    /// Drops the cancelled invoices of other customers, and counts an invoice as cancelled that is credited in full.
+    ///
+    /// A right one that no other has replaced still counts: its order was refunded, and a restore has lost that.
+    fn set_aside_void_invoices(&self, bookings: &mut Vec<LedgerBooking>) {
+        if self.wanted.kind != BookingKind::Invoice {
+            return;
+        }
+        bookings.retain(|one| one.standing != Standing::Cancelled || !self.is_foreign(one, None));
+        let is_replaced = bookings.iter().any(|one| one.standing == Standing::Posted && !one.is_credited);
+        for booking in bookings {
+            if booking.is_credited && (is_replaced || self.is_wrong(booking)) {
+                booking.standing = Standing::Cancelled;
+            }
+        }
+    }
+
     /// Checks all that can be known before anything is written.
     fn check_found(&self, found: &FoundBookings) -> BookingCheck {
         self.check_identity(found)?;
         let Some(posted) = select_booking(found).filter(|one| one.standing != Standing::Draft) else {
             self.check_request()?;
             self.check_declarations()?;
-            if let Some(source) = &found.source
-                && let Some(difference) = self.find_difference(source)
-            {
-                let number = source.number.as_ref().unwrap_or(&source.id);
-                return Err(format!("the sales order {number} {difference}. Correct it there"));
-            }
+            found.source.as_ref().map_or(Ok(()), |source| self.check_source(source))?;
             return self
                 .wanted
                 .apply
@@ -93,6 +121,18 @@ impl BookingJudge {
             }
             Some(_) | None => Ok(()),
         }
+    }
+
+    /// Checks the sales order that an ERP without drafts is about to bill.
+    fn check_source(&self, source: &LedgerBooking) -> BookingCheck {
+        let fault = if self.is_foreign(source, None) {
+            Some(format!("belongs to another customer in {}", self.ledger.title))
+        } else {
+            self.find_difference(source)
+        };
+        fault.map_or(Ok(()), |fault| {
+            Err(format!("the sales order {} {fault}. Correct it there", source.find_label()))
+        })
     }
 
     fn check_listed(&self, found: &FoundBookings) -> BookingCheck {
@@ -117,45 +157,107 @@ impl BookingJudge {
     fn check_identity(&self, found: &FoundBookings) -> BookingCheck {
         self.check_search(found)?;
         let live = found.bookings.iter().filter(|one| one.standing != Standing::Cancelled);
-        let names: Vec<&str> = live.map(|one| one.number.as_ref().unwrap_or(&one.id).as_str()).collect();
+        let names: Vec<&str> = live.map(|one| one.find_label().as_str()).collect();
         if names.len() > 1 {
             return Err(format!(
-                "{} has several bookings for the {} {}: {}. Delete those that are too many, or change their reference",
+                "{} has several bookings for the {} {}: {}. Delete or cancel those that are too many, or change their reference{}",
                 self.ledger.title,
                 self.wanted.kind.to_noun(),
                 self.wanted.reference,
-                names.join(", ")
+                names.join(", "),
+                if self.wanted.kind == BookingKind::Invoice {
+                    ". An invoice may also be credited in full"
+                } else {
+                    ""
+                }
             ));
         }
         let Some(booking) = select_booking(found) else { return Ok(()) };
-        self.check_customer(booking, found.target.as_ref().and_then(|target| target.customer_id.as_ref()))?;
-        self.check_standing(booking)
+        self.check_booking(booking, found.target.as_ref().and_then(|target| target.customer_id.as_ref()))
     }
 
-    /// A booking with a target may belong to the target's customer.
-    fn check_customer(&self, booking: &LedgerBooking, of_target: Option<&SmolStr>) -> BookingCheck {
+    /// Checks all but the amounts. Every booking that an ERP returns passes through here, since a person may change it at any time.
+    fn check_booking(&self, booking: &LedgerBooking, of_target: Option<&SmolStr>) -> BookingCheck {
+        if booking.standing == Standing::Cancelled {
+            return self.check_cancelled(booking);
+        }
+        let title = &self.ledger.title;
+        if let Some(other) = &booking.other_target {
+            return Err(format!(
+                "{} is set against {other} in {title}, not against the document that it is now meant for. Move it there, or confirm that it \
+                 is booked by hand. Do not book it a second time",
+                self.identify(booking)
+            ));
+        }
+        self.check_customer(booking, of_target)?;
+        if booking.standing == Standing::Reopened {
+            return Err(format!(
+                "{} was reset to a draft in {title}: post or cancel it there",
+                self.describe(booking)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns true if a booking names another customer than the wanted one, and than that of its target.
+    fn is_foreign(&self, booking: &LedgerBooking, of_target: Option<&SmolStr>) -> bool {
+        let of_target = of_target.or(self.wanted.target_customer_id.as_ref());
         match (&booking.customer_id, &self.wanted.customer_id) {
-            (Some(booked), Some(wanted)) if booked != wanted && Some(booked) != of_target => Err(format!(
-                "the {} with the reference {} belongs to another customer in {}: correct its customer or its reference there. Two shops \
-                 need different names in company.yaml",
-                self.wanted.kind.to_noun(),
-                self.wanted.reference,
-                self.ledger.title
-            )),
-            _ => Ok(()),
+            (Some(booked), Some(wanted)) => booked != wanted && Some(booked) != of_target,
+            _ => false,
         }
     }
 
-    /// A cancelled sale is reported to its process, and never booked anew.
-    fn check_standing(&self, booking: &LedgerBooking) -> BookingCheck {
-        let (is_sale, title) =
-            (matches!(self.wanted.kind, BookingKind::SalesOrder | BookingKind::Invoice), &self.ledger.title);
-        match booking.standing {
-            Standing::Draft | Standing::Posted => Ok(()),
-            Standing::Cancelled if is_sale => Ok(()),
-            Standing::Cancelled => Err(format!("{} was cancelled in {title}", self.describe(booking))),
-            Standing::Reopened => Err(format!(
-                "{} was reset to a draft in {title}: post or cancel it there",
+    fn is_wrong(&self, booking: &LedgerBooking) -> bool {
+        self.is_foreign(booking, None) || self.find_difference(booking).is_some()
+    }
+
+    /// Money that is set against its target need not name a customer, since it is that of the target.
+    fn check_customer(&self, booking: &LedgerBooking, of_target: Option<&SmolStr>) -> BookingCheck {
+        let (wanted, title) = (&self.wanted, &self.ledger.title);
+        let Some(wanted_id) = &wanted.customer_id else { return Ok(()) };
+        let Some(booked_id) = &booking.customer_id else {
+            let pays_target = matches!(wanted.kind, BookingKind::Payment | BookingKind::Refund)
+                && booking.applied.as_ref().is_some_and(|applied| !applied.amount.is_zero());
+            if pays_target || self.ledger.declares(Declaration::SearchesByCustomer) {
+                return Ok(());
+            }
+            return Err(format!(
+                "Syncline cannot compare the customer of {}, because the connector of {title} returns it without `customer_id`. Add that \
+                 to the connector",
+                self.identify(booking)
+            ));
+        };
+        if !self.is_foreign(booking, of_target) {
+            return Ok(());
+        }
+        let remedy = match (booking.standing, wanted.kind) {
+            (Standing::Draft, _) => "delete it",
+            (_, BookingKind::Invoice) => "cancel it or credit it in full",
+            _ => "cancel it and book it by hand",
+        };
+        Err(format!(
+            "{} belongs to another customer in {title}: it has the customer {booked_id}, not {wanted_id}. If that is a mistake, correct its \
+             customer there, or {remedy}. Otherwise change its reference; two shops need different names in company.yaml",
+            self.identify(booking)
+        ))
+    }
+
+    /// Nothing is booked anew for a cancelled booking: somebody may have cancelled it on purpose, and a restore may have lost that. A
+    /// cancelled sales order is reported to its process.
+    fn check_cancelled(&self, booking: &LedgerBooking) -> BookingCheck {
+        let title = &self.ledger.title;
+        let fate = if booking.is_credited { "credited in full" } else { "cancelled" };
+        match self.wanted.kind {
+            BookingKind::SalesOrder => self.check_customer(booking, None),
+            BookingKind::Invoice => Err(format!(
+                "{} was {fate} in {title}. To have Syncline write a new one, delete it or change its reference there, and try again. If \
+                 {title} allows neither, write the invoice there with that reference, and try again. If no invoice is due, or yours cannot \
+                 have the reference, confirm that it is booked by hand",
+                self.identify(booking)
+            )),
+            _ => Err(format!(
+                "{} was cancelled in {title}. If it is still due, book it by hand",
                 self.describe(booking)
             )),
         }
@@ -231,11 +333,7 @@ impl BookingJudge {
     }
 
     fn check_saved(&self, booking: &LedgerBooking, is_discarded: bool) -> BookingCheck {
-        // Any other ERP was searched, and may have saved the booking for the successor of a merged customer.
-        if self.ledger.declares(Declaration::Idempotent) {
-            self.check_customer(booking, None)?;
-        }
-        self.check_standing(booking)?;
+        self.check_booking(booking, None)?;
         self.compare(booking, is_discarded)
     }
 
@@ -243,8 +341,7 @@ impl BookingJudge {
         if booking.standing == Standing::Draft {
             return Err(format!("{} has not posted {}", self.ledger.title, self.describe(booking)));
         }
-        self.check_standing(booking)?;
-        self.compare(booking, false)?;
+        self.check_saved(booking, false)?;
         if self.find_rest(booking).is_some() { Ok(()) } else { self.check_applied(booking) }
     }
 
@@ -255,7 +352,8 @@ impl BookingJudge {
         };
         let applied = booking.applied.clone().unwrap_or_else(|| apply.with_amount(Decimal::ZERO));
         Err(format!(
-            "{} is posted, but {applied} of it are applied in {}, not {apply}. Correct that there",
+            "{} is posted, but {applied} of it are applied in {}, not {apply}. It may be set against another document. Correct that \
+             there, or confirm that it is booked by hand",
             self.describe(booking),
             self.ledger.title
         ))
@@ -263,10 +361,15 @@ impl BookingJudge {
 
     fn compare(&self, booking: &LedgerBooking, is_discarded: bool) -> BookingCheck {
         let Some(difference) = self.find_difference(booking) else { return Ok(()) };
-        let fate = match booking.standing {
-            _ if is_discarded => "It was deleted again",
-            Standing::Draft | Standing::Reopened => "Correct or delete the draft",
-            Standing::Posted | Standing::Cancelled => "It is still posted: correct it there",
+        let fate = match (booking.standing, self.wanted.kind) {
+            _ if is_discarded => "It was deleted again".to_owned(),
+            (Standing::Draft | Standing::Reopened, _) => "Correct or delete the draft".to_owned(),
+            (_, BookingKind::SalesOrder) => "It is still posted: correct it there".to_owned(),
+            (_, BookingKind::Invoice) => format!(
+                "It is still posted: correct it there. Or cancel it or credit it in full, and write the right invoice with the reference {}",
+                self.wanted.reference
+            ),
+            _ => "It is still posted: correct it there, or cancel it and book it by hand".to_owned(),
         };
         let advice = booking.advice.as_ref().map(|advice| format!(". {}", advice.trim_end_matches('.')));
         Err(format!("{} {difference}. {fate}{}", self.describe(booking), advice.unwrap_or_default()))
@@ -308,7 +411,16 @@ impl BookingJudge {
     fn is_taken_over(&self, booking: &LedgerBooking) -> bool {
         let is_elsewhere = self.wanted.kind.is_money()
             && booking.applied.as_ref().is_some_and(|applied| applied.amount.is_zero());
-        booking.standing == Standing::Posted && !is_elsewhere && self.check_customer(booking, None).is_ok()
+        booking.standing == Standing::Posted && !is_elsewhere && self.check_booking(booking, None).is_ok()
+    }
+
+    /// Describes a booking with its reference too.
+    fn identify(&self, booking: &LedgerBooking) -> String {
+        let described = self.describe(booking);
+        match &booking.number {
+            Some(_) => format!("{described} with the reference {}", self.wanted.reference),
+            None => described,
+        }
     }
 
     fn describe(&self, booking: &LedgerBooking) -> String {

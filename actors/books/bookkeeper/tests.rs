@@ -83,7 +83,7 @@ fn equal_customers_are_not_guessed_between_unless_they_stand_for_one() {
     let choose_beside = |other: &Json| choose(&[], &build_firm(), &[with(twin.clone(), other), twin.clone()]);
     assert!(
         choose_beside(&json!({"code": "C1"}))
-            .starts_with("several customers in Erp fit equally well: the  red lion (C1), the")
+            .starts_with("several customers in Erp fit equally well: the  red lion (C1), the  red lion (2).")
     );
     assert_eq!(choose_beside(&json!({"stands_for": "2"})), "2");
     assert_eq!(choose_beside(&json!({"is_archived": true})), "2");
@@ -111,6 +111,62 @@ fn an_archived_customer_is_used_unless_the_erp_declares_that_it_cannot_be() {
     assert_eq!(choose_open(taxed), "new");
     assert_eq!(choose_open(with(marked.clone(), &json!({"stands_for": "9"}))), "9");
     assert!(choose_open(marked).ends_with("is archived: restore it in Erp"));
+}
+
+fn name_firm(name: &str) -> Json {
+    json!({"name": name, "company": true, "email": "ada@example.com", "address": {"postal_code": "20457"}})
+}
+
+#[test]
+fn a_firm_is_found_however_its_name_and_postal_code_are_spelt() {
+    let choose_named = |ours: &str, theirs: &str, code: &str| {
+        choose(&[], &name_firm(ours), &[json!({"name": theirs, "postal_codes": [code], "marks": [THEIRS]})])
+    };
+    for (one, other) in [
+        ("O'Brien KG", "O’Brien KG"),
+        ("Bolt Ltd.", "Bolt  Ltd"),
+        ("Müller KG", "Mu\u{308}ller KG"),
+        ("Müller Bau GmbH", "MUELLER-BAU G.m.b.H."),
+        ("Café AG", "Cafe AG"),
+        ("Straße AG", "STRASSE AG"),
+    ] {
+        assert_eq!(
+            [choose_named(one, other, "20457"), choose_named(other, one, "D-20457")],
+            ["1", "1"],
+            "{one}"
+        );
+        assert_eq!(choose_named(one, other, "120457"), "new", "{one}");
+    }
+    for (one, other) in
+        [("Store 1-2", "Store 12"), ("山田", "田中"), ("A+B", "A&C"), ("Müller Bau", "Müller Bau Nord")]
+    {
+        assert_eq!(choose_named(one, other, "20457"), "new", "{one}");
+    }
+    for (one, other) in [("Bauer KG", "Baur KG"), ("Bolt AG", "Bolt GmbH"), ("Bolt", "Bolt GmbH")] {
+        assert!(choose_named(one, other, "20457").contains("may be the customer"), "{one}");
+    }
+}
+
+#[test]
+fn an_email_address_joins_a_firm_only_with_its_own_name_without_the_legal_form() {
+    let earlier = json!({"name": "Ada Bau GmbH", "emails": ["ada@example.com"], "postal_codes": ["20457"], "marks": [THEIRS]});
+    let choose_named =
+        |name: &str, more: &Json| choose(&[], &name_firm(name), &[with(earlier.clone(), more)]);
+    assert_eq!(choose_named("Ada Bau", &json!({})), "1");
+    assert_eq!(choose_named("Ada Bau GmbH", &json!({"name": "Ada Bau"})), "1");
+    assert_eq!(choose_named("Ada Bau", &json!({"postal_codes": ["80331"]})), "new");
+    assert_eq!(choose_named("Globex", &json!({})), "new");
+    for name in ["Ada Bau AG", "Ada Bau Holding GmbH"] {
+        assert!(choose_named(name, &json!({})).contains("may be the customer Ada Bau GmbH (1) in Erp"));
+        let created = json!({"name": name, "postal_codes": ["20457"]});
+        assert_eq!(choose(&[], &name_firm(name), &[earlier.clone(), created]), "2");
+    }
+    // The owner has ordered for herself, before or after her firm.
+    assert_eq!(
+        choose_named("Ada Bau GmbH", &json!({"name": "Ada Bau", "marks": ["b5fc85e55755f9e0"]})),
+        "new"
+    );
+    assert_eq!(choose(&[], &with(name_firm("Ada Bau"), &json!({"company": false})), &[earlier]), "new");
 }
 
 fn judge(declares: &[&str], stage: &str, wanted: &Json, answer: &Json) -> Value {
@@ -166,13 +222,82 @@ fn a_reference_must_name_one_booking_of_this_customer_that_still_counts() {
     assert!(refuse(&want_invoice(), &[json!({"standing": "reopened"})]).contains("N1 was reset to a draft"));
     assert_eq!(
         refuse(&want_payment(), &[json!({"standing": "cancelled"})]),
-        "the payment N1 was cancelled in Erp"
+        "the payment N1 was cancelled in Erp. If it is still due, book it by hand"
     );
     for stage in ["found", "lost"] {
         assert!(
             find_refusal(stage, &want_payment(), &json!({"bookings": [], "is_partial": true}))
                 .contains("cannot tell whether the payment r")
         );
+    }
+}
+
+#[test]
+fn the_customer_is_compared_at_every_stage() {
+    let moved = build_booking(&json!({"customer_id": "other"}));
+    let nameless = build_booking(&json!({"customer_id": null}));
+    let of_target = with(want_invoice(), &json!({"kind": "credit_note", "target": {"customer_id": "other"}}));
+    for stage in ["found", "listed", "saved", "posted"] {
+        let answer = |booking: &Json| with(booking.clone(), &json!({"bookings": [booking]}));
+        assert!(
+            find_refusal(stage, &want_invoice(), &answer(&moved))
+                .starts_with("the invoice N1 with the reference r belongs to another customer in Erp"),
+            "{stage}"
+        );
+        assert_eq!(find_refusal(stage, &of_target, &answer(&moved)), "");
+        assert!(find_refusal(stage, &want_invoice(), &answer(&nameless)).contains("without `customer_id`"));
+        let declared = judge(&["searches_by_customer"], stage, &want_invoice(), &answer(&nameless));
+        assert_eq!(declared.get("refusal"), Some(&"".into()));
+        let applied = with(nameless.clone(), &json!({"applied": "120 EUR"}));
+        assert_eq!(find_refusal(stage, &want_payment(), &answer(&applied)), "");
+    }
+    assert!(
+        find_refusal("found", &want_invoice(), &json!({"source": moved})).contains("N1 belongs to another")
+    );
+}
+
+#[test]
+fn a_cancelled_invoice_is_neither_taken_over_nor_replaced_unasked() {
+    let void = build_booking(&json!({"standing": "cancelled"}));
+    for stage in ["found", "saved", "posted"] {
+        let answer = with(void.clone(), &json!({"bookings": [&void]}));
+        assert!(
+            find_refusal(stage, &want_invoice(), &answer).contains("N1 with the reference r was cancelled")
+        );
+    }
+    let theirs = json!({"bookings": [with(void, &json!({"customer_id": "other"}))]});
+    assert_eq!(find_refusal("found", &want_invoice(), &theirs), "");
+    assert_eq!(judge(&[], "found", &want_invoice(), &theirs).get("must_save"), Some(&Value::Bool(true)));
+}
+
+#[test]
+fn an_invoice_that_is_credited_in_full_counts_only_if_it_is_right_and_not_replaced() {
+    let (right, wrong) = (build_booking(&json!({})), build_booking(&json!({"total": "108 EUR"})));
+    let second = build_booking(&json!({"id": "2", "number": "N2"}));
+    let decide = |bookings: &[&Json], credited: &str| {
+        let found = json!({"bookings": bookings, "invoices": [{"id": "1", "credited": credited}]});
+        let plan = judge(&[], "found", &want_invoice(), &found);
+        let refusal = plan.get("refusal").unwrap().to_plain_text();
+        if refusal.is_empty() { plan.path("adds.booking.number").unwrap().to_plain_text() } else { refusal }
+    };
+    assert_eq!(decide(&[&right], "120 EUR"), "N1");
+    assert_eq!(decide(&[&right, &second], "120 EUR"), "N2");
+    assert_eq!(decide(&[&wrong, &second], "108 EUR"), "N2");
+    assert!(decide(&[&wrong, &second], "107 EUR").contains("several bookings"));
+    assert!(decide(&[&wrong], "108 EUR").contains("was credited in full"));
+    let list_doubted = |bookings: &[&Json]| {
+        judge(&[], "found", &want_invoice(), &json!({"bookings": bookings})).get("doubted").unwrap().to_json()
+    };
+    assert_eq!([list_doubted(&[&right]), list_doubted(&[&wrong])], ["[]", r#"["1"]"#]);
+    assert_eq!(list_doubted(&[&right, &second]), r#"["1","2"]"#);
+}
+
+#[test]
+fn a_booking_that_is_set_against_another_document_is_not_taken_over() {
+    let booking = build_booking(&json!({"applied": "120 EUR", "other_target": "I2"}));
+    for stage in ["found", "saved"] {
+        let answer = with(booking.clone(), &json!({"bookings": [&booking]}));
+        assert!(find_refusal(stage, &want_payment(), &answer).contains("is set against I2 in Erp"));
     }
 }
 
@@ -285,9 +410,12 @@ fn a_lost_payment_is_taken_over_only_if_it_pays_this_invoice() {
             .is_some()
     };
     assert!(is_booked(&json!({"applied": "120 EUR"})));
-    for other in
-        [json!({"applied": "0 EUR"}), json!({"standing": "cancelled"}), json!({"customer_id": "other"})]
-    {
+    for other in [
+        json!({"applied": "0 EUR"}),
+        json!({"standing": "cancelled"}),
+        json!({"customer_id": "other"}),
+        json!({"other_target": "I2"}),
+    ] {
         assert!(!is_booked(&other), "{other}");
     }
 }

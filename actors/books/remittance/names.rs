@@ -69,7 +69,7 @@ pub(super) fn fold(text: &str) -> String {
 }
 
 /// Returns the words that tell a name from others. Banks write `Ü` as `UE` or as `U`.
-pub(super) fn list_words(name: &str) -> Vec<String> {
+pub(crate) fn list_words(name: &str) -> Vec<String> {
     let spellings = [
         ("Ø", "O"),
         ("Æ", "A"),

@@ -160,7 +160,9 @@ class QuickBooks:
         return self.add("Customer", {"DisplayName": "Ben", "CurrencyRef": {"value": self.currency}})["Id"]
 
     def void(self, key):
-        self.touch(self.find("Invoice", key), TotalAmt=0, Balance=0, PrivateNote="Voided", TxnTaxDetail={"TotalTax": 0}, Line=[])
+        invoice = self.find("Invoice", key)
+        note = f"Voided {invoice.get('PrivateNote', '')}".strip()
+        self.touch(invoice, TotalAmt=0, Balance=0, PrivateNote=note, TxnTaxDetail={"TotalTax": 0}, Line=[])
 
     def prepare_customer(self, customer):
         name = customer["DisplayName"]

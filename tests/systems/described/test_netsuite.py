@@ -210,6 +210,18 @@ def test_a_document_has_the_values_of_hooks_and_only_its_own_customer(integratio
         call(operation, reference="A-1", customer_id=add_customer(fake), order=ORDER, **more)
 
 
+def test_a_sales_order_of_another_customer_is_billed_only_after_a_merge(call, fake, customer):
+    order_id = call("book_order", reference="A-1", customer_id=customer, order=ORDER)["id"]
+    other = add_customer(fake)
+    fake.records[order_id]["entity"] = {"id": other, "refName": "ACME"}
+    invoice = {"reference": "A-1", "customer_id": customer, "order": ORDER, "date": DAY, "sales_order_id": order_id}
+    with pytest.raises(Refused, match="belongs to another customer"):
+        call("issue_invoice", **invoice)
+    assert not fake.list("invoice")
+    del fake.records[customer]
+    assert call("issue_invoice", **invoice)["customer_id"] == other
+
+
 def test_one_of_several_companies_sees_only_its_subsidiary(integration, call, fake, customer):
     stranger = add_customer(fake, email="anna@acme.example", subsidiary={"id": "2"})
     own = add_invoice(fake, customer, "10.00")

@@ -64,7 +64,7 @@ class TestXero(AccountingTests):
     def test_two_contacts_with_the_address_are_not_guessed_between(self, company):
         for name in ("One", "Two"):
             company.fake.add("Contacts", {"Name": name, "EmailAddress": ANNA["email"], "ContactStatus": "ACTIVE"})
-        with pytest.raises(Refused, match="several customers in Xero fit equally well: One, Two"):
+        with pytest.raises(Refused, match=r"several customers in Xero fit equally well: One \(.+\), Two \("):
             company.ensure_customer()
 
     def test_without_hints_an_invoice_takes_four_calls_and_its_payment_two(self, company):

@@ -286,3 +286,96 @@ def test_an_invoice_whose_amounts_the_erp_would_change_reaches_a_person(erp):
         # It has posted the invoice at once, so the question must name it.
         [posted] = changes.list_new("invoice")
         assert posted.number in str(refusal.value)
+
+
+def test_a_firm_is_one_customer_however_it_is_written(erp):
+    mark = make_reference()
+    firm = build_buyer(erp, name=f"O'Müller {mark} Ltd.", company=True)
+    first = ensure_customer(erp, firm)
+    assert ensure_customer(erp, firm | {"name": f"O'Müller {mark}"}) == first
+    other = build_buyer(erp, name=f"O’MUELLER  {mark} Ltd", company=True, postal_code="D-20457")
+    assert ensure_customer(erp, other | {"email": firm["email"]}) == first
+    if erp.system in ("odoo", "tryton", "netsuite"):
+        assert ensure_customer(erp, other) == first
+    holding = firm | {"name": f"O'Müller {mark} Holding Ltd."}
+    with pytest.raises(Refused, match="may be the customer"):
+        ensure_customer(erp, holding)
+    # A person creates it.
+    created = ensure_customer(erp, holding | {"email": f"{mark}@example.test"})
+    assert ensure_customer(erp, holding) == created != first
+
+
+def test_a_payment_or_a_refund_of_another_document_is_not_taken_over(erp):
+    sale = Sale(erp)
+    first = sale.issue()
+    sale.pay(30)
+    note = sale.credit(50, apply=0)
+    sale.refund(note, 20)
+    second = sale.book("issue_invoice", "-2", order=sale.order)
+    amounts = {"parts": second["parts"], "total": second["total"], "apply": sale.to_money(0)}
+    other_note = sale.book("credit_invoice", "-2-C", invoice_id=second["id"], reason="Broken", **amounts)
+    before = erp.read_documents()
+    # Xero finds a payment only on its invoice.
+    if erp.system != "xero":
+        with pytest.raises(Refused, match="(is|may be) set against"):
+            sale.pay(30, invoice_id=second["id"])
+    with pytest.raises(Refused, match="(is|may be) set against"):
+        sale.refund(other_note, 20)
+    assert erp.read_documents() == before
+    sale.pay(30, invoice_id=first["id"])
+    assert erp.read_documents() == before
+
+
+def test_a_cancelled_invoice_is_neither_taken_over_nor_replaced_unasked(erp):
+    if erp.system in ("accounts", "netsuite"):
+        pytest.skip("its simulation cancels no invoice")
+    theirs, ours, changes = Sale(erp), Sale(erp), Changes(erp)
+    invoice = theirs.issue()
+    erp.program.cancel(invoice["number"]) if hasattr(erp, "program") else erp.fake.void(invoice["id"])
+    with pytest.raises(Refused, match=f"{invoice['number']} with the reference {theirs.reference} was cancelled"):
+        theirs.issue()
+    assert len(changes.list_new("invoice")) == 1
+    ours.reference = theirs.reference
+    assert ours.issue()["id"] == ours.issue()["id"] != invoice["id"]
+
+
+def test_a_wrong_invoice_that_is_credited_in_full_gives_way_to_the_right_one(erp):
+    if erp.system != "tryton":
+        pytest.skip("the others can change or cancel a posted invoice")
+    sale = Sale(erp)
+    wrong = sale.issue(order=build_order(erp, sale.buyer, quantity=2))
+    with pytest.raises(Refused, match="credit it in full, and write the right invoice"):
+        sale.issue()
+    erp.program.credit(wrong["number"])
+    with pytest.raises(Refused, match="was credited in full"):
+        sale.issue()
+    context = {"company": 1}
+    [right] = erp.ask("model.account.invoice.copy", [int(wrong["id"])], {"reference": sale.reference}, context)
+    [row] = erp.ask("model.account.invoice.read", [right], ["lines"], context)
+    erp.ask("model.account.invoice.write", [right], {"lines": [["write", row["lines"], {"quantity": 1}]]}, context)
+    assert sale.issue()["id"] == str(right)
+    sale.pay(sale.total)
+
+
+def test_a_draft_that_is_moved_to_another_customer_is_not_posted(erp):
+    if erp.system != "tryton":
+        pytest.skip("only Tryton makes the draft from the sale")
+    sale, stranger, changes = Sale(erp), Sale(erp), Changes(erp)
+    stranger.issue()
+    order_id = erp.call("book_order", reference=sale.reference, customer_id=sale.customer_id, order=sale.order)["id"]
+    context = {"company": 1}
+    for button in ("process", "manual_invoice"):
+        erp.ask(f"model.sale.sale.{button}", [int(order_id)], context)
+    [row] = erp.ask("model.sale.sale.read", [int(order_id)], ["invoices"], context)
+
+    def move_to(customer_id):
+        [address, *_] = erp.ask("model.party.address.search", [["party", "=", int(customer_id)]], 0, None, None, context)
+        values = {"party": int(customer_id), "invoice_address": address}
+        erp.ask("model.account.invoice.write", row["invoices"], values, context)
+
+    move_to(stranger.customer_id)
+    with pytest.raises(Refused, match="belongs to another customer"):
+        sale.issue(sales_order_id=order_id)
+    assert changes.read_balances() == stranger.list_postings()
+    move_to(sale.customer_id)
+    assert sale.issue(sales_order_id=order_id)["customer_id"] == sale.customer_id

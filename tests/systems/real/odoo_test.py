@@ -216,8 +216,8 @@ def test_an_invoice_that_a_clerk_has_reset_or_cancelled_is_not_posted_again(book
     with pytest.raises(Refused, match="was reset to a draft"):
         books.invoice(order)
     books.erp.cancel(invoice["number"])
-    again = books.invoice(order)
-    assert (again["id"], again["cancelled"]) == (invoice["id"], True)
+    with pytest.raises(Refused, match="was cancelled in Odoo"):
+        books.invoice(order)
     with pytest.raises(Refused, match="is cancelled"):
         books.post("book_payment", invoice_id=invoice["id"], account="bank", amount=money("1.00"))
 
@@ -236,7 +236,8 @@ def test_a_payment_that_a_clerk_has_moved_to_another_invoice_stays_there(books):
     items = books.erp.call("account.move.line", "search", domain)
     for method in ("remove_move_reconcile", "reconcile"):
         books.erp.call("account.move.line", method, items)
-    assert books.call("book_payment", **payment)["id"] == booked
+    with pytest.raises(Refused, match="is set against another document"):
+        books.call("book_payment", **payment)
     assert [books.read_open(one) for one in (first, second)] == [Decimal("11.90"), 0]
     books.erp.pay(first["number"], "11.90")
     assert books.call("read_invoice", id=first["id"], **named).get("booked") is None

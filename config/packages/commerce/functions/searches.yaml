@@ -14,6 +14,18 @@ functions:
     returns: map
     is: {changes: changes, more: size(rows) == most, next?: "size(rows) == most ? {'id': last(rows).id} : null"}
 
+  # For a firm with a postal code, one pair of patterns for LIKE that find their usual spellings. Each alone fits much else.
+  list_alike_terms:
+    takes: {buyer: party}
+    returns: list
+    let:
+      code: "regex.replace(default(buyer.address.postal_code, '').lower(), '^[a-z]{1,3}[- ]?([0-9]{4,})$', r'\\1')"
+      patterns: "[buyer.name.lower(), code].map(text, regex.replace(' ' + text + ' ', r'([^\\pL\\pN]|[aeiousyß-ž])+', '%'))"
+    is: "default(buyer.company, false) && patterns[1] != '%' ? [{'name': patterns[0], 'postal_code': patterns[1]}] : []"
+    examples:
+      - {buyer: {name: Müller Straße Ltd., company: true, address: {postal_code: D-20457}}, is: [{name: "%m%ll%r%tr%ltd%", postal_code: "%20457%"}]}
+      - {buyer: {name: Acme, company: true}, is: []}
+
   # True for the reference of an order, and for those of its further documents. `find_documents` counts even a draft that has one.
   is_own_reference:
     takes: {found: text, reference: text}

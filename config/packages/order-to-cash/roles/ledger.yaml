@@ -12,12 +12,12 @@ declarations:
   no_gift_cards: It cannot book a payment by gift card.
   no_negative_payments: It cannot book a negative amount on a customer's account.
   no_archived_customers: It takes no booking for an archived customer.
-  searches_by_customer: It finds a booking only among those of one customer, so it cannot notice that another customer has the reference.
+  searches_by_customer: It finds a booking only among those of one customer, so it cannot notice that another customer has the reference. Its bookings need no `customer_id`.
   idempotent: A save returns the booking that has its reference already, and refuses more than is open. So a first attempt does not search.
 
 # With `guarded`, the bookkeeper calls it only if its work is not done, so one of its writes needs no `unless`.
 operations:
-  # Returns all customers that have the buyer's reference, tax id or email address, or the name of a `company`. More do no harm.
+  # Returns all customers that have the buyer's reference, tax id or email address, or the name of a `company`. More do no harm, and find other spellings.
   # A customer with `known_id` is taken before all others.
   find_candidates: {input: ledger_buyer, returns: ledger_customers}
 
@@ -30,7 +30,7 @@ operations:
   # Readies an existing customer for the buyer's orders, for example by adding their currency.
   prepare_customer_account: {optional: true, input: {id: text, currency: text, hint?: map, context?: map}, returns: {}}
 
-  # Returns the bookings of this kind and reference, whoever their customer is, without deleted ones and discarded drafts.
+  # Returns the bookings of this kind and reference, whoever their customer is, without deleted ones and cancelled drafts.
   # It also returns the `target`, if `apply` is above zero and may not be applied yet. `read_invoice` asks without `apply`, `total` and `date`.
   find_bookings: {input: ledger_request, returns: ledger_bookings}
 
@@ -92,7 +92,9 @@ shared:
     steps:
       ledger: {call: describe_ledger}
       found: {call: find_bookings, with: input, known: "'idempotent' in steps.ledger.declares ? {'bookings': []} : null"}
-      plan: {result: "judge_booking(1, 'found', steps.ledger, input, steps.found)"}
+      first: {result: "judge_booking(1, 'found', steps.ledger, input, steps.found)"}
+      shown: {each: steps.first.doubted, call: show_invoice, with: {id: item}}
+      plan: {result: "size(steps.shown) == 0 ? steps.first : judge_booking(1, 'found', steps.ledger, input, merge(steps.found, {'invoices': steps.shown}))"}
       possible: {expect: [{that: "steps.plan.refusal == ''", else: steps.plan.refusal}]}
       request: {result: "merge(input, steps.plan.adds)"}
       sale: {when: has(input.order), unless: "!steps.plan.must_save", call: save_sale, with: steps.request}
@@ -100,16 +102,16 @@ shared:
       money: {when: has(input.account), unless: "!steps.plan.must_save", call: save_money, with: steps.request}
       entry: {when: "input.kind in ['payout', 'entry']", unless: "!steps.plan.must_save", call: save_entry, with: steps.request}
       saved: {result: "coalesce(steps.sale, steps.credit, steps.money, steps.entry, steps.request.booking)"}
-      amounts: {result: "judge_booking(1, 'saved', steps.ledger, input, steps.saved)"}
+      amounts: {result: "judge_booking(1, 'saved', steps.ledger, steps.request, steps.saved)"}
       # One that was found may be right for an earlier form of its order, and its customer may have it already.
       discarded: {when: steps.plan.must_save, unless: "!steps.amounts.must_discard", call: discard_booking, with: "merge(steps.request, {'booking': steps.saved})"}
       same:
         expect:
           - that: "steps.amounts.refusal == ''"
-            else: "judge_booking(1, default(steps.discarded.is_discarded, false) ? 'discarded' : 'saved', steps.ledger, input, steps.saved).refusal"
+            else: "judge_booking(1, default(steps.discarded.is_discarded, false) ? 'discarded' : 'saved', steps.ledger, steps.request, steps.saved).refusal"
       posted: {unless: "steps.saved.standing != 'draft'", call: post_booking, with: "merge(steps.request, {'booking': steps.saved})"}
       booking: {result: "coalesce(steps.posted, steps.saved)"}
-      final: {result: "judge_booking(1, 'posted', steps.ledger, input, steps.booking)"}
+      final: {result: "judge_booking(1, 'posted', steps.ledger, steps.request, steps.booking)"}
       kept: {expect: [{that: "steps.final.refusal == ''", else: steps.final.refusal}]}
       applied: {unless: "!has(steps.final.rest)", call: apply_booking, with: "merge(steps.request, {'booking': steps.booking, 'rest': steps.final.rest})"}
       last: {when: has(steps.final.rest), result: "judge_booking(1, 'applied', steps.ledger, input, merge(steps.booking, default(steps.applied, {})))"}
@@ -200,6 +202,15 @@ shared:
         call: book
         with: {kind: "'payout'", reference: input.reference, date: input.date, total: input.amount, fees: input.fees, provider?: input.provider}
     result: {id: "default(steps.booked.booking.id, input.reference)"}
+
+  find_lost_payments:
+    needs: find_invoices
+    steps:
+      named: {call: find_invoices, with: {numbers: input.numbers}, known: "{'invoices': []}"}      # so only a repeat asks the ERP, as after a restore
+      invoices: {each: steps.named.invoices, call: show_invoice, with: {id: item.id}}
+      places: {result: "steps.invoices.map(one, input.wanted.map(booking, merge(booking, {'customer_id': one.customer_id, 'target_id': booking.kind == 'payment' ? one.id : null})))"}
+      found: {each: flatten(steps.places), call: find_bookings, with: item, result: "result.bookings.map(one, merge(one, merge(item, {'hint': null})))"}
+    result: {payments: flatten(steps.found)}
 
   # A restore can lose the memory of a booking. A payment that still fits is found when it is booked again, so only a larger one is
   # looked up here. A credit note is looked up if the invoice may have one.

@@ -26,11 +26,12 @@ types:
     id: text
     number?: text
     standing: text             # draft, posted, cancelled, or reopened: a person has reset it to a draft
-    customer_id?: text         # the one that was asked for, if it is the same customer under another id
+    customer_id?: text         # the one that was asked for, if it is the same under another id; required unless money pays its target
     total: money
     tax?: money                # of an invoice, a credit note or a sales order
     fees?: money               # of a payout
     applied?: money            # against the target; absent if only `apply_booking` can tell
+    other_target?: text        # names the document that it is set against instead of the target
     is_unfinished?: bool       # `apply_booking` has work left, whatever is applied
     details?: [{what: text, sent: any, booked: any}]      # further pairs that must be equal, such as the tax of each line
     advice?: text              # a sentence for people if it differs

@@ -95,7 +95,7 @@ impl PostedDocuments {
         self.by_number.get(number).ok_or_else(|| format!("there is no document {number}"))
     }
 
-    /// Returns a booking as the role `ledger` has it. One that is set against the input's target is not another customer's.
+    /// Returns a booking as the role `ledger` has it. Money that is set against the input's target names no customer.
     fn describe(&self, booking: &Booking, input: &Value) -> ErpAnswer {
         let number = booking.number.as_str();
         let mut described = json!({"id": number, "number": number, "standing": "posted", "total": booking.amount.to_string()});
@@ -106,8 +106,12 @@ impl PostedDocuments {
         if !target.is_empty() {
             let applied = if target == booking.target { booking.applied } else { Decimal::ZERO };
             described["applied"] = json!(booking.amount.with_amount(applied).to_string());
+            if target != booking.target && !booking.target.is_empty() {
+                described["other_target"] = json!(booking.target);
+            }
         }
         if let Some(document) = self.by_number.get(number) {
+            described["customer_id"] = json!(document.customer_id);
             described["tax"] = json!(document.write(document.sum_tax()));
         }
         if number.starts_with("INV") {

@@ -78,7 +78,8 @@ functions:
       by_name: >-
         (default(customer.company, false) ? [['name', '=ilike', odoo_literal(customer.name.trim())]] : [])
         + (email != '' ? [['email_normalized', 'in', [email, email.lower()]]] : [])
-    is: "[['active', 'in', [true, false]]] + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
+      alike: "flatten(list_alike_terms(customer).map(one, ['|', '&', ['name', '=ilike', one.name], ['zip', '=ilike', one.postal_code]]))"
+    is: "[['active', 'in', [true, false]]] + alike + odoo_any([['ref', '=', reference]] + (vat != '' ? [['vat', 'in', [customer.tax_id, vat]]] : []) + by_name)"
 
   # The row of odoo_taxes.csv for a rate, or null. A row that names the rate wins over `*`.
   odoo_tax_row:

@@ -63,8 +63,7 @@ functions:
       customer_id: "string(default(odoo_id(row.partner_id), 0))"
       total: "odoo_money((row.payment_type == 'outbound') == (kind == 'refund') ? row.amount : -row.amount, row.currency_id[1])"
 
-  # A posted payment counts with what it has put on the customer's account. One that a clerk has matched with another document is left
-  # there: it counts as applied when it is booked again, but not when the payments of the target are looked up.
+  # A posted payment counts with what it has put on the customer's account. The items do not name another document that it pays.
   odoo_posted_payment:
     takes: {payment: ledger_booking, items: list, wanted: map}
     returns: ledger_booking
@@ -72,8 +71,11 @@ functions:
       own: "items.filter(one, string(one.payment) == payment.id && one.standing == 'posted')"
       total: "payment.total * 0 + sum(own.map(one, wanted.kind == 'refund' ? one.amount : -one.amount))"
       matches: "flatten(own.map(one, one.matches))"
-      is_applied: "matches.exists(id, has(wanted.apply) || items.exists(one, string(one.move) == default(wanted.target_id, '') && id in one.matches))"
-    is: "merge(payment, {'standing': 'posted', 'total': total, 'applied': is_applied ? total : total * 0, 'hint': {'items': items}})"
+      is_applied: "matches.exists(id, items.exists(one, string(one.move) == default(wanted.target_id, '') && id in one.matches))"
+    is: >-
+      merge(payment, {'standing': 'posted', 'total': total, 'applied': is_applied ? total : total * 0, 'hint': {'items': items},
+      'other_target': has(wanted.target_id) && size(matches) > 0 && !is_applied ? 'another document' : null,
+      'customer_id': string(default(own[0].partner, payment.customer_id))})
 
   # `rows` are the journal items of one entry, in pairs. One that has no value in the company's currency has booked nothing.
   odoo_payout:

@@ -167,6 +167,10 @@ functions:
   quickbooks_booking:
     takes: {row: map, request: map, payments: list}
     returns: ledger_booking
+    let:
+      others: >-
+        !has(request.target_id) ? [] : flatten(flatten(payments.map(one, default(one.Line, []))).map(line, default(line.LinkedTxn, [])))
+        .filter(link, link.TxnType == (request.kind == 'refund' ? 'CreditMemo' : 'Invoice') && link.TxnId != request.target_id)
     is:
       id: row.Id
       number: quickbooks_number(row)
@@ -175,6 +179,7 @@ functions:
       total: "money(row.TotalAmt, row.CurrencyRef.value)"
       tax?: "request.kind in ['invoice', 'credit_note'] ? money(quickbooks_tax(row), row.CurrencyRef.value) : null"
       applied: "money(sum(payments.map(one, quickbooks_applied(one, default(request.target_id, '')))), row.CurrencyRef.value)"
+      other_target?: "size(others) == 0 ? null : 'the document with the id ' + others[0].TxnId"
       hint: {is_untouched: "row.SyncToken == '0' && size(default(row.LinkedTxn, [])) == 0 && default(row.Balance, 0) == row.TotalAmt"}
 
   quickbooks_target:

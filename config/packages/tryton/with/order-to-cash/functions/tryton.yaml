@@ -103,7 +103,7 @@ functions:
 
   tryton_heading_fields:
     returns: text
-    is: "'number state currency.code tax_amount total_amount amount_to_pay account party.name cancel_move.origin'"
+    is: "'number state currency.code tax_amount total_amount amount_to_pay account party.name cancel_move.origin sales.party sales.invoice_party'"
 
   tryton_invoice_fields:
     returns: text
@@ -122,7 +122,7 @@ functions:
     returns: text
     is: >-
       'state description company.currency.code '
-      + tryton_fields('lines.', 'account.code debit credit amount_second_currency second_currency.code invoice_payment reconciliation party')
+      + tryton_fields('lines.', 'account.code debit credit amount_second_currency second_currency.code invoice_payment invoice_payments.number reconciliation party')
 
   tryton_balance_fields:
     returns: text

@@ -48,14 +48,16 @@ functions:
     returns: ledger_booking
     let:
       sign: "wanted.kind == 'invoice' ? 1 : -1"
+      named: "default(row.sales, []).map(sale, string(sale.id) == default(wanted.sales_order_id, ''), coalesce(sale.invoice_party, sale.party))"
     is:
       id: string(row.id)
       number?: row.number
       standing: tryton_standing(row)
-      customer_id: "default(row.sales, []).exists(sale, string(sale.id) == default(wanted.sales_order_id, '')) ? null : string(row.party.id)"
+      customer_id: "row.party.id in named ? wanted.customer_id : string(row.party.id)"
       total: "tryton_money(row.total_amount, row.currency.code) * sign"
       tax: "tryton_money(row.tax_amount, row.currency.code) * sign"
-      applied: "move == null ? money(0, row.currency.code) : tryton_applied(move, wanted)"
+      applied: "move == null ? money(0, row.currency.code) : tryton_applied(move, wanted).sum"
+      other_target?: "move == null ? null : tryton_applied(move, wanted).other"
       is_unfinished: "move != null"
       details: >-
         move == null || !has(wanted.apply) ? []
@@ -125,13 +127,15 @@ functions:
     returns: bool
     is: "line.invoice_payment == null && line.reconciliation == null"
 
-  # A line that a clerk has matched with something else is left alone, so it counts as applied when a booking is repeated.
+  # The `sum` that pays the target, also by a clerk's reconciliation, and the `other` document that the move pays.
   tryton_applied:
     takes: {move: map, wanted: ledger_request}
-    returns: money
-    is: >-
-      abs(tryton_sum(tryton_paying_lines(move, wanted.kind).filter(line, line.invoice_payment == int(wanted.target_id)
-      || has(wanted.apply) && !tryton_is_unmatched(line)), move))
+    returns: map
+    let:
+      matched: "tryton_paying_lines(move, wanted.kind).filter(line, !tryton_is_unmatched(line))"
+      settled: "default(wanted.context.invoice.lines_to_pay, []).map(owed, owed.reconciliation != null, owed.reconciliation)"
+      own: "matched.filter(line, line.invoice_payment == int(wanted.target_id) || line.reconciliation in settled)"
+    is: {sum: "abs(tryton_sum(own, move))", other: "default(matched.map(line, !(line in own), default(line.invoice_payments[0].number, 'another entry'))[0], null)"}
 
   # Tryton lists the lines of a move from the last to the first.
   tryton_paid_out:
@@ -155,6 +159,7 @@ functions:
         : wanted.kind == 'entry' ? tryton_sum(move.lines.filter(line, line.amount > 0), move)
         : tryton_sum(owed.filter(line, line.party == owed[0].party), move) * (wanted.kind == 'refund' ? 1 : -1)
       fees?: "wanted.kind == 'payout' ? tryton_paid_out(move, wanted).fees : null"
-      applied?: "has(wanted.target_id) ? tryton_applied(move, wanted) : null"
+      applied?: "has(wanted.target_id) ? tryton_applied(move, wanted).sum : null"
+      other_target?: "has(wanted.target_id) ? tryton_applied(move, wanted).other : null"
       is_unfinished: has(wanted.apply)
       hint: {move: move}

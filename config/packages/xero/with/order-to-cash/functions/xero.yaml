@@ -194,6 +194,7 @@ functions:
       currency: "coalesce(row.CurrencyCode, wanted.total.currency)"
       status: "default(row.Status, '')"
       standing: "status in ['DRAFT', 'SUBMITTED'] ? 'draft' : status == 'VOIDED' ? 'cancelled' : 'posted'"
+      paid: "coalesce(row.CreditNote.CreditNoteID, row.Invoice.InvoiceID, null)"
       allocated: "default(row.Allocations, []).map(one, one.Invoice.InvoiceID == default(wanted.target_id, '') && !default(one.IsDeleted, false), one.Amount)"
     is:
       id: "coalesce(row.PaymentID, row.BankTransactionID, row.CreditNoteID, row.InvoiceID)"
@@ -203,6 +204,7 @@ functions:
       total: "money(coalesce(row.Total, row.Amount), currency)"
       tax: "money(default(row.TotalTax, 0), currency)"
       applied: "money(has(row.PaymentID) ? row.Amount : sum(allocated), currency)"
+      other_target?: "paid == null || paid == wanted.target_id ? null : coalesce(row.CreditNote.CreditNoteNumber, row.Invoice.InvoiceNumber, 'another document')"
       invoice: >-
         wanted.kind != 'invoice' || standing == 'draft' ? null
         : merge(xero_invoice(row), {'hint': {'InvoiceNumber': row.InvoiceNumber, 'CurrencyCode': currency, 'AmountDue': row.AmountDue}})

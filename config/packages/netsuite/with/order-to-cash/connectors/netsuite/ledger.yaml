@@ -69,8 +69,13 @@ operations:
         when: "size(steps.found.records) == 0 && has(input.sales_order_id)"
         call: read_transaction
         with: {kind: "'sales_order'", id: input.sales_order_id, currency: steps.currency}
-        # A merge of customers since the order was booked must not stop its invoice.
-        result: "merge(netsuite_booking(result, {'kind': 'sales_order'}), {'customer_id': null})"
+        result: "netsuite_booking(result, {'kind': 'sales_order'})"
+      # A merge deletes the customer that the order was booked for, and must not stop its invoice.
+      merged:
+        when: "steps.source != null && steps.source.customer_id != input.customer_id"
+        call: query
+        with: {sql: "'SELECT id FROM customer WHERE id = ' + string(int(input.customer_id))"}
+        result: "size(result.rows) == 0 ? steps.source.customer_id : null"
       accounts:
         each: "input.kind == 'payout' ? list_payout_debits(input) : []"
         call: find_account
@@ -79,8 +84,8 @@ operations:
     result:
       bookings: "steps.found.records.map(record, input.kind == 'payout' ? netsuite_payout(record, steps.accounts) : netsuite_booking(record, input))"
       target?: "steps.target == null ? null : netsuite_target(steps.target)"
-      source?: steps.source
-      context: {currency: steps.currency, accounts: steps.accounts, parts?: "has(input.parts) ? netsuite_parts(steps.target) : null"}
+      source: "steps.merged == null ? steps.source : merge(steps.source, {'customer_id': input.customer_id})"
+      context: {survivor?: steps.merged, currency: steps.currency, accounts: steps.accounts, parts?: "has(input.parts) ? netsuite_parts(steps.target) : null"}
 
   # Each line of a sales order is named, so that NetSuite does not leave out those that are not shipped yet.
   save_sale:
@@ -102,7 +107,8 @@ operations:
           request: input
           origin?: {from: "'salesOrder'", id: input.sales_order_id}
           values: "merge(coalesce(steps.billed, steps.sale), invoice_values(input.order))"
-    result: "merge(netsuite_booking(steps.saved, input), {'invoice': netsuite_invoice(steps.saved, 0)})"
+      asked: {result: "steps.saved.entity.id == default(input.context.survivor, '') ? input.customer_id : steps.saved.entity.id"}
+    result: "merge(netsuite_booking(steps.saved, input), {'customer_id': steps.asked, 'invoice': netsuite_invoice(steps.saved, 0)})"
 
   # The lines have the item `credit_item`, so that no goods return to stock. A part without tax codes takes those of the invoice's part
   # with the same rate.

@@ -206,7 +206,7 @@ operations:
         when: "input.kind == 'invoice'"
         call: show_invoice
         with: {id: input.booking.id, hint: "has(input.booking.hint) ? merge(input.booking.hint, {'is_new': default(input.hint.is_new, false)}) : null"}
-        result: {standing: "'posted'", number: result.number, total: result.total, tax: result.tax, invoice: result}
+        result: {standing: "'posted'", customer_id: result.customer_id, number: result.number, total: result.total, tax: result.tax, invoice: result}
       note:
         when: "input.kind == 'credit_note'"
         call: list_documents
@@ -217,7 +217,9 @@ operations:
         call: read_receivables
         with: {payments: "[int(input.booking.id)]", moves: "has(input.target_id) ? [int(input.target_id)] : []"}
         result: "odoo_posted_payment(input.booking, result.items, input)"
-    result: "merge(input.booking, coalesce(steps.invoice, steps.note, steps.payment, {'standing': 'posted'}))"
+      booking: {result: "merge(input.booking, coalesce(steps.invoice, steps.note, steps.payment, {'standing': 'posted'}))"}
+      named: {call: follow_contacts, with: {bookings: [steps.booking], customer_id: "coalesce(input.target.customer_id, input.customer_id, null)"}}
+    result: "steps.named.bookings[0]"
 
   # Odoo's reconciling takes as much as it can, so a smaller amount is matched directly.
   # Posting would set all it can of a credit note against the invoice that it names, so the note is linked only now.

@@ -82,7 +82,7 @@ operations:
       created:
         when: has(input.values)
         call: save
-        with: {model: "'account.move'", values: input.values, fields: "['state']", lines: "'line_ids'", line_fields: odoo_ledger_fields()}
+        with: {model: "'account.move'", values: input.values, fields: "['partner_id']", lines: "'line_ids'", line_fields: odoo_ledger_fields()}
       lines:
         when: "default(steps.created.lines, null) != null"
         result: "steps.created.lines.filter(row, row.display_type in ['product', 'tax', 'rounding', 'payment_term'])"
@@ -101,8 +101,11 @@ operations:
               {'amount_currency': (one.items[0].amount + one.tax - one.booked).amount * (input.wanted.kind == 'invoice' ? -1 : 1)}])
               + (odoo_version() < 19 ? [] : flatten(steps.draft.differences.map(one, odoo_pin_tax(one, steps.draft.rows))))
       again: {when: steps.adjusted != null, call: read_draft, with: {wanted: input.wanted, taxes: input.taxes}}
+      # A draft that was found has just been compared. Odoo 16 names the customer of a new one only when it is posted.
+      other: {when: "default(steps.created.row, null) != null && odoo_id(steps.created.row.partner_id) != input.values.partner_id", result: "steps.created.row.partner_id[0]"}
     result: >-
-      merge(default(steps.again, steps.draft).booking, steps.created == null ? {} : {'hint': {'lines': steps.again == null ? steps.lines : null}})
+      merge(merge(default(steps.again, steps.draft).booking, {'customer_id': string(default(steps.other, input.wanted.customer_id))}),
+      steps.created == null ? {} : {'hint': {'lines': steps.again == null ? steps.lines : null}})
 
   # Reads by reference, so that a second draft shows: a call that timed out may have been committed late.
   # The `differences` from `taxes` are those of a draft whose net amount is right.

@@ -20,6 +20,7 @@ operations:
             ['OR', ['identifiers.code', '=', input.reference]] + steps.tax_ids.map(id, ['identifiers.code_compact', '=', id])
             + tryton_like('contact_mechanisms.value', default(input.customer.email, null))
             + tryton_like('name', default(input.customer.company, false) ? input.customer.name : null)
+            + list_alike_terms(input.customer).map(one, [['name', 'ilike', one.name], ['addresses.postal_code', 'ilike', one.postal_code]])
           context: {active_test: "false"}
           fields: >-
             'name code active replaced_by tax_identifier identifiers.type identifiers.code identifiers.code_compact identifiers.active '
@@ -55,7 +56,7 @@ operations:
         with:
           model: "'account.invoice'"
           domain: tryton_booking_domain(input)
-          fields: "has(input.parts) ? tryton_credited_fields() : tryton_heading_fields() + ' sales.id'"
+          fields: "(has(input.parts) ? tryton_credited_fields() : tryton_heading_fields()) + ' lines_to_pay.reconciliation'"
         result:
           own: "result.rows.filter(row, string(row.id) != default(input.target_id, ''))"
           target: "default(result.rows.filter(row, string(row.id) == default(input.target_id, ''))[0], null)"
@@ -68,13 +69,14 @@ operations:
         result:
           own: "result.rows.map(row, row.description == steps.description, tryton_move(row))"
           standing: "result.rows.exists(row, row.description != steps.description) ? {'standing': 'cancelled'} : {}"
+      wanted: {result: "merge(input, {'context': {'invoice': default(steps.invoices.target, null)}})"}
       found:
         call: follow_merges
         with:
           customer_id?: input.customer_id
           bookings: >-
-            tryton_is_invoice(input) ? steps.invoices.own.map(row, tryton_invoice_booking(row, input, default(steps.moves.own[0], null)))
-            : steps.moves.own.map(move, merge(tryton_move_booking(move, input), steps.moves.standing))
+            tryton_is_invoice(input) ? steps.invoices.own.map(row, tryton_invoice_booking(row, steps.wanted, default(steps.moves.own[0], null)))
+            : steps.moves.own.map(move, merge(tryton_move_booking(move, steps.wanted), steps.moves.standing))
       balance: {when: has(input.apply), result: "steps.invoices.target != null ? tryton_balance(steps.invoices.target) : default(input.hint.balance, null)"}
     result:
       bookings: steps.found.bookings
@@ -110,7 +112,7 @@ operations:
         with: {id: input.sales_order_id, fields: "'number to_invoice shipment_state untaxed_amount' + (steps.is_part ? ' line_lines.product line_lines.description' : '')"}
         expect:
           - that: "steps.is_part || tryton_is_set(result.to_invoice)"
-            else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: it is not confirmed, or its invoice was cancelled'"
+            else: "'the sale ' + default(result.number, input.sales_order_id) + ' has nothing to invoice: confirm it or, if its invoice was cancelled, write one with the reference ' + input.reference"
       # A confirmed sale cannot be edited. If its order was, after goods have left, the invoice has lines of its own.
       is_alone:
         result: >-
@@ -135,7 +137,8 @@ operations:
           values: "merge(steps.values, invoice_values(steps.order))"
           expected: "tryton_list_rates(steps.order).map(one, {'key': one.name, 'tax': one.tax})"
           fill_taxes: "!has(steps.order.tax) && steps.is_alone"
-    result: "tryton_invoice_booking(steps.draft, input, null)"
+      named: {call: follow_merges, with: {customer_id: input.customer_id, bookings: ["tryton_invoice_booking(steps.draft, input, null)"]}}
+    result: "steps.named.bookings[0]"
 
   save_credit:
     steps:
@@ -228,7 +231,9 @@ operations:
         with: {method: "'model.res.user.warning.skip'", arguments: "[md5('account.invoice,' + input.booking.id) + '.invoice_taxes']"}
       second: {unless: "!has(steps.first.refusal)", call: press, with: steps.button}
       posted: {result: "default(steps.second, steps.first)"}
-    result: "tryton_is_invoice(input) ? tryton_posted_booking(steps.posted, input) : tryton_move_booking(tryton_move(steps.posted), input)"
+      booking: {result: "tryton_is_invoice(input) ? tryton_posted_booking(steps.posted, input) : tryton_move_booking(tryton_move(steps.posted), input)"}
+      named: {call: follow_merges, with: {customer_id?: input.customer_id, bookings: [steps.booking]}}
+    result: "steps.named.bookings[0]"
 
   # Tryton cannot set a part of one document against another, so a credit note is applied by a move on the customer's account that pays both.
   apply_booking:

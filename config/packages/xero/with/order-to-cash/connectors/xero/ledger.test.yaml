@@ -26,7 +26,7 @@ cases:
                 LineAmountTypes: Exclusive
                 LineItems: [{Quantity: 3, UnitAmount: 33.3333, AccountCode: "200", TaxType: OUTPUT2}]
         answer:
-          body: {Invoices: [{InvoiceID: i-1, InvoiceNumber: INV-1, Status: DRAFT, CurrencyCode: GBP, Total: 105.00, TotalTax: 5.00}]}
+          body: {Invoices: [{InvoiceID: i-1, InvoiceNumber: INV-1, Contact: {ContactID: c-7}, Status: DRAFT, CurrencyCode: GBP, Total: 105.00, TotalTax: 5.00}]}
     dead: the draft INV-1 has 105.00 GBP with 5.00 GBP tax in Xero, not 120.00 GBP with 20.00 GBP tax
 
   - name: a payout empties the clearing account into the bank and the fees
