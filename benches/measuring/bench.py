@@ -15,6 +15,7 @@ spikes. The part takeover fails if a takeover takes 10 s or more, or a live node
   MANY_ORDERS=50000          orders of the largest run; 0 skips it
   PAYMENTS=1000 CHANGES=10000   payments of one invoice, and waiting changes of one customer; each is compared with a tenth
   RESTATE_ORDERS=1000        orders on Restate and on a node; 0 skips them
+  RESTATE_PAIRS=9            pairs of such runs
   SUSTAINED=60               seconds at the highest rate, and in overload
   STEADY=600                 seconds at half of it
   SHORT=30                   seconds of each other load
@@ -77,7 +78,7 @@ MESSAGES_PER_ENTITY = 2.4
 # Waiting effects of one entity in the part backlog. Well below the most that it may have (`PENDING_MAX` in actors/decide.rs).
 EFFECTS_PER_ENTITY = 100
 OVERLOAD_CONNECTIONS, QUIET_RATE = 2000, 100
-RUNS = read_count("RUNS", 3)
+RUNS, RESTATE_PAIRS = read_count("RUNS", 3), read_count("RESTATE_PAIRS", 9)
 # More than `limits.in_flight_requests`, so that messages go to the intake; and too short to fill it.
 FLOOD_CONNECTIONS, FLOOD_SECONDS = 1000, min(SHORT, 10)
 TAKEOVER_RATE = 100
@@ -215,8 +216,15 @@ def measure_orders(place):
     if RESTATE_ORDERS:
         results["restate_version"] = restate_peer.read_version()
         same = SYNCLINE, RESTATE_ORDERS, RESTATE_ORDERS
-        theirs = run("restate", whole_orders.measure_restate, *same)
-        whole_orders.check_same_calls(run("beside_restate", whole_orders.measure_orders, *same), theirs)
+        results["pairs"] = []
+        for _ in range(RESTATE_PAIRS):
+            os.sync()
+            theirs = whole_orders.measure_restate(*same)
+            os.sync()
+            ours = whole_orders.measure_orders(*same)
+            whole_orders.check_same_calls(ours, theirs)
+            say(f"  {', '.join(whole_orders.format_costs(ours))}; Restate: {', '.join(whole_orders.format_costs(theirs))}")
+            results["pairs"].append({"syncline": ours, "restate": theirs})
     for name, workload, count in (("payments", whole_orders.measure_payments, PAYMENTS), ("changes", whole_orders.measure_changes, CHANGES)):
         run(f"few_{name}", workload, SYNCLINE, count // 10)
         run(name, workload, SYNCLINE, count)
@@ -655,11 +663,15 @@ def render_orders(part):
     yield format_table(["single runs", "CPU each", "written each", "peak memory"], rows)
     calls = sum(part["orders"]["calls"].values()) / part["orders"]["count"]
     yield f"Unless a row says otherwise, each order has a new customer and makes {calls:.0f} HTTP calls."
-    if "restate" in part:
-        ours, theirs = part["beside_restate"], part["restate"]
-        cpu, written, memory = (ours[key] / theirs[key] for key in ("cpu_ms", "written_bytes", "rss_bytes"))
-        yield (f"In one pair of runs with {ours['count']:,} orders, Syncline took {cpu:.2f} times the CPU of Restate {part['restate_version']} "
-               f"with its service. It wrote {written:.1f} times as much, and needed {memory:.2f} times the memory.")
+    if pairs := part.get("pairs"):
+        rows = []
+        for title, key, unit, scale in (("CPU for an order", "cpu_ms", "{:.2f} ms", 1), ("written for an order", "written_bytes", "{:.0f} KB", 1000),
+                                        ("peak memory", "rss_bytes", "{:.0f} MiB", 2**20)):
+            medians = [unit.format(statistics.median(pair[name][key] for pair in pairs) / scale) for name in ("syncline", "restate")]
+            ratios = [pair["syncline"][key] / pair["restate"][key] for pair in pairs]
+            rows.append([title, *medians, f"{statistics.median(ratios):.2f}x", f"{min(ratios):.2f} to {max(ratios):.2f}"])
+        yield f"Syncline and Restate take turns with {pairs[0]['syncline']['count']:,} orders. Each ratio compares two runs that follow each other."
+        yield format_table([f"median of {len(pairs)} pairs", "Syncline", f"Restate {part['restate_version']}", "ratio", "range"], rows)
 
 
 def render_latencies(results):
