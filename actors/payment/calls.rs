@@ -8,7 +8,6 @@ use super::PaymentStatus::{
     self, BookingOnAccount, Checking, Claiming, Finding, FindingPayout, Offering, Recalling, Releasing,
     Suggesting, TellingPayout,
 };
-use super::lost::{SightedPayment, SoughtPayment};
 use super::names::hash_customer;
 use crate::commerce::{
     CreditRequest, InvoiceMatch, OrderClaim, PaymentOffer, PaymentToBook, ReleaseRequest, StatedPayout,
@@ -111,6 +110,26 @@ impl PaymentOutcome {
 #[derive(Debug, Data)]
 pub(crate) struct FoundInvoices {
     pub(super) invoices: Vec<InvoiceMatch>,
+}
+
+/// A booking for which the ERP is asked.
+#[derive(Debug, Data)]
+pub(crate) struct SoughtPayment {
+    pub(super) kind: Text,
+    pub(super) reference: Text,
+    pub(super) date: Date,
+}
+
+/// A booking as the ERP has returned it.
+#[derive(Debug, Data)]
+pub(crate) struct SightedPayment {
+    pub(super) reference: Text,
+    pub(super) standing: Text,
+    pub(super) total: Funds,
+    /// The invoice on which it was looked for.
+    pub(super) target_id: Option<Text>,
+    /// The part that pays this invoice, if the ERP can tell.
+    pub(super) applied: Option<Funds>,
 }
 
 #[derive(Debug, Data)]

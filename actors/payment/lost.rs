@@ -4,50 +4,21 @@
 //! it therefore asks for the references that it has not used yet. While the ERP has one of them, it books nothing new: it takes that
 //! booking over, or asks a person. The rules know nothing of a restore. The connector asks the ERP only if the call may be a repeat.
 
-use jiff::civil::Date;
 use rust_decimal::Decimal;
 
 use super::Payment;
 use super::PaymentStatus::{BookingOnAccount, Checking, Unapplied};
-use super::calls::PaymentCall;
+use super::calls::{PaymentCall, SightedPayment, SoughtPayment};
 use super::given::{self, PaymentTrouble};
+use super::record::LostBooking;
 use crate::commerce::InvoiceMatch;
-use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
+use crate::rules::{Next, RuleResult, Ruled, Text, Turn};
 
 /// Number of references that are looked for beyond one for each invoice, since a person may have tried other invoices.
 const SPARE_REFERENCES: usize = 2;
 
 /// Maximum number of references that are looked for. Each costs a request for each invoice.
 const REFERENCES_MAX: usize = 10;
-
-/// A booking that the ERP has under a reference of this payment, and that the payment does not remember.
-#[derive(Debug, PartialEq, Data)]
-pub(crate) struct LostBooking {
-    pub(super) reference: Text,
-    amount: Funds,
-    /// The ERP's id of the invoice that it pays, if that is one of the payment's candidates.
-    invoice_id: Option<Text>,
-}
-
-/// A booking for which the ERP is asked.
-#[derive(Debug, Data)]
-pub(crate) struct SoughtPayment {
-    kind: Text,
-    reference: Text,
-    date: Date,
-}
-
-/// A booking as the ERP has returned it.
-#[derive(Debug, Data)]
-pub(crate) struct SightedPayment {
-    reference: Text,
-    standing: Text,
-    total: Funds,
-    /// The invoice on which it was looked for.
-    target_id: Option<Text>,
-    /// The part that pays this invoice, if the ERP can tell.
-    applied: Option<Funds>,
-}
 
 impl LostBooking {
     /// Returns `None` if it was cancelled.

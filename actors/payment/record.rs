@@ -7,7 +7,6 @@ use jiff::civil::Date;
 use super::PaymentStatus::{self, ReportedTwice};
 use super::given::{self, PaymentTrouble};
 use super::inputs::ReturnedMoney;
-use super::lost::LostBooking;
 use crate::commerce::{InvoiceMatch, PaymentChannel, PaymentShare, ReceivedPayment};
 use crate::rules::{Data, Funds, Next, RuleResult, Ruled, Text, Turn};
 
@@ -146,6 +145,15 @@ pub(crate) struct Payment {
     pub(super) disputes: Vec<Text>,
     /// The reason of a chargeback that is not answered.
     pub(super) dispute: Option<Text>,
+}
+
+/// A booking that the ERP has under a reference of this payment, and that the payment does not remember.
+#[derive(Debug, PartialEq, Data)]
+pub(crate) struct LostBooking {
+    pub(super) reference: Text,
+    pub(super) amount: Funds,
+    /// The ERP's id of the invoice that it pays, if that is one of the payment's candidates.
+    pub(super) invoice_id: Option<Text>,
 }
 
 impl Payment {

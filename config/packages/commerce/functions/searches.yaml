@@ -17,7 +17,7 @@ functions:
   # For a firm with a postal code, one pair of patterns for LIKE that find their usual spellings. Each alone fits much else.
   list_alike_terms:
     takes: {buyer: party}
-    returns: list
+    returns: [{name: text, postal_code: text}]
     let:
       code: "regex.replace(default(buyer.address.postal_code, '').lower(), '^[a-z]{1,3}[- ]?([0-9]{4,})$', r'\\1')"
       patterns: "[buyer.name.lower(), code].map(text, regex.replace(' ' + text + ' ', r'([^\\pL\\pN]|[aeiousyß-ž])+', '%'))"

@@ -278,6 +278,18 @@ functions:
         - Description: "('[' + xero_reference(wanted.reference, 255) + '] ' + default(wanted.text, '')).substring(0, 4000).trim()"
           LineAmount: wanted.total.amount
 
+  xero_invoice_change:
+    takes: {row: map}
+    returns: map
+    let:
+      at: "parse_time(row.UpdatedDateUTC, 'odata')"
+    is:
+      id: row.InvoiceID
+      number: "default(row.InvoiceNumber, '')"
+      revision: "'%s %s %s'.format([at, row.Status, row.AmountDue])"
+      changed_at: string(at)
+      paid: "row.Status == 'PAID'"
+
   xero_credit_line:
     takes: {part: map, reason: text}
     returns: map

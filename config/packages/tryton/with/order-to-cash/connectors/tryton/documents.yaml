@@ -135,14 +135,15 @@ operations:
         call: find
         cache: 10m
         with: {model: "'ir.model.field'", domain: "[['model', '=', 'account.tax.rule.line'], ['name', '=', 'to_country']]", fields: "'name'"}
+      day: {result: tryton_date(input.order.date)}
       lines:
         call: find
         cache: 10m
         with:
           model: "'account.tax.rule.line'"
           domain: >-
-            [['rule', '=', input.rule.id], ['OR', ['start_date', '=', null], ['start_date', '<=', tryton_date(input.order.date)]],
-             ['OR', ['end_date', '=', null], ['end_date', '>=', tryton_date(input.order.date)]]]
+            [['rule', '=', input.rule.id], ['OR', ['start_date', '=', null], ['start_date', '<=', steps.day]],
+             ['OR', ['end_date', '=', null], ['end_date', '>=', steps.day]]]
             + steps.by_country.rows.map(row, ['OR', ['to_country', '=', null], ['to_country.code', '=', tax_country(input.order)]])
           fields: "'group origin_tax tax keep_origin'"
       kept:

@@ -11,6 +11,7 @@ operations:
     steps:
       tax_id: {result: tryton_compact_tax_id(input.customer)}
       tax_ids: {result: "steps.tax_id == null ? [] : tryton_tax_ids(input.customer.tax_id, steps.tax_id)"}
+      alike: {result: "list_alike_terms(input.customer).map(one, [['name', 'ilike', one.name], ['addresses.postal_code', 'ilike', one.postal_code]])"}
       found:
         when: "!has(input.known_id)"
         call: find
@@ -19,8 +20,7 @@ operations:
           domain: >-
             ['OR', ['identifiers.code', '=', input.reference]] + steps.tax_ids.map(id, ['identifiers.code_compact', '=', id])
             + tryton_like('contact_mechanisms.value', default(input.customer.email, null))
-            + tryton_like('name', default(input.customer.company, false) ? input.customer.name : null)
-            + list_alike_terms(input.customer).map(one, [['name', 'ilike', one.name], ['addresses.postal_code', 'ilike', one.postal_code]])
+            + tryton_like('name', default(input.customer.company, false) ? input.customer.name : null) + steps.alike
           context: {active_test: "false"}
           fields: >-
             'name code active replaced_by tax_identifier identifiers.type identifiers.code identifiers.code_compact identifiers.active '

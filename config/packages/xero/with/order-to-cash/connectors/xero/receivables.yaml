@@ -40,9 +40,6 @@ operations:
           page_size: 500
         result: result.rows
     result:
-      changes: >-
-        steps.changed.map(row, row.Status in ['AUTHORISED', 'PAID', 'VOIDED'], {'id': row.InvoiceID, 'number': default(row.InvoiceNumber, ''),
-        'revision': '%s %s %s'.format([parse_time(row.UpdatedDateUTC, 'odata'), row.Status, row.AmountDue]),
-        'changed_at': string(parse_time(row.UpdatedDateUTC, 'odata')), 'paid': row.Status == 'PAID'})
+      changes: "steps.changed.map(row, row.Status in ['AUTHORISED', 'PAID', 'VOIDED'], xero_invoice_change(row))"
       more: "size(steps.changed) == 500"
       next?: "size(steps.changed) == 500 ? {'page': steps.page + 1} : null"
