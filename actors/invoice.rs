@@ -51,6 +51,7 @@ use crate::rules::{
 const FRESH_FOR: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Data)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts, which pages read by name")]
 pub(crate) struct Invoice {
     /// Its id in the ERP.
     id: Option<Text>,

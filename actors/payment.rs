@@ -363,7 +363,7 @@ impl Rules for Payment {
     }
 
     fn find_request(status: PaymentStatus, _: &Value) -> Option<&'static str> {
-        (status == Offering).then_some("offer").or((status == Releasing).then_some("release"))
+        (status == Offering).then_some("offer").or_else(|| (status == Releasing).then_some("release"))
     }
 
     fn find_end(status: PaymentStatus) -> Option<PaymentStatus> {

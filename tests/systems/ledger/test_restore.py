@@ -98,7 +98,8 @@ def test_an_overpayment_that_is_decided_otherwise_after_a_restore_is_booked_once
                 decide(site, *second)
             site.wait_for_rest([])
             [question] = site.list_questions()
-            assert f"50.00 {erp.currency} as {line}-{2 if is_applied_first else 'A0'} from before the restore" in question["summary"]
+            reference = f"{line}-{2 if is_applied_first else 'A0'}"
+            assert f"50.00 {erp.currency} as {reference} from before the restore" in question["summary"]
         decide(site, *first)
         assert (site.list_questions(), site.read_entity(f"payment/{line}")["status"]) == ([], "applied")
     assert erp.read_documents() == booked
