@@ -4,13 +4,13 @@ scripts/systems tests/systems/real/adapted_test.py
 """
 
 import base64
-import hashlib
 import hmac
 import json
 import re
 import shutil
 import socketserver
 import sys
+import tarfile
 import threading
 from pathlib import Path
 
@@ -53,25 +53,20 @@ def erp(tmp_path):
         erp.stop()
 
 
-def pin_earlier_version(folder):
-    """Makes the pinned order to cash, and each of its processes but the new ones, one version older than the program's."""
-    package = folder / ".packages/order-to-cash"
-    for file in [package / "package.yaml", *package.glob("processes/*.yaml")]:
-        if any(package.glob(f"migrations/{file.stem}.*")):
-            continue  # Its migration knows what the older version really was.
-        file.write_text(re.sub(r"(?m)^version: (\d+)", lambda found: f"version: {max(int(found[1]) - 1, 1)}", file.read_text()))
-    shutil.rmtree(package / "migrations")
-    names = sorted(str(file.relative_to(package)) for file in package.rglob("*") if file.is_file())
-    digest = hashlib.sha256("".join(f"\0\n{name}\n{(package / name).read_text()}" for name in names).encode()).hexdigest()
-    lock = folder / "syncline.lock"
-    pattern = r"(order-to-cash: \{version: )(\d+), digest: [\w-]+"
-    lock.write_text(re.sub(pattern, lambda old: f"{old[1]}{int(old[2]) - 1}, digest: sha256-{digest[:32]}", lock.read_text()))
+def unpack_release(work, folder):
+    """Writes the folder that release 0.4 has written for these systems, with its pinned packages."""
+    name = "order-to-cash+shopify+odoo+stripe"
+    with tarfile.open(ROOT / "tests/releases/fd0b1c2e/init.tar.xz") as archive:
+        archive.extractall(work, [one for one in archive if Path(one.name).parts[:1] == (name,)], filter="data")
+    # Equal files of the archive are hard links, so the edit of a table would change its package too.
+    shutil.copytree(work / name, folder)
 
 
 def set_up(work, erp, mailbox):
     """Shopify only sends webhooks here, and Stripe is not called. The first reminder is due at once."""
     node = Node(str(PROGRAM), work, find_port(), {})
-    node.run("init", "--template", "order-to-cash", "--use", "shopify,odoo,stripe,smtp", node.integration)
+    unpack_release(work, node.integration)
+    node.run("add", "smtp", "--config-dir", node.integration)
     node.edit("company.yaml", r"^systems:[\s\S]*", EXAMPLE.replace("[14d, 14d]", "[1s, 14d]"))
     node.edit("company.yaml", "payments: stripe", "payments: none")
     node.edit("tables/smtp.csv", "billing@example.com", "billing@acme.example")
@@ -84,7 +79,6 @@ def set_up(work, erp, mailbox):
     variables |= dict.fromkeys(["SHOPIFY_WEBHOOK_SECRET", "STRIPE_WEBHOOK_SECRET"], "whsec_" + "s" * 32)
     variables["SMTP_URL"] = f"smtp://127.0.0.1:{mailbox.server_address[1]}"
     (node.integration / ".env").write_text("".join(f"{name}={value}\n" for name, value in variables.items()))
-    pin_earlier_version(node.integration)
     return node
 
 
@@ -130,10 +124,10 @@ def test_a_cost_centre_a_hold_and_a_german_reminder_survive_an_update(tmp_path, 
         assert list_sales(erp) == [(119, "4711")]
         company, version = (node.integration / "company.yaml").read_text(), node.read("entities/order/shopify-1")["version"]
 
-        # Running orders finish under their version.
+        # Running orders move to the new version, and keep their hold.
         node.tell("update", "--yes", "--config-dir", node.integration)
         assert (node.integration / "company.yaml").read_text() == company
-        assert node.read("entities/order/shopify-1")["version"] == version
+        assert node.read("entities/order/shopify-1")["version"] == version + 1
         [hold] = (one for one in node.list_exceptions() if one["entity"] == "order/shopify-2")
         assert "Large order" in hold["summary"]
         node.tell("exceptions", "decide", hold["id"], "Release it", "--reason", "The customer is known")

@@ -6,4 +6,4 @@ operations:
   read_currency:
     method: GET
     path: /api.xro/2.0/Organisation
-    result: {currency: "body.Organisations[0].BaseCurrency", country?: "body.Organisations[0].CountryCode"}
+    result: {currency: "body.Organisations[0].BaseCurrency", country?: "default(body.Organisations[0].CountryCode, null)"}
