@@ -366,6 +366,10 @@ impl Rules for Payment {
         (status == Offering).then_some("offer").or_else(|| (status == Releasing).then_some("release"))
     }
 
+    fn presume_result(effect: &str) -> Option<Value> {
+        (effect == "find_lost").then(|| Value::map([("payments", Value::list([]))]))
+    }
+
     fn find_end(status: PaymentStatus) -> Option<PaymentStatus> {
         matches!(status, Applied | PaidOut).then_some(Closed)
     }

@@ -102,6 +102,11 @@ pub(crate) trait Rules: Data + Named {
         None
     }
 
+    /// Returns the result of a look-up that finds something only after a restore, for the replay of a history that lacks this call.
+    fn presume_result(_effect: &str) -> Option<Value> {
+        None
+    }
+
     /// Returns the end that follows a state in which a record only waits for its end. An erased record goes there at once.
     fn find_end(_status: Self::Status) -> Option<Self::Status> {
         None

@@ -338,6 +338,7 @@ impl<'r> ReplayRun<'r> {
         let verdict = answer.verdict.word();
         self.business.extend(business_keys);
         record_sent(&mut self.sent[NEW], &changes);
+        self.presume_results(&changes);
         let called_off: Vec<EffectId> = changes
             .iter()
             .filter_map(|change| if let Change::CalledOff { effect } = change { Some(*effect) } else { None })
@@ -349,6 +350,22 @@ impl<'r> ReplayRun<'r> {
             self.cancel_unanswered(effect);
         }
         verdict
+    }
+
+    /// Answers the look-ups that the recorded version did not make, if the rules know their usual result. They count as no difference.
+    fn presume_results(&mut self, changes: &[Change]) {
+        let Some(rules) = &self.process.rules else { return };
+        for change in changes {
+            if let Change::Emitted(Effect { id, name, .. }) = change
+                && let Some(result) = (rules.book.presume_result)(name)
+                && !self.names.values().any(|known| known == name)
+            {
+                let (class, detail) = (OutcomeClass::Ok, "".into());
+                let outcome = Outcome { effect: *id, class, result, detail, status: None, attempts: 1 };
+                self.answers.entry(name.clone()).or_default().push_back(outcome);
+                self.sent[NEW].remove(name);
+            }
+        }
     }
 
     /// Counts a cancelled effect as cancelled in time if the journal has no answer to it.

@@ -26,6 +26,8 @@ pub(crate) struct RuleBook {
     pub(crate) find_end: fn(&str) -> Option<&'static str>,
     /// Returns the letter whose answer a state waits for, given the record's fields.
     pub(crate) find_request: fn(&str, &Value) -> Option<&'static str>,
+    /// Returns the result that a replay presumes for an effect which its history lacks.
+    pub(crate) presume_result: fn(&str) -> Option<Value>,
     /// Decides about an input, given the record's state and fields.
     pub(crate) run: fn(&dyn Surroundings, &str, &Value, RuleInput<'_>) -> RuleResult<Ruling>,
 }
@@ -87,6 +89,7 @@ impl RuleBook {
             },
             find_end: |status| R::find_end(Word::parse(status)?).map(Word::word),
             find_request: |status, fields| R::find_request(Word::parse(status)?, fields),
+            presume_result: R::presume_result,
             run: run::<R>,
         }
     }
