@@ -21,6 +21,12 @@ from tests.releases.systems import list_writes
 
 # Beyond every retention period.
 YEARS = timedelta(days=3 * 365)
+RESTORE_WARNING = re.compile(r'\. Syncline was restored from a backup, and may have forgotten [^"]*')
+
+
+def read_restored(site: Site, path: str) -> dict:
+    """Reads from a restored store, without the warning that follows the whole summary of each exception."""
+    return json.loads(RESTORE_WARNING.sub("", json.dumps(site.get(path))))
 
 
 class ConcurrentSuite(unittest.TestSuite):
@@ -170,7 +176,8 @@ class ReleaseTests(unittest.TestCase):
         self.check(problems, f"the store `{name}` to `syncline store verify`", "keep reading the old format")
 
     def check_contents(self, site: Site, name: str, recorded: dict) -> None:
-        problems = [line for path, answer in recorded.items() for line in surface.list_differences(answer, site.get(path), path)]
+        read = partial(read_restored, site) if name == "backup" else site.get
+        problems = [line for path, answer in recorded.items() for line in surface.list_differences(answer, read(path), path)]
         self.check(problems, f"data of the store `{name}`", "keep reading the old format")
 
     def check_message_ids(self, site: Site, name: str, recorded: dict) -> None:
@@ -278,7 +285,8 @@ class LaterReleaseTests(ReleaseTests):
         site.start_node(*self.list_upgrade_settings())
         recorded = json.loads((site.folder / "contents.json").read_text())
         # The restore opens an exception of its own.
-        kept = [item for item in site.get("/v1/exceptions")["items"] if not item["entity"].startswith("upkeep/")]
+        kept = [item for item in read_restored(site, "/v1/exceptions")["items"] if not item["entity"].startswith("upkeep/")]
+        self.assertEqual(len(RESTORE_WARNING.findall(json.dumps(site.get("/v1/exceptions")))), len(kept))
         problems = surface.list_differences(recorded.pop("/v1/exceptions")["items"], kept, "/v1/exceptions")
         self.check(problems, "the exceptions of a backup", "keep reading the old format")
         self.check_contents(site, "backup", recorded)

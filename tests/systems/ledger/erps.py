@@ -433,6 +433,7 @@ class Odoo16(Odoo):
     """The connector for Odoo 16 to 18, against the API that Odoo 19 still has."""
 
     package, released, program_class = "odoo16", "order-to-cash+hubspot+odoo16+smtp", odoo.Erp16
+    requests_max = 22
 
 
 class Tryton(Real):
