@@ -211,6 +211,15 @@ impl Rules for Invoice {
     type Due = InvoiceDue;
     type Answer = InvoiceAnswer;
 
+    fn must_wait(status: InvoiceStatus, message: &InvoiceMessage) -> bool {
+        use InvoiceMessage::{Credit, CreditDue, Dispute, Pay, Release, WriteOff};
+        !status.rests()
+            && matches!(
+                message,
+                Pay(_) | Release(_) | CreditDue(_) | Credit(_) | WriteOff { .. } | Dispute { .. }
+            )
+    }
+
     fn on_message(
         &mut self,
         status: InvoiceStatus,
@@ -228,17 +237,7 @@ impl Rules for Invoice {
             Message::Issued(issued) if !self.is_other(&issued.id) && self.is_of_other_order(turn) => {
                 return Err(self.report_second_order(turn));
             }
-            Message::Issued(_)
-            | Message::Pay(_)
-            | Message::Release(_)
-            | Message::CreditDue(_)
-            | Message::Credit(_)
-            | Message::WriteOff { .. }
-            | Message::Dispute { .. }
-                if !status.rests() =>
-            {
-                Next::Guarded
-            }
+            Message::Issued(_) if !status.rests() => Next::Guarded,
             Message::Issued(issued) if self.is_other(&issued.id) => Next::Enter(OtherInvoice),
             Message::Issued(issued) => Next::Enter(self.take_issue(status, issued, turn)?),
             Message::Pay(offer) if self.is_other(&offer.id) => payments::decline_other_invoice(turn)?,

@@ -102,6 +102,12 @@ pub(crate) trait Rules: Data + Named {
         None
     }
 
+    /// Returns true if a message must wait in this state, whatever the fields are. Every waiting message is tried after every input, and
+    /// this spares reading the record for each.
+    fn must_wait(_status: Self::Status, _message: &Self::Message) -> bool {
+        false
+    }
+
     /// Returns the result of a look-up that finds something only after a restore, for the replay of a history that lacks this call.
     fn presume_result(_effect: &str) -> Option<Value> {
         None

@@ -115,6 +115,7 @@ fn run<R: Rules>(
             .map_err(|misfit| misfit.below("data"))?
             .ok_or_else(|| report_unknown(name))
     };
+    let read_record = || R::decode(fields).map_err(|misfit| RuleError(format!("field {misfit}")));
     let mut record;
     let next = if let RuleInput::Start(name, data) = input {
         let message = read_message(name, data)?;
@@ -124,12 +125,17 @@ fn run<R: Rules>(
         };
         record = started;
         record.on_message(status, message, &mut turn)?
+    } else if let RuleInput::Message(name, data) = input {
+        let message = read_message(name, data)?;
+        if R::must_wait(status, &message) {
+            return Ok(Ruling::refuse(Next::Guarded));
+        }
+        record = read_record()?;
+        record.on_message(status, message, &mut turn)?
     } else {
-        record = R::decode(fields).map_err(|misfit| RuleError(format!("field {misfit}")))?;
+        record = read_record()?;
         match input {
-            RuleInput::Start(name, data) | RuleInput::Message(name, data) => {
-                record.on_message(status, read_message(name, data)?, &mut turn)?
-            }
+            RuleInput::Start(..) | RuleInput::Message(..) => unreachable!("messages are handled above"),
             RuleInput::Outcome(name, reply) => {
                 let outcome = R::Outcome::decode(name, reply)?.ok_or_else(|| report_unknown(name))?;
                 turn.result = reply.get("ok").cloned();
