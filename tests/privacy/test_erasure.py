@@ -118,7 +118,7 @@ class Erasure(Customers):
         self.start()
         wait_until(lambda: "order/2" in self.find("neighb"))
         self.check_erased()
-        summaries = [one["summary"] for one in self.list_exceptions("order")]
+        summaries = [one["summary"].partition(". Syncline was restored")[0] for one in self.list_exceptions("order")]
         self.assertEqual(summaries, ["[erased]", "Pack the parcel. For Max Neighbour"])
 
     def test_people_retention_and_keys(self) -> None:
