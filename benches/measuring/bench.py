@@ -693,7 +693,7 @@ def render_latencies(results):
             notes += [f"without a {word}" for key, word in events.items() if not part.get(key)]
         rows.append([
             add_notes(title, *notes),
-            "[see above](#main-figures)" if name in ("few", "upkeep") else f"{highest['rate']:,.0f}/s for {highest['seconds']} s",
+            f"{highest['rate']:,.0f}/s for {highest['seconds']} s",
             f"{highest['rate'] / 2:,.0f}/s for {half['seconds']} s",
             *(f"{format_number(half[key])} ms" for key in ("p50", "p99", "p99_9")),
             str(half.get("stalled_seconds", "")),
