@@ -1,6 +1,6 @@
 //! The journal of a cluster, in Redis: a single server, a primary with replicas, or a Redis Cluster.
 //!
-//! Each writing call runs one function inside Redis (`functions.lua`), which checks the epoch, deduplication keys, sequence number and
+//! Each writing call runs one function inside Redis (`redis/lua`), which checks the epoch, deduplication keys, sequence number and
 //! chain before it writes anything. All data of a shard is in one hash slot. Writing calls share a few connections and are sent in groups
 //! (`writer`); reading calls share one connection. Each server is checked for the promised durability before it is used (`preflight`), and
 //! again on every new connection.

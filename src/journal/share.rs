@@ -5,7 +5,7 @@
 //! than its part gets less with each call that ends. Throttling and an open circuit breaker apply to all nodes, and a single node makes the
 //! trial call.
 //!
-//! This module has the rules, in whole milliseconds and tokens; [`Shares`] is the state of one connector. `redis/functions.lua` implements
+//! This module has the rules, in whole milliseconds and tokens; [`Shares`] is the state of one connector. `redis/lua/shared.lua` implements
 //! the same rules for Redis, and a test compares the two.
 //!
 //! Nodes lease their parts ahead, so that a call to another system does not wait for the store.

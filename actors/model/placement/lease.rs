@@ -3,7 +3,7 @@
 //! The epoch is the fencing token that makes a split brain harmless.
 //! It decides who may write; the lease only decides who should try (Kleppmann, "How to do distributed locking", 2016: a lock that
 //! expires needs a token that the resource checks). A store keeps one [`Lease`] for each shard and provides the time. For Redis,
-//! `functions.lua` implements the same rules, and a test compares the two.
+//! `leases.lua` implements the same rules, and a test compares the two.
 
 use std::time::Duration;
 

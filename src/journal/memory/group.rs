@@ -1,5 +1,5 @@
 //! A store in memory that several nodes share, for the simulation of a cluster. It follows the rules of the Redis store
-//! (`redis/functions.lua`), including a replica that lags behind and a promotion that loses writes.
+//! (`redis/lua`), including a replica that lags behind and a promotion that loses writes.
 //!
 //! Leases use the store's clock, which is tokio's. [`StoreNetwork`] simulates the network between a node and the store; [`StoreObserver`] observes what
 //! the store does as it happens. Recovery after a promotion is the same code as for Redis.

@@ -1,4 +1,4 @@
-//! The queues of the intake in memory. They follow the rules of `redis/intake.lua`.
+//! The queues of the intake in memory. They follow the rules of `redis/lua/intake.lua`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -17,7 +17,7 @@ use super::{PAUSE, Redis, error_text, reply};
 use crate::{Error, Grant, recovery};
 
 impl Redis {
-    /// Calls `reader`, one of `READERS` in `functions.lua`, with the same arguments for each of `shards`, and returns the answers.
+    /// Calls `reader`, one of `READERS` in `reads.lua`, with the same arguments for each of `shards`, and returns the answers.
     pub(super) async fn read_across(
         &self,
         mut shards: Vec<ShardId>,

@@ -10,9 +10,19 @@ use redis::Cmd;
 use sha2::{Digest as _, Sha256};
 
 /// The name of the library, with its version.
-const NAME: &str = "syncline_v4";
+const NAME: &str = "syncline_v5";
 
-const TEXT: &str = concat!(include_str!("functions.lua"), include_str!("intake.lua"));
+const TEXT: &str = concat!(
+    include_str!("lua/base.lua"),
+    include_str!("lua/leases.lua"),
+    include_str!("lua/shared.lua"),
+    include_str!("lua/backup.lua"),
+    include_str!("lua/writes.lua"),
+    include_str!("lua/reads.lua"),
+    include_str!("lua/archive.lua"),
+    include_str!("lua/import.lua"),
+    include_str!("lua/intake.lua"),
+);
 
 /// A library of functions for Redis.
 #[derive(Clone)]

@@ -1,5 +1,5 @@
 //! Names of keys in Redis. All keys of a shard have one hash tag, so that they are in one slot and one call may use all of them.
-//! `functions.lua` lists their contents.
+//! `lua/base.lua` lists their contents.
 
 use std::sync::Arc;
 

@@ -22,7 +22,7 @@ const NOW: Timestamp = Timestamp(0);
 
 fn say(connection: &mut redis::Connection, function: &str, key: &str, words: &[String]) -> Vec<String> {
     let mut command = redis::cmd("FCALL");
-    command.arg(format!("syncline_v4_{function}")).arg(1).arg(key).arg(words);
+    command.arg(format!("syncline_v5_{function}")).arg(1).arg(key).arg(words);
     let Value::Array(said) = connection.req_command(&command).unwrap() else { panic!("it is a list") };
     said.into_iter().map(|word| redis::from_redis_value(word).unwrap()).collect()
 }

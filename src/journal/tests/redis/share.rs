@@ -38,7 +38,7 @@ fn make_random_request(rng: &mut StdRng, rate: Option<ShareRate>, slots_max: u32
 fn call(connection: &mut redis::Connection, key: &str, ask: &ShareRequest, now: i64) -> Share {
     let rate = ask.rate.unwrap_or(ShareRate { calls: 0, per_ms: 0, burst: 0 });
     let mut command = redis::cmd("FCALL");
-    command.arg("syncline_v4_share").arg(1).arg(key).arg(&ask.node);
+    command.arg("syncline_v5_share").arg(1).arg(key).arg(&ask.node);
     command.arg(rate.calls).arg(rate.per_ms).arg(rate.burst);
     command.arg(ask.slots_max).arg(ask.tokens).arg(ask.back).arg(ask.using).arg(ask.want);
     command.arg(ask.throttled_ms).arg(ask.open_ms).arg(u8::from(ask.closed)).arg(u8::from(ask.tries));

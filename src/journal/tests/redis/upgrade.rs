@@ -13,8 +13,8 @@ use crate::server::Server;
 /// Returns the next release's library: its own name and code, and one new function.
 fn next_release() -> Library {
     let own = Library::default();
-    let text = own.text().replace(own.name(), "syncline_v5").replace(own.hash(), "@HASH@");
-    Library::new("syncline_v5", &format!("{text}\nread_only('news', function() return 'new' end)\n"))
+    let text = own.text().replace(own.name(), "syncline_v6").replace(own.hash(), "@HASH@");
+    Library::new("syncline_v6", &format!("{text}\nread_only('news', function() return 'new' end)\n"))
 }
 
 /// Opens the journal of a node with long leases.
@@ -31,7 +31,7 @@ async fn nodes_of_two_releases_hand_a_shard_to_each_other_and_keep_one_journal()
     let (old, a) = node(&server, "a", Library::default()).await;
     let (new, b) = node(&server, "b", next_release()).await;
     let loaded = server.say(&["FUNCTION", "LIST"]);
-    assert!(loaded.contains("syncline_v4") && loaded.contains("syncline_v5_news"), "{loaded}");
+    assert!(loaded.contains("syncline_v5") && loaded.contains("syncline_v6_news"), "{loaded}");
 
     let mut chain = Chain::new("order/a");
     let shards = [chain.entity.shard()];
@@ -78,11 +78,11 @@ async fn the_older_functions_may_be_deleted_once_all_nodes_are_upgraded() {
     let server = Server::start();
     let (old, a) = node(&server, "a", Library::default()).await;
     let (new, b) = node(&server, "b", next_release()).await;
-    server.say(&["FUNCTION", "DELETE", "syncline_v4"]);
+    server.say(&["FUNCTION", "DELETE", "syncline_v5"]);
     let mut chain = Chain::new("order/b");
     chain.epoch = new.acquire(&[chain.entity.shard()], &b).await.unwrap()[0].epoch;
     chain.write(&new, "m1", 1, vec![]).await;
     // A forgotten old node loads its functions again and respects the same leases.
     assert_eq!(old.acquire(&[chain.entity.shard()], &a).await.unwrap(), []);
-    assert!(server.say(&["FUNCTION", "LIST"]).contains("syncline_v4"));
+    assert!(server.say(&["FUNCTION", "LIST"]).contains("syncline_v5"));
 }

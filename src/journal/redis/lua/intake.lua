@@ -1,5 +1,5 @@
 
--- The intake. This text follows functions.lua in one library. The keys of the shard that is the home of some queues:
+-- The intake. The keys of the shard that is the home of some queues:
 --   :i:<source>   a stream of batches, as journal/intake.rs encodes them, with the id <position>-0
 --   :I            for each source, after one letter: r waiting requests, b their bytes, d drained requests, l last position
 --   :W            for each source and node, the run and the number of its last push
