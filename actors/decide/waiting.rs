@@ -25,7 +25,8 @@ use super::{Draft, MILESTONE, Payload};
 use crate::process::{Process, StateDef, Transition, Trigger};
 
 /// Maximum time that messages wait for their instance to begin before an exception opens.
-const UNCLAIMED_MAX: Duration = Duration::from_hours(24);
+#[doc(hidden)]
+pub const UNCLAIMED_MAX: Duration = Duration::from_hours(24);
 
 /// Name of the timer message that makes an instance check whether it is stranded. No record sets this timer; the host sends it.
 const LOOK: &str = "stalled";

@@ -6,7 +6,7 @@
 
 pub mod keys;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -216,7 +216,7 @@ pub struct StateCount {
     pub open: u64,
     /// The number that are late.
     pub late: u64,
-    /// Time of entry and key of the instance that has been in the state longest.
+    /// Time of entry and key of the instance that has been in the state longest. The key is empty if that instance rests in the archive.
     pub oldest: Option<(Timestamp, Arc<str>)>,
 }
 
@@ -244,6 +244,52 @@ pub struct ProcessCounts {
 /// The counts of all processes, by name.
 pub type CountsByProcess = BTreeMap<Arc<str>, ProcessCounts>;
 
+/// The part of an instance's state by which it is counted, without its times. Many instances have the same.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub struct InstanceProgress {
+    pub status: Arc<str>,
+    pub ending: Option<Ending>,
+    pub reached: BTreeSet<Arc<str>>,
+    pub missed: BTreeSet<Arc<str>>,
+}
+
+impl InstanceProgress {
+    /// Returns the progress of an instance; `None` before it has begun.
+    pub fn of(state: &State) -> Option<Self> {
+        state.has_begun().then(|| Self {
+            status: state.status.clone(),
+            ending: state.ending,
+            reached: state.reached.clone(),
+            missed: state.missed.clone(),
+        })
+    }
+
+    /// Returns true if it is open and has yet to reach a milestone that it missed, or if it has ended and missed any.
+    pub fn is_late(&self) -> bool {
+        self.missed.iter().any(|missed| self.ending.is_some() || !self.reached.contains(missed))
+    }
+}
+
+/// The times of an instance by which it is counted.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct InstanceTimes {
+    pub began_at: Timestamp,
+    /// The time at which it entered its state, or that of its last record if it has ended.
+    pub since: Timestamp,
+}
+
+impl InstanceTimes {
+    /// Returns the times of an instance whose last record is dated `updated_at`.
+    pub fn of(state: &State, updated_at: Timestamp) -> Self {
+        Self {
+            began_at: state.began_at,
+            since: if state.ending.is_some() { updated_at } else { state.since },
+        }
+    }
+}
+
 impl ProcessCounts {
     /// Counts one instance; `updated_at` is the time of its last record.
     pub fn count_instance(
@@ -254,33 +300,74 @@ impl ProcessCounts {
         updated_at: Timestamp,
         now: Timestamp,
     ) {
-        if !state.has_begun() {
-            return;
-        }
-        match state.ending {
-            None => self.count_open(key, state),
-            Some(_) if now.since(updated_at) > WINDOW => {}
-            Some(Ending::Completed) => {
-                self.completed += 1;
-                self.in_time += u64::from(state.missed.is_empty());
-            }
-            Some(Ending::Cancelled) => self.cancelled += 1,
-            Some(Ending::Failed) => self.failed += 1,
-        }
-        for slo in slos.iter().filter(|slo| now.since(state.began_at) <= slo.window) {
-            self.scores.entry(slo.name.clone()).or_default().add(rate_instance(slo, state));
+        if let Some(progress) = InstanceProgress::of(state) {
+            self.count_progress(slos, key, &progress, InstanceTimes::of(state, updated_at), now);
         }
     }
 
-    fn count_open(&mut self, key: &str, state: &State) {
-        let is_late = state.missed.iter().any(|missed| !state.reached.contains(missed));
-        self.open += 1;
-        self.late += u64::from(is_late);
-        let here = self.states.entry(state.status.clone()).or_default();
-        here.open += 1;
-        here.late += u64::from(is_late);
-        if here.oldest.as_ref().is_none_or(|(since, _)| state.since < *since) {
-            here.oldest = Some((state.since, key.into()));
+    /// Counts one instance that has begun.
+    #[doc(hidden)]
+    pub fn count_progress(
+        &mut self,
+        slos: &[Slo],
+        key: &str,
+        progress: &InstanceProgress,
+        times: InstanceTimes,
+        now: Timestamp,
+    ) {
+        self.count_in_state(
+            (&progress.status, progress.ending, progress.is_late()),
+            (times.since, key),
+            1,
+            now,
+        );
+        self.count_in_scores(slos, progress, times.began_at, 1, now);
+    }
+
+    /// Counts `count` instances by their state. The first of them has the [`InstanceTimes::since`] and the key given; resting instances
+    /// have the start of their day and an empty key.
+    #[doc(hidden)]
+    pub fn count_in_state(
+        &mut self,
+        (status, ending, is_late): (&Arc<str>, Option<Ending>, bool),
+        (since, key): (Timestamp, &str),
+        count: u64,
+        now: Timestamp,
+    ) {
+        let late = if is_late { count } else { 0 };
+        match ending {
+            None => {
+                self.open += count;
+                self.late += late;
+                let here = self.states.entry(status.clone()).or_default();
+                here.open += count;
+                here.late += late;
+                if here.oldest.as_ref().is_none_or(|oldest| (since, key) < (oldest.0, &*oldest.1)) {
+                    here.oldest = Some((since, key.into()));
+                }
+            }
+            Some(_) if now.since(since) > WINDOW => {}
+            Some(Ending::Completed) => {
+                self.completed += count;
+                self.in_time += count - late;
+            }
+            Some(Ending::Cancelled) => self.cancelled += count,
+            Some(Ending::Failed) => self.failed += count,
+        }
+    }
+
+    /// Counts `count` instances towards the objectives in whose window they began. Their status does not matter.
+    #[doc(hidden)]
+    pub fn count_in_scores(
+        &mut self,
+        slos: &[Slo],
+        progress: &InstanceProgress,
+        began_at: Timestamp,
+        count: u64,
+        now: Timestamp,
+    ) {
+        for slo in slos.iter().filter(|slo| now.since(began_at) <= slo.window) {
+            self.scores.entry(slo.name.clone()).or_default().add(rate_instances(slo, progress, count));
         }
     }
 
@@ -304,14 +391,14 @@ impl ProcessCounts {
     }
 }
 
-/// Rates one instance for an objective. One that was cancelled before the milestone does not count.
-fn rate_instance(slo: &Slo, state: &State) -> Score {
+/// Rates `count` instances for an objective. One that was cancelled before the milestone does not count.
+fn rate_instances(slo: &Slo, progress: &InstanceProgress, count: u64) -> Score {
     let milestone = slo.milestone.value.as_str();
-    let (reached, missed) = (state.reached.contains(milestone), state.missed.contains(milestone));
-    let (good, bad, open) = match (state.ending, reached, missed) {
-        (_, _, true) | (Some(Ending::Failed), false, false) => (0, 1, 0),
-        (_, true, false) => (1, 0, 0),
-        (None, false, false) => (0, 0, 1),
+    let (reached, missed) = (progress.reached.contains(milestone), progress.missed.contains(milestone));
+    let (good, bad, open) = match (progress.ending, reached, missed) {
+        (_, _, true) | (Some(Ending::Failed), false, false) => (0, count, 0),
+        (_, true, false) => (count, 0, 0),
+        (None, false, false) => (0, 0, count),
         (Some(_), false, false) => (0, 0, 0),
     };
     Score { good, bad, open }

@@ -1,5 +1,3 @@
-use std::collections::BTreeSet;
-
 use syncline_model::document::Reader;
 
 use super::*;
