@@ -150,6 +150,15 @@ impl Client {
         Err(CliError::general(why).fix("run the command again without --answer, and sign in"))
     }
 
+    /// Like [`Self::get`], for work that grows with the store.
+    pub(super) async fn get_slow<T: DeserializeOwned>(
+        &self,
+        path: &[&str],
+        query: &[(&str, &str)],
+    ) -> Result<T, CliError> {
+        self.ask_with_retries(Method::GET, path, query, Vec::new(), (LONG, Duration::ZERO)).await
+    }
+
     /// Like [`Self::post`], for work that grows with the store.
     pub(super) async fn post_slow<T: DeserializeOwned>(
         &self,

@@ -74,7 +74,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
     let month = CloseChecklist::join_name(&args.month, args.company.as_deref().unwrap_or_default());
     if let Some(digest) = args.sign {
         let ask = SignOffRequest { month, digest, note: args.note.unwrap_or_default() };
-        let signed: SignOff = client.post(&["v1", "close", "sign"], &ask).await?;
+        let signed: SignOff = client.post_slow(&["v1", "close", "sign"], &ask).await?;
         return out.print_value(&signed, |signed| format!("Signed off by {} at {}\n", signed.by, signed.at));
     }
     if args.run {
@@ -128,7 +128,7 @@ pub(super) async fn run(args: Args, out: Printer) -> Result<(), CliError> {
 async fn load_checklist(client: &Client, month: &str, waits: bool) -> Result<CloseChecklist, CliError> {
     let progress = waits.then(|| ProgressLine::start("starting"));
     loop {
-        let list: CloseChecklist = client.get(&["v1", "close"], &[("month", month)]).await?;
+        let list: CloseChecklist = client.get_slow(&["v1", "close"], &[("month", month)]).await?;
         let Some((progress, run)) =
             progress.as_ref().zip(list.tie_outs.iter().find_map(|one| one.run.as_ref()))
         else {

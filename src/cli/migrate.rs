@@ -16,6 +16,7 @@ use syncline_actors::schema::sort_versions;
 use syncline_actors::value::Value;
 use syncline_api::{self as api, EntityInfo, EntitySummary, MessageOutcome, Page};
 use syncline_base::clock::{Clock as _, SystemClock};
+use tokio::time::{Interval, MissedTickBehavior};
 
 use super::client::{Client, NodeOptions};
 use super::output::Printer;
@@ -57,15 +58,15 @@ pub(super) struct Args {
     /// The reason; saved in the audit trail of each instance.
     #[arg(long)]
     reason: Option<String>,
-    /// Maximum number of instances per second.
+    /// Maximum number of instances that are moved per second.
     #[arg(long, default_value_t = RATE, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     rate: u32,
     /// Start after this key.
     #[arg(long)]
     after: Option<String>,
     /// Maximum number of running instances to check.
-    #[arg(long, default_value_t = 1_000_000)]
-    limit: usize,
+    #[arg(long)]
+    limit: Option<u64>,
     #[command(flatten)]
     to: NodeOptions,
 }
@@ -124,16 +125,8 @@ pub(super) async fn apply_plan(
     to: &NodeOptions,
 ) -> Result<MigrationReport, CliError> {
     let (plan, reason, to) = (plan.to_owned(), Some(reason.to_owned()), to.clone());
-    let args = Args {
-        plan,
-        config: config_dir(),
-        apply: true,
-        reason,
-        rate: RATE,
-        after: None,
-        limit: usize::MAX,
-        to,
-    };
+    let args =
+        Args { plan, config: config_dir(), apply: true, reason, rate: RATE, after: None, limit: None, to };
     run_plan(integration, &args).await
 }
 
@@ -163,22 +156,20 @@ impl MigrationInput<'_> {
         };
         let progress = ProgressLine::start("checking instances");
         let mut pace = tokio::time::interval(Duration::from_secs(1) / self.args.rate);
+        pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut after = self.args.after.clone();
         loop {
             let mut query = vec![("limit", PAGE)];
             query.extend(after.as_deref().map(|after| ("after", after)));
             let page: Page<EntitySummary> = self.client.get(&["v1", "entities", kind], &query).await?;
             for head in page.items.iter().filter(|head| !head.ended) {
-                if report.seen >= self.args.limit as u64 {
+                if self.args.limit.is_some_and(|limit| report.seen >= limit) {
                     report.next = after;
                     return Ok(report);
                 }
                 report.seen += 1;
                 progress.set_message(format!("{} instances checked", report.seen));
-                if self.args.apply {
-                    pace.tick().await;
-                }
-                self.migrate_one(&head.id, &mut report).await?;
+                self.migrate_one(&head.id, &mut pace, &mut report).await?;
                 after = head.id.split_once('/').map(|(_, key)| key.to_owned());
             }
             let Some(next) = page.next else { return Ok(report) };
@@ -186,7 +177,12 @@ impl MigrationInput<'_> {
         }
     }
 
-    async fn migrate_one(&self, id: &str, report: &mut MigrationReport) -> Result<(), CliError> {
+    async fn migrate_one(
+        &self,
+        id: &str,
+        pace: &mut Interval,
+        report: &mut MigrationReport,
+    ) -> Result<(), CliError> {
         let key = id.split_once('/').map_or(id, |(_, key)| key);
         for again in 0.. {
             let Some(entity) = self.read_if_on_old_version(key).await? else {
@@ -208,6 +204,9 @@ impl MigrationInput<'_> {
                     return Ok(());
                 }
             };
+            if self.args.apply {
+                pace.tick().await;
+            }
             let target = migration.state.to_string();
             match self.request_migration(id, migration).await {
                 Ok(outcome) if outcome.verdict == api::PROPOSED => {

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use futures::{StreamExt as _, stream};
 use syncline_actors::close::{CloseEntry, CloseRules, CloseSheet, PeriodGroup, UnsettledRecord};
 use syncline_actors::decision::ExceptionClass;
 use syncline_actors::entity::State;
@@ -34,7 +34,7 @@ use scope::CloseScope;
 const PAGE: usize = 5_000;
 
 /// Number of records that are loaded at the same time.
-const AT_ONCE: usize = 16;
+const AT_ONCE: usize = 32;
 
 /// Maximum number of cached entries, of about 400 bytes each. Further records are loaded for every request.
 const CACHED_MAX: usize = 250_000;
@@ -42,7 +42,7 @@ const CACHED_MAX: usize = 250_000;
 /// Cache entries that were unused for this long are dropped by the next request.
 const UNUSED_MAX: Duration = Duration::from_hours(24);
 
-/// The entries that earlier requests have computed, also those that timed out. Each is valid until its record changes.
+/// The entries that earlier requests have computed, also those that were given up. Each is valid until its record changes.
 #[derive(Debug, Default)]
 pub struct CloseCache(HashMap<EntityId, CachedCloseEntry>);
 
@@ -219,7 +219,9 @@ impl OperationsService {
             visit(head, entry);
             false
         };
-        let changed = self.filter_heads(name, needs_loading).await?;
+        let mut changed = self.filter_heads(name, needs_loading).await?;
+        // Records that last changed at about the same time lie together in the archive.
+        changed.sort_unstable_by_key(|head| head.updated_at);
         let add = |head: &JournalHead, state: &State| {
             let entry = CloseEntry::new(rules, &head.entity, state, head.updated_at);
             visit(head, &entry);
@@ -289,11 +291,13 @@ impl OperationsService {
         heads: &[JournalHead],
         mut visit: impl FnMut(&JournalHead, &State) + Send,
     ) -> Result<(), Refusal> {
-        for some in heads.chunks(AT_ONCE) {
+        for some in heads.chunks(32 * AT_ONCE) {
             let loads: Vec<_> = some.iter().map(|head| self.router.state(&head.entity)).collect();
-            let states = try_join_all(loads).await.map_err(|error| to_refusal(&error))?;
-            for (head, state) in some.iter().zip(states) {
-                if let Some(state) = state {
+            let mut states = stream::iter(loads).buffered(AT_ONCE);
+            for head in some {
+                if let Some(state) =
+                    states.next().await.transpose().map_err(|error| to_refusal(&error))?.flatten()
+                {
                     visit(head, &state);
                 }
             }

@@ -8,6 +8,7 @@ mod starts;
 
 use std::ops::Range;
 
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use syncline_actors::activity::OPERATION;
 use syncline_actors::approval::APPROVAL;
 use syncline_actors::blob::BLOB;
@@ -29,6 +30,7 @@ use syncline_journal::JournalHead;
 use syncline_model::builtin::TIE_OUT_RUN;
 
 use super::activity::read_time;
+use super::sight::AT_ONCE;
 use super::trail::{TrailEntry, TrailReader};
 use super::{OperationsService, masking, query_checks, view};
 pub use notary::{Notary, OWN_KEY};
@@ -205,9 +207,9 @@ impl OperationsService {
         let (mut scan, mut ids, mut certain) = (RecordScan::new(self, process), Vec::new(), 0);
         while let Some(mut heads) = scan.read_page(self).await? {
             heads.retain(|head| head.updated_at.plus(heads::LATE).0 >= times.start);
-            for head in heads {
-                let first = self.read_entry(&head.entity, 1).await?.filter(|(first, _)| first.seq == 1);
-                let began = first.map_or(i64::MIN, |(first, _)| first.envelope.at.0);
+            let reads: Vec<_> = heads.iter().map(|head| self.read_beginning(&head.entity)).collect();
+            let beginnings: Vec<_> = stream::iter(reads).buffered(AT_ONCE).try_collect().await?;
+            for (head, began) in heads.into_iter().zip(beginnings) {
                 if times.contains(&began) && times.contains(&head.updated_at.0) {
                     certain += head.seq;
                     check_size(certain)?;
@@ -216,6 +218,12 @@ impl OperationsService {
             }
         }
         Ok(ids)
+    }
+
+    /// Returns the time of a record's first entry, or the earliest of all times if that entry is deleted.
+    async fn read_beginning(&self, entity: &EntityId) -> Result<i64, Refusal> {
+        let first = self.read_entry(entity, 1).await?.filter(|(first, _)| first.seq == 1);
+        Ok(first.map_or(i64::MIN, |(first, _)| first.envelope.at.0))
     }
 
     async fn add_records(

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::StreamExt as _;
-use futures::future::try_join_all;
+use futures::future::{try_join, try_join_all};
 use futures::stream::FuturesOrdered;
 use syncline_actors::entity::State;
 use syncline_actors::id::EntityId;
@@ -22,7 +22,7 @@ const PAGE: usize = 200;
 const ROWS_MAX: usize = 5_000;
 
 /// Number of states read at the same time.
-const READS: usize = 8;
+const READS: usize = 32;
 
 /// Maximum number of characters of a value in a result.
 const VALUE_MAX: usize = 80;
@@ -80,11 +80,10 @@ impl OperationsService {
 
     /// Finds the entities with this correlation id, business key, id in another system, id or key, and the one with this exception.
     async fn find_exact(&self, text: &str, limit: usize) -> Result<Vec<SearchCandidate>, Refusal> {
-        let mut found = BTreeSet::new();
-        for kind in [journal::FLOW, journal::KEY] {
-            let more = self.journal.find(&format!("{kind}{text}"), limit + 1).await;
-            found.extend(more.map_err(|error| store_refusal(&error))?);
-        }
+        let [flow, key] = [journal::FLOW, journal::KEY].map(|kind| format!("{kind}{text}"));
+        let both = try_join(self.journal.find(&flow, limit + 1), self.journal.find(&key, limit + 1)).await;
+        let (by_flow, by_key) = both.map_err(|error| store_refusal(&error))?;
+        let mut found: BTreeSet<_> = by_flow.into_iter().chain(by_key).collect();
         // An entity is also found by its id and by its key.
         let own = EntityId::parse(text).ok().into_iter();
         let keyed =

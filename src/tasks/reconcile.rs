@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::try_join_all;
 use syncline_actors::class::Latency;
 use syncline_actors::decision::Effect;
 use syncline_actors::entity::State;
@@ -333,8 +334,10 @@ impl Reconciler {
         let is_corrected = plan.how.applies && !dry_run;
         let correction = if is_corrected { Correction::ByOwner } else { Correction::None };
         let (mut items, mut skipped) = (Vec::new(), 0_i64);
-        for head in heads.into_iter().filter(|head| head.entity.region() == region) {
-            let state = self.router.state(&head.entity).await?.filter(State::has_begun);
+        let own: Vec<_> = heads.iter().filter(|head| head.entity.region() == region).collect();
+        let loads: Vec<_> = own.iter().map(|head| self.router.state(&head.entity)).collect();
+        for (head, state) in own.into_iter().zip(try_join_all(loads).await?) {
+            let state = state.filter(State::has_begun);
             match state.and_then(|state| compare::read_input(&plan.how, &head.entity, &state)) {
                 Some(input) => items.push(compare::to_item(&input, head.entity.key(), correction)),
                 None => skipped += 1,

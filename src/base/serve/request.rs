@@ -25,7 +25,7 @@ use crate::telemetry::{self, trace};
 const RETRY_AFTER: u64 = 2;
 
 /// Routes that accept or build large files, wait for another system, or do work that grows with the store. They have their own timeouts.
-const LONG: [&str; 24] = [
+const LONG: [&str; 36] = [
     "/v1/privacy/erasures",
     "/v1/privacy/export",
     "/v1/privacy/receipt",
@@ -40,6 +40,18 @@ const LONG: [&str; 24] = [
     "/receivables",
     "/receivables.csv",
     "/v1/receivables",
+    "/v1/close",
+    "/v1/close/records",
+    "/v1/close/sign",
+    "/close",
+    "/close.csv",
+    "/close/sums.csv",
+    "/close/totals.csv",
+    "/close/records",
+    "/close/records.csv",
+    "/close/tie-out.csv",
+    "/close/differences.csv",
+    "/close/sign",
     "/v1/fetch",
     "/v1/connectors/{name}/check",
     "/v1/statements",
