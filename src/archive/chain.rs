@@ -16,14 +16,18 @@ use crate::objects::{ArchiveObjects, access_error, damage_error, missing_error};
 use crate::segment::SegmentSeal;
 use crate::{ArchivedJournal, run_blocking};
 
-/// The version of the archive's format.
+/// The version of the archive's format, and the one from its first resting entity on.
 const FORMAT: u32 = 1;
+const FORMAT_RESTING: u32 = 2;
 
 /// Maximum size of a head, in bytes.
 const HEAD_MAX: u64 = 4 << 20;
 
 /// Prefix of the notes `archive:<node>`, which hold the number and the hash of a head.
 pub(crate) const NOTE: &str = "archive:";
+
+/// Begins the note of a node that can read resting entities. Release 0.4 reads it as the sign of the number, and writes none.
+pub(crate) const READS_RESTING: char = '+';
 
 /// A head. Its file has this as a line of JSON, then the Ed25519 signature of that line in hexadecimal.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -59,6 +63,8 @@ pub(crate) struct ChainAddition {
     pub(crate) run: Option<WrittenRun>,
     /// The runs that were merged into `run`.
     pub(crate) replaced: Vec<IndexRun>,
+    /// True if some of the entities rest.
+    pub(crate) has_resting: bool,
 }
 
 pub(crate) fn name_head(number: u64) -> String {
@@ -95,7 +101,7 @@ pub(crate) async fn read_head(objects: &dyn ArchiveObjects, number: u64) -> Resu
     let Some(file) = objects.read(&name, 0..HEAD_MAX).await.map_err(access_error)? else { return Ok(None) };
     let head = parse(&file).filter(|head| head.number == number);
     let head = head.ok_or_else(|| damage_error(&name, "does not match its signature"))?;
-    if head.syncline_archive != FORMAT {
+    if ![FORMAT, FORMAT_RESTING].contains(&head.syncline_archive) {
         return Err(access_error(format!("{name} was written by a newer release; upgrade this program")));
     }
     Ok(Some(ChainTip { head, hash: hash_bytes(&file) }))
@@ -186,7 +192,12 @@ impl ArchivedJournal {
     }
 
     async fn write_note(&self, ChainTip { head, hash }: &ChainTip) -> Result<(), Error> {
-        self.store.set_note(&format!("{NOTE}{}", self.node), Some(&format!("{} {hash}", head.number))).await
+        self.store
+            .set_note(
+                &format!("{NOTE}{}", self.node),
+                Some(&format!("{READS_RESTING}{} {hash}", head.number)),
+            )
+            .await
     }
 
     /// Adds a head, reads it back, and notes it in the store. Adds none if another node has merged the same runs.
@@ -203,7 +214,11 @@ impl ArchivedJournal {
             index.retain(|old| !addition.replaced.contains(old) && Some(old) != run.as_ref());
             index.extend(run.clone());
             let head = ArchiveHead {
-                syncline_archive: FORMAT,
+                syncline_archive: last.head.syncline_archive.max(if addition.has_resting {
+                    FORMAT_RESTING
+                } else {
+                    FORMAT
+                }),
                 number: last.head.number + 1,
                 previous: last.hash.clone(),
                 at: deps.clock.now().to_string(),

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_base::intake::IntakeStore;
+use syncline_journal::archive::{RestingCount, ScanPart, ScannedHead};
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
-    ExceptionFilter, Grant, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth, ShardOwnership,
-    StoreMemory, StoredHistory, TimerStore, share,
+    ExceptionFilter, Grant, HoldingsSender, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth,
+    ShardOwnership, StoreMemory, StoredHistory, TimerStore, share,
 };
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, ShardId};
@@ -40,6 +41,14 @@ impl EntityStore for ArchivedJournal {
 
     async fn holdings(&self) -> Result<Vec<ShardOwnership>, Error> {
         self.store.holdings().await
+    }
+
+    async fn send_holdings(&self, shards: &[ShardId], found: &HoldingsSender) -> Result<(), Error> {
+        self.store.send_holdings(shards, found).await
+    }
+
+    fn is_partitioned(&self) -> bool {
+        self.store.is_partitioned()
     }
 
     async fn mark_suspect(&self, shard: ShardId, why: &str) -> Result<(), Error> {
@@ -91,12 +100,7 @@ impl EntityStore for ArchivedJournal {
     }
 
     async fn records(&self, entity: &EntityId, from: u64, limit: usize) -> Result<Vec<Bytes>, Error> {
-        match self.store.records(entity, from, limit).await {
-            Err(Error::Archived { place, .. }) => {
-                Ok(self.fetch(entity, *place).await?.list_records(from, limit))
-            }
-            outcome => outcome,
-        }
+        self.read_records(entity, from, limit).await
     }
 
     async fn save_snapshot(
@@ -171,7 +175,7 @@ impl TimerStore for ArchivedJournal {
     }
 
     async fn list_all_due_timers(&self, now: Timestamp, limit: usize) -> Result<Vec<TimerRow>, Error> {
-        self.store.list_all_due_timers(now, limit).await
+        self.list_timers_in_both(now, limit).await
     }
 
     async fn next_timer(&self, now: Timestamp) -> Result<Option<Timestamp>, Error> {
@@ -212,6 +216,23 @@ impl OperationsStore for ArchivedJournal {
 
     async fn heads(&self, kind: &str, after: Option<&str>, limit: usize) -> Result<Vec<JournalHead>, Error> {
         self.store.heads(kind, after, limit).await
+    }
+
+    async fn list_stored_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        self.store.list_stored_heads(kind, after, limit).await
+    }
+
+    async fn scan_stored(&self, cursor: Vec<u8>) -> Result<ScanPart<ScannedHead>, Error> {
+        self.store.scan_stored(cursor).await
+    }
+
+    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
+        self.store.count_resting().await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
@@ -256,6 +277,10 @@ impl OperationsStore for ArchivedJournal {
 
     async fn backup(&self) -> Result<mpsc::Receiver<Result<Bytes, Error>>, Error> {
         self.store.backup().await
+    }
+
+    async fn back_up_moment(&self) -> Result<Option<syncline_journal::BackupParts>, Error> {
+        self.store.back_up_moment().await
     }
 
     fn is_damaged(&self) -> bool {

@@ -1,4 +1,4 @@
-//! The archive: keeps ended entities in a folder or a bucket. [`ArchivedJournal`] is a journal that finds them there.
+//! The archive: keeps ended and resting entities in a folder or a bucket. [`ArchivedJournal`] is a journal that finds them there.
 //!
 //! ```text
 //! segments/ab/<id>   compressed blocks: of entities, or of rows of the search index    segment.rs, index.rs
@@ -7,17 +7,22 @@
 //! Objects are only added, never changed or deleted. So a crash leaves at most an unused segment, and every backup of the store fits the
 //! archive. The store alone says which copy of an entity counts: its stub names a block and that block's hash.
 
+mod cache;
 mod chain;
+mod disk_cache;
 mod index;
 mod journal;
 mod lookup;
 mod mover;
 mod objects;
 mod policy;
+mod records;
+mod rest;
 mod segment;
 mod verify;
 
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -25,11 +30,14 @@ use syncline_audit::{AuditKey, AuditPublicKey};
 use syncline_base::clock::SharedClock;
 use syncline_journal::Error;
 use syncline_journal::archive::ArchivingStore;
-use syncline_model::id::EntityId;
 
 pub use chain::is_in_use;
 pub use objects::{ArchiveFolder, ArchiveObjects};
 pub use policy::ArchivePolicy;
+#[doc(hidden)]
+pub use rest::RestRound;
+#[doc(hidden)]
+pub use verify::SALVAGED;
 pub use verify::{ArchiveReport, ArchiveVerifier, FORKS, HAD_ENDED};
 
 /// A store together with its archive.
@@ -39,13 +47,13 @@ pub struct ArchivedJournal {
     policy: ArchivePolicy,
     node: String,
     deps: OnceLock<ArchiveDeps>,
-    blocks: segment::BlockCache,
+    blocks: cache::ArchiveCache,
     /// The newest head known; `None` until the archive was asked.
     tip: Mutex<Option<Arc<chain::ChainTip>>>,
     /// Held while the node extends the chain, so that its note never goes back.
     extending: tokio::sync::Mutex<()>,
     /// Entities that came back only to be indexed anew.
-    reindexed: Mutex<Vec<EntityId>>,
+    reindexed: Mutex<Vec<mover::LeavingEntity>>,
 }
 
 /// Returns the key that signs heads, and the other keys that are trusted. It may block.
@@ -77,6 +85,13 @@ impl ArchivedJournal {
     /// Names the archive, once. A node knows its bucket only after it has read its integration from the store.
     pub fn connect(&self, deps: ArchiveDeps) {
         assert!(self.deps.set(deps).is_ok(), "a store has one archive");
+    }
+
+    /// Keeps up to `bytes_max` of segments on the disk of `folder` while many entities are read. It pays off for a bucket.
+    #[doc(hidden)]
+    pub fn cache_segments_in(&self, folder: PathBuf, bytes_max: u64) {
+        let objects = self.deps.get().expect("the archive is connected first").objects.clone();
+        self.blocks.disk.get_or_init(|| Arc::new(disk_cache::DiskCache::new(objects, folder, bytes_max)));
     }
 
     fn deps(&self) -> Result<&ArchiveDeps, Error> {

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
 use syncline_base::telemetry;
 use syncline_journal::Error;
-use syncline_journal::archive::{BlockPlace, EntityBundle};
+use syncline_journal::archive::{BlockPlace, EntityBundle, RestSummary};
 use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
 
 use crate::chain::{ChainAddition, NOTE};
@@ -15,7 +15,7 @@ use crate::segment::{SEGMENT_BYTES, write_segment};
 use crate::{ArchivedJournal, run_blocking};
 
 /// Number of entities that are read from the store at once.
-const READS: usize = 8;
+pub(crate) const READS: usize = 8;
 
 /// Number of entities that leave the store with one flush. Appends wait for them.
 const EVICTIONS: usize = 64;
@@ -28,15 +28,23 @@ const REMOVALS: usize = 512;
 const PROBE: &str = "write-once";
 
 /// Returns the epoch under which entities of a shard may be moved; `None` to leave them.
-type ShardEpochs<'e> = &'e (dyn Fn(ShardId) -> Option<Epoch> + Sync);
+pub(crate) type ShardEpochs<'e> = &'e (dyn Fn(ShardId) -> Option<Epoch> + Sync);
+
+/// An entity that is to leave the store.
+#[derive(Debug, Clone)]
+pub(crate) struct LeavingEntity {
+    pub(crate) entity: EntityId,
+    /// Set if it is to rest: the number of its last record, and the summary of its state there.
+    pub(crate) rest: Option<(u64, RestSummary)>,
+}
 
 /// The entities for the next segment.
 #[derive(Default)]
-struct SegmentBatch {
+pub(crate) struct SegmentBatch {
     bundles: Vec<EntityBundle>,
     bytes: usize,
     /// The number of entities in earlier segments that have left the store.
-    moved: u64,
+    pub(crate) moved: u64,
 }
 
 impl ArchivedJournal {
@@ -45,17 +53,18 @@ impl ArchivedJournal {
     /// # Errors
     /// If the store or the archive fails. Whatever has not moved is still in the store.
     pub async fn archive_due(&self, epoch_of: ShardEpochs<'_>) -> Result<u64, Error> {
-        self.announce().await?;
-        self.read_status().await?;
-        let holders = self.store.holdings().await?.into_iter().filter_map(|holding| holding.node).collect();
-        self.check_nodes(holders).await?;
+        self.check_nodes(self.begin_round().await?).await?;
         let (now, mut batch, mut cursor) =
             (self.deps()?.clock.now(), SegmentBatch::default(), Some(Vec::new()));
         while let Some(from) = cursor {
             let mut part = self.store.scan_ended(from).await?;
             part.items
                 .retain(|head| self.policy.is_due(head, now) && epoch_of(head.entity.shard()).is_some());
-            let due: Vec<_> = part.items.into_iter().map(|head| head.entity).collect();
+            let due: Vec<_> = part
+                .items
+                .into_iter()
+                .map(|head| LeavingEntity { entity: head.entity, rest: None })
+                .collect();
             self.add_to_batch(&mut batch, &due, epoch_of).await?;
             cursor = part.next;
         }
@@ -64,8 +73,15 @@ impl ArchivedJournal {
         Ok(batch.moved)
     }
 
+    /// Checks that this node can add to the archive, and returns the nodes that hold shards.
+    pub(crate) async fn begin_round(&self) -> Result<Vec<NodeId>, Error> {
+        self.announce().await?;
+        self.read_status().await?;
+        Ok(self.store.holdings().await?.into_iter().filter_map(|holding| holding.node).collect())
+    }
+
     /// Moves entities that were archived before, whichever node holds them.
-    pub(crate) async fn archive_again(&self, entities: &[EntityId]) -> Result<(), Error> {
+    pub(crate) async fn archive_again(&self, entities: &[LeavingEntity]) -> Result<(), Error> {
         let (holdings, mut batch) = (self.store.holdings().await?, SegmentBatch::default());
         let epoch_of = |shard: ShardId| holdings.get(usize::from(shard.0)).map(|holding| holding.epoch);
         self.add_to_batch(&mut batch, entities, &epoch_of).await?;
@@ -99,15 +115,23 @@ impl ArchivedJournal {
         )))
     }
 
-    async fn add_to_batch(
+    async fn read_leaving(&self, leaving: &LeavingEntity) -> Result<Option<EntityBundle>, Error> {
+        let Some((seq, summary)) = &leaving.rest else {
+            return self.store.read_bundle(&leaving.entity).await;
+        };
+        let bundle = self.store.read_resting(&leaving.entity, summary.clone()).await?;
+        Ok(bundle.filter(|bundle| bundle.tip().0 == *seq))
+    }
+
+    pub(crate) async fn add_to_batch(
         &self,
         batch: &mut SegmentBatch,
-        entities: &[EntityId],
+        entities: &[LeavingEntity],
         epoch_of: ShardEpochs<'_>,
     ) -> Result<(), Error> {
         for some in entities.chunks(READS) {
-            let reads: Vec<_> = some.iter().map(|entity| self.store.read_bundle(entity)).collect();
-            for (entity, read) in some.iter().zip(join_all(reads).await) {
+            let reads: Vec<_> = some.iter().map(|leaving| self.read_leaving(leaving)).collect();
+            for (LeavingEntity { entity, .. }, read) in some.iter().zip(join_all(reads).await) {
                 match read {
                     Ok(Some(bundle)) => {
                         batch.bytes += bundle.weight();
@@ -125,7 +149,11 @@ impl ArchivedJournal {
         Ok(())
     }
 
-    async fn move_batch(&self, batch: &mut SegmentBatch, epoch_of: ShardEpochs<'_>) -> Result<(), Error> {
+    pub(crate) async fn move_batch(
+        &self,
+        batch: &mut SegmentBatch,
+        epoch_of: ShardEpochs<'_>,
+    ) -> Result<(), Error> {
         let (objects, bundles) = (self.objects()?, std::mem::take(&mut batch.bundles));
         batch.bytes = 0;
         let (items, bundles): (Vec<_>, Vec<_>) =
@@ -137,8 +165,15 @@ impl ArchivedJournal {
         self.check_write_once().await?;
         let written = write_segment(objects, items).await?;
         let run = write_run(objects, list_search_rows(&bundles, written.places[0].segment)).await?;
-        self.extend_chain(ChainAddition { entities: Some(written.seal), run, replaced: Vec::new() }).await?;
-        self.store.exclude_older_releases().await?;
+        let has_resting = bundles.iter().any(|bundle| bundle.rest().is_some());
+        let addition =
+            ChainAddition { entities: Some(written.seal), run, has_resting, ..ChainAddition::default() };
+        self.extend_chain(addition).await?;
+        if has_resting {
+            self.store.allow_resting().await?;
+        } else {
+            self.store.exclude_older_releases().await?;
+        }
         let mut rest = bundles.into_iter().zip(written.places);
         while rest.len() > 0 {
             let some: Vec<_> = rest
@@ -169,7 +204,7 @@ impl ArchivedJournal {
     }
 
     /// Moves the search terms of archived entities to the index. A term stays true, so it never comes back.
-    async fn move_terms(&self) -> Result<(), Error> {
+    pub(crate) async fn move_terms(&self) -> Result<(), Error> {
         let (mut terms, mut cursor) = (Vec::new(), Some(Vec::new()));
         while let Some(from) = cursor {
             let part = self.store.scan_archived_terms(from).await?;
@@ -191,7 +226,7 @@ impl ArchivedJournal {
     async fn merge_index(&self) -> Result<(), Error> {
         while let Some(replaced) = choose_merge(&self.find_tip().await?.head.index) {
             let run = Some(merge_runs(self.objects()?, &self.blocks, &replaced).await?);
-            self.extend_chain(ChainAddition { entities: None, run, replaced }).await?;
+            self.extend_chain(ChainAddition { run, replaced, ..ChainAddition::default() }).await?;
         }
         Ok(())
     }

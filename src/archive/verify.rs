@@ -26,6 +26,13 @@ const RELINKS: usize = 128;
 /// The note that lists, one in each line, the entities that a restore has taken back although the archive has their end.
 pub const FORKS: &str = "archive/forks";
 
+/// The note that names the resting entities which a salvage has taken from the archive.
+#[doc(hidden)]
+pub const SALVAGED: &str = "archive/salvaged";
+
+/// Number of entities that it names.
+const SALVAGED_MAX: usize = 10;
+
 /// The words between an entity and its state in that note.
 pub const HAD_ENDED: &str = " had ended as `";
 
@@ -50,13 +57,29 @@ async fn is_taken_back(store: &dyn ArchivingStore, bundle: &EntityBundle) -> Res
     Ok(history.tail.last().is_some_and(|last| codec::record_hash(last).ok() != Some(hash)))
 }
 
-/// Returns true if a head of this time was signed in the lost time of a restore that an admin has confirmed.
-fn is_given_up(restores: &[(String, Rollback)], signed_at: Option<Timestamp>) -> bool {
-    let mut confirmed =
-        restores.iter().map(|(_, restore)| restore).filter(|restore| restore.confirmed.is_some());
+/// Returns true if a head of this time was signed in the lost time of one of `restores`.
+fn is_lost_time<'r>(mut restores: impl Iterator<Item = &'r Rollback>, signed_at: Option<Timestamp>) -> bool {
     signed_at.is_some_and(|at| {
-        confirmed.any(|restore| restore.from.is_none_or(|from| from <= at) && at < restore.at)
+        restores.any(|restore| restore.from.is_none_or(|from| from <= at) && at < restore.at)
     })
+}
+
+/// Like [`is_lost_time`], for the restores that an admin has confirmed.
+fn is_given_up(restores: &[(String, Rollback)], signed_at: Option<Timestamp>) -> bool {
+    is_lost_time(
+        restores.iter().map(|(_, restore)| restore).filter(|restore| restore.confirmed.is_some()),
+        signed_at,
+    )
+}
+
+fn describe_salvaged(mut entities: Vec<String>) -> String {
+    let count = entities.len();
+    entities.sort();
+    entities.truncate(SALVAGED_MAX);
+    format!(
+        "the salvage has taken {count} resting records from their last copy in the archive, e.g. {}. Whatever reached them after that copy is lost: compare them with your systems",
+        entities.join(", ")
+    )
 }
 
 fn list_forks(mut forks: Vec<String>) -> String {
@@ -119,6 +142,15 @@ impl<'v> ArchiveVerifier<'v> {
             for (bundle, place) in self.read_entities(&seal).await? {
                 intact.insert(place);
                 let entity = bundle.entity();
+                if !bundle.list_earlier()?.places().all(|earlier| intact.contains(&earlier)) {
+                    self.report
+                        .problems
+                        .push(format!("{} needs older records of {entity} that are missing", seal.name));
+                }
+                // A resting entity goes back with the store. Its copies from the lost time are no history.
+                if bundle.rest().is_some() && is_lost_time(restores.iter().map(|(_, restore)| restore), at) {
+                    continue;
+                }
                 let stored = store.map(|store| store.find_tip(entity, bundle.tip().0)).transpose()?.flatten();
                 let earlier = tips.insert(entity.clone(), (bundle.tip(), at));
                 for (other, found) in
@@ -160,6 +192,7 @@ impl<'v> ArchiveVerifier<'v> {
 
     /// Gives a store that went back the entities which were archived since; if it `may_lack_any`, as after a salvage, all that it lacks.
     /// Those of which the store has an earlier state are listed in the note [`FORKS`].
+    /// Resting entities go back with the store, since a newer payment would not fit an older invoice. Only a salvage takes them from here.
     /// `list_counts` returns the daily counters of an entity's records, each with its record's number. Returns the damage found.
     ///
     /// # Errors
@@ -178,13 +211,23 @@ impl<'v> ArchiveVerifier<'v> {
         if !self.strangers.is_empty() {
             return Err(Error::Open(self.report.problems.join("; ")));
         }
-        while let Some((number, _, seal)) = self.segments.pop() {
+        let restores: Vec<_> = Rollback::list(&notes)?.into_iter().map(|(_, restore)| restore).collect();
+        let is_salvage = may_lack_any
+            && restores.iter().rfind(|last| last.shards.is_none()).is_some_and(|last| last.from.is_none());
+        let mut salvaged = Vec::new();
+        while let Some((number, signed_at, seal)) = self.segments.pop() {
             store.exclude_older_releases().await?;
             let mut found = self.read_entities(&seal).await?;
+            let is_lost = is_lost_time(restores.iter().filter(|restore| restore.from.is_some()), signed_at);
+            found.retain(|(bundle, _)| bundle.rest().is_none() || (is_salvage && !is_lost));
+            if found.iter().any(|(bundle, _)| bundle.rest().is_some()) {
+                store.allow_resting().await?;
+            }
             while !found.is_empty() {
-                let mut writes = Vec::new();
+                let (mut writes, mut resting) = (Vec::new(), Vec::new());
                 for (bundle, place) in found.split_off(found.len().saturating_sub(RELINKS)) {
-                    if number > known && is_taken_back(&**store, &bundle).await? {
+                    resting.push(bundle.rest().map(|_| bundle.entity().to_string()));
+                    if number > known && bundle.rest().is_none() && is_taken_back(&**store, &bundle).await? {
                         let fork = format!(
                             "{}{HAD_ENDED}{}`, and is in the archive",
                             bundle.entity(),
@@ -196,8 +239,16 @@ impl<'v> ArchiveVerifier<'v> {
                     let counts = if number > known { list_counts(&bundle) } else { Vec::new() };
                     writes.push(store.relink(bundle, place, counts));
                 }
-                entities += try_join_all(writes).await?.into_iter().map(u64::from).sum::<u64>();
+                for (_, name) in
+                    try_join_all(writes).await?.into_iter().zip(resting).filter(|(is_new, _)| *is_new)
+                {
+                    entities += 1;
+                    salvaged.extend(name);
+                }
             }
+        }
+        if !salvaged.is_empty() {
+            store.set_note(SALVAGED, Some(&describe_salvaged(salvaged))).await?;
         }
         if !forks.is_empty() {
             store.set_note(FORKS, Some(&list_forks(forks.into_values().collect()))).await?;

@@ -4,6 +4,9 @@
 //! A call that needs more fails with [`Error::Archived`], so that no caller can take the entity for a new one.
 //!
 //! Thanks to the stubs, creating, listing and counting entities never needs the archive.
+//!
+//! An entity leaves in one of two ways. One that ended long ago is *archived*. Any other that is idle can *rest*: its stub also has a
+//! [`RestSummary`], and its bundle has its timers.
 
 use async_trait::async_trait;
 use syncline_model::id::{EntityId, Epoch};
@@ -12,8 +15,14 @@ use syncline_model::time::Timestamp;
 use crate::{CompactionCounts, Error, IndexRow, Journal, JournalHead, keys};
 
 mod bundle;
+mod earlier;
+mod rest;
 
 pub use bundle::{EntityBundle, push_item, split_items};
+#[doc(hidden)]
+pub use earlier::EarlierCopies;
+#[doc(hidden)]
+pub use rest::{RestSummary, RestingCount, RestingGroup};
 
 /// Maximum size of an entity that is archived, in bytes. It must come back in one write.
 pub const BUNDLE_BYTES_MAX: usize = 32 << 20;
@@ -58,6 +67,51 @@ pub struct ScanPart<T> {
     pub next: Option<Vec<u8>>,
 }
 
+/// An entity that [`crate::OperationsStore::scan_stored`] has found.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ScannedHead {
+    /// Its head.
+    pub head: JournalHead,
+    /// True if it has ended and is archived. Reports that count it must load it from there.
+    pub is_archived: bool,
+}
+
+impl ScanPart<ScannedHead> {
+    /// Keeps the entities that have ended and are not archived.
+    pub(crate) fn into_ended(self) -> ScanPart<JournalHead> {
+        let ended = self.items.into_iter().filter(|found| found.head.ended && !found.is_archived);
+        ScanPart { items: ended.map(|found| found.head).collect(), next: self.next }
+    }
+}
+
+/// Scans a store by its lists of heads. A cursor is the kind to read, and the last key read of it.
+pub(crate) async fn scan_by_kind(
+    store: &(impl crate::OperationsStore + ?Sized),
+    cursor: &[u8],
+) -> Result<ScanPart<ScannedHead>, Error> {
+    const PAGE: usize = 256;
+    let cursor = String::from_utf8_lossy(cursor);
+    let (kind, after) = cursor.split_once('/').map_or((&*cursor, None), |(kind, key)| (kind, Some(key)));
+    let heads = if kind.is_empty() { Vec::new() } else { store.heads(kind, after, PAGE).await? };
+    let next = match heads.get(PAGE - 1) {
+        Some(last) => Some(format!("{kind}/{}", last.entity.key())),
+        None => store.census().await?.into_keys().map(|(other, _)| other).find(|other| **other > *kind),
+    };
+    let items = heads.into_iter().map(|head| ScannedHead { head, is_archived: false }).collect();
+    Ok(ScanPart { items, next: next.map(String::into_bytes) })
+}
+
+/// A resting entity with a timer.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WakeUp {
+    /// The time of its earliest timer.
+    pub at: Timestamp,
+    /// The entity.
+    pub entity: EntityId,
+}
+
 /// A store from which entities can move to an archive. Scans cover the shards acquired through this handle.
 #[async_trait]
 pub trait ArchivingStore: Journal {
@@ -94,6 +148,43 @@ pub trait ArchivingStore: Journal {
     ) -> Result<CompactionCounts, Error>;
     /// Keeps releases from starting that would not see stubs.
     async fn exclude_older_releases(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    /// Keeps releases from starting that would not see resting entities.
+    #[doc(hidden)]
+    async fn allow_resting(&self) -> Result<(), Error> {
+        Ok(())
+    }
+    /// Like [`Self::read_bundle`], but for an entity that may be open and have timers. Its bundle leaves a stub with `summary`.
+    #[doc(hidden)]
+    async fn read_resting(&self, _: &EntityId, _summary: RestSummary) -> Result<Option<EntityBundle>, Error> {
+        Ok(None)
+    }
+    /// Returns up to `limit` resting entities with a timer that is due by `until`: of the shards acquired through this handle, or of all.
+    #[doc(hidden)]
+    async fn list_waking(
+        &self,
+        _until: Timestamp,
+        _limit: usize,
+        _of_all: bool,
+    ) -> Result<Vec<WakeUp>, Error> {
+        Ok(Vec::new())
+    }
+    /// Returns the copies with the old records of an entity, or [`Error::Archived`].
+    #[doc(hidden)]
+    async fn find_earlier(&self, _: &EntityId) -> Result<EarlierCopies, Error> {
+        Ok(EarlierCopies::default())
+    }
+    /// Returns false if the store has neither an entity nor its stub.
+    #[doc(hidden)]
+    async fn has_entity(&self, _: &EntityId) -> Result<bool, Error> {
+        Ok(true)
+    }
+    /// Leaves an archived entity out of [`crate::OperationsStore::scan_stored`] from now on, if that makes scans cheaper. Only after
+    /// [`Self::allow_resting`].
+    #[doc(hidden)]
+    async fn set_aside(&self, _: &EntityId) -> Result<(), Error> {
         Ok(())
     }
 }

@@ -132,6 +132,9 @@ pub(super) const TALLIES: &str = "~";
 /// Used in place of a kind for the daily counters of processes.
 pub(super) const COUNTS: &str = "~day";
 
+/// Used in place of a kind for the counters of resting entities, which follow from their stubs.
+pub(super) const RESTING: &str = "~rest";
+
 /// Returns true for the key of a counter that is not part of the census, and so cannot be recomputed from other data in the store.
 pub(super) fn is_own_counter(key: &[u8]) -> bool {
     read_text(key).is_some_and(|(kind, _)| matches!(kind, TALLIES | COUNTS))

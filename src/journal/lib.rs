@@ -43,6 +43,10 @@ pub use listed::next_page_start;
 /// A shared handle to a journal.
 pub type SharedJournal = Arc<dyn Journal>;
 
+/// The bytes of a backup, part by part.
+#[doc(hidden)]
+pub type BackupParts = mpsc::Receiver<Result<Bytes, Error>>;
+
 /// An error of the journal.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -239,6 +243,10 @@ pub struct ShardOwnership {
     pub suspect: Option<String>,
 }
 
+/// Takes the holders of shards, a part at a time.
+#[doc(hidden)]
+pub type HoldingsSender = mpsc::UnboundedSender<Vec<ShardOwnership>>;
+
 /// The queue length of one connector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct QueueDepth {
@@ -345,6 +353,19 @@ pub trait EntityStore: std::fmt::Debug + Send + Sync + 'static {
     fn raise_epochs(&self, _epochs: &[Grant]) {}
     /// Returns the holder of every shard, in order.
     async fn holdings(&self) -> Result<Vec<ShardOwnership>, Error>;
+    /// Sends the holders of `shards` to `found`, each part as soon as it is read. Fails if any of them could not be read.
+    #[doc(hidden)]
+    async fn send_holdings(&self, shards: &[ShardId], found: &HoldingsSender) -> Result<(), Error> {
+        let mut holdings = self.holdings().await?;
+        holdings.retain(|holding| shards.contains(&holding.shard));
+        let _ = found.send(holdings);
+        Ok(())
+    }
+    /// Returns true if some shards can fail while others work, as in a Redis Cluster. A call for several shards then waits for the slowest.
+    #[doc(hidden)]
+    fn is_partitioned(&self) -> bool {
+        false
+    }
     /// Marks a shard as suspect because acknowledged records are missing. The shard accepts no messages from now on, until a person accepts
     /// the loss ([`OperationsStore::accept_data_loss`]).
     async fn mark_suspect(&self, shard: ShardId, why: &str) -> Result<(), Error> {
@@ -478,6 +499,27 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     async fn index(&self, entity: &EntityId, seq: u64, entries: &[IndexEntry]) -> Result<bool, Error>;
     /// Returns up to `limit` heads of entities of `kind` with keys after `after`, in order of their keys.
     async fn heads(&self, kind: &str, after: Option<&str>, limit: usize) -> Result<Vec<JournalHead>, Error>;
+    /// Like [`Self::heads`], but without resting entities.
+    #[doc(hidden)]
+    async fn list_stored_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        self.heads(kind, after, limit).await
+    }
+    /// Scans the entities that do not rest, in any order: at least those of the shards acquired through this handle. Those that were
+    /// archived long ago may be left out.
+    #[doc(hidden)]
+    async fn scan_stored(&self, cursor: Vec<u8>) -> Result<archive::ScanPart<archive::ScannedHead>, Error> {
+        archive::scan_by_kind(self, &cursor).await
+    }
+    /// Counts the resting entities of the shards that the census covers.
+    #[doc(hidden)]
+    async fn count_resting(&self) -> Result<Vec<archive::RestingCount>, Error> {
+        Ok(Vec::new())
+    }
     /// Returns the number of entities by (kind, status).
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error>;
     /// Returns the counters of the balance of received messages, for the whole store ([`RowChanges::tallies`]).
@@ -520,6 +562,11 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     /// between this call and its return; in a shared store, each entity is of a moment of its own after this call.
     async fn backup(&self) -> Result<mpsc::Receiver<Result<Bytes, Error>>, Error> {
         Err(Error::Open("this store has backups of its own: see docs/operating/store.md".to_owned()))
+    }
+    /// Like [`Self::backup`], but of one moment in a shared store too. Returns `None` if the store cannot give that now.
+    #[doc(hidden)]
+    async fn back_up_moment(&self) -> Result<Option<BackupParts>, Error> {
+        if self.is_shared() { Ok(None) } else { self.backup().await.map(Some) }
     }
 
     /// Returns true if damage is known in the store, also from before this start.

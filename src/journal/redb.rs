@@ -29,6 +29,7 @@ use super::{
     ExceptionFilter, Grant, IndexRow, JournalHead, NOTES_MAX, OperationsStore, OutboxStore, QueueDepth,
     ShardOwnership, StoredHistory, TimerStore, listed,
 };
+use crate::archive::{RestingCount, ScanPart, ScannedHead};
 use crate::index::encode_list;
 use crate::rules::{check_note, too_many_notes_error};
 
@@ -51,6 +52,7 @@ mod prepared;
 mod read;
 mod readers;
 mod refusal;
+mod rest;
 mod rewrite;
 mod runs;
 mod salvage;
@@ -125,6 +127,7 @@ pub struct Redb {
     shared: Arc<SharedStore>,
     loads: Arc<InlineLoads>,
     readers: ReaderThreads,
+    first_wake: rest::FirstWake,
     queue: Option<mpsc::Sender<WriterMessage>>,
     thread: Mutex<Option<JoinHandle<Result<(), Error>>>>,
     /// Disconnected when the thread ends.
@@ -252,6 +255,7 @@ impl Redb {
             shared,
             loads: Arc::default(),
             readers,
+            first_wake: rest::FirstWake::default(),
             queue: Some(queue),
             thread,
             ended: Mutex::new(ended),
@@ -530,6 +534,23 @@ impl OperationsStore for Redb {
     async fn heads(&self, kind: &str, after: Option<&str>, limit: usize) -> Result<Vec<JournalHead>, Error> {
         let (kind, after) = (kind.to_owned(), after.map(str::to_owned));
         self.read(move |read| read::heads(read, &kind, after.as_deref(), limit)).await
+    }
+
+    async fn list_stored_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        self.list_awake(kind, after, limit).await
+    }
+
+    async fn scan_stored(&self, cursor: Vec<u8>) -> Result<ScanPart<ScannedHead>, Error> {
+        self.read(move |view| archive::scan_stored(view, &cursor)).await
+    }
+
+    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
+        self.read(rest::count_resting).await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {

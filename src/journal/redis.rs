@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use parking_lot::Mutex;
 use redis::{Cmd, Value};
 use secrecy::SecretString;
@@ -24,16 +24,17 @@ use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::{EffectId, EntityId, Epoch, NodeId, SHARDS, ShardId};
 use syncline_model::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow};
 use syncline_model::time::Timestamp;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::recovery::{self, RecoverableStore as _, Tail};
 use super::share::{Share, ShareRequest};
 use super::{
-    Append, AppendResult, CompactionCounts, EntitySnapshot, EntityStore, Error, ExceptionFilter, Grant,
-    IndexRow, JournalHead, NOTES_MAX, OperationsStore, OutboxStore, QueueDepth, ShardOwnership, StoreMemory,
-    StoredHistory, TimerStore, keys,
+    Append, AppendResult, BackupParts, CompactionCounts, EntitySnapshot, EntityStore, Error, ExceptionFilter,
+    Grant, IndexRow, JournalHead, NOTES_MAX, OperationsStore, OutboxStore, QueueDepth, ShardOwnership,
+    StoreMemory, StoredHistory, TimerStore, keys,
 };
+use crate::archive::{RestingCount, ScanPart, ScannedHead};
 use crate::index::encode_list;
 use crate::rules::{check_note, definition_changed_error, too_many_notes_error};
 
@@ -42,23 +43,27 @@ mod appends;
 mod archive;
 mod due;
 mod export;
+mod export_reads;
 mod functions;
 mod import;
 mod intake;
 mod line;
 mod lists;
 mod loader;
+mod mark;
 mod names;
 mod preflight;
 mod primaries;
 mod recovers;
 mod reply;
 mod request;
+mod rest;
 mod servers;
 mod shared;
 mod writer;
 
 use due::{DueIndex, TIMERS, name_effects};
+use export::RedisExport;
 use functions::FunctionCall;
 pub use functions::Library;
 use line::RedisErrorClass;
@@ -69,6 +74,9 @@ use writer::{RedisJob, RedisJobResult};
 
 /// Pause before a call is tried again.
 const PAUSE: Duration = Duration::from_millis(50);
+
+/// Pause before a write to a frozen shard is tried again.
+const FROZEN_PAUSE: Duration = Duration::from_millis(10);
 
 /// The settings of a Redis store: its connection and its durability.
 #[derive(Clone)]
@@ -202,6 +210,7 @@ pub struct Redis {
     /// The store's identity, given when it was created.
     genesis: OnceLock<String>,
     due: DueIndex,
+    resting: tokio::sync::Mutex<rest::RestingTotals>,
     /// True once the server has refused a command for keys of several slots.
     refuses_cross_slot: AtomicBool,
 }
@@ -226,6 +235,7 @@ impl Redis {
             tail: Mutex::default(),
             genesis: OnceLock::new(),
             due: DueIndex::default(),
+            resting: tokio::sync::Mutex::default(),
             refuses_cross_slot: AtomicBool::new(false),
         });
         redis.servers.renew().await?;
@@ -254,7 +264,9 @@ impl Redis {
     /// Reads the store's properties, or initialises a new store.
     async fn read_identity(&self) -> Result<(), Error> {
         let shards = self.init_property("shards", &SHARDS.to_string()).await?;
-        if shards.trim_end_matches(archive::WITH_ARCHIVE) != SHARDS.to_string() {
+        if shards.trim_end_matches(archive::WITH_ARCHIVE).trim_end_matches(archive::WITH_RESTING)
+            != SHARDS.to_string()
+        {
             return Err(Error::Open(format!(
                 "the store of cluster `{}` has {shards} shards, and this program {SHARDS}: use the release that made it, or another \
                  `cluster.name`",
@@ -280,6 +292,10 @@ impl Redis {
         self.shared.changes()
     }
 
+    fn clone_handle(&self) -> Result<Arc<Self>, Error> {
+        self.this.upgrade().ok_or_else(|| Error::Unavailable("the store is closed".to_owned()))
+    }
+
     fn retry_until(&self) -> Instant {
         Instant::now() + self.shared.options.patience
     }
@@ -293,7 +309,7 @@ impl Redis {
         call: Arc<FunctionCall>,
         mut again: bool,
     ) -> Result<Value, Error> {
-        let until = self.retry_until();
+        let mut until = self.retry_until();
         loop {
             let why = match self.servers.find_for_slot(slot).await {
                 Err(error) => error_text(&error),
@@ -303,6 +319,13 @@ impl Redis {
                     match answer.await {
                         Ok(RedisJobResult::Answered(value)) => return Ok(value),
                         Ok(RedisJobResult::Failed(error)) => return Err(error),
+                        // This is no failure, and ends by itself. The call waits here, not in its connection's queue, where it would
+                        // hold up the renewal of leases and the thaw.
+                        Ok(RedisJobResult::Frozen { again: was_sent }) => {
+                            tokio::time::sleep(FROZEN_PAUSE).await;
+                            (again, until) = (was_sent, self.retry_until());
+                            continue;
+                        }
                         Ok(RedisJobResult::Elsewhere(why)) => self.renew_servers().await.unwrap_or(why),
                         Err(_dropped) => "the store is closed".to_owned(),
                     }
@@ -511,7 +534,8 @@ impl EntityStore for Redis {
     }
 
     async fn release(&self, grants: &[Grant]) -> Result<(), Error> {
-        try_join_all(grants.iter().map(|grant| self.release_one(*grant))).await.map(drop)
+        // One shard that fails must not cancel the release of the others.
+        join_all(grants.iter().map(|grant| self.release_one(*grant))).await.into_iter().collect()
     }
 
     fn raise_epochs(&self, epochs: &[Grant]) {
@@ -525,6 +549,14 @@ impl EntityStore for Redis {
     async fn holdings(&self) -> Result<Vec<ShardOwnership>, Error> {
         let found = self.read_across(ShardId::all().collect(), "holder", &[]).await?;
         found.into_iter().map(|(shard, value)| request::read_holding(shard, value)).collect()
+    }
+
+    async fn send_holdings(&self, shards: &[ShardId], found: &crate::HoldingsSender) -> Result<(), Error> {
+        self.send_holdings_in_parts(shards, found).await
+    }
+
+    fn is_partitioned(&self) -> bool {
+        !self.spans_slots()
     }
 
     async fn mark_suspect(&self, shard: ShardId, why: &str) -> Result<(), Error> {
@@ -739,7 +771,24 @@ impl OperationsStore for Redis {
     }
 
     async fn heads(&self, kind: &str, after: Option<&str>, limit: usize) -> Result<Vec<JournalHead>, Error> {
-        self.list_heads(kind, after, limit).await
+        self.list_heads("heads", kind, after, limit).await
+    }
+
+    async fn list_stored_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        self.list_heads("stored_heads", kind, after, limit).await
+    }
+
+    async fn scan_stored(&self, cursor: Vec<u8>) -> Result<ScanPart<ScannedHead>, Error> {
+        self.scan_held_heads(&cursor).await
+    }
+
+    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
+        self.sum_resting().await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
@@ -793,11 +842,12 @@ impl OperationsStore for Redis {
         Ok(all.into_iter().max_by_key(|memory| (per_mille(memory), memory.used)))
     }
 
-    async fn backup(&self) -> Result<mpsc::Receiver<Result<Bytes, Error>>, Error> {
-        let this = self.this.upgrade().ok_or_else(|| Error::Unavailable("the store is closed".to_owned()))?;
-        let (out, parts) = mpsc::channel(4);
-        tokio::spawn(async move { this.export(out).await });
-        Ok(parts)
+    async fn backup(&self) -> Result<BackupParts, Error> {
+        RedisExport::start_unmarked(self.clone_handle()?).await
+    }
+
+    async fn back_up_moment(&self) -> Result<Option<BackupParts>, Error> {
+        RedisExport::start_marked(self.clone_handle()?).await
     }
 
     async fn accept_data_loss(&self, shard: ShardId) -> Result<(), Error> {

@@ -8,7 +8,7 @@ use syncline_model::outbox::{AttemptProgress, OutboxRow, TimerRow};
 use syncline_model::record::Hash;
 use syncline_model::time::Timestamp;
 
-use crate::archive::BlockPlace;
+use crate::archive::{BlockPlace, RestSummary, ScannedHead};
 use crate::{Append, EntitySnapshot, Error, JournalHead, keys};
 
 /// A stored effect that waits.
@@ -113,6 +113,9 @@ pub(crate) fn read_answer(frame: &[u8]) -> Result<Answer, Error> {
 /// Stands in a stub in place of the flag for the end, before its place. The second byte is no UTF-8, so older releases refuse the head.
 const STUB_MARK: &[u8] = &[2, 0xff];
 
+/// Likewise for a resting entity, whose summary follows its place.
+const REST_MARK: &[u8] = &[3, 0xff];
+
 /// The stored head of an entity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct StoredHead {
@@ -121,8 +124,10 @@ pub(crate) struct StoredHead {
     pub(crate) updated_at: Timestamp,
     pub(crate) ended: bool,
     pub(crate) status: String,
-    /// Set if the entity is archived.
+    /// Set if the entity is archived or rests.
     pub(crate) place: Option<BlockPlace>,
+    /// Set if it rests.
+    pub(crate) rest: Option<Box<RestSummary>>,
 }
 
 pub(crate) fn encode_head(append: &Append) -> Vec<u8> {
@@ -144,21 +149,27 @@ impl StoredHead {
             let (seq, rest) = keys::read_number(value)?;
             let (hash, rest) = rest.split_first_chunk()?;
             let (updated_at, rest) = keys::read_time(rest)?;
-            let (ended, place, status) = match rest.strip_prefix(STUB_MARK) {
-                Some(stub) => BlockPlace::read(stub).map(|(place, status)| (true, Some(place), status))?,
-                None => rest.split_first().map(|(ended, status)| (*ended == 1, None, status))?,
+            let (ended, place, rest, status) = if let Some(stub) = rest.strip_prefix(REST_MARK) {
+                let (place, summary) = BlockPlace::read(stub)?;
+                let (summary, status) = RestSummary::read(summary)?;
+                (summary.ending.is_some(), Some(place), Some(Box::new(summary)), status)
+            } else if let Some(stub) = rest.strip_prefix(STUB_MARK) {
+                BlockPlace::read(stub).map(|(place, status)| (true, Some(place), None, status))?
+            } else {
+                rest.split_first().map(|(ended, status)| (*ended == 1, None, None, status))?
             };
             let status = std::str::from_utf8(status).ok()?.to_owned();
-            Some(Self { seq, hash: Hash(*hash), updated_at, ended, status, place })
+            Some(Self { seq, hash: Hash(*hash), updated_at, ended, status, place, rest })
         };
         parts().ok_or_else(|| corruption_error("where an entity stands"))
     }
 
     /// Encodes the head in the format of [`StoredHead::read`].
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let end = match self.place {
-            Some(place) => [STUB_MARK, &place.encode()].concat(),
-            None => vec![u8::from(self.ended)],
+        let end = match (self.place, &self.rest) {
+            (Some(place), Some(rest)) => [REST_MARK, &place.encode(), &rest.encode()].concat(),
+            (Some(place), None) => [STUB_MARK, &place.encode()].concat(),
+            (None, _) => vec![u8::from(self.ended)],
         };
         let parts = [
             &self.seq.to_be_bytes()[..],
@@ -179,6 +190,21 @@ impl StoredHead {
     pub(crate) fn check_present(&self, entity: &EntityId) -> Result<(), Error> {
         self.place
             .map_or(Ok(()), |place| Err(Error::Archived { entity: entity.clone(), place: Box::new(place) }))
+    }
+
+    /// Returns the counters of resting entities that count this one, each after the number of its period.
+    pub(crate) fn list_rest_counters(&self, kind: &str) -> Vec<(i32, String)> {
+        self.rest.as_ref().map_or_else(Vec::new, |rest| rest.list_counters(kind, &self.status))
+    }
+
+    /// Returns the keys of all counters in the embedded store's census that count this entity.
+    pub(crate) fn list_census_keys(&self, kind: &str) -> impl Iterator<Item = Vec<u8>> + use<> {
+        let resting = self.list_rest_counters(kind).into_iter();
+        resting.map(|(_, name)| keys::status(keys::RESTING, &name)).chain([keys::status(kind, &self.status)])
+    }
+
+    pub(crate) fn into_scanned(self, entity: EntityId) -> ScannedHead {
+        ScannedHead { is_archived: self.place.is_some(), head: self.into_head(entity) }
     }
 
     pub(crate) fn into_head(self, entity: EntityId) -> JournalHead {

@@ -33,6 +33,8 @@ macro_rules! on_both_stores {
     };
 }
 
+pub(crate) use on_both_stores;
+
 on_both_stores! {
     everything_reads_the_same_after_each_round
     a_late_message_brings_its_entity_back_and_a_duplicate_does_not

@@ -6,6 +6,8 @@ mod failures;
 #[path = "../../journal/tests/kit.rs"]
 mod kit;
 mod laws;
+mod requests;
+mod resting;
 #[expect(dead_code, reason = "the journal's tests use the rest")]
 #[path = "../../journal/tests/server.rs"]
 mod server;

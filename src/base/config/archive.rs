@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::units::span;
+use super::units::{optional_span, span};
 
 /// `[archive]`: where ended entities go, and when.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
@@ -21,6 +21,10 @@ pub struct ArchiveSettings {
     /// The time after its last record at which an ended entity is archived.
     #[serde(with = "span")]
     pub after: Duration,
+    /// The time after its last record at which any entity may leave the store to rest; `None` if none does.
+    #[doc(hidden)]
+    #[serde(default, with = "optional_span")]
+    pub rest: Option<Duration>,
     /// The processes with a time of their own.
     pub processes: Vec<ArchivedProcess>,
     /// The processes that are not archived.
@@ -81,6 +85,12 @@ impl ArchiveSettings {
                 "archive.processes",
                 "a process is named twice, here or in `archive.except`; write it once",
             ),
+            (
+                self.rest.is_some() && !self.is_on(),
+                "archive.rest",
+                "records rest in the archive; set `archive.folder` or `archive.connector`",
+            ),
+            (self.rest == Some(Duration::ZERO), "archive.rest", "it must be above zero; write e.g. `1d`"),
             (self.after.is_zero(), "archive.after", "it must be above zero; write e.g. `90d`"),
             (self.every.is_zero(), "archive.every", "it must be above zero; write e.g. `1h`"),
         ];

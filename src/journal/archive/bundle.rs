@@ -8,13 +8,17 @@ use syncline_model::decision::Answer;
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::hash::Hash;
 use syncline_model::id::EntityId;
+use syncline_model::outbox::TimerRow;
 
-use super::BlockPlace;
+use super::{BlockPlace, EarlierCopies, RestSummary};
 use crate::index::{encode_list, read_list};
 use crate::rows::{self, StoredHead};
 use crate::{Append, Error, History, StoredHistory, keys};
 
-/// Everything that a store has of an ended entity, except its search terms.
+/// A resting entity returns without the records that its snapshot covers, if there are at least so many.
+const SHED_MIN: u64 = 32;
+
+/// Everything that a store has of an idle entity, except its search terms.
 #[derive(Debug, Clone)]
 pub struct EntityBundle {
     pub(crate) entity: EntityId,
@@ -27,6 +31,23 @@ pub struct EntityBundle {
     pub(crate) dedup: BTreeMap<Bytes, Bytes>,
     /// Its last records.
     pub(crate) records: Vec<Bytes>,
+    /// Its timers, by name. Only a resting entity has any.
+    pub(crate) timers: BTreeMap<Bytes, Bytes>,
+    /// Set if it leaves to rest.
+    pub(crate) rest: Option<Box<RestSummary>>,
+}
+
+fn join_pairs(pairs: &BTreeMap<Bytes, Bytes>) -> Vec<u8> {
+    let mut list = Vec::new();
+    for (key, value) in pairs {
+        push_item(&mut list, key);
+        push_item(&mut list, value);
+    }
+    list
+}
+
+fn split_pairs(list: &Bytes) -> Option<BTreeMap<Bytes, Bytes>> {
+    Some(split_items(list)?.as_chunks().0.iter().map(|[key, value]| (key.clone(), value.clone())).collect())
 }
 
 /// Appends `item` to a list of byte strings, each of which has its length before it.
@@ -55,20 +76,21 @@ impl EntityBundle {
 
     /// Returns its approximate size in bytes.
     pub fn weight(&self) -> usize {
-        let dedup = self.dedup.iter().flat_map(|(key, value)| [key, value]);
-        self.records.iter().chain(dedup).chain([&self.snapshot, &self.index]).map(Bytes::len).sum()
+        let rows = self.dedup.iter().chain(&self.timers).flat_map(|(key, value)| [key, value]);
+        self.records.iter().chain(rows).chain([&self.snapshot, &self.index]).map(Bytes::len).sum()
     }
 
-    /// Encodes it as a list: entity, head, snapshot, index, deduplication entries, then each record.
+    /// Encodes it as a list: entity, head, snapshot, index, deduplication entries, then each record. If it rests, an empty item, its summary
+    /// and its timers come before the head.
     pub fn encode(&self) -> Vec<u8> {
-        let (mut list, mut dedup) = (Vec::with_capacity(self.weight() + 512), Vec::new());
-        for (key, value) in &self.dedup {
-            push_item(&mut dedup, key);
-            push_item(&mut dedup, value);
+        let mut list = Vec::with_capacity(self.weight() + 512);
+        push_item(&mut list, &keys::entity(&self.entity));
+        if let Some(rest) = &self.rest {
+            for item in [&[][..], &rest.encode(), &join_pairs(&self.timers)] {
+                push_item(&mut list, item);
+            }
         }
-        for item in
-            [&keys::entity(&self.entity)[..], &self.head.encode(), &self.snapshot, &self.index, &dedup]
-        {
+        for item in [&self.head.encode()[..], &self.snapshot, &self.index, &join_pairs(&self.dedup)] {
             push_item(&mut list, item);
         }
         for record in &self.records {
@@ -80,16 +102,67 @@ impl EntityBundle {
     /// Decodes a bundle; `None` if it is malformed.
     pub fn decode(encoded: &Bytes) -> Option<Self> {
         let items = split_items(encoded)?;
-        let ([entity, head, snapshot, index, dedup], records) = items.split_first_chunk()?;
-        let dedup = split_items(dedup)?;
+        let (entity, rest, timers, items) = match &items[..] {
+            [entity, mark, rest, timers, items @ ..] if mark.is_empty() => {
+                (entity, Some(Box::new(RestSummary::read(rest)?.0)), split_pairs(timers)?, items)
+            }
+            [entity, items @ ..] => (entity, None, BTreeMap::new(), items),
+            [] => return None,
+        };
+        let ([head, snapshot, index, dedup], records) = items.split_first_chunk()?;
         Some(Self {
             entity: keys::read_entity(entity)?,
             head: StoredHead::read(head).ok().filter(|head| head.seq >= records.len() as u64)?,
             snapshot: snapshot.clone(),
             index: index.clone(),
-            dedup: dedup.as_chunks().0.iter().map(|[key, value]| (key.clone(), value.clone())).collect(),
+            dedup: split_pairs(dedup)?,
             records: records.to_vec(),
+            timers,
+            rest,
         })
+    }
+
+    /// Returns the bundle if it may leave as an ended entity.
+    pub(crate) fn into_ended(self) -> Option<Self> {
+        (self.head.ended && self.timers.is_empty()).then_some(self)
+    }
+
+    /// Returns the bundle with which it rests.
+    pub(crate) fn into_resting(self, summary: RestSummary) -> Self {
+        Self { rest: Some(Box::new(summary)), ..self }
+    }
+
+    /// Returns its summary, if it left to rest.
+    #[doc(hidden)]
+    pub fn rest(&self) -> Option<&RestSummary> {
+        self.rest.as_deref()
+    }
+
+    /// Returns its timers.
+    #[doc(hidden)]
+    pub fn list_timers(&self) -> Result<Vec<TimerRow>, Error> {
+        self.timers.values().map(|value| rows::read_timer(value)).collect()
+    }
+
+    /// Returns the copies that hold the records before its own.
+    #[doc(hidden)]
+    pub fn list_earlier(&self) -> Result<EarlierCopies, Error> {
+        let copies = EarlierCopies::read(self.dedup.get(&EarlierCopies::key()).map(|value| &value[..]))?;
+        Ok(if copies.lead_to(self.first_seq()) { copies } else { EarlierCopies::default() })
+    }
+
+    /// Drops the old records of a resting entity that is about to return, and names this copy at `place` for them. The last one stays.
+    #[doc(hidden)]
+    pub fn shed_records(&mut self, place: BlockPlace) -> Result<(), Error> {
+        let folded = keys::read_number(&self.snapshot).map_or(0, |(seq, _)| seq);
+        let first = (folded + 1).min(self.head.seq);
+        if self.rest.is_some() && first >= self.first_seq() + SHED_MIN {
+            let mut copies = self.list_earlier()?;
+            copies.push(self.head.seq, place);
+            self.dedup.insert(EarlierCopies::key(), copies.encode()?);
+            self.records = self.list_records(first, usize::MAX);
+        }
+        Ok(())
     }
 
     /// Decodes the bundle of `entity` among encoded ones.
@@ -100,7 +173,8 @@ impl EntityBundle {
     }
 
     /// Returns the number of its first record.
-    pub(crate) fn first_seq(&self) -> u64 {
+    #[doc(hidden)]
+    pub fn first_seq(&self) -> u64 {
         (self.head.seq + 1).saturating_sub(self.records.len() as u64)
     }
 
@@ -130,8 +204,8 @@ impl EntityBundle {
     }
 
     /// Returns the head that stays in the store.
-    pub(crate) fn encode_stub(&self, place: BlockPlace) -> Vec<u8> {
-        StoredHead { place: Some(place), ..self.head.clone() }.encode()
+    pub(crate) fn to_stub(&self, place: BlockPlace) -> StoredHead {
+        StoredHead { place: Some(place), rest: self.rest.clone(), ..self.head.clone() }
     }
 
     /// Returns what [`crate::EntityStore::records`] would.
@@ -182,6 +256,14 @@ impl EntityBundle {
         let state = History::rebuild(&self.entity, &self.to_history().map_err(|error| error.to_string())?)?;
         if !is_at_head(&state) || !(self.records.is_empty() || is_at_head(&chain)) {
             return Err(format!("its records do not end with record {}", self.head.seq));
+        }
+        let timers = self.list_timers().map_err(|error| error.to_string())?;
+        let fits = |rest: &RestSummary| {
+            rest.wake_at == timers.iter().map(|timer| timer.due).min()
+                && rest.ending.is_some() == self.head.ended
+        };
+        if !self.rest().is_none_or(fits) {
+            return Err("its timers or its end differ from its state".to_owned());
         }
         let has_ids = self.dedup.values().all(|value| rows::read_dedup(value).is_some());
         if has_ids && read_list(&self.index).is_some() {

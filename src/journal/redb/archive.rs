@@ -13,7 +13,10 @@ use super::prepared::DedupRow;
 use super::read::{find_first_record, read_head};
 use super::tables::{TableBatch, TableName};
 use super::{Redb, TransactionFailure};
-use crate::archive::{ArchivingStore, BUNDLE_BYTES_MAX, BlockPlace, EntityBundle, ScanPart, read_term_owner};
+use crate::archive::{
+    ArchivingStore, BUNDLE_BYTES_MAX, BlockPlace, EarlierCopies, EntityBundle, RestSummary, ScanPart,
+    ScannedHead, WakeUp, read_term_owner,
+};
 use crate::rows::{self, StoredHead};
 use crate::{CompactionCounts, Error, JournalHead, keys};
 
@@ -23,24 +26,48 @@ const SCANNED_MAX: usize = 256;
 #[async_trait]
 impl ArchivingStore for Redb {
     async fn scan_ended(&self, cursor: Vec<u8>) -> Result<ScanPart<JournalHead>, Error> {
-        self.read(move |view| {
-            scan(view, TableName::Heads, &cursor, |key, value| {
-                // The daily check reports a damaged head.
-                let head = StoredHead::read(value).ok().filter(|head| head.ended && head.place.is_none());
-                Ok(head.and_then(|head| Some(head.into_head(keys::read_entity(key)?))))
-            })
-        })
-        .await
+        Ok(self.read(move |view| scan_stored(view, &cursor)).await?.into_ended())
     }
 
     async fn read_bundle(&self, entity: &EntityId) -> Result<Option<EntityBundle>, Error> {
         let entity = entity.clone();
-        self.read(move |view| read_bundle(view, entity)).await
+        Ok(self.read(move |view| read_bundle(view, entity)).await?.and_then(EntityBundle::into_ended))
+    }
+
+    async fn read_resting(
+        &self,
+        entity: &EntityId,
+        summary: RestSummary,
+    ) -> Result<Option<EntityBundle>, Error> {
+        let entity = entity.clone();
+        Ok(self.read(move |view| read_bundle(view, entity)).await?.map(|bundle| bundle.into_resting(summary)))
     }
 
     async fn evict(&self, epoch: Epoch, bundle: EntityBundle, place: BlockPlace) -> Result<bool, Error> {
         let weight = 512 + 128 * (bundle.records.len() + bundle.dedup.len()) + bundle.index.len();
-        self.write(weight, move |tables| evict(tables, epoch, &bundle, place)).await
+        let wake_at = bundle.rest().and_then(RestSummary::wake_at);
+        let outcome = self.write(weight, move |tables| evict(tables, epoch, &bundle, place)).await;
+        self.first_wake.lower(wake_at).await;
+        outcome
+    }
+
+    async fn list_waking(&self, until: Timestamp, limit: usize, _of_all: bool) -> Result<Vec<WakeUp>, Error> {
+        self.scan_waking(until, limit).await
+    }
+
+    async fn find_earlier(&self, entity: &EntityId) -> Result<EarlierCopies, Error> {
+        let entity = entity.clone();
+        self.read(move |view| {
+            read_head(view, &entity)?.iter().try_for_each(|head| head.check_present(&entity))?;
+            let key = [&keys::owner_prefix(&entity, 0)[..], &EarlierCopies::key()].concat();
+            Ok(EarlierCopies::read(view.table(TableName::Dedup)?.get(&key, <[u8]>::to_vec)?.as_deref())?)
+        })
+        .await
+    }
+
+    async fn has_entity(&self, entity: &EntityId) -> Result<bool, Error> {
+        let entity = entity.clone();
+        self.read(move |view| Ok(read_head(view, &entity)?.is_some())).await
     }
 
     async fn reinstate(&self, bundle: EntityBundle, place: BlockPlace) -> Result<(), Error> {
@@ -53,24 +80,22 @@ impl ArchivingStore for Redb {
         place: BlockPlace,
         counts: Vec<(u64, String)>,
     ) -> Result<bool, Error> {
-        self.write(512, move |tables| {
-            let (key, kind) = (keys::entity(&bundle.entity), bundle.entity.kind());
-            let mut known = 0;
-            if let Some(stored) = apply::read_head(tables, &key)? {
-                if !bundle.supersedes(&stored) {
-                    return Ok(false);
-                }
-                tables.count(TableName::Census, keys::status(kind, &stored.status), -1);
-                known = stored.seq;
+        let wake_at = bundle.rest().and_then(RestSummary::wake_at);
+        let outcome = self.write(512, move |tables| {
+            let stored = apply::read_head(tables, &keys::entity(&bundle.entity))?;
+            if stored.as_ref().is_some_and(|stored| !bundle.supersedes(stored)) {
+                return Ok(false);
             }
+            let known = stored.as_ref().map_or(0, |stored| stored.seq);
             for (_, counter) in counts.iter().filter(|(seq, _)| *seq > known) {
                 tables.count(TableName::Census, keys::status(keys::COUNTS, counter), 1);
             }
-            tables.count(TableName::Census, keys::status(kind, &bundle.head.status), 1);
-            tables.put(TableName::Heads, &key, &bundle.encode_stub(place));
+            replace_head(tables, &bundle.entity, stored.as_ref(), &bundle.to_stub(place));
             Ok(true)
-        })
-        .await
+        });
+        let outcome = outcome.await;
+        self.first_wake.lower(wake_at).await;
+        outcome
     }
 
     async fn find_place(&self, entity: &EntityId) -> Result<Option<BlockPlace>, Error> {
@@ -111,8 +136,34 @@ impl ArchivingStore for Redb {
     }
 }
 
+pub(super) fn scan_stored(
+    view: &StoreView<'_>,
+    cursor: &[u8],
+) -> Result<ScanPart<ScannedHead>, TransactionFailure> {
+    scan(view, TableName::Heads, cursor, |key, value| {
+        // The daily check reports a damaged head.
+        let head = StoredHead::read(value).ok().filter(|head| head.rest.is_none());
+        Ok(head.and_then(|head| Some(head.into_scanned(keys::read_entity(key)?))))
+    })
+}
+
+/// Writes the head or the stub of an entity, and moves it from the counters of the former one to its own.
+pub(super) fn replace_head(
+    tables: &mut TableBatch<'_>,
+    entity: &EntityId,
+    former: Option<&StoredHead>,
+    head: &StoredHead,
+) {
+    for (head, by) in former.map(|former| (former, -1)).into_iter().chain([(head, 1)]) {
+        for key in head.list_census_keys(entity.kind()) {
+            tables.count(TableName::Census, key, by);
+        }
+    }
+    tables.put(TableName::Heads, &keys::entity(entity), &head.encode());
+}
+
 /// Scans a part of the heads or of the terms. Both sort before the keys of the search index.
-fn scan<T>(
+pub(super) fn scan<T>(
     view: &StoreView<'_>,
     name: TableName,
     cursor: &[u8],
@@ -131,12 +182,10 @@ fn scan<T>(
     Ok(ScanPart { items, next: None })
 }
 
-/// Returns true if an entity has an effect, a timer or an open exception. It gets none of them without a new record.
+/// Returns true if an entity has an effect or an open exception. It gets neither without a new record.
 fn is_waiting(view: &StoreView<'_>, entity: &EntityId, owned: &[u8]) -> Result<bool, TransactionFailure> {
-    for name in [TableName::Outbox, TableName::Timers] {
-        if !view.table(name)?.scan_prefix(owned, 1, |_, _| Ok(()))?.is_empty() {
-            return Ok(true);
-        }
+    if !view.table(TableName::Outbox)?.scan_prefix(owned, 1, |_, _| Ok(()))?.is_empty() {
+        return Ok(true);
     }
     // The key of another entity may begin with this one's and `#`.
     let (exceptions, prefix) = (view.table(TableName::Exceptions)?, format!("{entity}#"));
@@ -147,7 +196,7 @@ fn is_waiting(view: &StoreView<'_>, entity: &EntityId, owned: &[u8]) -> Result<b
 
 fn read_bundle(view: &StoreView<'_>, entity: EntityId) -> Result<Option<EntityBundle>, TransactionFailure> {
     let owned = keys::owner_prefix(&entity, 0);
-    let Some(head) = read_head(view, &entity)?.filter(|head| head.ended && head.place.is_none()) else {
+    let Some(head) = read_head(view, &entity)?.filter(|head| head.place.is_none()) else {
         return Ok(None);
     };
     if is_waiting(view, &entity, &owned)? {
@@ -165,13 +214,17 @@ fn read_bundle(view: &StoreView<'_>, entity: EntityId) -> Result<Option<EntityBu
             Ok((bytes <= BUNDLE_BYTES_MAX).then(|| copy(frame)))
         },
     )?;
-    let dedup = view
-        .table(TableName::Dedup)?
-        .scan_prefix(&owned, usize::MAX, |key, value| Ok((copy(key), copy(value))))?;
+    let read_rows = |name| -> Result<BTreeMap<Bytes, Bytes>, TransactionFailure> {
+        let rows =
+            view.table(name)?.scan_prefix(&owned, usize::MAX, |key, value| Ok((copy(key), copy(value))))?;
+        Ok(BTreeMap::from_iter(rows))
+    };
     let bundle = EntityBundle {
         snapshot: view.table(TableName::Snapshots)?.get(&owned, copy)?.unwrap_or_default(),
         index: view.table(TableName::Terms)?.get(&keys::index_list(&entity), copy)?.unwrap_or_default(),
-        dedup: BTreeMap::from_iter(dedup),
+        dedup: read_rows(TableName::Dedup)?,
+        timers: read_rows(TableName::Timers)?,
+        rest: None,
         entity,
         head,
         records,
@@ -212,10 +265,14 @@ fn evict(
     for seq in bundle.first_seq()..=head.seq {
         tables.remove(TableName::Records, &keys::record(&owned, seq));
     }
+    for (key, due, _) in list_timer_rows(bundle, &owned)? {
+        tables.remove_listed(TableName::TimersDue, &due)?;
+        tables.remove(TableName::Timers, &key);
+    }
     tables.remove(TableName::Snapshots, &owned);
     tables.remove(TableName::Ended, &keys::time_key(head.updated_at, &name));
     apply::replace_index(tables, entity, &[])?;
-    tables.put(TableName::Heads, &name, &bundle.encode_stub(place));
+    replace_head(tables, entity, Some(head), &bundle.to_stub(place));
     Ok(true)
 }
 
@@ -226,14 +283,18 @@ fn reinstate(
 ) -> Result<(), TransactionFailure> {
     let EntityBundle { entity, head, .. } = bundle;
     let (name, owned) = (keys::entity(entity), keys::owner_prefix(entity, 0));
-    if apply::read_head(tables, &name)?.and_then(|stub| stub.place) != Some(place) {
+    let Some(stub) = apply::read_head(tables, &name)?.filter(|stub| stub.place == Some(place)) else {
         return Ok(());
+    };
+    replace_head(tables, entity, Some(&stub), head);
+    for (key, due, value) in list_timer_rows(bundle, &owned)? {
+        tables.put(TableName::TimersDue, &due, &[]);
+        tables.put(TableName::Timers, &key, &value);
     }
-    tables.put(TableName::Heads, &name, &head.encode());
     for (seq, frame) in (bundle.first_seq()..).zip(&bundle.records) {
         tables.put(TableName::Records, &keys::record(&owned, seq), frame);
     }
-    if !bundle.records.is_empty() {
+    if head.ended && !bundle.records.is_empty() {
         tables.put(TableName::Ended, &keys::time_key(head.updated_at, &name), &[]);
     }
     if !bundle.snapshot.is_empty() {
@@ -245,6 +306,18 @@ fn reinstate(
         apply::store_dedup(tables, &row, None)?;
     }
     apply::replace_index(tables, entity, &bundle.index)
+}
+
+/// A timer's key, its key in the list by time, and its value.
+type TimerKeys = (Vec<u8>, Vec<u8>, Bytes);
+
+fn list_timer_rows(bundle: &EntityBundle, owned: &[u8]) -> Result<Vec<TimerKeys>, Error> {
+    let timers = bundle.timers.iter().map(|(name, value)| {
+        let (due, _) = keys::read_time(value).ok_or_else(|| rows::corruption_error("a timer"))?;
+        let key = [owned, name].concat();
+        Ok((key.clone(), keys::time_key(due, &key), value.clone()))
+    });
+    timers.collect()
 }
 
 fn read_expiry(dedup: &[u8]) -> Option<Timestamp> {

@@ -497,7 +497,9 @@ pub(super) fn check_counters(view: &StoreView<'_>) -> Result<Vec<DamageFinding>,
     let mut counted: BTreeMap<(TableName, Vec<u8>), u64> = BTreeMap::new();
     view.table(TableName::Heads)?.scan(&[], None, usize::MAX, |key, value| {
         if let (Some(id), Ok(head)) = (keys::read_entity(key), StoredHead::read(value)) {
-            *counted.entry((TableName::Census, keys::status(id.kind(), &head.status))).or_default() += 1;
+            for counter in head.list_census_keys(id.kind()) {
+                *counted.entry((TableName::Census, counter)).or_default() += 1;
+            }
         }
         Ok(None::<()>)
     })?;

@@ -15,7 +15,7 @@ use super::open::{self, SharedStore};
 use super::refusal::refuse;
 use super::tables::TableName;
 use super::{TransactionFailure, read};
-use crate::archive::BlockPlace;
+use crate::archive::{BlockPlace, EarlierCopies};
 use crate::rows::StoredHead;
 use crate::{Error, keys};
 
@@ -66,7 +66,7 @@ impl StoreFile {
         self.store.read(read::notes).map_err(TransactionFailure::into_error)
     }
 
-    /// Calls `see` for each archived entity. Blocks.
+    /// Calls `see` for each copy in the archive that the store names. Blocks.
     ///
     /// # Errors
     /// If the file cannot be read.
@@ -75,6 +75,13 @@ impl StoreFile {
             view.table(TableName::Heads)?.scan(&[], None, usize::MAX, |key, value| {
                 if let Some((entity, place)) = keys::read_entity(key).zip(StoredHead::read(value)?.place) {
                     see(entity, place);
+                }
+                Ok(None::<()>)
+            })?;
+            let earlier = EarlierCopies::key();
+            view.table(TableName::Dedup)?.scan(&[], None, usize::MAX, |key, value| {
+                if let Some((entity, _)) = keys::read_owner(key).filter(|(_, name)| **name == earlier) {
+                    EarlierCopies::read(Some(value))?.places().for_each(|place| see(entity.clone(), place));
                 }
                 Ok(None::<()>)
             })

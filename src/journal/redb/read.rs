@@ -306,10 +306,10 @@ pub(super) fn heads(
 
 pub(super) fn census(view: &StoreView<'_>) -> Result<BTreeMap<(String, String), u64>, TransactionFailure> {
     let counts = view.table(TableName::Census)?.scan_prefix(&[], usize::MAX, |key, value| {
-        if keys::is_own_counter(key) {
+        let (kind, status) = require(keys::read_text(key), "the census")?;
+        if kind == keys::RESTING || keys::is_own_counter(key) {
             return Ok(None);
         }
-        let (kind, status) = require(keys::read_text(key), "the census")?;
         let status = require(std::str::from_utf8(status).ok(), "the census")?;
         Ok(Some(((kind.to_owned(), status.to_owned()), read_count(value))))
     })?;

@@ -578,8 +578,7 @@ impl SalvagedEntity {
         // Rows of an archived entity are left over in unused pages, unless they show that it has come back.
         let reached = history.as_ref().map_or(0, |history| history.state.seq);
         if let Some(stub) = self.head.clone().filter(|head| head.place.is_some() && head.seq >= reached) {
-            tables.count(TableName::Census, keys::status(self.id.kind(), &stub.status), 1);
-            tables.put(TableName::Heads, &keys::entity(&self.id), &stub.encode());
+            super::archive::replace_head(tables, &self.id, None, &stub);
             let mut lost = Vec::new();
             self.drop_later(stub.seq, &mut lost)?;
             return Ok(lost);
@@ -672,9 +671,9 @@ impl SalvagedEntity {
             ended: false,
             status: "lost".to_owned(),
             place: None,
+            rest: None,
         });
-        tables.count(TableName::Census, keys::status(self.id.kind(), &head.status), 1);
-        tables.put(TableName::Heads, &keys::entity(&self.id), &head.encode());
+        super::archive::replace_head(tables, &self.id, None, &head);
         Ok(vec![format!(
             "its state is lost, so it takes nothing in; salvage again with `--begin-anew {}` to let it begin anew",
             self.id

@@ -68,6 +68,11 @@ impl DueIndex {
         }
     }
 
+    /// Notes the first timer of an entity that is about to return from the archive.
+    pub(super) fn note_timer(&self, shard: ShardId, due: Timestamp) {
+        lower_bound(&mut self.shards.lock().entry(shard).or_default().sent, TIMERS.to_owned(), due);
+    }
+
     fn note_survey(&self, shard: ShardId, epoch: Epoch, mut found: DueBounds) {
         let mut shards = self.shards.lock();
         let known = shards.entry(shard).or_default();

@@ -9,8 +9,10 @@ use syncline_model::id::{EntityId, ShardId};
 use syncline_model::time::Timestamp;
 use tokio::sync::mpsc;
 
+use super::archive::{WITH_ARCHIVE, WITH_RESTING};
 use super::functions::FunctionCall;
 use super::{Redis, names, reply};
+use crate::archive::EarlierCopies;
 use crate::intake::{self, IntakeSummary};
 use crate::redb::{StoreFile, TableName};
 use crate::rollback::CLOSED_MARK;
@@ -30,7 +32,8 @@ struct RowConverter {
     /// The number of the part that is being filled, from 1.
     part: u64,
     bytes: usize,
-    has_stubs: bool,
+    /// The text in the store's properties that says which stubs it has.
+    stubs: &'static str,
 }
 
 /// The calls of one part, each with its slot.
@@ -64,7 +67,7 @@ impl Redis {
                 global: Vec::new(),
                 part: 1,
                 bytes: 0,
-                has_stubs: false,
+                stubs: "",
             };
             let send = |part| {
                 out.blocking_send(part)
@@ -76,16 +79,16 @@ impl Redis {
                     .ok_or_else(|| rows::corruption_error("a row of the backup"))?;
                 if converter.bytes >= PART { send(converter.take_part()) } else { Ok(()) }
             })?;
-            send(converter.take_part()).map(|()| converter.has_stubs)
+            send(converter.take_part()).map(|()| converter.stubs)
         });
         while let Some(part) = parts.recv().await {
             let write = |(slot, call)| self.write(slot, usize::from(slot), None, Arc::new(call), false);
             try_join_all(part.into_iter().map(write)).await?;
         }
-        let has_stubs = reading
+        let stubs = reading
             .await
             .map_err(|error| Error::Unavailable(format!("the backup was not read: {error}")))??;
-        self.declare_stubs(has_stubs).await
+        self.declare_stubs(stubs).await
     }
 
     async fn wipe(&self) -> Result<(), Error> {
@@ -154,18 +157,7 @@ impl RowConverter {
                     (ShardId(u16::from_be_bytes(key.try_into().ok()?)), keys::read_epoch(value)?);
                 self.add(shard, "HINCRBY", b"l", &[b"e", epoch.0.to_string().as_bytes()]);
             }
-            TableName::Heads => {
-                let (entity, head) = (keys::read_entity(key)?, StoredHead::read(value).ok()?);
-                if head.place.is_some() {
-                    self.has_stubs = true;
-                    self.add(entity.shard(), "ZADD", b"k", &[b"0", &[key, value].concat()]);
-                } else {
-                    self.set_field(&entity, b'h', b"", value);
-                    self.add(entity.shard(), "ZADD", b"k", &[b"0", key]);
-                }
-                let status = format!("{}\0{}", entity.kind(), head.status);
-                self.add(entity.shard(), "HINCRBY", b"n", &[status.as_bytes(), b"1"]);
-            }
+            TableName::Heads => return self.add_head(key, value),
             TableName::Records
             | TableName::Snapshots
             | TableName::Dedup
@@ -214,6 +206,31 @@ impl RowConverter {
         Some(())
     }
 
+    /// Adds the commands for a head or a stub, and for the lists and counters that follow from it.
+    fn add_head(&mut self, key: &[u8], value: &[u8]) -> Option<()> {
+        let (entity, head) = (keys::read_entity(key)?, StoredHead::read(value).ok()?);
+        let (shard, status) = (entity.shard(), format!("{}\0{}", entity.kind(), head.status));
+        self.add(shard, "HINCRBY", if head.rest.is_some() { b"R" } else { b"n" }, &[status.as_bytes(), b"1"]);
+        if let Some(rest) = &head.rest {
+            self.stubs = WITH_RESTING;
+            self.add(shard, "ZADD", b"s", &[b"0", &[key, value].concat()]);
+            if let Some(at) = rest.wake_at {
+                self.add(shard, "ZADD", b"r", &[at.0.to_string().as_bytes(), &names::entity(&entity)]);
+            }
+            for (period, name) in head.list_rest_counters(entity.kind()) {
+                self.add(shard, "HINCRBY", b"p", &[period.to_string().as_bytes(), b"1"]);
+                self.add(shard, "HINCRBY", format!("p:{period}").as_bytes(), &[name.as_bytes(), b"1"]);
+            }
+        } else if head.place.is_some() {
+            self.stubs = if self.stubs.is_empty() { WITH_ARCHIVE } else { self.stubs };
+            self.add(shard, "ZADD", b"k", &[b"0", &[key, value].concat()]);
+        } else {
+            self.set_field(&entity, b'h', b"", value);
+            self.add(shard, "ZADD", b"k", &[b"0", key]);
+        }
+        Some(())
+    }
+
     /// Adds the commands for a row of `meta`, if it belongs to the intake.
     fn add_intake_row(&mut self, key: &[u8], value: &[u8]) -> Option<()> {
         if let Some((queue, position)) = intake::read_batch_key(key) {
@@ -241,6 +258,9 @@ impl RowConverter {
             }
             TableName::Snapshots => self.set_field(&entity, b's', b"", value),
             TableName::Dedup => {
+                if rest == EarlierCopies::key() {
+                    self.stubs = WITH_RESTING;
+                }
                 self.set_field(&entity, b'd', rest, value);
                 if let (Some(expires), _) = rows::read_dedup(value)? {
                     self.add(shard, "ZADD", b"x", &[b"LT", expires.0.to_string().as_bytes(), &name]);

@@ -43,12 +43,13 @@ impl Redis {
     /// Returns heads from all shards, in order. Each is asked for a few times its share, and only those that may have more for the rest.
     pub(super) async fn list_heads(
         &self,
+        reader: &str,
         kind: &str,
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<JournalHead>, Error> {
         let share = limit.min(limit / usize::from(SHARDS) * 2 + 6);
-        let shards = self.read_heads(ShardId::all().collect(), kind, after, share).await?;
+        let shards = self.read_heads(reader, ShardId::all().collect(), kind, after, share).await?;
         let cut = shards.iter().filter(|heads| heads.len() == share).filter_map(|heads| heads.last());
         let mut cut: Vec<EntityId> = cut.map(|last| last.entity.clone()).collect();
         let mut heads: Vec<JournalHead> = shards.into_iter().flatten().collect();
@@ -56,7 +57,7 @@ impl Redis {
         cut.retain(|last| heads.get(limit - 1).is_none_or(|end| *last < end.entity));
         let rest: Vec<_> = cut
             .iter()
-            .map(|last| self.read_heads(vec![last.shard()], kind, Some(last.key()), limit))
+            .map(|last| self.read_heads(reader, vec![last.shard()], kind, Some(last.key()), limit))
             .collect();
         heads.extend(try_join_all(rest).await?.into_iter().flatten().flatten());
         heads.sort_by(|a, b| a.entity.cmp(&b.entity));
@@ -67,14 +68,21 @@ impl Redis {
     /// Reads up to `limit` heads from each of `shards`.
     async fn read_heads(
         &self,
+        reader: &str,
         shards: Vec<ShardId>,
         kind: &str,
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<Vec<JournalHead>>, Error> {
-        let ((from, to), limit) = (heads_range(kind, after), limit.min(1 << 52).to_string());
-        let found = self.read_across(shards, "heads", &[&from, &to, limit.as_bytes()]).await?;
-        found.into_values().map(request::read_heads).collect()
+        let ((from, to), count) = (heads_range(kind, after), limit.min(1 << 52).to_string());
+        let found = self.read_across(shards, reader, &[&from, &to, count.as_bytes()]).await?;
+        let merge = |lists| {
+            let mut heads: Vec<_> = request::read_heads(lists)?.into_iter().map(|found| found.head).collect();
+            heads.sort_by(|a, b| a.entity.cmp(&b.entity));
+            heads.truncate(limit);
+            Ok(heads)
+        };
+        found.into_values().map(merge).collect()
     }
 
     pub(super) async fn find_entities(&self, term: &str, limit: usize) -> Result<Vec<EntityId>, Error> {
@@ -177,18 +185,23 @@ impl Redis {
             let (kind, status) = name.split_once('\0').ok_or_else(|| rows::corruption_error("the census"))?;
             Ok(((kind.to_owned(), status.to_owned()), count))
         };
-        self.sum_counters_in(self.list_held(), "n").await?.into_iter().map(split).collect()
+        self.sum_counters_in(self.list_held(), "census", "").await?.into_iter().map(split).collect()
     }
 
     /// Adds up the counters under `key` of all shards.
     pub(super) async fn sum_counters(&self, key: &str) -> Result<BTreeMap<String, u64>, Error> {
-        self.sum_counters_in(ShardId::all().collect(), key).await
+        self.sum_counters_in(ShardId::all().collect(), "counters", key).await
     }
 
-    async fn sum_counters_in(&self, shards: Vec<ShardId>, key: &str) -> Result<BTreeMap<String, u64>, Error> {
+    async fn sum_counters_in(
+        &self,
+        shards: Vec<ShardId>,
+        reader: &str,
+        key: &str,
+    ) -> Result<BTreeMap<String, u64>, Error> {
         const WHAT: &str = "a counter";
         let mut sums = BTreeMap::new();
-        for value in self.read_across(shards, "counters", &[key.as_bytes()]).await?.into_values() {
+        for value in self.read_across(shards, reader, &[key.as_bytes()]).await?.into_values() {
             for (name, count) in reply::into_pairs(reply::read_list(WHAT, value)?) {
                 let count: u64 = reply::read_number(WHAT, count)?;
                 *sums.entry(reply::read_text(WHAT, name)?).or_default() += count;

@@ -10,10 +10,11 @@ use syncline_model::time::Timestamp;
 
 use super::functions::FunctionCall;
 use super::{names, reply};
+use crate::archive::ScannedHead;
 use crate::index::encode_list;
 use crate::rows::{self, StoredEffect, StoredHead};
 use crate::share::{Share, ShareRate, ShareRequest};
-use crate::{Append, Error, JournalHead, QueueDepth, ShardOwnership, StoredHistory, keys};
+use crate::{Append, Error, QueueDepth, ShardOwnership, StoredHistory, keys};
 
 /// Number of bytes before the part of a stored effect that is the same in all stores: the flags uncertain and called off.
 const FLAGS: usize = 2;
@@ -191,12 +192,12 @@ pub(super) fn read_loaded(entity: &EntityId, value: Value) -> Result<StoredHisto
     Ok(StoredHistory { snapshot, tail })
 }
 
-pub(super) fn read_heads(value: Value) -> Result<Vec<JournalHead>, Error> {
+pub(super) fn read_heads(value: Value) -> Result<Vec<ScannedHead>, Error> {
     let pairs = reply::into_pairs(reply::read_list("heads", value)?);
     pairs
         .map(|(entity, head)| {
             let entity = reply::read_entity("heads", &reply::read_bytes("heads", entity)?)?;
-            Ok(StoredHead::read(&reply::read_bytes("heads", head)?)?.into_head(entity))
+            Ok(StoredHead::read(&reply::read_bytes("heads", head)?)?.into_scanned(entity))
         })
         .collect()
 }

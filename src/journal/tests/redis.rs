@@ -11,6 +11,7 @@ mod cluster;
 mod commands;
 mod failover;
 mod lease;
+mod locale;
 mod preflight;
 mod restart;
 mod share;

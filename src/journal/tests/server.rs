@@ -56,8 +56,13 @@ impl Server {
 
     /// Starts a server with these settings.
     pub(crate) fn with(settings: &[&str]) -> Self {
+        Self::behind(&[], settings)
+    }
+
+    /// Starts a server with these settings, and with `before` as its command prefix.
+    pub(crate) fn behind(before: &[String], settings: &[&str]) -> Self {
         // A free port may be taken by someone else before the server has it.
-        let started = free_ports().take(20).find_map(|port| Self::at(Vec::new(), HERE, port, settings));
+        let started = free_ports().take(20).find_map(|port| Self::at(before.to_vec(), HERE, port, settings));
         started.unwrap_or_else(|| panic!("redis-server does not start with {settings:?}"))
     }
 

@@ -31,6 +31,9 @@ use crate::Error;
 /// The note with the time of the last restore after which the store was compared with its archive.
 const RELINKED: &str = "archive/relinked";
 
+/// Maximum size of the segments of a bucket that a node keeps on its disk, in bytes.
+const DISK_CACHE_BYTES: u64 = 4 << 30;
+
 /// An archive in the bucket of a connector.
 #[derive(Debug)]
 struct ArchiveBucket {
@@ -188,6 +191,9 @@ impl Startup<'_> {
             load_key: Arc::new(move || Ok((notary.load_key()?, notary.load_existing_keys()?))),
             clock: clock.clone(),
         });
+        if self.settings.archive.folder.is_none() {
+            journal.cache_segments_in(self.settings.node.data_dir.clone(), DISK_CACHE_BYTES);
+        }
         let _ = operator.maintenance.archive.set(journal.clone());
         if self.is_read_only() {
             return;
@@ -198,6 +204,7 @@ impl Startup<'_> {
             cluster: operator.cluster.clone(),
             clock,
             every: self.settings.archive.every,
+            memory: operator.memory.clone(),
         };
         self.tasks.spawn_cancellable("archive", archiver.run());
     }

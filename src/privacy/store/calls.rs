@@ -10,11 +10,12 @@ use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow
 use syncline_actors::search::IndexEntry;
 use syncline_actors::time::Timestamp;
 use syncline_base::intake::IntakeStore;
+use syncline_journal::archive::{RestingCount, ScanPart, ScannedHead};
 use syncline_journal::listed::ExceptionListBuilder;
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
-    ExceptionFilter, Grant, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth, ShardOwnership,
-    StoreMemory, StoredHistory, TimerStore, next_page_start, share,
+    ExceptionFilter, Grant, HoldingsSender, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth,
+    ShardOwnership, StoreMemory, StoredHistory, TimerStore, next_page_start, share,
 };
 use tokio::sync::mpsc;
 
@@ -56,6 +57,14 @@ impl EntityStore for SealedJournal {
 
     async fn holdings(&self) -> Result<Vec<ShardOwnership>, Error> {
         self.inner.holdings().await
+    }
+
+    async fn send_holdings(&self, shards: &[ShardId], found: &HoldingsSender) -> Result<(), Error> {
+        self.inner.send_holdings(shards, found).await
+    }
+
+    fn is_partitioned(&self) -> bool {
+        self.inner.is_partitioned()
     }
 
     async fn mark_suspect(&self, shard: ShardId, why: &str) -> Result<(), Error> {
@@ -267,6 +276,23 @@ impl OperationsStore for SealedJournal {
         self.inner.heads(kind, after, limit).await
     }
 
+    async fn list_stored_heads(
+        &self,
+        kind: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<JournalHead>, Error> {
+        self.inner.list_stored_heads(kind, after, limit).await
+    }
+
+    async fn scan_stored(&self, cursor: Vec<u8>) -> Result<ScanPart<ScannedHead>, Error> {
+        self.inner.scan_stored(cursor).await
+    }
+
+    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
+        self.inner.count_resting().await
+    }
+
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
         self.inner.census().await
     }
@@ -309,6 +335,10 @@ impl OperationsStore for SealedJournal {
 
     async fn backup(&self) -> Result<mpsc::Receiver<Result<Bytes, Error>>, Error> {
         self.inner.backup().await
+    }
+
+    async fn back_up_moment(&self) -> Result<Option<syncline_journal::BackupParts>, Error> {
+        self.inner.back_up_moment().await
     }
 
     fn is_damaged(&self) -> bool {

@@ -27,9 +27,10 @@ local function wipe(keys, args)
   if #members > 0 then return 1 end
   local gone = month_keys(t)
   for _, connector in ipairs(redis.call('SMEMBERS', t .. ':c')) do gone[#gone + 1] = t .. ':o:' .. connector end
-  for name in string.gmatch('T q Q w t c x z n b', '%S') do gone[#gone + 1] = t .. ':' .. name end
+  for _, period in ipairs(redis.call('HKEYS', t .. ':p')) do gone[#gone + 1] = t .. ':p:' .. period end
+  for name in string.gmatch('s r p R T q Q w t c x z n b', '%S') do gone[#gone + 1] = t .. ':' .. name end
   redis.call('UNLINK', unpack(gone))
-  redis.call('HDEL', keys[1], 'n', 'b', 'u', 's', 'i')
+  redis.call('HDEL', keys[1], 'n', 'b', 'u', 's', 'stubs', 'i')
   return 0
 end
 

@@ -12,7 +12,8 @@ local function acquire(keys, args)
   end
   local epoch = string.format('%.0f', math.max(tonumber(lease[1] or '0'), tonumber(args[4])) + 1)
   redis.call('HSET', keys[1], 'e', epoch, 'n', args[1], 'b', args[2],
-    'u', string.format('%.0f', now + tonumber(args[3])))
+    'u', string.format('%.0f', now + tonumber(args[3])), 'v', epoch)
+  redis.call('HINCRBY', keys[1], 'g', string.format('%.0f', epoch - (lease[1] or 0)))
   if not lease[1] and tonumber(args[4]) > 0 then
     redis.call('HSETNX', keys[1], 's', 'nothing of the shard is left, though it was held under epoch ' .. args[4])
   end
@@ -40,12 +41,13 @@ local function release(keys, args)
   if refusal and refusal[1] == 'FENCED' then return {'OK'} end
   redis.call('HSET', keys[1], 'e', string.format('%.0f', tonumber(args[1]) + 1))
   redis.call('HDEL', keys[1], 'n', 'b', 'u')
+  redis.call('HINCRBY', keys[1], 'g', 1)
   return {'OK'}
 end
 
 local function holder(keys, args, now)
   local lease = redis.call('HMGET', keys[1], 'e', 'n', 'b', 'u', 's')
-  if lease[5] == HAS_STUBS then lease[5] = false end
+  if MARKS[lease[5]] then lease[5] = false end
   if not lease[1] then return {'0', '', '0', '0', lease[5] or ''} end
   local left = tonumber(lease[4] or '0') - (now or now_ms())
   return {lease[1], lease[2] or '', lease[3] or '0', string.format('%.0f', math.max(left, 0)), lease[5] or ''}
@@ -55,13 +57,11 @@ end
 local function suspect(keys, args)
   local why = redis.call('HGET', keys[1], 's')
   if args[1] == '' then
-    if why == HAS_STUBS or redis.call('HDEL', keys[1], 'stubs') == 1 then
-      redis.call('HSET', keys[1], 's', HAS_STUBS)
-    else
-      redis.call('HDEL', keys[1], 's')
-    end
-  elseif not why or why == HAS_STUBS then
-    if why then redis.call('HSET', keys[1], 'stubs', '1') end
+    local number = MARKS[why] or redis.call('HGET', keys[1], 'stubs')
+    redis.call('HDEL', keys[1], 's', 'stubs')
+    if number then redis.call('HSET', keys[1], 's', number == '1' and HAS_STUBS or HAS_RESTING) end
+  elseif not why or MARKS[why] then
+    if why then redis.call('HSET', keys[1], 'stubs', MARKS[why]) end
     redis.call('HSET', keys[1], 's', args[1])
   end
   return {'OK'}

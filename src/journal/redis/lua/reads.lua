@@ -36,15 +36,19 @@ local function outbox(keys, args)
   return found
 end
 
--- ARGV: from and to by bytes, limit. Entities and heads.
-local function heads(keys, args)
-  local t, found = tag(keys), {}
-  for _, member in ipairs(redis.call('ZRANGEBYLEX', t .. ':k', args[1], args[2], 'LIMIT', 0, args[3])) do
+-- Adds entities of a list to `found`, each with its head or stub. ARGV: from and to by bytes, limit.
+local function add_heads(found, t, list, args)
+  for _, member in ipairs(redis.call('ZRANGEBYLEX', t .. list, args[1], args[2], 'LIMIT', 0, args[3])) do
     local entity, stub = split_member(member)
     found[#found + 1], found[#found + 2] = entity, stub or redis.call('HGET', t .. ':e:' .. entity, 'h')
   end
   return found
 end
+
+local function stored_heads(keys, args) return add_heads({}, tag(keys), ':k', args) end
+
+-- Up to the limit from each of the two lists, which the caller merges.
+local function heads(keys, args) return add_heads(stored_heads(keys, args), tag(keys), ':s', args) end
 
 -- Connectors, each with how many effects wait and when the first of them is due.
 local function depths(keys, args)
@@ -60,7 +64,7 @@ local function depths(keys, args)
 end
 
 -- The functions that `read_across` calls for each shard. Each returns a list.
-local READERS = {holder = holder, heads = heads, depths = depths}
+local READERS = {holder = holder, heads = heads, stored_heads = stored_heads, depths = depths}
 
 -- ARGV: the end of a key, from and to by bytes, limit.
 function READERS.members(keys, args)
@@ -75,6 +79,13 @@ end
 -- ARGV: the end of a key. Returns names and counts.
 function READERS.counters(keys, args)
   return redis.call('HGETALL', tag(keys) .. ':' .. args[1])
+end
+
+-- Returns names and counts. A name comes twice if some of its entities rest.
+function READERS.census(keys, args)
+  local found = READERS.counters(keys, {'n'})
+  for _, item in ipairs(READERS.counters(keys, {'R'})) do found[#found + 1] = item end
+  return found
 end
 
 -- ARGV: from and to by bytes, limit. Returns ids and exceptions.
@@ -103,7 +114,7 @@ end
 
 -- ARGV: entity. A list with its head or its stub, if it exists.
 local function read_head(keys, args)
-  return {redis.call('HGET', tag(keys) .. ':e:' .. args[1], 'h') or find_stub(tag(keys), args[1])}
+  return {redis.call('HGET', tag(keys) .. ':e:' .. args[1], 'h') or (find_stub(tag(keys), args[1]))}
 end
 
 register('read_across', read_across, 'no-writes', 'allow-cross-slot-keys')

@@ -56,7 +56,7 @@ async fn a_look_up_or_a_renewal_is_one_command() {
     other.acquire(&[grants[7].shard], &NodeId("n2".into())).await.unwrap();
     take_counts(&server);
     look_everything_up(&journal).await;
-    assert_eq!(take_counts(&server), (9, 9 * 256 + 1));
+    assert_eq!(take_counts(&server), (9, 11 * 256 + 1), "heads and census read two lists of each shard");
     let mut renewed = journal.renew(&grants).await;
     assert_eq!(take_counts(&server).0, 1);
     assert!(matches!(renewed.remove(7), Err(Error::Fenced { .. })) && renewed.iter().all(Result::is_ok));
