@@ -111,15 +111,21 @@ impl SimulatedErp {
     }
 
     fn read_figures(&self, input: &Value) -> Json {
-        let page: usize = read_text(input, "cursor").parse().unwrap_or_default();
-        let days = read_text(input, "from")..=read_text(input, "until");
-        let take = |all: &[Json]| -> Vec<Json> {
-            let is_read = |one: &&Json| one["day"].as_str().is_some_and(|day| days.contains(&day.to_owned()));
-            all.iter().skip(page * PAGE).take(PAGE).filter(is_read).cloned().collect()
-        };
-        let (entries, moves) = (&self.documents.entries, &self.orders.moves);
-        let next = (entries.len().max(moves.len()) > (page + 1) * PAGE).then_some(page + 1);
-        json!({"entries": take(entries), "stock_moves": take(moves), "next": next})
+        let (from, until) = (read_text(input, "from"), read_text(input, "until"));
+        let is_read = |one: &Json| one["day"].as_str().is_some_and(|day| (&*from..=&*until).contains(&day));
+        let lists = [&self.documents.entries, &self.orders.moves];
+        // The cursor has a place in each list, so that no page is spent on other days.
+        let places = ["cursor.entries", "cursor.moves"]
+            .map(|path| read_text(input, path).parse::<usize>().unwrap_or(0));
+        let [(entries, next_entry), (moves, next_move)] = [0, 1].map(|which| {
+            let all = lists[which];
+            let mut rest = all.iter().enumerate().skip(places[which]).filter(|(_, one)| is_read(one));
+            let page: Vec<&Json> = rest.by_ref().take(PAGE).map(|(_, one)| one).collect();
+            (page, rest.next().map_or(all.len(), |(place, _)| place))
+        });
+        let has_more = next_entry < lists[0].len() || next_move < lists[1].len();
+        let next = has_more.then(|| json!({"entries": next_entry, "moves": next_move}));
+        json!({"entries": entries, "stock_moves": moves, "next": next})
     }
 
     fn count_changes(&self) -> usize {

@@ -1,7 +1,8 @@
 //! The simulated shop for order to cash. `PUT /screen/orders/NUMBER` stores an order as an `order_report`, and its webhook follows.
-//! `POST /v1/read_figures` states the shop's totals for the tie-out.
+//! `POST /v1/read_figures` states the totals of the orders that were placed or changed since a day, for the tie-out.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
 use http::Method;
 use serde_json::{Value as Json, json};
@@ -40,8 +41,12 @@ impl Webshop {
     }
 
     fn read_figures(&self, input: &Value) -> Result<Json, String> {
-        let after = read_text(input, "cursor");
-        let page: Vec<_> = self.orders.iter().filter(|(number, _)| **number > after).take(PAGE).collect();
+        let (after, from) = (read_text(input, "cursor"), read_text(input, "from"));
+        let is_recent =
+            |report: &Value| ["order.date", "changed_at"].iter().any(|day| read_text(report, day) >= from);
+        let later = self.orders.range((Bound::Excluded(after), Bound::Unbounded));
+        let page: Vec<_> =
+            later.filter(|(_, versions)| versions.last().is_some_and(is_recent)).take(PAGE).collect();
         let reports = page
             .iter()
             .filter_map(|(_, versions)| versions.last())
