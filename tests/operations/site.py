@@ -12,6 +12,7 @@ import subprocess
 import tarfile
 import tempfile
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from benches.measuring.whole_orders import build_order
@@ -35,6 +36,7 @@ class Site(contextlib.ExitStack):
         self.folder, self.store = Path(self.enter_context(tempfile.TemporaryDirectory())), store
         self.ports = {name: (find_port(), find_port()) for name in "abc"}
         self.nodes, self.redis, self.keys = {}, [], ["KEY_0"]
+        self.more_settings = {}
         self.env = {name: make_key() for name in ("KEY_0", "GOSSIP", "SYNCLINE_NOTICE_KEY")} | {"PATH": os.environ["PATH"]}
         self.env |= {name: secrets.token_hex(16) for name in ROLES}
         (self.folder / "archive").mkdir()
@@ -47,11 +49,11 @@ class Site(contextlib.ExitStack):
             self.env[f"SYNCLINE_{name}_URL"] = f"{self.sandbox.url}/{name.lower()}"
             self.env[f"SYNCLINE_{name}_SECRET"] = f"whsec_{make_key()}"
 
-    def open(self):
+    def open(self, end_after="10s"):
         self.start_sandbox()
         self.run("init --template sandbox config")
         company = self.folder / "config/company.yaml"
-        company.write_text(company.read_text().replace("{own_shops: [webshop]}", "{own_shops: [webshop], end_after: 10s}"))
+        company.write_text(company.read_text().replace("[webshop]}", f"[webshop], end_after: {end_after}}}"))
         self.pin_earlier_invoice()
         self.start()
 
@@ -108,6 +110,7 @@ class Site(contextlib.ExitStack):
             "journal.lease.ttl": f"{LEASE_SECONDS}s",
             "journal.lease.give_up": "6s",
             "journal.redis.response_timeout": "3s",
+            **self.more_settings,
         }
         if self.redis:
             settings["journal.redis.urls"] = [f"redis://127.0.0.1:{port}" for port in self.redis]
@@ -194,7 +197,16 @@ class Site(contextlib.ExitStack):
         message["data"]["order"]["customer"]["name"] = buyer
         day = {"date": message["data"]["order"]["date"]}
         message["data"] |= {"shipped_on": day, "shipments": [day | {"goods": [{"sku": "LAMP", "quantity": 2}]}]}
-        headers = {"authorization": "Bearer sandbox-secret"}
+        return self.enter_order(name, message)
+
+    def change_order(self, webhook, why, **facts):
+        """Adds facts to an order in the shop, and returns its next webhook."""
+        message = json.loads(webhook[1])
+        message["data"] |= facts | {"changed_at": f"{datetime.now(UTC) + timedelta(seconds=1):%FT%T.%fZ}"}
+        return self.enter_order(f"{webhook[0]}-{why}", message)
+
+    def enter_order(self, name, message):
+        number, headers = message["data"]["order"]["number"], {"authorization": "Bearer sandbox-secret"}
         self.sandbox.fetch("PUT", f"/webshop/screen/orders/{number}", message["data"], headers).raise_for_status()
         return name, json.dumps(message)
 

@@ -1,16 +1,19 @@
 """Draws operations in any order, on the shipped packages, and checks what must hold after all of them.
 
-python3 -m tests.operations.test_operations    a few fixed seeds
-SEEDS=1-50 python3 -m tests.operations.test_operations
+python3 -m tests.operations.test_operations    a few fixed seeds, and one fixed story of resting records
+SEEDS=1-50 python3 -m tests.operations.test_operations Operations
 """
 
 import json
 import random
+import re
 import signal
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
 
+from benches.year.story import build_refund
 from tests.kit.node import wait_until
 from tests.runner.seeds import list_seeds
 
@@ -18,26 +21,50 @@ from .site import Site, make_key
 
 OPERATIONS = ["kill", "pause", "switch_over", "spike", "deploy", "update"]
 OPERATIONS += ["back_up", "restore", "archive", "erase", "change_key", "move"]
+OPERATIONS += ["rest", "refund", "pay", "hide_archive", "fill_redis"]
 STEPS = 8
+# Records rest after a second, unless they have a timer within 16 rounds. The first `end_after` brings them back to end.
+RESTING = {"archive.rest": "1s", "archive.every": "1s"}
+END_AFTER = ("25s", "400d")
+ARCHIVED_ORDERS = re.compile(r'^syncline_archive_entities_total\{(?=.*process="order")(?=.*outcome="archived").* (\S+)$', re.M)
 CONNECTORS = ["accounts", "office", "webshop", "chat"]
 
 
 class Story:
     """Every operation follows a new order, which is still under way then."""
 
-    def __init__(self, site, seed):
-        self.site, self.random = site, random.Random(seed)
-        self.webhooks, self.erased, self.withdrawn, self.backups, self.forks = [], {}, [], [], ""
+    def __init__(self, site, seed, end_after):
+        self.site, self.random, self.orders_end = site, random.Random(seed), end_after == END_AFTER[0]
+        self.erased, self.withdrawn, self.backups, self.forks = {}, [], [], ""
+        # All webhooks, the last one of each order, and the numbers of those that are unpaid, refunded, or chosen for erasure.
+        self.webhooks, self.orders, self.unpaid, self.refunded, self.forgotten = [], [], set(), set(), set()
 
     def pick_node(self):
         return self.random.choice(sorted(self.site.nodes))
 
     def place_order(self, is_paid=True):
-        self.webhooks.append(self.site.place_order(len(self.webhooks), f"Quokka Number{len(self.webhooks)}x", is_paid))
-        return self.webhooks[-1]
+        number = len(self.orders)
+        self.unpaid |= set() if is_paid else {number}
+        self.orders.append(self.site.place_order(number, f"Quokka Number{number}x", is_paid))
+        self.webhooks.append(self.orders[-1])
+        return self.orders[-1]
+
+    def change_order(self, number, why, **facts):
+        self.orders[number] = self.site.change_order(self.orders[number], why, **facts)
+        self.webhooks.append(self.orders[number])
+        return self.orders[number]
+
+    def refund_order(self):
+        """Refunds a lamp of one of the oldest orders, which are the likeliest to have left the store. Returns the webhook."""
+        if not (numbers := sorted(set(range(len(self.orders))) - self.unpaid - self.refunded - self.forgotten)):
+            return self.place_order()
+        number = self.random.choice(numbers[:3])
+        self.refunded.add(number)
+        return self.change_order(number, "refund", **build_refund(str(number), datetime.now(UTC).date()))
 
     def play(self, operations):
         self.site.send(self.place_order(is_paid=False))  # Its invoice stays open through all that follows.
+        self.site.send(self.place_order(is_paid=False))  # This one is paid by `pay`.
         for operation in operations:
             self.site.send(self.place_order(), self.pick_node())
             time.sleep(self.random.random() / 2)
@@ -86,15 +113,21 @@ class Story:
         assert self.site.ask(f"entities/invoice/{invoice}")["version"] > 2, report
 
     def back_up(self):
+        """Takes the backup at a random moment, while one order returns and others are booked or leave."""
         self.backups.append(f"backup-{len(self.backups)}.redb")
-        self.site.run("store backup", self.backups[-1])
+        with ThreadPoolExecutor(1) as background:
+            backup = background.submit(self.site.run, "store backup", self.backups[-1])
+            for make_webhook in (self.refund_order, self.place_order, self.place_order):
+                time.sleep(self.random.random())
+                self.site.send(make_webhook(), self.pick_node())
+            backup.result()
 
     def restore(self):
         """Follows docs/operating/store.md."""
         site = self.site
         if not self.backups:
             self.back_up()
-            site.send(self.place_order())
+            self.rest()  # The archive now has copies that are newer than the backup.
         site.stop()
         site.transfer("store restore --replace", self.random.choice(self.backups))
         site.start()
@@ -107,13 +140,76 @@ class Story:
         site.run("store confirm-restore --anyway --reason test")
 
     def archive(self):
-        newest = f"entities/order/webshop-{len(self.webhooks) - 1}"
-        wait_until(lambda: self.site.ask(newest)["status"] == "completed", pause_max=1)
-        time.sleep(7)  # A round of the archive.
+        if self.orders_end:
+            newest = f"entities/order/webshop-{len(self.orders) - 1}"
+            wait_until(lambda: self.site.ask(newest)["status"] == "completed", pause_max=1)
+        self.rest()
+
+    def rest(self):
+        """Waits until a new order has left the store, as all idle records before it have."""
+
+        def count_archived():
+            texts = [node.fetch("GET", "/metrics").raise_for_status().text for node in self.site.nodes.values()]
+            return [sum(map(float, ARCHIVED_ORDERS.findall("\n".join(texts))))]
+
+        before = wait_until(count_archived)
+        self.site.send(self.place_order())
+        self.site.wait_until_idle()
+        wait_until(lambda: count_archived() > before, "an order to leave the store", pause_max=1)
+        time.sleep(3)  # A round of each node.
+
+    def refund(self):
+        self.rest()
+        self.site.send(self.refund_order(), self.pick_node())
+
+    def pay(self):
+        """Pays an order that rests with its open invoice."""
+        number = max(self.unpaid - self.forgotten, default=0)
+        self.site.send(self.place_order(is_paid=False))
+        self.rest()
+        if number:
+            self.unpaid.remove(number)
+            payment = {"id": f"card-{number}", "date": f"{datetime.now(UTC):%F}", "amount": "238.00 EUR"}
+            self.site.send(self.change_order(number, "payment", payments=[payment]), self.pick_node())
+
+    def hide_archive(self):
+        """While the archive is away, a refund waits for it, and a new order is booked."""
+        site = self.site
+        self.rest()
+        archive, away = site.folder / "archive", site.folder / "away"
+        with ThreadPoolExecutor(1) as background:
+            archive.rename(away)
+            try:
+                refund = background.submit(site.send, self.refund_order(), self.pick_node())
+                time.sleep(1)
+                site.send(self.place_order(), self.pick_node())
+                newest = f"entities/order/webshop-{len(self.orders) - 1}"
+                wait_until(lambda: site.ask(newest)["status"] in ("paid", "completed"), lambda: site.ask(newest))
+            finally:
+                away.rename(archive)
+            refund.result()
+
+    def fill_redis(self):
+        """Leaves Redis little memory or none for a while, in which an order must return and others arrive."""
+        site = self.site
+        if site.store != "redis":
+            return
+        self.rest()
+        self.spike()
+        primary = site.redis[0]
+        used = int(re.search(r"used_memory:(\d+)", site.tell_redis(primary, "INFO", "memory"))[1])
+        site.tell_redis(primary, "CONFIG", "SET", "maxmemory", str(int(used * self.random.choice([0.9, 1, 1.05, 1.2]))))
+        with ThreadPoolExecutor(2) as background:
+            sent = [background.submit(site.send, one, self.pick_node()) for one in (self.refund_order(), self.place_order())]
+            time.sleep(8)
+            site.tell_redis(primary, "CONFIG", "SET", "maxmemory", "0")
+            for one in sent:
+                one.result()
 
     def erase(self):
         self.site.wait_until_idle()
-        number = self.random.randrange(len(self.webhooks))
+        number = self.random.randrange(len(self.orders))
+        self.forgotten.add(number)
         report = self.site.report(f"erase order/webshop-{number} --apply --reason test")
         self.erased |= {one["record"]: number for one in report["items"] if one["fate"] in ("erased", "cleaned")}
 
@@ -135,7 +231,7 @@ class Story:
         site.start()
 
 
-class Operations(unittest.TestCase):
+class StoryTest(unittest.TestCase):
     def check(self, story):
         site = story.site
         site.wait_until_idle()
@@ -144,11 +240,13 @@ class Operations(unittest.TestCase):
         for record, number in story.erased.items():
             # A message that is repeated after a restore is erased within a minute.
             wait_until(lambda record=record, number=number: f"Number{number}x" not in site.read_record(record), record)
-            if record.startswith("order/"):
+            if record.startswith("order/") and story.orders_end:
                 wait_until(lambda record=record: not site.is_running(record), lambda record=record: site.read_record(record))
         summary, asked = site.sandbox.fetch("GET", "/ledger/summary").json, json.dumps(site.list_exceptions())
-        invoices = summary["operations"]["accounts.issue_invoice"]["applied"]
-        self.assertEqual((summary["violations"], invoices), (0, len(story.webhooks)), asked)
+        wanted = {"issue_invoice": len(story.orders), "book_payment": len(story.orders) - len(story.unpaid)}
+        wanted |= dict.fromkeys(("credit_invoice", "book_refund", "return_goods"), len(story.refunded))
+        booked = {name: summary["operations"].get(f"accounts.{name}", {}).get("applied", 0) for name in wanted}
+        self.assertEqual((summary["violations"], booked), (0, wanted), asked)
         tie_out = site.report("close --run")["tie_outs"][0]["report"]
         self.assertTrue(tie_out["rows"], tie_out)
         # A restore can leave a question about a record, but no difference in the books.
@@ -168,14 +266,26 @@ class Operations(unittest.TestCase):
             self.assertIn(f"{fork.split(' has forked')[0]} had ended", story.forks, fork)
         site.stop()
 
+    def play(self, seed, operations):
+        store, end_after = ("embedded", "redis")[seed % 2], END_AFTER[seed // 2 % 2]
+        with self.subTest(seed=seed, operations=operations, end_after=end_after), Site(store) as site:
+            site.more_settings = RESTING
+            site.open(end_after)
+            story = Story(site, seed, end_after)
+            story.play(operations)
+            self.check(story)
+
+
+class Operations(StoryTest):
     def test_any_order_of_operations_keeps_books_erasures_rights_and_evidence(self):
         for seed in list_seeds():
-            operations = random.Random(seed).choices(OPERATIONS, k=STEPS)
-            with self.subTest(seed=seed, operations=operations), Site("redis" if seed % 2 else "embedded") as site:
-                site.open()
-                story = Story(site, seed)
-                story.play(operations)
-                self.check(story)
+            self.play(seed, random.Random(seed).choices(OPERATIONS, k=STEPS))
+
+
+class Resting(StoryTest):
+    def test_resting_records_survive_a_restore_an_erasure_a_missing_archive_and_a_full_redis(self):
+        operations = ["rest", "back_up", "pay", "refund", "erase", "restore", "hide_archive", "fill_redis"]
+        self.play(3, operations)
 
 
 if __name__ == "__main__":

@@ -60,6 +60,12 @@ GROUPS = {
     "long": Group("tests that need nothing but time", 8, environment={"SIM_SEEDS": "full"}),
     "rules": Group("typed rules against release 0.4, and planted faults", 25),
     "cluster": Group("real clusters, replicas and leases", 15, ("redis",), environment=NEW_SEED, is_serial=True),
+    "readiness": Group(
+        "three nodes while primaries of a Redis Cluster are away",
+        2,
+        ("redis",),
+        {"readiness": "python3 -m unittest tests/operations/test_readiness.py"},
+    ),
     "partitions": Group("cut networks; needs root", 3, ("redis", "network"), environment=NEW_SEED, is_serial=True),
     "tools": Group(
         "with sshd, gpg, promtool, helm and an OpenID provider",
@@ -178,7 +184,10 @@ GROUPS = {
         "restore, erasure, archive and cluster, where they meet",
         6,
         ("redis",),
-        {"together": "python3 -B tests/privacy/test_together.py"},
+        {"together": "python3 -B tests/privacy/test_together.py", "rounds": "python3 -B tests/privacy/test_rounds.py"},
+    ),
+    "spool": Group(
+        "three nodes while Redis is away; OUTAGE=120", 3, ("redis",), {"spool": "python3 -m unittest tests/spool/test_spool.py"}
     ),
     "operations": Group(
         "operations in any order, on the packages; SEEDS=1-50",
@@ -186,9 +195,16 @@ GROUPS = {
         ("redis",),
         {
             name: f"python3 -m unittest tests/operations/test_{name}.py"
-            for name in ("statement", "migration", "skus", "switches", "write_counts")
-        },
-        for_each_seed="python3 -m unittest tests/operations/test_operations.py",
+            for name in ("statement", "migration", "skus", "switches", "write_counts", "backup")
+        }
+        | {"resting": "python3 -m unittest tests.operations.test_operations.Resting"},
+        for_each_seed="python3 -m unittest tests.operations.test_operations.Operations",
+    ),
+    "year": Group(
+        "a shop's first 70 days on three nodes, with a moved date",
+        3,
+        ("redis", "prometheus"),
+        {"year": "scripts/year --orders 400 --days 70"},
     ),
     "bugs": Group("bugs planted from outside the simulations", 2),
     # These three build the program again. With CI set, a missing server fails its tests.
