@@ -25,6 +25,9 @@ pub struct ClusterInfo {
     pub holders: Vec<HolderInfo>,
     /// Number of shards that no node holds.
     pub free: u64,
+    /// Number of shards for which the store does not answer. Their holders are not listed, and they do not count as free.
+    #[serde(default)]
+    pub unknown: u64,
     /// Shards that accept no messages, because acknowledged data was lost.
     pub suspect: Vec<SuspectShard>,
     /// Number of shards that no node may hold now, by reason, e.g. that no node of their region is up.
@@ -36,6 +39,22 @@ pub struct ClusterInfo {
     /// The active overrides.
     #[serde(rename = "orders", default, skip_serializing_if = "Vec::is_empty")]
     pub overrides: Vec<ActiveOverride>,
+    /// The nodes that have webhooks on their own disks, because the store was away.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub spools: Vec<SpoolInfo>,
+}
+
+/// The spools of a node that has webhooks on its disk.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SpoolInfo {
+    /// The name of the node.
+    pub node: String,
+    /// The number of webhooks that are not processed yet. The others are only kept against a failover of the store.
+    pub requests: u64,
+    /// The arrival of the oldest of those; none if all are processed.
+    pub oldest: Option<String>,
+    /// True if the node went down with them.
+    pub is_gone: bool,
 }
 
 /// A node that is up.
@@ -59,6 +78,16 @@ pub struct MemberInfo {
     pub zone: Option<String>,
     /// True if it hands over its shards and takes none.
     pub draining: bool,
+}
+
+/// A node for Prometheus to scrape, in the format of its HTTP service discovery.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ScrapeTarget {
+    /// The address of its API, as the only element.
+    pub targets: Vec<String>,
+    /// Its name, as `__meta_syncline_node`.
+    pub labels: BTreeMap<String, String>,
 }
 
 /// A node that holds shards.

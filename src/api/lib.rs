@@ -63,6 +63,10 @@ pub use close::{
     CloseBreakdown, CloseChange, CloseChecklist, CloseCoverage, CloseFigure, CloseItem, ClosePart,
     CloseShare, CloseSum, CloseTotal, OpenItems, SignOff, SignOffRequest, SignedFigures,
 };
+#[doc(hidden)]
+pub use cluster::ScrapeTarget;
+#[doc(hidden)]
+pub use cluster::SpoolInfo;
 pub use cluster::{
     AcceptLossRequest, ActiveOverride, ClusterInfo, HolderInfo, MemberInfo, OverrideRequest, SuspectShard,
 };

@@ -217,6 +217,11 @@ pub trait Operate:
     async fn ready(&self) -> Result<(), String>;
     /// Returns the metrics in the text format of Prometheus.
     async fn metrics(&self) -> String;
+    /// Returns the nodes that Prometheus should scrape, without asking the store.
+    #[doc(hidden)]
+    fn list_scrape_targets(&self) -> Result<Vec<crate::ScrapeTarget>, Refusal> {
+        Err(Refusal::Conflict("this node is not part of a cluster".to_owned()))
+    }
 }
 
 /// The parts of a backup, as they are made.

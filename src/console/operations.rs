@@ -10,7 +10,7 @@ use syncline_api::{
     DeployRequest, DriftReport, EntityInfo, EntitySummary, ExceptionInfo, InterventionRequest,
     MessageOutcome, MigrationRequest, OverrideRequest, PackedFiles, Page, PauseRequest, Permission,
     PermissionRequest, ReconcileRequest, Reconciliation, RecordList, RecordOverview, Refusal, ResumeRequest,
-    RunningIntegration, SignInPage, SourceBalance, SourceDetails, StoreInfo, TakeSideOutcome,
+    RunningIntegration, ScrapeTarget, SignInPage, SourceBalance, SourceDetails, StoreInfo, TakeSideOutcome,
     TakeSideRequest, TimelineEntry,
 };
 use syncline_base::problem::HttpProblem;
@@ -65,6 +65,7 @@ pub(super) fn routes() -> Router<ConsoleState> {
         .route("/v1/cluster", get(get_cluster))
         .route("/v1/cluster/accept", post(accept_data_loss))
         .route("/v1/cluster/orders", post(set_override))
+        .route("/v1/cluster/targets", get(list_scrape_targets))
         .route(
             "/v1/integration",
             get(get_integration).post(deploy).layer(DefaultBodyLimit::max(INTEGRATION_MAX)),
@@ -341,6 +342,15 @@ async fn connect(
 async fn get_cluster(_: ViewerAccess, backend: Backend, params: QueryParams) -> ApiResult<ClusterInfo> {
     params.finish("none")?;
     answer(backend.operate.cluster().await)
+}
+
+async fn list_scrape_targets(
+    _: ViewerAccess,
+    backend: Backend,
+    params: QueryParams,
+) -> ApiResult<Vec<ScrapeTarget>> {
+    params.finish("none")?;
+    answer(backend.operate.list_scrape_targets())
 }
 
 async fn set_override(

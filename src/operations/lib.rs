@@ -28,7 +28,7 @@ use syncline_base::clock::SharedClock;
 use syncline_base::codec;
 use syncline_base::deliver::Reply;
 use syncline_base::guard::Guard;
-use syncline_base::telemetry::Metrics;
+use syncline_base::telemetry::{Metrics, render_process_metrics};
 use syncline_connector::protocol::ProtocolList;
 use syncline_host::{Host, QUARANTINE, RECONCILE};
 use syncline_ingress::Ingress;
@@ -107,6 +107,8 @@ mod watch;
 pub use deployment::DeploymentContext;
 pub use evidence::{Notary, OWN_KEY};
 pub use finance::BalanceCache;
+#[doc(hidden)]
+pub use gauges::GaugeCache;
 pub use linked::ChatClickHandler;
 use pause::PauseChange;
 pub use privacy::PrivacyContext;
@@ -161,6 +163,7 @@ pub struct OperationsService {
     pub exceptions: Arc<ExceptionCache>,
     pub close_cache: Arc<tokio::sync::Mutex<close::CloseCache>>,
     pub balances: Arc<BalanceCache>,
+    pub gauges: Arc<GaugeCache>,
     /// Limits concurrent list requests.
     pub readers: Arc<Semaphore>,
     /// True while the node is stopping.
@@ -633,18 +636,15 @@ impl api::Operate for OperationsService {
     }
 
     async fn ready(&self) -> Result<(), String> {
-        if self.leaving.load(Ordering::Acquire) {
-            return Err("the node is stopping".to_owned());
-        }
-        let Some(cluster) = &self.cluster else {
-            return self.host().check_ready().map_err(|error| error.to_string());
-        };
-        self.host().check_leases().map_err(|error| error.to_string())?;
-        cluster.check_ready()
+        self.check_ready()
+    }
+
+    fn list_scrape_targets(&self) -> Result<Vec<api::ScrapeTarget>, Refusal> {
+        self.collect_scrape_targets()
     }
 
     async fn metrics(&self) -> String {
-        self.metrics.render(&self.take_snapshot().await)
+        self.metrics.render(&self.take_snapshot().await) + &render_process_metrics()
     }
 }
 

@@ -1,14 +1,19 @@
 //! The nodes that belong to a cluster: those that have joined and not stopped in order. Gossip knows only those that are up.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use syncline_api::Refusal;
+use syncline_api::{Refusal, ScrapeTarget};
 
 use super::{Notary, OperationsService, store_refusal};
 
 /// The time for which a node that stops waits for the store.
 const LEAVE_WITHIN: Duration = Duration::from_secs(2);
+
+/// The time between two comparisons of the members' addresses with the stored ones.
+const ADDRESSES_EVERY: Duration = Duration::from_secs(1);
 
 impl OperationsService {
     /// Lists this node, and warns of nodes whose signatures it would not accept.
@@ -30,6 +35,52 @@ impl OperationsService {
         if self.overrides.current().runs.get(name).is_none_or(|newest| *newest <= cluster.boot()) {
             let _ = tokio::time::timeout(LEAVE_WITHIN, self.overrides.set_listed(name, None)).await;
         }
+    }
+
+    /// Stores the address of each member's API, which gossip forgets when the member dies. Each node does so for all members, because
+    /// those of release 0.4 do not.
+    #[doc(hidden)]
+    pub async fn keep_addresses(self: Arc<Self>) {
+        let Some(cluster) = &self.cluster else { return };
+        loop {
+            let members = cluster.members();
+            for member in &*members {
+                let (name, address) = (&*member.card.node.0, member.card.http.to_string());
+                if let Err(error) = self.overrides.store_address(name, &address).await {
+                    tracing::debug!(%error, node = name, "address not stored");
+                }
+            }
+            tokio::time::sleep(ADDRESSES_EVERY).await;
+        }
+    }
+
+    /// Returns the nodes that are up, and those that should be.
+    pub(super) fn collect_scrape_targets(&self) -> Result<Vec<ScrapeTarget>, Refusal> {
+        let cluster = self.cluster.as_ref().ok_or_else(|| {
+            Refusal::Conflict(
+                "this node is not part of a cluster; give Prometheus its address in `static_configs`"
+                    .to_owned(),
+            )
+        })?;
+        // By address: a node that has taken the address of a dead one must not be scraped twice.
+        let down = self.list_down().into_iter();
+        let mut nodes: BTreeMap<_, _> =
+            down.filter_map(|name| Some((self.overrides.find_address(&name)?, name))).collect();
+        nodes.extend(
+            cluster
+                .members()
+                .iter()
+                .map(|member| (member.card.http.to_string(), member.card.node.to_string())),
+        );
+        if self.leaving.load(Ordering::Acquire) {
+            // Prometheus keeps the last answer of a node that answers no more.
+            nodes.retain(|_, name| **name != *cluster.node().0);
+        }
+        let describe = |(address, name)| ScrapeTarget {
+            targets: vec![address],
+            labels: BTreeMap::from([("__meta_syncline_node".to_owned(), name)]),
+        };
+        Ok(nodes.into_iter().map(describe).collect())
     }
 
     /// Returns the nodes that should be up and are not.
@@ -60,6 +111,9 @@ impl OperationsService {
             return Err(Refusal::NotFound(format!(
                 "no node `{node}` is down; see `syncline cluster status`"
             )));
+        }
+        if let Some(spools) = self.maintenance.spools.get() {
+            spools.release_key(node).await.map_err(|error| store_refusal(&error))?;
         }
         self.overrides.set_listed(node, None).await.map_err(|error| store_refusal(&error))
     }

@@ -7,6 +7,7 @@
 //! placement/paused            no shard moves to balance the load
 //! node/<name>/run             not an override: the newest process that runs as this node
 //! cluster/node/<name>         not an override: the node has joined and not left; the fingerprint of its audit key
+//! cluster/address/<name>      not an override: the last known address of the node's API
 //! signed-out/<session>        not an override: the session is refused until that time
 //! ```
 //! Each node reads them every second, and at once if it received the command itself.
@@ -39,6 +40,9 @@ const REGIONS: &str = "cluster/region/";
 /// Prefix of the nodes that have joined the cluster and not left it.
 const ROSTER: &str = "cluster/node/";
 
+/// Prefix of the addresses of the nodes' APIs.
+const ADDRESSES: &str = "cluster/address/";
+
 /// Prefix of the sessions whose people have signed out.
 const SIGNED_OUT: &str = "signed-out/";
 
@@ -47,6 +51,14 @@ fn list_sign_outs(notes: &BTreeMap<String, String>) -> Vec<(String, Timestamp)> 
     notes
         .iter()
         .filter_map(|(key, until)| Some((key.strip_prefix(SIGNED_OUT)?.to_owned(), Timestamp::parse(until)?)))
+        .collect()
+}
+
+/// Returns the notes whose keys begin with `prefix`, by the rest of their keys.
+fn list_below(notes: &BTreeMap<String, String>, prefix: &str) -> BTreeMap<String, String> {
+    notes
+        .iter()
+        .filter_map(|(key, text)| Some((key.strip_prefix(prefix)?.to_owned(), text.clone())))
         .collect()
 }
 
@@ -92,9 +104,7 @@ impl OverrideSet {
     /// Reads the overrides in force at `now`. One that is over stays in the store until there is another one about the same: a node that
     /// removed it could remove a new one.
     fn read(kept: &BTreeMap<String, String>, now: Timestamp) -> Self {
-        let roster =
-            kept.iter().filter_map(|(key, text)| Some((key.strip_prefix(ROSTER)?.to_owned(), text.clone())));
-        let mut overrides = Self { roster: roster.collect(), ..Self::default() };
+        let mut overrides = Self { roster: list_below(kept, ROSTER), ..Self::default() };
         // A later version may have overrides under other keys.
         let is_like_one = |text: &str| serde_json::from_str::<Override>(text).is_ok();
         for (key, text) in kept.iter().filter(|(key, text)| is_override(key) || is_like_one(text)) {
@@ -180,6 +190,7 @@ pub struct OverrideStore {
     pub rollbacks: RollbackLog,
     bell: Arc<Notify>,
     known: watch::Sender<Arc<OverrideSet>>,
+    addresses: watch::Sender<BTreeMap<String, String>>,
     placement: watch::Sender<Arc<planner::PlacementOverrides>>,
 }
 
@@ -192,6 +203,7 @@ impl OverrideStore {
             rollbacks: RollbackLog::default(),
             bell: Arc::default(),
             known: watch::channel(Arc::default()).0,
+            addresses: watch::channel(BTreeMap::new()).0,
             placement: watch::channel(Arc::default()).0,
         }
     }
@@ -236,6 +248,22 @@ impl OverrideStore {
         self.refresh().await
     }
 
+    /// Returns the address of a node's API, as of the last read.
+    #[doc(hidden)]
+    pub fn find_address(&self, node: &str) -> Option<String> {
+        self.addresses.borrow().get(node).cloned()
+    }
+
+    /// Stores the address of a node's API, unless it is known.
+    #[doc(hidden)]
+    pub async fn store_address(&self, node: &str, address: &str) -> Result<(), Error> {
+        if self.find_address(node).is_some_and(|known| known == address) {
+            return Ok(());
+        }
+        self.journal.set_note(&format!("{ADDRESSES}{node}"), Some(address)).await?;
+        self.refresh().await
+    }
+
     /// Passes a drain of `node` on to its run `boot`, which only continues the same process with other files.
     pub async fn continue_drain(&self, node: &str, boot: u64) -> Result<(), Error> {
         self.refresh().await?;
@@ -272,6 +300,7 @@ impl OverrideStore {
         if let Some(sign_on) = self.guard.as_ref().and_then(Guard::sign_on) {
             sign_on.revoke(list_sign_outs(&notes));
         }
+        self.addresses.send_replace(list_below(&notes, ADDRESSES));
         let overrides = Arc::new(OverrideSet::read(&notes, self.clock.now()));
         let placement = Arc::new(overrides.to_placement());
         self.placement.send_if_modified(|known| std::mem::replace(known, placement.clone()) != placement);

@@ -527,6 +527,13 @@ fn add_nodes(api: &mut ApiBuilder) {
         .answer_as(JSON, object);
     api.get("/v1/cluster", "get_cluster", "List the nodes, their shards and the overrides.")
         .answer::<types::ClusterInfo>();
+    api.get(
+        "/v1/cluster/targets",
+        "list_scrape_targets",
+        "List the nodes for the service discovery of Prometheus.",
+    )
+    .problems(&[409])
+    .answer::<Vec<types::ScrapeTarget>>();
     api.post("/v1/cluster/orders", "set_override", "Drain a node, move a shard, or pause rebalancing.")
         .role(Admin)
         .body::<types::OverrideRequest>()

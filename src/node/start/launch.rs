@@ -16,6 +16,7 @@ use syncline_tasks::monitor::Monitor;
 use syncline_tasks::notices::{NoticePlan, Notifier};
 use syncline_tasks::queues::QueueConsumers;
 use syncline_tasks::rollbacks;
+use syncline_tasks::spools::SpoolWatch;
 use syncline_tasks::witness::Witness;
 use tokio::sync::{Notify, watch};
 
@@ -32,11 +33,18 @@ impl Startup<'_> {
             return Ok(());
         };
         let (settings, router, is_shared) = (self.settings, &operator.router, self.journal.is_shared());
+        let spools = Arc::new(SpoolWatch::new(&self.journal, router, operator.cluster.clone(), &self.clock));
+        if is_shared {
+            // The drain begins before the memory of the store is known.
+            router.gate().await_first_look();
+        }
         let site = IntakeNode {
             router: router.clone(),
             clock: self.clock.clone(),
             memory: operator.memory.clone(),
             file: (!is_shared).then(|| settings.journal_path()),
+            spool_folder: self.directory.as_ref().map(|_| settings.node.data_dir.join("spool")),
+            spools: spools.clone(),
         };
         let deps = IntakeDeps {
             store,
@@ -49,6 +57,11 @@ impl Startup<'_> {
         let entities = Arc::new(BacklogDelivery::new(router.clone()));
         let opened = operator.ingress.open_intake(deps, entities, settings.cluster.region.as_deref()).await;
         let intake = opened.map_err(|error| syncline_journal::Error::Unavailable(error.0))?;
+        if let Some(disk) = intake.find_spool_disk() {
+            spools.read_notes().await?;
+            let _ = operator.maintenance.spools.set(spools.clone());
+            self.tasks.spawn_cancellable("spools", spools.run(intake.clone(), disk));
+        }
         self.tasks.spawn_cancellable("intake", intake.run(operator.ingress.clone()));
         Ok(())
     }
@@ -175,7 +188,7 @@ impl Startup<'_> {
         background.start(&operator.ingress, queues, &self.tasks);
     }
 
-    /// Starts the counts, the search index and the inbox.
+    /// Starts the counts, the gauges, the search index and the inbox.
     fn start_lists(&self, operator: &OperationsService) {
         let (Self { journal, clock, tasks, .. }, host) = (self, operator.router.host());
         let monitor = Monitor {
@@ -186,6 +199,7 @@ impl Startup<'_> {
             may_wake: !self.is_read_only(),
         };
         tasks.spawn_cancellable("monitor", monitor.run());
+        tasks.spawn_cancellable("gauges", operator.clone().keep_reading_gauges());
         tasks.spawn_cancellable("indexer", operator.indexer.clone().run());
         tasks.spawn_cancellable("inbox", operator.exceptions.clone().run(host.clone(), journal.clone()));
     }
@@ -198,6 +212,7 @@ impl Startup<'_> {
             tasks.spawn_cancellable("audit", operator.clone().audit_integration());
             if operator.cluster.is_some() {
                 tasks.spawn_cancellable("roster", operator.clone().join_roster());
+                tasks.spawn_cancellable("addresses", operator.clone().keep_addresses());
             }
         }
         if operator.privacy.is_some() {
