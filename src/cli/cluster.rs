@@ -1,6 +1,12 @@
 //! `syncline cluster`: shows and manages the nodes that share a store.
 
+mod add;
+mod folder;
 mod init;
+mod keys;
+mod nodes;
+mod prometheus;
+mod redis;
 
 use std::time::Duration;
 
@@ -18,6 +24,7 @@ const EXAMPLES: &str = "\
 Examples:
   syncline cluster init cluster --nodes a=10.0.0.1,b=10.0.0.2,c=10.0.0.3 \\
     --redis rediss://redis.example:6379
+  syncline cluster add cluster d=10.0.0.4
   syncline cluster status
   syncline cluster drain b --wait 60s --reason 'kernel upgrade'
   syncline cluster move 17 a --reason 'debugging'
@@ -27,8 +34,10 @@ Examples:
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = EXAMPLES)]
 pub(super) enum ClusterCommand {
-    /// Write the keys, certificates and settings for the nodes of a new cluster.
+    /// Write the keys, certificates and settings for the nodes of a new cluster, its Redis and its Prometheus.
     Init(init::InitArgs),
+    /// Write the certificate and settings for one more node. To remove a node, stop it.
+    Add(add::AddNodeArgs),
     /// Show which node holds which shards. Exit code 1 if a node is down or a shard is suspect.
     Status {
         /// Exit with code 1 unless the node is ready to accept messages, as its /readyz says.
@@ -128,6 +137,7 @@ impl ClusterCommand {
     pub(super) async fn run(self, out: Printer) -> Result<(), CliError> {
         let (order, wait, to) = match self {
             Self::Init(args) => return args.run(out),
+            Self::Add(args) => return args.run(out),
             Self::Forget { name: node, reason, to } => (OverrideRequest::Forget { node, reason }, None, to),
             Self::Status { ready: false, to } => {
                 let cluster = fetch_status(&Client::new(&to)?).await?;
@@ -202,7 +212,7 @@ async fn wait_until_drained(
     let waited = async {
         loop {
             let cluster = fetch_status(client).await?;
-            if !cluster.holders.iter().any(|holder| holder.node == *node) {
+            if cluster.unknown == 0 && !cluster.holders.iter().any(|holder| holder.node == *node) {
                 return Ok(cluster);
             }
             tokio::time::sleep(LOOK_EVERY).await;

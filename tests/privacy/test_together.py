@@ -3,11 +3,9 @@
 import json
 import os
 import shutil
-import ssl
 import sys
 import time
 import unittest
-import urllib.request
 import zipfile
 from pathlib import Path
 
@@ -16,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from company import HERE
 from customers import ERIKA, MAX, Customers
 
-from tests.kit.node import PROGRAM, Node, find_port, wait_until
+from tests.kit.node import Node, wait_until
 
 NO_PAUSES = "rights:\n  - {name: only admins pause, actions: [pause], only: \"who.role == 'admin'\"}\n"
 REPORT = {"events": [{"id": "report-1", "type": "customer", "key": "1", "rank": 1, **ERIKA}]}
@@ -328,30 +326,6 @@ class Cluster(Together):
         self.assertNotIn("down", self.ask("cluster"))
         self.settings["privacy.keys_dir"] = str(shutil.copytree(self.folder / "keys", self.folder / "copy"))
         self.assertIn("but a copy of it", " ".join(self.cli("run", self.write_settings("b"), code=2).split()))
-
-    def test_the_files_of_init_lead_to_three_nodes(self):
-        self.start_redis()
-        shutil.copytree(HERE / "config", self.folder / "config")
-        (self.folder / "shared/archive").mkdir(parents=True)
-        self.cli("cluster init cluster --nodes 3 --shared shared --redis", *self.settings["journal.redis.urls"])
-        self.assertIn("exists", self.cli("cluster init cluster --nodes 3 --redis redis://127.0.0.1", code=2))
-        ports = {str(port): str(find_port()) for first in (7171, 7946) for port in range(first, first + 3)}
-        for name in "abc":
-            file = self.folder / f"cluster/{name}/syncline.toml"
-            for usual, free in ports.items():
-                file.write_text(file.read_text().replace(f":{usual}", f":{free}"))
-            self.spawn(name, PROGRAM, "run", "--config", file)
-        trust = ssl.create_default_context(cafile=self.folder / "cluster/prometheus/ca.pem")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=trust))
-        opener.addheaders = [("authorization", "Bearer " + (self.folder / "cluster/prometheus/token").read_text())]
-
-        def read(port, path):
-            with opener.open(f"https://127.0.0.1:{ports[str(port)]}{path}", timeout=10) as answer:
-                return answer.read()
-
-        wait_until(lambda: all(b"syncline_cluster_members 3" in read(port, "/metrics") for port in range(7171, 7174)))
-        wait_until(lambda: len(json.loads(read(7171, "/v1/cluster"))["holders"]) == 3)
-        self.assertNotIn("mismatches", json.loads(read(7171, "/v1/cluster")))
 
 
 if __name__ == "__main__":

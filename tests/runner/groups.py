@@ -68,10 +68,10 @@ GROUPS = {
     ),
     "partitions": Group("cut networks; needs root", 3, ("redis", "network"), environment=NEW_SEED, is_serial=True),
     "tools": Group(
-        "with sshd, gpg, promtool, helm and an OpenID provider",
-        2,
+        "with sshd, gpg, Prometheus, helm and an OpenID provider",
+        4,
         ("tools", "node", "redis", "lints"),
-        {"chart": f"{UNITTEST} tests/scripts"},
+        {"chart and cluster init": f"{UNITTEST} tests/scripts"},
     ),
     "browser": Group("the console in Chromium", 13, ("browser",), is_serial=True),
     "package": Group("the Debian package and the tarball", 2, ("package",)),
