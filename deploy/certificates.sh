@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes what the nodes of a cluster need to know each other, for trying things out: an authority, a certificate for each node, and a
-# key for gossip. In production an authority of your own signs them (Kubernetes: cert-manager, see kubernetes.yaml).
+# Makes what the nodes of a cluster need to know each other, for trying things out: an authority, a certificate for each node, and
+# keys for gossip and audit. In production an authority of your own signs them (Kubernetes: cert-manager, see kubernetes.yaml).
 #   certificates.sh DIRECTORY CLUSTER NODE...     e.g. certificates.sh /run/syncline syncline a b c
 # What is there already stays. Each certificate names `<node>.<cluster>` for other nodes, and the node and localhost for clients of
 # its API. Valid for a year.
@@ -15,6 +15,7 @@ if [ ! -f ca.pem ]; then
         -subj "/CN=$cluster authority" -addext basicConstraints=critical,CA:TRUE -addext keyUsage=critical,keyCertSign,cRLSign
 fi
 [ -f gossip.key ] || openssl rand -base64 32 >gossip.key
+[ -f audit-key.pem ] || openssl genpkey -algorithm ed25519 -out audit-key.pem
 for node in "$@"; do
     [ ! -f "$node.pem" ] || continue
     openssl req -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout "$node-key.pem" -out "$node.csr" -subj "/CN=$node.$cluster"

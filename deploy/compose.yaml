@@ -11,6 +11,9 @@
 #   docker compose -f deploy/compose.yaml exec a syncline cluster status
 #
 # A rolling restart: `docker compose -f deploy/compose.yaml restart a`, then b, then c, each once the one before is ready again.
+#
+# A fourth node: copy the service `c` with another name, address, port and volume, and add its name to the service `keys`. A Prometheus
+# in this network finds all nodes at https://a:7171/v1/cluster/targets: see docs/operating/cluster.md#prometheus.
 
 x-node: &node
   build:
@@ -44,6 +47,10 @@ x-settings: &settings
   SYNCLINE_CLUSTER__TLS__CA: /keys/ca.pem
   SYNCLINE_JOURNAL__STORE: redis
   SYNCLINE_JOURNAL__REDIS__URLS: '["redis://redis:6379"]'
+  # Records that rest for a day leave Redis. Back up the volume `archive` with it.
+  SYNCLINE_ARCHIVE__FOLDER: /archive
+  SYNCLINE_ARCHIVE__REST: 1d
+  SYNCLINE_AUDIT__KEY: file:/keys/audit-key.pem
   SYNCLINE_HTTP__LISTEN: 0.0.0.0:7171
   SYNCLINE_AUTH__TOKENS: '[{ name = "ops", role = "admin", token = "env:SYNCLINE_TOKEN_OPS" }]'
   SYNCLINE_TOKEN_OPS: ${SYNCLINE_TOKEN_OPS:?set it to a token of your own}
@@ -56,16 +63,17 @@ services:
   keys:
     image: alpine/openssl:3.5.4
     # The nodes run as the user 10001 of the image.
-    entrypoint: ["sh", "-c", "sh /certificates.sh /keys syncline a b c && chown -R 10001 /keys"]
+    entrypoint: ["sh", "-c", "sh /certificates.sh /keys syncline a b c && chown -R 10001 /keys && chown 10001 /archive"]
     volumes:
       - ./certificates.sh:/certificates.sh:ro
       - keys:/keys
+      - archive:/archive
 
   redis:
     image: redis:7.4-bookworm
     # What is acknowledged is in its file, flushed; nothing is ever evicted. See docs/operating/store.md for what is refused.
     command: ["redis-server", "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--maxmemory", "1gb", "--aof-load-truncated", "no",
-              "--auto-aof-rewrite-min-size", "512mb"]
+              "--auto-aof-rewrite-min-size", "512mb", "--hash-max-listpack-entries", "1024"]
     volumes:
       - redis:/data
     healthcheck:
@@ -83,7 +91,7 @@ services:
       SYNCLINE_HTTP__TLS__CERT: /keys/a.pem
       SYNCLINE_HTTP__TLS__KEY: /keys/a-key.pem
     ports: ["127.0.0.1:7171:7171"]
-    volumes: ["keys:/keys:ro", "a:/var/lib/syncline"]
+    volumes: ["keys:/keys:ro", "archive:/archive", "a:/var/lib/syncline"]
     networks: { default: { ipv4_address: 172.31.71.11 } }
 
   b:
@@ -97,7 +105,7 @@ services:
       SYNCLINE_HTTP__TLS__CERT: /keys/b.pem
       SYNCLINE_HTTP__TLS__KEY: /keys/b-key.pem
     ports: ["127.0.0.1:7172:7171"]
-    volumes: ["keys:/keys:ro", "b:/var/lib/syncline"]
+    volumes: ["keys:/keys:ro", "archive:/archive", "b:/var/lib/syncline"]
     networks: { default: { ipv4_address: 172.31.71.12 } }
 
   c:
@@ -111,7 +119,7 @@ services:
       SYNCLINE_HTTP__TLS__CERT: /keys/c.pem
       SYNCLINE_HTTP__TLS__KEY: /keys/c-key.pem
     ports: ["127.0.0.1:7173:7171"]
-    volumes: ["keys:/keys:ro", "c:/var/lib/syncline"]
+    volumes: ["keys:/keys:ro", "archive:/archive", "c:/var/lib/syncline"]
     networks: { default: { ipv4_address: 172.31.71.13 } }
 
 networks:
@@ -122,6 +130,7 @@ networks:
 
 volumes:
   keys:
+  archive:
   redis:
   a:
   b:

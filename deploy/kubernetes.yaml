@@ -8,7 +8,9 @@
 #   webhooks. (What they name with `file:/run/secrets/syncline/KEY` can be replaced while the pods run.)
 # - a Redis that promises what the tier says (docs/operating/store.md), here at redis.syncline.svc with TLS by the same authority.
 # - the integration in a ConfigMap or in the image (see INTEGRATION in deploy/Dockerfile).
-# Prometheus needs a token for /metrics, which annotations cannot give: see docs/operating/monitoring.md.
+# Resting is off here, so every record stays in Redis. To turn it on, give all pods one SYNCLINE_AUDIT__KEY, a bucket or a shared volume as
+# their archive, and SYNCLINE_ARCHIVE__REST=1d: see docs/operating/archive.md.
+# Prometheus needs a token, which annotations cannot give. It finds the pods through the Service: see docs/operating/cluster.md#prometheus.
 apiVersion: v1
 kind: Service
 metadata:

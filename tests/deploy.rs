@@ -153,11 +153,15 @@ fn a_node_starts_as_the_compose_file_says() {
     let (_redis, port) = redis(data.path(), "--port", &texts(&services["redis"]["command"])[1..]);
 
     let node = &services["a"];
-    assert_eq!(texts(&node["volumes"]), ["keys:/keys:ro", "a:/var/lib/syncline"], "what it finds there");
+    assert_eq!(texts(&node["volumes"]), ["keys:/keys:ro", "archive:/archive", "a:/var/lib/syncline"]);
     let healthy = texts(&node["healthcheck"]["test"]);
     assert_eq!(healthy[..2], ["CMD", "syncline"]);
-    let here =
-        [("/keys/", format!("{}/", keys.path().display())), ("redis:6379", format!("127.0.0.1:{port}"))];
+    let archive = tempfile::tempdir().unwrap();
+    let here = [
+        ("/archive", archive.path().display().to_string()),
+        ("/keys/", format!("{}/", keys.path().display())),
+        ("redis:6379", format!("127.0.0.1:{port}")),
+    ];
     becomes_ready(compose_environment(&compose, node), &healthy[2..], &here);
 }
 

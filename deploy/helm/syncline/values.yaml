@@ -15,7 +15,7 @@ replicas: 1
 
 redis:
   # E.g. ["rediss://redis.example:6379"]. Set `tier`, `user` and `cluster_mode` below, in settings.journal.redis.
-  # Give the server `auto-aof-rewrite-min-size 512mb`, so that it rewrites its file less often in a spike (docs/operating/intake.md).
+  # Give the server the settings of the redis.conf that `syncline cluster init` writes, above all `maxmemory` (docs/operating/cluster.md#redis).
   urls: []
   # {name: …, key: …}: the password.
   password: {}
@@ -51,6 +51,7 @@ integration:
 
 # Any other setting of `syncline run --print-defaults`, by section, e.g. {journal: {redis: {tier: redis-replicated}}}.
 # The pods of a cluster need one `audit.key`. Folders for `archive` and `privacy` must be `extraVolumes` that all pods share.
+# Without an archive, every record stays in Redis. With a bucket, e.g. {archive: {connector: archive, rest: 1d}, audit: {key: "env:AUDIT_KEY"}}.
 settings: {}
 
 # What the integration and the settings name with `env:` and `file:`, e.g. envFrom: [{secretRef: {name: syncline-systems}}].
@@ -59,7 +60,7 @@ envFrom: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Each pod's volume, which outlives the release. With Redis it holds no messages, and 1Gi is enough. Kubernetes refuses to change these.
+# Each pod's volume, which outlives the release. With Redis, 1Gi and the sources' `spool` are enough. Kubernetes refuses to change these.
 persistence:
   size: 20Gi
   storageClass: ""
@@ -82,6 +83,7 @@ ingress:
 
 metrics:
   # Adds the `prometheus.io/…` annotations to the pods. They cannot give the token that /metrics needs: put one into the scrape job.
+  # A cluster needs none: Prometheus finds its pods through the Service (docs/operating/cluster.md#prometheus).
   annotations: false
 
 resources:
