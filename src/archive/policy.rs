@@ -17,6 +17,9 @@ const WAKE_EVERY: Duration = Duration::from_secs(10);
 /// An entity with a timer within this time stays, unless `archive.rest` is shorter.
 const TIMER_HORIZON: Duration = Duration::from_hours(24);
 
+/// A stored file rests after this time at the latest. Files are large and never change, but the hourly index of mentions should find them.
+const FILE_REST: Duration = Duration::from_hours(2);
+
 /// The longest window of a report. Until then, reports load an archived entity.
 const REPORTED_FOR: Duration = Duration::from_hours(90 * 24);
 
@@ -54,13 +57,19 @@ impl ArchivePolicy {
                 .is_none_or(|region| self.settings.regions.iter().any(|allowed| allowed == region))
     }
 
-    /// Returns the time after its last record at which an entity rests.
+    /// Returns `archive.rest`.
     pub(crate) fn rest_after(&self) -> Option<Duration> {
         self.settings.rest
     }
 
-    pub(crate) fn may_rest(&self, entity: &EntityId) -> bool {
-        !BUILTIN.contains(&entity.kind()) && self.may_leave(entity)
+    /// Returns the time after its last record at which an entity rests; `None` if it stays. Built-in ones must have ended.
+    pub(crate) fn find_rest_after(
+        &self,
+        JournalHead { entity, ended, .. }: &JournalHead,
+    ) -> Option<Duration> {
+        let may_rest = self.may_leave(entity) && (*ended || !BUILTIN.contains(&entity.kind()));
+        let after = self.settings.rest.filter(|_| may_rest)?;
+        Some(if entity.kind() == "blob" { after.min(FILE_REST) } else { after })
     }
 
     /// Returns true if no report counts an archived entity any more.

@@ -68,7 +68,8 @@ impl ArchivedJournal {
             part.items.retain(|found| (round.epoch_of)(found.head.entity.shard()).is_some());
             self.set_aside_unreported(&part.items, now).await?;
             let stored = part.items.into_iter().filter(|found| !found.is_archived).map(|found| found.head);
-            for head in stored.filter(|head| self.policy.may_rest(&head.entity)) {
+            for head in stored {
+                let Some(after) = self.policy.find_rest_after(&head) else { continue };
                 let is_due = now.since(head.updated_at) >= after || self.is_long(&head).await?;
                 if is_due || now.since(head.updated_at) >= idle_min {
                     idle.push((head, is_due));
@@ -154,39 +155,48 @@ impl ArchivedJournal {
         self.policy.wake_every()
     }
 
-    /// Brings back the entities of this node's shards whose timers are near, while `has_room`. Returns their number.
+    /// Brings back the entities of this node's shards whose timers are near, and returns their number. `admit` gives a ticket for the
+    /// memory of one, or `None` if the rest must wait.
     ///
     /// # Errors
     /// The first failure, after the other entities have returned.
     #[doc(hidden)]
-    pub async fn wake_due(&self, has_room: &(dyn Fn() -> bool + Sync)) -> Result<u64, Error> {
+    pub async fn wake_due<T, F>(&self, admit: impl Fn() -> F) -> Result<u64, Error>
+    where
+        F: Future<Output = Option<T>>,
+    {
         let (now, (latest, earliest)) = (self.deps()?.clock.now(), self.policy.wake_leads());
         let (mut returned, mut failure) = (0, None);
-        let mut has_more =
-            has_room() && !self.store.list_waking(now.plus(latest), 1, false).await?.is_empty();
-        while has_more && failure.is_none() {
+        let mut has_more = !self.store.list_waking(now.plus(latest), 1, false).await?.is_empty();
+        while has_more && failure.is_none() && admit().await.is_some() {
             let mut due = self.store.list_waking(now.plus(earliest), WAKE_UPS_MAX, false).await?;
             due.sort();
+            has_more = due.len() == WAKE_UPS_MAX;
             for some in due.chunks(READS) {
-                if !has_room() {
-                    return Ok(returned);
-                }
-                let wakes: Vec<_> = some.iter().map(|wake| self.wake(&wake.entity)).collect();
+                let wakes: Vec<_> = some.iter().map(|wake| self.wake(&wake.entity, admit())).collect();
                 for outcome in join_all(wakes).await {
                     match outcome {
-                        Ok(()) => returned += 1,
+                        Ok(true) => returned += 1,
+                        Ok(false) => return failure.map_or(Ok(returned), Err),
                         Err(error) => failure = failure.or(Some(error)),
                     }
                 }
             }
-            has_more = due.len() == WAKE_UPS_MAX;
         }
         failure.map_or(Ok(returned), Err)
     }
 
-    async fn wake(&self, entity: &EntityId) -> Result<(), Error> {
-        let Some(place) = self.store.find_place(entity).await? else { return Ok(()) };
-        self.reinstate(self.fetch(entity, place).await?, place).await
+    /// Returns false if the entity gets no ticket.
+    async fn wake<T>(
+        &self,
+        entity: &EntityId,
+        ticket: impl Future<Output = Option<T>>,
+    ) -> Result<bool, Error> {
+        let Some(_ticket) = ticket.await else { return Ok(false) };
+        if let Some(place) = self.store.find_place(entity).await? {
+            self.reinstate(self.fetch(entity, place).await?, place).await?;
+        }
+        Ok(true)
     }
 
     /// Lists the timers of all shards that are due by `until`, also those of resting entities.

@@ -39,11 +39,14 @@ pub const HAD_ENDED: &str = " had ended as `";
 /// Number of forks with a line of their own. The others are named in one.
 const FORKS_MAX: usize = 500;
 
-/// Returns true if an entity is in the store itself, without the last record of its archived copy.
+/// Returns true if an entity is in the store itself or rests, without the last record of its archived copy.
 async fn is_taken_back(store: &dyn ArchivingStore, bundle: &EntityBundle) -> Result<bool, Error> {
     let (entity, (seq, hash)) = (bundle.entity(), bundle.tip());
     if store.find_place(entity).await?.is_some() {
-        return Ok(false);
+        return Ok(store
+            .find_resting_tip(entity)
+            .await?
+            .is_some_and(|tip| tip.0 <= seq && tip != (seq, hash)));
     }
     let history = match store.load(entity).await {
         // Another starting node has just written its stub.

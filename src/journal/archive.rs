@@ -9,6 +9,7 @@
 //! [`RestSummary`], and its bundle has its timers.
 
 use async_trait::async_trait;
+use syncline_model::hash::Hash;
 use syncline_model::id::{EntityId, Epoch};
 use syncline_model::time::Timestamp;
 
@@ -16,11 +17,15 @@ use crate::{CompactionCounts, Error, IndexRow, Journal, JournalHead, keys};
 
 mod bundle;
 mod earlier;
+mod reports;
 mod rest;
 
 pub use bundle::{EntityBundle, push_item, split_items};
 #[doc(hidden)]
 pub use earlier::EarlierCopies;
+pub(crate) use reports::skip_other_kind;
+#[doc(hidden)]
+pub use reports::{CountedPart, list_changed_heads};
 #[doc(hidden)]
 pub use rest::{RestSummary, RestingCount, RestingGroup};
 
@@ -175,6 +180,11 @@ pub trait ArchivingStore: Journal {
     #[doc(hidden)]
     async fn find_earlier(&self, _: &EntityId) -> Result<EarlierCopies, Error> {
         Ok(EarlierCopies::default())
+    }
+    /// Returns the number and the hash of an entity's last record, if it rests.
+    #[doc(hidden)]
+    async fn find_resting_tip(&self, _: &EntityId) -> Result<Option<(u64, Hash)>, Error> {
+        Ok(None)
     }
     /// Returns false if the store has neither an entity nor its stub.
     #[doc(hidden)]

@@ -265,6 +265,18 @@ pub struct StoreMemory {
     pub limit: Option<u64>,
 }
 
+/// The memory of a server, and the work in its shards. The work is counted only if the server has a limit.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServerUsage {
+    /// Its memory.
+    pub memory: StoreMemory,
+    /// The number of entities that do not rest, by (kind, status).
+    pub census: BTreeMap<(String, String), u64>,
+    /// The number of waiting messages between entities.
+    pub letters: u64,
+}
+
 /// The result of a compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct CompactionCounts {
@@ -421,6 +433,19 @@ pub trait OutboxStore: std::fmt::Debug + Send + Sync + 'static {
     /// Returns up to `limit` effects in `lane` ([`OutboxRow::lane`]) that are due at `now`, longest due first. An effect that was called
     /// off is due at once, or, if an attempt may still be running, after its retry delay.
     async fn due_effects(&self, lane: &str, now: Timestamp, limit: usize) -> Result<Vec<OutboxRow>, Error>;
+    /// Returns the first effects in `lane` that are due at `from` or later, in that order: at most `limit`, and none only if there are none.
+    #[doc(hidden)]
+    async fn list_effects_from(
+        &self,
+        lane: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<OutboxRow>, Error> {
+        let mut rows = self.due_effects(lane, Timestamp(i64::MAX), usize::MAX).await?;
+        rows.retain(|row| row.progress.due >= from);
+        rows.truncate(limit);
+        Ok(rows)
+    }
     /// Returns when the next effect in `lane` becomes due after `now`.
     async fn next_effect(&self, lane: &str, now: Timestamp) -> Result<Option<Timestamp>, Error>;
     /// Returns the waiting effects of `entity`, in order of their ids.
@@ -515,10 +540,28 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     async fn scan_stored(&self, cursor: Vec<u8>) -> Result<archive::ScanPart<archive::ScannedHead>, Error> {
         archive::scan_by_kind(self, &cursor).await
     }
-    /// Counts the resting entities of the shards that the census covers.
+    /// Scans like [`Self::scan_stored`], and counts the resting entities too. An entity of `kinds` that leaves or returns meanwhile is
+    /// still found once. Other kinds may be left out. A handle runs one such scan at a time.
     #[doc(hidden)]
-    async fn count_resting(&self) -> Result<Vec<archive::RestingCount>, Error> {
-        Ok(Vec::new())
+    async fn scan_counted(
+        &self,
+        _kinds: &[Arc<str>],
+        cursor: Vec<u8>,
+    ) -> Result<archive::CountedPart, Error> {
+        let part = self.scan_stored(cursor).await?;
+        let heads = part.items.into_iter().map(|found| found.head).collect();
+        Ok(archive::CountedPart { heads, resting: Vec::new(), next: part.next })
+    }
+    /// Returns a time after which no entity that [`Self::list_stored_heads`] leaves out has a record, of one kind or of all. `None` if
+    /// there is no reason to prefer that list to [`Self::heads`].
+    #[doc(hidden)]
+    async fn find_newest_resting(&self, _kind: Option<&str>) -> Result<Option<Timestamp>, Error> {
+        Ok(None)
+    }
+    /// Like [`Self::census`], but for all shards, whichever node holds them.
+    #[doc(hidden)]
+    async fn read_whole_census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
+        self.census().await
     }
     /// Returns the number of entities by (kind, status).
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error>;
@@ -557,6 +600,12 @@ pub trait OperationsStore: std::fmt::Debug + Send + Sync + 'static {
     /// Returns the memory of the fullest server, if the store keeps everything in memory.
     async fn memory(&self) -> Result<Option<StoreMemory>, Error> {
         Ok(None)
+    }
+    /// Measures each server that answers, if the store keeps everything in memory.
+    #[doc(hidden)]
+    async fn measure_servers(&self) -> Result<Vec<ServerUsage>, Error> {
+        let to_usage = |memory| ServerUsage { memory, census: BTreeMap::new(), letters: 0 };
+        Ok(self.memory().await?.into_iter().map(to_usage).collect())
     }
     /// Streams a backup of the whole store, while other calls continue. [`redb::BackupFile`] turns it into a store. It is of one moment
     /// between this call and its return; in a shared store, each entity is of a moment of its own after this call.

@@ -203,6 +203,10 @@ impl StoredHead {
         resting.map(|(_, name)| keys::status(keys::RESTING, &name)).chain([keys::status(kind, &self.status)])
     }
 
+    pub(crate) fn into_resting_tip(self) -> Option<(u64, Hash)> {
+        self.rest.map(|_| (self.seq, self.hash))
+    }
+
     pub(crate) fn into_scanned(self, entity: EntityId) -> ScannedHead {
         ScannedHead { is_archived: self.place.is_some(), head: self.into_head(entity) }
     }

@@ -115,7 +115,8 @@ impl Archiver {
         let (mut watch, mut failures) = (ProblemWatch::new(journal, &self.router, &self.clock, "waking"), 0);
         loop {
             tokio::time::sleep(self.journal.wake_every()).await;
-            let outcome = Box::pin(self.journal.wake_due(&|| self.router.find_refusal().is_none())).await;
+            let outcome =
+                Box::pin(self.journal.wake_due(|| self.router.admit_return().map(Result::ok))).await;
             let failure = outcome.err().map(explain_failure);
             failures = failure.as_ref().map_or(0, |why| {
                 tracing::error!(why, "resting entities not brought back; their timers wait");

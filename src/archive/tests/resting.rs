@@ -11,19 +11,21 @@ use syncline_journal::archive::{RestSummary, RestingGroup};
 use syncline_journal::redb::{BackupFile, StoreFile};
 use syncline_journal::rollback::Rollback;
 use syncline_journal::{AppendResult, EntitySnapshot, Error, History, JournalHead, SharedJournal};
-use syncline_model::decision::{Change, ExceptionClass};
+use syncline_model::decision::{Change, Ending, ExceptionClass};
 use syncline_model::id::Epoch;
 
 use crate::kit::{Chain, at, emit_effect, id, open_exception, take_all, timer};
 use crate::laws::on_both_stores;
-use crate::site::{ArchiveSite, build_entry, open_embedded};
+use crate::site::{ArchiveSite, build_entry, count_resting, open_embedded};
 
 on_both_stores! {
     an_open_entity_rests_and_returns_for_its_timer
     only_idle_entities_rest
+    a_count_finds_each_entity_once_while_they_leave_and_return
     a_full_store_lets_recent_entities_rest
     a_regular_buyer_returns_without_its_old_records
     a_restore_takes_resting_entities_back_and_a_salvage_does_not
+    an_end_in_the_lost_time_does_not_overtake_a_resting_entity
     nothing_rests_beside_an_older_node
     a_resting_entity_is_indexed_anew
 }
@@ -84,7 +86,7 @@ async fn list_scanned(site: &ArchiveSite) -> Vec<String> {
 }
 
 async fn count_in_state(journal: &SharedJournal) -> u64 {
-    let counts = journal.count_resting().await.unwrap().into_iter();
+    let counts = count_resting(&**journal).await.unwrap().into_iter();
     counts.filter(|count| matches!(count.group, RestingGroup::State { .. })).map(|count| count.count).sum()
 }
 
@@ -110,10 +112,10 @@ async fn an_open_entity_rests_and_returns_for_its_timer(mut site: ArchiveSite) {
     assert_eq!(journal.list_all_due_timers(at(soon + 9), 9).await.unwrap(), timers);
     back_up(&site, &tempfile::tempdir().unwrap().path().join("backup")).await;
 
-    assert_eq!(site.open_as("n1").wake_due(&|| true).await.unwrap(), 0);
+    assert_eq!(site.open_as("n1").wake_due(async || Some(())).await.unwrap(), 0);
     let later = open_with(&mut site, HOUR * 24);
-    assert_eq!(later.wake_due(&|| false).await.unwrap(), 0, "it waits for memory");
-    assert_eq!(later.wake_due(&|| true).await.unwrap(), 1);
+    assert_eq!(later.wake_due(async || None::<()>).await.unwrap(), 0, "it waits for memory");
+    assert_eq!(later.wake_due(async || Some(())).await.unwrap(), 1);
     assert_eq!(journal.due_timers(at(soon + 9), 9).await.unwrap(), timers);
     assert_eq!(run_round(&later, true).await.unwrap(), 0, "its timer is near");
     assert_eq!(site.read_all().await, before);
@@ -122,7 +124,7 @@ async fn an_open_entity_rests_and_returns_for_its_timer(mut site: ArchiveSite) {
     assert!(matches!(repeated, AppendResult::Duplicate(_)));
     assert_eq!((list_scanned(&site).await, count_in_state(&journal).await), (vec!["order/1".to_owned()], 1));
     other.write(&journal, "paid", 2, vec![]).await;
-    assert_eq!(journal.count_resting().await.unwrap(), []);
+    assert_eq!(count_resting(&*journal).await.unwrap(), []);
     assert_eq!(
         site.store.compact(at(9), at(9)).await.unwrap().records,
         0,
@@ -130,6 +132,46 @@ async fn an_open_entity_rests_and_returns_for_its_timer(mut site: ArchiveSite) {
     );
     back_up(&site, &tempfile::tempdir().unwrap().path().join("backup")).await;
     assert_eq!(site.list_problems().await, [""; 0]);
+}
+
+/// Counts the orders as a round of reports does, and runs `meanwhile` after each part.
+async fn count_orders(journal: &SharedJournal, mut meanwhile: impl AsyncFnMut()) -> u64 {
+    let (mut total, mut cursor) = (0, Some(Vec::new()));
+    while let Some(from) = cursor {
+        let part = journal.scan_counted(&["order".into()], from).await.unwrap();
+        total += part.heads.iter().filter(|head| head.entity.kind() == "order").count() as u64;
+        let states = part.resting.iter().filter(|count| matches!(count.group, RestingGroup::State { .. }));
+        total += states.map(|count| count.count).sum::<u64>();
+        cursor = part.next;
+        meanwhile().await;
+    }
+    total
+}
+
+async fn a_count_finds_each_entity_once_while_they_leave_and_return(mut site: ArchiveSite) {
+    // All are in one shard, which takes several pages, behind more than a page of another kind.
+    let names = |kind: &'static str| {
+        (0..).map(move |n| format!("{kind}/{n}")).filter(|name| id(name).shard().0 == 20).take(300)
+    };
+    for name in names("approval") {
+        begin(&site, &name, 1, vec![]).await;
+    }
+    let mut orders = Vec::new();
+    for name in names("order") {
+        orders.push(begin(&site, &name, 1, vec![]).await);
+    }
+    let journal = site.open();
+    assert_eq!(count_orders(&journal, async || assert!(rest(&mut site).await <= 300)).await, 300);
+    assert_eq!(count_in_state(&journal).await, 300);
+    for batch in orders.chunks_mut(20) {
+        let bring_back = async {
+            for order in batch {
+                order.write(&journal, "paid", 2, vec![]).await;
+            }
+        };
+        assert_eq!(tokio::join!(count_orders(&journal, async || ()), bring_back).0, 300);
+    }
+    assert_eq!(count_in_state(&journal).await, 0);
 }
 
 async fn only_idle_entities_rest(mut site: ArchiveSite) {
@@ -152,9 +194,11 @@ async fn only_idle_entities_rest(mut site: ArchiveSite) {
     for entity in crowd {
         begin(&site, &entity.to_string(), 1, vec![]).await;
     }
-    site.add("order/ended").await;
+    for name in ["order/ended", "blob/1"] {
+        site.add(name).await;
+    }
     let before = site.read_all().await;
-    assert_eq!(rest(&mut site).await, 301);
+    assert_eq!(rest(&mut site).await, 302);
     assert_eq!(list_scanned(&site).await, staying);
     assert_eq!(site.read_all().await, before);
     assert_eq!(site.open().records(&id("bill/archived-long-ago"), 1, 9).await.unwrap().len(), 2);
@@ -220,7 +264,21 @@ async fn a_restore_takes_resting_entities_back_and_a_salvage_does_not(mut site: 
     site.relink(true).await;
     assert!(site.store.notes().await.unwrap()[SALVAGED].contains("1 resting records"));
     assert_eq!(count_in_state(&site.open()).await, 1);
-    assert_eq!(open_with(&mut site, HOUR * 24).wake_due(&|| true).await.unwrap(), 1);
+    assert_eq!(open_with(&mut site, HOUR * 24).wake_due(async || Some(())).await.unwrap(), 1);
+}
+
+async fn an_end_in_the_lost_time_does_not_overtake_a_resting_entity(mut site: ArchiveSite) {
+    let place = tempfile::tempdir().unwrap();
+    let mut ahead = ArchiveSite::new(open_embedded(&place.path().join("ahead"))).await;
+    (ahead.objects, ahead.key) = (site.objects.clone(), site.key.clone());
+    begin(&site, "order/1", 1, vec![]).await;
+    rest(&mut site).await;
+    let (before, end) = (site.read_all().await, Change::Ended { ending: Ending::Completed });
+    begin(&ahead, "order/1", 1, vec![]).await.write(&ahead.open(), "paid", 2, vec![end]).await;
+    assert_eq!(ahead.archive().await.unwrap(), 1);
+    site.relink(false).await;
+    assert_eq!(site.read_all().await, before);
+    assert!(site.store.notes().await.unwrap()[FORKS].starts_with("order/1 had ended"));
 }
 
 async fn nothing_rests_beside_an_older_node(mut site: ArchiveSite) {
@@ -250,7 +308,7 @@ async fn resting_entities_move_into_redis_and_keep_older_releases_out() {
     let chain = begin(&site, "order/1", 1, vec![timer("t", in_seconds(2 * 3_600))]).await;
     site.add("order/2").await;
     rest(&mut site).await;
-    let before = (site.read_all().await, site.store.count_resting().await.unwrap());
+    let before = (site.read_all().await, count_resting(&*site.store).await.unwrap());
     back_up(&site, &place.path().join("backup")).await;
 
     let redis = syncline_journal::redis::Redis::open(server.options_patient()).await.unwrap();
@@ -259,8 +317,8 @@ async fn resting_entities_move_into_redis_and_keep_older_releases_out() {
     }
     let grant = take_all(&*redis).await[usize::from(chain.entity.shard().0)];
     site.store = redis;
-    assert_eq!((site.read_all().await, site.store.count_resting().await.unwrap()), before);
-    assert_eq!(open_with(&mut site, HOUR * 24).wake_due(&|| true).await.unwrap(), 1);
+    assert_eq!((site.read_all().await, count_resting(&*site.store).await.unwrap()), before);
+    assert_eq!(open_with(&mut site, HOUR * 24).wake_due(async || Some(())).await.unwrap(), 1);
 
     let state =
         History::rebuild(&chain.entity, &site.store.load(&chain.entity).await.unwrap()).unwrap().state;

@@ -11,9 +11,9 @@ use syncline_archive::{ArchiveDeps, ArchiveObjects, ArchivePolicy, ArchiveVerifi
 use syncline_audit::AuditKey;
 use syncline_base::clock::SystemClock;
 use syncline_base::config::{ArchiveSettings, Settings};
-use syncline_journal::archive::{ArchivingStore, EntityBundle};
+use syncline_journal::archive::{ArchivingStore, EntityBundle, RestingCount};
 use syncline_journal::redb::{Redb, RedbOptions};
-use syncline_journal::{Append, EntitySnapshot, Error, History, SharedJournal};
+use syncline_journal::{Append, EntitySnapshot, Error, History, Journal, SharedJournal};
 use syncline_model::decision::{Change, Ending};
 use syncline_model::entity::search::IndexEntry;
 use syncline_model::id::Epoch;
@@ -24,6 +24,14 @@ use crate::kit::{Chain, key, take_all};
 pub(crate) struct FakeObjects {
     pub(crate) files: Mutex<BTreeMap<String, Bytes>>,
     pub(crate) fault: Mutex<Option<ObjectFault>>,
+    reads: Mutex<ReadCounts>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct ReadCounts {
+    pub(crate) requests: usize,
+    /// The longest series of requests of which each began after the one before had ended.
+    pub(crate) rounds: usize,
 }
 
 #[derive(Debug)]
@@ -36,6 +44,11 @@ pub(crate) enum ObjectFault {
 }
 
 impl FakeObjects {
+    /// Returns the reads since the last call.
+    pub(crate) fn take_reads(&self) -> ReadCounts {
+        std::mem::take(&mut self.reads.lock())
+    }
+
     async fn begin_call(&self) -> Result<(), String> {
         tokio::task::yield_now().await;
         if let Some(ObjectFault::DownAfter(left)) = &mut *self.fault.lock() {
@@ -61,7 +74,10 @@ impl ArchiveObjects for FakeObjects {
     }
 
     async fn read(&self, name: &str, range: Range<u64>) -> Result<Option<Bytes>, String> {
+        let round = self.reads.lock().rounds + 1;
         self.begin_call().await?;
+        let mut reads = self.reads.lock();
+        *reads = ReadCounts { requests: reads.requests + 1, rounds: reads.rounds.max(round) };
         let clamp = |at: u64, file: &Bytes| file.len().min(at.try_into().unwrap());
         Ok(self
             .files
@@ -80,6 +96,18 @@ pub(crate) struct ArchiveSite {
 
 pub(crate) fn open_embedded(path: &std::path::Path) -> Arc<Redb> {
     Arc::new(Redb::open(path, RedbOptions { log_bytes: 64 << 10, ..RedbOptions::default() }).unwrap())
+}
+
+/// Returns the counters of resting orders.
+pub(crate) async fn count_resting(journal: &dyn Journal) -> Result<Vec<RestingCount>, Error> {
+    let (mut counts, mut cursor) = (Vec::new(), Some(Vec::new()));
+    while let Some(from) = cursor {
+        let part = journal.scan_counted(&["order".into()], from).await?;
+        counts.extend(part.resting);
+        cursor = part.next;
+    }
+    counts.sort_by_key(|count| format!("{count:?}"));
+    Ok(counts)
 }
 
 pub(crate) fn build_entry(text: &str) -> Vec<IndexEntry> {

@@ -198,9 +198,12 @@ impl EntityBundle {
                 == Some(hash)
     }
 
-    /// Returns true if `stored` is the stub of an earlier copy.
+    /// Returns true if `stored` is the stub of an earlier copy. A resting entity goes back with the store, so no ended copy overtakes it.
     pub(crate) fn supersedes(&self, stored: &StoredHead) -> bool {
-        stored.place.is_some() && stored.seq < self.head.seq && stored.updated_at <= self.head.updated_at
+        stored.place.is_some()
+            && (stored.rest.is_none() || self.rest.is_some())
+            && stored.seq < self.head.seq
+            && stored.updated_at <= self.head.updated_at
     }
 
     /// Returns the head that stays in the store.

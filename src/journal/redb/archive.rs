@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use syncline_model::hash::Hash;
 use syncline_model::id::{EntityId, Epoch};
 use syncline_model::time::Timestamp;
 
@@ -63,6 +64,11 @@ impl ArchivingStore for Redb {
             Ok(EarlierCopies::read(view.table(TableName::Dedup)?.get(&key, <[u8]>::to_vec)?.as_deref())?)
         })
         .await
+    }
+
+    async fn find_resting_tip(&self, entity: &EntityId) -> Result<Option<(u64, Hash)>, Error> {
+        let entity = entity.clone();
+        self.read(move |view| Ok(read_head(view, &entity)?.and_then(StoredHead::into_resting_tip))).await
     }
 
     async fn has_entity(&self, entity: &EntityId) -> Result<bool, Error> {

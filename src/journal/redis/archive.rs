@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::try_join_all;
 use redis::Value;
+use syncline_model::hash::Hash;
 use syncline_model::id::{EntityId, Epoch, SHARDS, ShardId};
 use syncline_model::time::Timestamp;
 
@@ -150,6 +151,13 @@ impl ArchivingStore for Redis {
             [_, Value::BulkString(value)] => EarlierCopies::read(Some(value)),
             _ => Ok(EarlierCopies::default()),
         }
+    }
+
+    async fn find_resting_tip(&self, entity: &EntityId) -> Result<Option<(u64, Hash)>, Error> {
+        Ok(self
+            .read_head(entity.shard(), &names::entity(entity))
+            .await?
+            .and_then(StoredHead::into_resting_tip))
     }
 
     async fn has_entity(&self, entity: &EntityId) -> Result<bool, Error> {
