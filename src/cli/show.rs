@@ -619,11 +619,31 @@ pub(super) fn render_cluster(cluster: &ClusterInfo, out: Printer) -> String {
             "\n\nStart the nodes that are down. If one will not come back:\n  syncline cluster forget {node} --reason …"
         );
     }
+    if !cluster.spools.is_empty() {
+        let rows = cluster.spools.iter().map(|spool| {
+            let state = match (spool.is_gone, &spool.oldest) {
+                (true, _) => "its node went down",
+                (false, Some(_)) => "waiting",
+                (false, None) => "processed",
+            };
+            let oldest = spool.oldest.as_deref().map_or_else(|| "-".to_owned(), format_relative);
+            [spool.node.clone(), state.to_owned(), spool.requests.to_string(), oldest]
+        });
+        let _ =
+            write!(rendered, "\n\n{}", out.render_table(&["spool of", "state", "webhooks", "oldest"], rows));
+    }
     for mismatch in &cluster.mismatches {
         let _ = write!(rendered, "\n\n{}", super::output::wrap(mismatch, 0));
     }
     if cluster.free > 0 {
         let _ = write!(rendered, "\n\n{} shards are held by no node", cluster.free);
+    }
+    if cluster.unknown > 0 {
+        let _ = write!(
+            rendered,
+            "\n\nThe store does not answer for {} of the shards, so their nodes are unknown. Check that all Redis primaries are up, and whether a slot is moving.",
+            cluster.unknown
+        );
     }
     if let Some(why) = &cluster.not_ready {
         let _ = write!(rendered, "\n\n{} accepts no messages: {why}", cluster.node);
@@ -722,7 +742,8 @@ pub(super) fn render_processes(processes: &[ProcessInfo], out: Printer) -> Strin
         let first = std::iter::once(process.process.clone()).chain(counts.map(|count| count.to_string()));
         let head = first.chain([String::new()]).collect::<Vec<_>>();
         let steps = process.states.iter().map(|state| {
-            let oldest = format!("{} {}", state.oldest, format_relative(&state.since));
+            let record = if state.oldest.is_empty() { "(archived)" } else { &state.oldest };
+            let oldest = format!("{record} {}", format_relative(&state.since));
             let mut row = vec![format!("  {}", state.state), state.open.to_string(), state.late.to_string()];
             row.extend([const { String::new() }; 4]);
             row.push(oldest);

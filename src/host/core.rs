@@ -14,7 +14,7 @@ use syncline_base::telemetry::trace::{self, SpanRole};
 use syncline_journal::{self as journal, EntityStore};
 use syncline_model::entity::State;
 use syncline_model::entity::search::SearchFields;
-use syncline_model::id::{EntityId, SHARDS, ShardId};
+use syncline_model::id::{EntityId, Epoch, SHARDS, ShardId};
 use syncline_model::placement::lease;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -61,6 +61,8 @@ pub(super) struct Core {
     routes: Vec<RwLock<Option<Route>>>,
     /// The start time of the last successful renewal of each shard's lease.
     renewed_at: Vec<Mutex<Moment>>,
+    /// The shards that are being handed over: they have no route any more, but still a lease.
+    pub(super) unreleased: Mutex<BTreeMap<ShardId, Epoch>>,
     kinds: BTreeMap<Arc<str>, KindCounters>,
     /// The fields by which people find entities, by process; only processes that have any.
     pub(super) search_fields: BTreeMap<Arc<str>, SearchFields>,
@@ -88,6 +90,7 @@ impl Core {
             stopping: AtomicBool::new(false),
             routes: (0..SHARDS).map(|_| RwLock::new(None)).collect(),
             renewed_at: (0..SHARDS).map(|_| Mutex::new(Moment::now(&*clock))).collect(),
+            unreleased: Mutex::default(),
             kinds,
             config,
             catalog,
@@ -148,6 +151,11 @@ impl Core {
     /// Notes that a call started at `at` granted or renewed the lease of a shard.
     pub(super) fn set_renewed_at(&self, shard: ShardId, at: Moment) {
         *self.renewed_at[usize::from(shard.0)].lock() = at;
+    }
+
+    /// Divides the shards or grants of one call into calls that fail independently, so that no part of the store delays another.
+    pub(super) fn split<'a, T>(&self, items: &'a [T]) -> std::slice::Chunks<'a, T> {
+        items.chunks(if self.journal.is_partitioned() { 1 } else { usize::from(SHARDS) })
     }
 
     // ---- bounds ----

@@ -33,6 +33,7 @@ use syncline_model::id::{EntityId, Epoch, NodeId, ShardId};
 use syncline_model::placement::{Region, Regions};
 use syncline_model::record::Record;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 mod builtin;
 mod core;
@@ -65,6 +66,9 @@ pub use observer::{HostObserver, HostStats, KindStats, NoopObserver, WorkHints};
 pub use syncline_actors::stream;
 pub use syncline_model::outbox::QUARANTINE;
 pub use tally::{is_received, source_label};
+
+/// Pause before a release that has failed is repeated.
+const RELEASE_PAUSE: Duration = Duration::from_millis(100);
 
 /// The settings of a host. Every limit holds for the whole node unless it says otherwise.
 #[derive(Debug, Clone)]
@@ -256,12 +260,15 @@ impl Host {
         frames.iter().map(|frame| decode(frame)).collect()
     }
 
-    /// Checks that this node holds and serves every shard with a valid lease. The error gives the reason if not.
+    /// Checks that this node holds every shard, and is sure of the lease of at least one. The error gives the reason if not.
     pub fn check_ready(&self) -> Result<(), DeliverError> {
         if self.core.is_stopping() {
             return Err(DeliverError::Stopping);
         }
-        ShardId::all().try_for_each(|shard| self.core.find_leased_route(shard).map(drop))
+        if let Some(shard) = ShardId::all().find(|shard| self.core.route(*shard).is_none()) {
+            return Err(DeliverError::NotOwner { shard });
+        }
+        if ShardId::all().any(|shard| self.epoch(shard).is_some()) { Ok(()) } else { self.check_leases() }
     }
 
     /// Checks that the node accepts messages and is sure of the lease of every shard that it holds. The error gives the reason if not.
@@ -288,16 +295,28 @@ impl Host {
     /// Takes the shards in `shards` that are free, starts serving them, and returns them.
     ///
     /// # Errors
-    /// [`DeliverError::Unavailable`] if the store does not answer. Shards that it may have granted nevertheless are free again when their lease
-    /// runs out.
+    /// [`DeliverError::Unavailable`] if the store grants nothing and does not answer for some shards. Those that it may have granted
+    /// nevertheless are free again when their lease runs out.
     pub async fn claim(&self, shards: &[ShardId]) -> Result<Vec<Grant>, DeliverError> {
         let wanted: Vec<_> =
             shards.iter().copied().filter(|shard| self.core.route(*shard).is_none()).collect();
         if wanted.is_empty() || self.core.is_stopping() {
             return Ok(Vec::new());
         }
+        let parts: Vec<_> = self.core.split(&wanted).map(|part| self.claim_part(part)).collect();
+        let (mut grants, mut problem) = (Vec::new(), None);
+        for claimed in futures::future::join_all(parts).await {
+            match claimed {
+                Ok(part) => grants.extend(part),
+                Err(error) => problem = Some(error),
+            }
+        }
+        problem.filter(|_| grants.is_empty()).map_or(Ok(grants), Err)
+    }
+
+    async fn claim_part(&self, wanted: &[ShardId]) -> Result<Vec<Grant>, DeliverError> {
         let began = Moment::now(&*self.core.clock);
-        let acquiring = self.core.journal.acquire(&wanted, &self.core.config.node);
+        let acquiring = self.core.journal.acquire(wanted, &self.core.config.node);
         let acquired = self.core.call_journal("acquire", acquiring).await;
         let grants = acquired.map_err(|error| DeliverError::Unavailable(error.to_string()))?;
         debug_assert!(
@@ -315,6 +334,8 @@ impl Host {
     pub async fn hand_over(&self, shard: ShardId, deadline: Duration) -> bool {
         let Some(route) = self.core.route(shard) else { return true };
         let grant = Grant { shard, epoch: route.epoch };
+        // If this future is dropped, the host's drain releases the shard.
+        self.core.unreleased.lock().insert(shard, grant.epoch);
         self.core.set_route(shard, None);
         let (done, all_gone) = oneshot::channel();
         let asked = route.shard.send_message(ShardMessage::Drain(done)).is_ok();
@@ -322,13 +343,27 @@ impl Host {
         let (done, forgotten) = oneshot::channel();
         let _ = self.node.send_message(node::SupervisorMessage::Forget(grant, done));
         let _ = forgotten.await;
-        let released = self.core.call_journal("release", self.core.journal.release(&[grant])).await;
+        let released = self.release(&[grant], deadline).await;
+        self.core.unreleased.lock().retain(|other, epoch| (*other, *epoch) != (shard, grant.epoch));
         if let Err(error) = &released {
             tracing::warn!(%shard, %error, "shard not released; its lease will run out");
         }
         // Messages not finished in time are fenced by the next owner's epoch.
         let _ = route.shard.send_message(if drained { ShardMessage::End } else { ShardMessage::Fenced });
         drained && released.is_ok()
+    }
+
+    /// Releases `grants`. Repeats a failed call until `deadline`, but no longer than their leases would last anyway.
+    async fn release(&self, grants: &[Grant], deadline: Duration) -> Result<(), syncline_journal::Error> {
+        let until = Instant::now() + deadline.min(self.core.config.lease);
+        loop {
+            match self.core.call_journal("release", self.core.journal.release(grants)).await {
+                Err(error) if error.is_transient() && Instant::now() < until => {
+                    tokio::time::sleep(RELEASE_PAUSE).await;
+                }
+                outcome => return outcome,
+            }
+        }
     }
 
     /// The node's name.
@@ -381,11 +416,11 @@ impl Host {
         }
         let all = futures::future::join_all(drained);
         let in_time = tokio::time::timeout(deadline, all).await.is_ok();
-        let grants: Vec<_> =
-            self.core.routes().map(|(shard, route)| Grant { shard, epoch: route.epoch }).collect();
+        let mut grants = self.list_grants();
+        grants.extend(self.core.unreleased.lock().iter().map(|(&shard, &epoch)| Grant { shard, epoch }));
         self.close();
         // A later start needs no lock to be free: a shard that is not released is taken over with a higher epoch.
-        if let Err(error) = self.core.call_journal("release", self.core.journal.release(&grants)).await {
+        if let Err(error) = self.release(&grants, deadline).await {
             tracing::warn!(%error, "shards not released");
         }
         let _ = self.node.stop_and_wait(None, Some(deadline)).await;

@@ -1,13 +1,18 @@
 //! The top actor of a node: renews the shards' leases and restarts a shard's actor when it fails.
+//!
+//! It never waits for the store. Renewals run beside it at a fixed rate, so a slow one delays neither the next one nor a shard's move.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
 use syncline_base::clock::Moment;
 use syncline_journal::{self as journal, Grant};
 use syncline_model::id::{Epoch, ShardId};
 use tokio::sync::oneshot;
+use tokio::task::JoinSet;
 
 use super::core::Core;
 use super::entity_table::{EntityTable, Route};
@@ -21,6 +26,10 @@ pub(super) struct NodeSupervisor;
 pub(super) enum SupervisorMessage {
     /// Renew the leases.
     Renew,
+    /// A call that started at the given time has renewed these leases.
+    Renewed(Vec<Grant>, Moment),
+    /// The store has refused to renew this lease.
+    Lost(Grant),
     /// Serve the shards granted by a journal call that started at the given time, then reply.
     Begin(Vec<Grant>, Moment, oneshot::Sender<()>),
     /// Stop renewing the lease of a drained shard, then reply.
@@ -32,6 +41,7 @@ pub(super) struct SupervisorState {
     core: Arc<Core>,
     grants: BTreeMap<ShardId, Epoch>,
     children: BTreeMap<ActorId, (ShardId, Epoch)>,
+    renewals: JoinSet<()>,
 }
 
 impl Actor for NodeSupervisor {
@@ -44,7 +54,8 @@ impl Actor for NodeSupervisor {
         myself: ActorRef<SupervisorMessage>,
         (core, grants, granted_at): Self::Arguments,
     ) -> Result<SupervisorState, ActorProcessingErr> {
-        let mut state = SupervisorState { core, grants: BTreeMap::new(), children: BTreeMap::new() };
+        let (held, children, renewals) = Default::default();
+        let mut state = SupervisorState { core, grants: held, children, renewals };
         for Grant { shard, epoch } in grants {
             state.start_shard(&myself, shard, epoch, granted_at).await?;
         }
@@ -60,9 +71,11 @@ impl Actor for NodeSupervisor {
     ) -> Result<(), ActorProcessingErr> {
         match message {
             SupervisorMessage::Renew => {
-                Box::pin(state.renew_leases()).await;
+                state.start_renewal(&myself);
                 let _task = myself.send_after(state.core.config.renew_every, || SupervisorMessage::Renew);
             }
+            SupervisorMessage::Renewed(grants, at) => state.note_renewed(&grants, at),
+            SupervisorMessage::Lost(grant) => state.drop_lost(grant),
             SupervisorMessage::Begin(grants, at, done) => {
                 for Grant { shard, epoch } in grants {
                     Box::pin(state.start_shard(&myself, shard, epoch, at)).await?;
@@ -141,42 +154,21 @@ impl SupervisorState {
         }
     }
 
-    /// Renews the leases of all shards held. Stops serving a lost shard at once.
-    async fn renew_leases(&mut self) {
+    fn start_renewal(&mut self, myself: &ActorRef<SupervisorMessage>) {
+        while self.renewals.try_join_next().is_some() {}
         let grants: Vec<_> = self.grants.iter().map(|(&shard, &epoch)| Grant { shard, epoch }).collect();
-        if grants.is_empty() {
-            return;
+        if !grants.is_empty() {
+            self.renewals.spawn(renew_leases(self.core.clone(), myself.clone(), grants));
         }
-        let began = Moment::now(&*self.core.clock);
-        // A lease that is not renewed in time runs out by itself; the next round follows anyway.
-        let time = self.core.config.lease;
-        let renewed = tokio::time::timeout(time, self.core.journal.renew(&grants)).await;
-        let took = began.age(&*self.core.clock);
-        let Ok(renewed) = renewed else {
-            let why = journal::Error::Unavailable("the store does not answer".to_owned());
-            self.core.report_journal_call("renew", Some(&why), took);
-            return tracing::warn!("leases not renewed: the store does not answer");
-        };
-        self.core.report_journal_call(
-            "renew",
-            renewed.iter().find_map(|renewed| renewed.as_ref().err()),
-            took,
-        );
-        debug_assert_eq!(
-            renewed.len(),
-            grants.len(),
-            "a lease would count as renewed by the answer for another"
-        );
-        let mut problem = None;
-        for (grant, renewed) in grants.into_iter().zip(renewed) {
-            match renewed {
-                Ok(()) => self.core.set_renewed_at(grant.shard, began),
-                Err(journal::Error::Fenced { .. }) => self.drop_lost(grant),
-                Err(error) => problem = Some(error),
+    }
+
+    /// Notes a renewal, except for shards that were claimed anew meanwhile, or that a later renewal has reached first.
+    fn note_renewed(&self, grants: &[Grant], at: Moment) {
+        let age = at.age(&*self.core.clock);
+        for Grant { shard, epoch } in grants {
+            if self.grants.get(shard) == Some(epoch) && age < self.core.lease_age(*shard) {
+                self.core.set_renewed_at(*shard, at);
             }
-        }
-        if let Some(error) = problem {
-            tracing::warn!(%error, "leases not renewed");
         }
     }
 
@@ -186,5 +178,44 @@ impl SupervisorState {
             self.core.set_route(grant.shard, None);
             let _ = route.shard.send_message(ShardMessage::Fenced);
         }
+    }
+}
+
+/// Renews the leases of `grants`, and reports each answer to the supervisor as soon as it arrives.
+async fn renew_leases(core: Arc<Core>, supervisor: ActorRef<SupervisorMessage>, grants: Vec<Grant>) {
+    let (began, mut problem, mut fenced) = (Moment::now(&*core.clock), None, None);
+    let mut calls = FuturesUnordered::new();
+    for part in core.split(&grants) {
+        let journal = &core.journal;
+        calls.push(async move { (part, journal.renew(part).await) });
+    }
+    let all = async {
+        while let Some((part, answers)) = calls.next().await {
+            debug_assert_eq!(
+                answers.len(),
+                part.len(),
+                "a lease would count as renewed by the answer for another"
+            );
+            let mut renewed = Vec::new();
+            for (grant, answer) in part.iter().zip(answers) {
+                match answer {
+                    Ok(()) => renewed.push(*grant),
+                    Err(error @ journal::Error::Fenced { .. }) => {
+                        let _ = supervisor.send_message(SupervisorMessage::Lost(*grant));
+                        fenced = Some(error);
+                    }
+                    Err(error) => problem = Some(error),
+                }
+            }
+            let _ = supervisor.send_message(SupervisorMessage::Renewed(renewed, began));
+        }
+    };
+    // A later answer would leave the lease in doubt anyway.
+    if tokio::time::timeout(core.config.lease, all).await.is_err() {
+        problem = Some(journal::Error::Unavailable("the store does not answer".to_owned()));
+    }
+    core.report_journal_call("renew", problem.as_ref().or(fenced.as_ref()), began.age(&*core.clock));
+    if let Some(error) = problem {
+        tracing::warn!(%error, "leases not renewed");
     }
 }

@@ -137,10 +137,12 @@ pub(crate) fn to_api_cluster(
         mismatches: Vec::new(),
         holders: holders.into_values().collect(),
         free,
+        unknown: (usize::from(syncline_actors::id::SHARDS) - holdings.len()) as u64,
         suspect,
         unplaced: BTreeMap::new(),
         moving: 0,
         overrides: describe_overrides(overrides),
+        spools: Vec::new(),
     }
 }
 

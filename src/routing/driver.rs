@@ -5,7 +5,8 @@
 //! store: who holds what ┼─► Planner ─► claims   ─► Host::claim ─► announced by gossip
 //! operators' overrides ─┘          └─► releases ─► Host::hand_over ─► "take it" to the next holder ─► table
 //! ```
-//! A plan may be based on old data and be wrong, but the store grants a shard to one node only.
+//! A plan may be based on old data and be wrong, but the store grants a shard to one node only. Reads, claims and hand-overs run side by
+//! side, so none of them waits for another's call to the store.
 //!
 //! A node whose leases have expired gets no shards, even if gossip says that it is up, because it may be unable to reach the store. Once
 //! its leases are taken over, the store shows no sign of that trouble, so a node that cannot reach the store also announces the weight 0.
@@ -14,6 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use syncline_actors::id::{NodeId, ShardId};
 use syncline_actors::placement::planner::{
     Move, PlacementOverrides, PlacementPlan, Planner, PlannerInput, Release, ShardOwner,
@@ -30,15 +34,10 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::answers::ClaimRequest;
+use super::holdings::{HoldingsReader, LOOK_EVERY, LOOK_PAUSE};
 use super::table::HolderTable;
 use super::wire::{PeerRequest, PeerResponse};
 use super::{DriverProgress, HandOverHook, ShardsGainedHook};
-
-/// Time between two reads of the store if nothing else happens.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
-
-/// Minimum time between two reads of the store: each reads every shard.
-const LOOK_PAUSE: Duration = Duration::from_millis(100);
 
 /// Minimum time between two plans that only the passing of time triggers.
 const PLAN_PAUSE: Duration = Duration::from_millis(20);
@@ -64,6 +63,10 @@ pub(super) struct DriverDeps {
     pub(super) overrides: watch::Receiver<Arc<PlacementOverrides>>,
     /// Time limit for finishing the work of a shard that is handed over.
     pub(super) drain_for: Duration,
+    /// The time after which a shard for which the store does not answer is unknown.
+    pub(super) fresh_for: Duration,
+    /// Becomes true when the node is about to stop, and must hand over all its shards at once.
+    pub(super) is_urgent: watch::Receiver<bool>,
 }
 
 pub(super) struct PlacementDriver {
@@ -74,11 +77,15 @@ pub(super) struct PlacementDriver {
     started_at: Instant,
     moving: BTreeMap<ShardId, Move>,
     moves: JoinSet<ShardId>,
-    holdings: Vec<ShardOwnership>,
-    /// True if `holdings` are known to be outdated.
-    stale: bool,
-    /// The time of the last store read.
-    looked_at: Option<Instant>,
+    holdings: HoldingsReader,
+    /// The shards that are being claimed. A second claim at the same time would start a shard twice.
+    claiming: BTreeSet<ShardId>,
+    /// Each claim returns the shards that it has asked for.
+    claims: FuturesUnordered<BoxFuture<'static, Vec<ShardId>>>,
+    /// The time from which the next plan may claim. The store can refuse the same shards for a whole lease.
+    claim_from: Instant,
+    /// Shards that other nodes have handed over to this one, and whose claim has not started.
+    offered: Vec<ClaimRequest>,
     /// The members of the last plan.
     members: Arc<GossipMembers>,
 }
@@ -91,6 +98,7 @@ impl PlacementDriver {
         progress: watch::Sender<DriverProgress>,
     ) -> Self {
         Self {
+            holdings: HoldingsReader::new(deps.journal.clone(), deps.table.clone(), deps.fresh_for),
             deps,
             planner,
             takes,
@@ -98,9 +106,10 @@ impl PlacementDriver {
             started_at: Instant::now(),
             moving: BTreeMap::new(),
             moves: JoinSet::new(),
-            holdings: Vec::new(),
-            stale: true,
-            looked_at: None,
+            claiming: BTreeSet::new(),
+            claims: FuturesUnordered::new(),
+            claim_from: Instant::now(),
+            offered: Vec::new(),
             members: Arc::default(),
         }
     }
@@ -111,67 +120,60 @@ impl PlacementDriver {
         let mut members = self.deps.gossip.members();
         let mut rejoins = self.deps.gossip.rejoins();
         let mut overrides = self.deps.overrides.clone();
+        let mut urgency = self.deps.is_urgent.clone();
         loop {
-            self.read_holdings().await;
-            let again = self.plan_and_start(&mut members).await;
+            self.raise_epochs();
+            self.claim_offered();
+            let again =
+                if self.holdings.has_tried_all() { self.plan_and_start(&mut members) } else { LOOK_EVERY };
             // Biased, so that one seed gives one order.
             tokio::select! {
                 biased;
-                () = &mut stop => return,
-                Some(take) = self.takes.recv() => self.claim_handed_over(take).await,
+                () = &mut stop => break,
+                Some(shards) = self.claims.next() => self.finish_claim(&shards),
+                () = self.holdings.wait_for_answer() => self.publish_holdings(),
+                Some(take) = self.takes.recv() => self.offered.push(take),
                 Some(moved) = self.moves.join_next(), if !self.moves.is_empty() => self.finish_moves(moved.ok()),
                 Ok(()) = members.changed() => {}
-                Ok(()) = rejoins.changed() => self.stale = true,
+                Ok(()) = rejoins.changed() => self.holdings.mark_outdated(),
                 Ok(()) = overrides.changed() => {}
-                () = tokio::time::sleep(again) => self.stale = true,
+                Ok(()) = urgency.changed() => self.planner.lift_move_limit(),
+                () = tokio::time::sleep(again) => self.holdings.mark_outdated(),
             }
         }
+        // The host can release only the grants that it knows.
+        while self.claims.next().await.is_some() {}
     }
 
-    /// Reads who holds which shard, and exchanges epochs with gossip.
-    async fn read_holdings(&mut self) {
+    /// Passes the epochs that gossip has heard of to the store.
+    fn raise_epochs(&self) {
         let heard = self.deps.gossip.epochs();
         let heard: Vec<_> = heard.into_iter().map(|(shard, epoch)| Grant { shard, epoch }).collect();
         self.deps.journal.raise_epochs(&heard);
-        // Events that follow each other closely must not put off the regular read.
-        self.stale |= self.looked_at.is_some_and(|at| at.elapsed() >= LOOK_EVERY);
-        if !self.stale || self.next_read_in() > Duration::ZERO {
-            return;
-        }
-        let started_at = Instant::now();
-        (self.stale, self.looked_at) = (false, Some(started_at));
-        match self.deps.journal.holdings().await {
-            Ok(holdings) => {
-                self.deps.table.update(&holdings, started_at);
-                self.holdings = holdings;
-                let suspect = self.holdings.iter().filter(|holding| holding.suspect.is_some()).count();
-                self.progress.send_modify(|progress| {
-                    if suspect > progress.suspect {
-                        tracing::error!(
-                            alarm = true,
-                            suspect,
-                            "acknowledged records are lost; shards accept no messages until an admin accepts the loss, see `syncline cluster status`"
-                        );
-                    }
-                    (progress.seen, progress.suspect) = (Some(started_at), suspect);
-                });
-            }
-            Err(error) => tracing::warn!(%error, "holders of shards unknown"),
-        }
     }
 
-    /// Returns how long to wait before the store is read again.
-    fn next_read_in(&self) -> Duration {
-        self.looked_at.map_or(Duration::ZERO, |at| LOOK_PAUSE.saturating_sub(at.elapsed()))
+    fn publish_holdings(&self) {
+        let suspect = self.holdings.count_suspect();
+        self.progress.send_modify(|progress| {
+            if suspect > progress.suspect {
+                tracing::error!(
+                    alarm = true,
+                    suspect,
+                    "acknowledged records are lost; shards accept no messages until an admin accepts the loss, see `syncline cluster status`"
+                );
+            }
+            (progress.seen, progress.suspect) = (self.holdings.seen_at(), suspect);
+        });
     }
 
     /// Makes a plan and starts to carry it out. Returns how long nothing needs to be done.
-    async fn plan_and_start(&mut self, members: &mut watch::Receiver<Arc<GossipMembers>>) -> Duration {
+    fn plan_and_start(&mut self, members: &mut watch::Receiver<Arc<GossipMembers>>) -> Duration {
         let now = self.now();
         let members = members.borrow_and_update().clone();
         self.note_members(&members);
         let overrides = self.deps.overrides.borrow().clone();
-        let observed = PlacementInput::of(&self.deps, &self.holdings, &members);
+        let (known, unknown) = self.holdings.split_known();
+        let observed = PlacementInput::of(&self.deps, &known, &members);
         let view = PlannerInput {
             members: &observed.candidates,
             owned: &observed.owned,
@@ -179,30 +181,50 @@ impl PlacementDriver {
             lapsed: &observed.lapsed,
             overrides: &overrides,
         };
+        let blocked = self.list_blocked(&unknown);
+        self.planner.set_blocked(blocked.clone());
         let mut plan = self.planner.plan(now, &view);
         let delayed = take_delayed(&mut plan.unplaced, &self.deps.regions, &observed.candidates);
-        let awaits_taker = delayed.iter().any(|shard| self.deps.host.epoch(*shard).is_some());
-        let draining = members.get(self.deps.host.node()).is_some_and(|own| own.card.draining);
-        self.release(&plan, &members);
-        let settled = draining && plan.releases.is_empty() && self.moving.is_empty() && !awaits_taker;
+        let moves_later = |shard| {
+            (delayed.contains(&shard) || blocked.contains(&shard)) && !plan.unplaced.contains_key(&shard)
+        };
+        let keeps_some = self.deps.host.list_grants().iter().any(|grant| moves_later(grant.shard));
         // A region without nodes must not keep nodes elsewhere from becoming ready.
         let barred = |shard: &ShardId| matches!(plan.unplaced.get(shard), Some(Unplaced::NoNodeOf(_)));
         // Messages only reach a holder that is a known member.
         let up = |node: &NodeId| members.get(node).is_some();
-        let complete = !self.holdings.is_empty()
-            && self.holdings.iter().all(|holding| holder(holding).is_some_and(up) || barred(&holding.shard));
+        let complete = !known.is_empty()
+            && known.iter().all(|holding| holder(holding).is_some_and(up) || barred(&holding.shard));
+        self.release(&plan, &members);
+        let draining = members.get(self.deps.host.node()).is_some_and(|own| own.card.draining);
         self.progress.send_modify(|progress| {
             progress.complete |= complete;
             progress.moving = self.moving.len();
-            progress.drained = settled;
-            progress.unplaced = plan.unplaced.clone();
+            progress.drained = draining && self.moving.is_empty() && self.claiming.is_empty() && !keeps_some;
+            progress.unplaced = plan.unplaced;
+            progress.unknown = unknown;
         });
-        if !plan.claims.is_empty() {
-            self.claim(&plan.claims).await;
+        // Each answer of the store brings a plan, so only a store that hangs needs the limit.
+        let again = plan.again_at.map_or(Duration::MAX, |at| at.since(now)).clamp(PLAN_PAUSE, 2 * LOOK_EVERY);
+        if plan.claims.is_empty() {
+            return again;
         }
-        let planned = plan.again_at.map_or(LOOK_EVERY, |at| at.since(now).max(PLAN_PAUSE));
-        let look = if self.stale { self.next_read_in().max(PLAN_PAUSE) } else { LOOK_EVERY };
-        planned.min(look)
+        if self.claim_from <= Instant::now() {
+            self.claim_from = Instant::now() + LOOK_PAUSE;
+            self.start_claim(plan.claims, Vec::new());
+        }
+        again.min(self.claim_from.saturating_duration_since(Instant::now()))
+    }
+
+    /// Returns the shards that must not begin to move now: they are moving already, or the store would probably not answer for them.
+    fn list_blocked(&self, unknown: &BTreeSet<ShardId>) -> BTreeSet<ShardId> {
+        let mut blocked: BTreeSet<_> = self.claiming.iter().chain(self.moving.keys()).copied().collect();
+        if !*self.deps.is_urgent.borrow() {
+            let held = self.deps.host.list_grants().into_iter().map(|grant| grant.shard);
+            blocked.extend(held.filter(|shard| self.deps.host.epoch(*shard).is_none()));
+            blocked.extend(unknown);
+        }
+        blocked
     }
 
     /// Lets calls reach the nodes that have come up since the last plan, however often they could not be reached before.
@@ -215,54 +237,34 @@ impl PlacementDriver {
         self.members = members.clone();
     }
 
-    async fn claim(&mut self, shards: &[ShardId]) -> Vec<Grant> {
-        let claimed = self.deps.host.claim(shards).await;
-        self.stale = true;
-        match claimed {
-            Ok(grants) if grants.is_empty() => Vec::new(),
-            Ok(grants) => {
-                tracing::info!(shards = grants.len(), "took shards");
-                let epochs: Vec<_> = grants.iter().map(|grant| (grant.shard, grant.epoch)).collect();
-                self.deps.gossip.broadcast_epochs(&epochs);
-                let node = self.deps.host.node();
-                for grant in &grants {
-                    self.deps
-                        .table
-                        .learn(grant.shard, &ShardOwner { node: node.clone(), epoch: grant.epoch });
-                }
-                telemetry::count_shard_moves("taken", grants.len());
-                (self.deps.gained)();
-                grants
-            }
-            Err(error) => {
-                tracing::warn!(%error, "cannot claim shards");
-                Vec::new()
-            }
-        }
+    /// Starts to claim `shards`, and answers `takes` when that has ended.
+    fn start_claim(&mut self, shards: Vec<ShardId>, takes: Vec<ClaimRequest>) {
+        self.claiming.extend(&shards);
+        self.claims.push(claim(self.deps.clone(), shards, takes).boxed());
     }
 
-    /// Claims the shards that other nodes have handed over to this one, all waiting ones at once.
-    async fn claim_handed_over(&mut self, first: ClaimRequest) {
-        let mut takes = vec![first];
+    fn finish_claim(&mut self, shards: &[ShardId]) {
+        self.claiming.retain(|shard| !shards.contains(shard));
+        self.holdings.mark_outdated();
+    }
+
+    /// Starts to claim the shards that other nodes have handed over to this one. One that is being claimed waits for the end of that,
+    /// because the store may have seen that claim before the release.
+    fn claim_offered(&mut self) {
         while let Ok(more) = self.takes.try_recv() {
-            takes.push(more);
+            self.offered.push(more);
         }
-        let shards: Vec<_> = takes.iter().map(|take| take.shard).collect();
-        let grants = self.claim(&shards).await;
-        for take in takes {
-            // If the shard was not granted, dropping the sender tells the other node.
-            if let Some(grant) = grants.iter().find(|grant| grant.shard == take.shard) {
-                let _ = take.taken.send(grant.epoch);
-            }
+        let takes: Vec<_> =
+            self.offered.extract_if(.., |take| !self.claiming.contains(&take.shard)).collect();
+        let shards: BTreeSet<_> = takes.iter().map(|take| take.shard).collect();
+        if !shards.is_empty() {
+            self.start_claim(shards.into_iter().collect(), takes);
         }
     }
 
     /// Starts to hand over shards.
     fn release(&mut self, plan: &PlacementPlan, members: &GossipMembers) {
         for Release { shard, epoch, to } in &plan.releases {
-            if self.deps.host.epoch(*shard) != Some(*epoch) || self.moving.contains_key(shard) {
-                continue;
-            }
             let from = self.deps.host.node().clone();
             let taker = to.as_ref().and_then(|to| find_peer(members, to));
             let to = to.clone().unwrap_or_else(|| from.clone());
@@ -305,6 +307,31 @@ fn take_delayed(
         unplaced.keys().copied().filter(|shard| regions.list_eligible(*shard, members).is_ok()).collect();
     unplaced.retain(|shard, _| !delayed.contains(shard));
     delayed
+}
+
+/// Claims `shards`, announces those that were granted, and answers `takes`. Returns `shards`.
+async fn claim(deps: DriverDeps, shards: Vec<ShardId>, takes: Vec<ClaimRequest>) -> Vec<ShardId> {
+    match deps.host.claim(&shards).await {
+        Ok(grants) if grants.is_empty() => {}
+        Ok(grants) => {
+            tracing::info!(shards = grants.len(), "took shards");
+            let epochs: Vec<_> = grants.iter().map(|grant| (grant.shard, grant.epoch)).collect();
+            deps.gossip.broadcast_epochs(&epochs);
+            for (shard, epoch) in epochs {
+                deps.table.learn(shard, &ShardOwner { node: deps.host.node().clone(), epoch });
+            }
+            telemetry::count_shard_moves("taken", grants.len());
+            (deps.gained)();
+        }
+        Err(error) => tracing::warn!(%error, "cannot claim shards"),
+    }
+    for take in takes {
+        // If the shard was not granted, dropping the sender tells the other node.
+        if let Some(epoch) = deps.host.epoch(take.shard) {
+            let _ = take.taken.send(epoch);
+        }
+    }
+    shards
 }
 
 /// Hands over a shard and makes the next holder claim it at once.
@@ -356,8 +383,8 @@ struct PlacementInput {
 }
 
 impl PlacementInput {
-    /// Combines the last reading of the store, later updates (`table`), and this node's own shards.
-    fn of(deps: &DriverDeps, holdings: &[ShardOwnership], members: &GossipMembers) -> Self {
+    /// Combines the holdings that can be read, later updates (`table`), and this node's own shards.
+    fn of(deps: &DriverDeps, holdings: &[&ShardOwnership], members: &GossipMembers) -> Self {
         let me = deps.host.node();
         let (mut owned, mut lapsed) = (BTreeMap::new(), BTreeSet::new());
         let (mut over, mut alive) = (BTreeSet::new(), BTreeSet::new());

@@ -12,7 +12,7 @@
     reason = "many fields and constructors are public only so that `node` can connect them"
 )]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,6 +24,7 @@ use syncline_actors::id::{NodeId, ShardId};
 use syncline_actors::placement::planner::{self, PlacementOverrides, Planner};
 use syncline_actors::placement::{Error as Unplaced, Regions};
 use syncline_base::clock::SharedClock;
+use syncline_base::intake::SpoolReport;
 use syncline_cluster::gossip::{self, Datagrams, Gossip, GossipMembers, KeyRing, NodeCard, Seed};
 use syncline_cluster::transport::{self, Network, ProtocolVersions, TlsFiles, Transport, TransportLimits};
 use syncline_host::Host;
@@ -38,6 +39,8 @@ pub mod blobs;
 mod card;
 pub mod counts;
 mod driver;
+mod gate;
+mod holdings;
 pub mod inbox;
 mod reserved;
 mod router;
@@ -49,6 +52,8 @@ use answers::PeerRequestHandler;
 use card::OwnCard;
 use counts::BoardCounts;
 use driver::PlacementDriver;
+#[doc(hidden)]
+pub use gate::{GateTicket, GateVerdict, StoreGate};
 use inbox::ExceptionCache;
 use router::PeerClient;
 pub use router::Router;
@@ -144,10 +149,12 @@ pub enum Error {
 /// The driver's progress.
 #[derive(Debug, Clone, Default)]
 struct DriverProgress {
-    /// The time at which the shard holders were last read from the store.
+    /// The time at which the holder of any shard was last read from the store.
     seen: Option<Instant>,
-    /// True once all shards have been held at one time since the start, except those of a region without a node.
+    /// True once all shards have been held at one time since the start, except unknown ones and those of a region without a node.
     complete: bool,
+    /// Shards for which the store does not answer.
+    unknown: BTreeSet<ShardId>,
     /// Shards being handed over by this node.
     moving: usize,
     /// Shards that accept no messages until a person accepts their loss of data.
@@ -173,6 +180,8 @@ pub struct ClusterMembership {
     driver: Mutex<Option<JoinHandle<()>>>,
     /// The node is draining before it stops; no order can revoke that.
     leaves: AtomicBool,
+    /// Becomes true when half of the time for that drain has passed.
+    is_urgent: watch::Sender<bool>,
 }
 
 impl ClusterMembership {
@@ -215,8 +224,10 @@ impl ClusterMembership {
             transport: transport.clone(),
             members: gossip.members(),
             progress: shown.clone(),
+            without_totals: Mutex::default(),
         };
         let router = Router::in_cluster(deps.host.clone(), config.regions.clone(), Arc::new(others));
+        let is_urgent = watch::Sender::new(false);
         let driven = driver::DriverDeps {
             host: deps.host,
             boot: config.boot,
@@ -230,12 +241,13 @@ impl ClusterMembership {
             leaving: deps.leaving,
             overrides: deps.overrides,
             drain_for: config.drain_for,
+            fresh_for: config.fresh_for,
+            is_urgent: is_urgent.subscribe(),
         };
         let planner = Planner::new(node.clone(), config.placement, (*config.regions).clone());
         let driver = PlacementDriver::new(driven, planner, taking, progress);
         let card = Arc::new(OwnCard::new(gossip.clone(), card));
         let (own, reads, weight, fresh_for) = (card.clone(), shown.clone(), config.weight, config.fresh_for);
-        // Beside the driver, which waits for seconds when the store does not answer.
         let driver = tokio::spawn(async move {
             tokio::select! {
                 biased;
@@ -255,6 +267,7 @@ impl ClusterMembership {
             stop,
             driver: Mutex::new(Some(driver)),
             leaves: AtomicBool::new(false),
+            is_urgent,
         })
     }
 
@@ -276,6 +289,16 @@ impl ClusterMembership {
     /// Returns the members that this node knows.
     pub fn members(&self) -> Arc<GossipMembers> {
         self.gossip.members().borrow().clone()
+    }
+
+    /// Tells the other nodes the content of this node's spools; `None` if they are empty.
+    pub fn announce_spool(&self, report: Option<SpoolReport>) {
+        self.gossip.announce_spool(report);
+    }
+
+    /// Returns the newest boot number of each node and the last report of its spools, also for nodes that went down within a day.
+    pub fn list_spools(&self) -> Vec<(NodeId, u64, Option<SpoolReport>)> {
+        self.gossip.list_spools()
     }
 
     /// Replaces the keys that encrypt gossip.
@@ -319,14 +342,26 @@ impl ClusterMembership {
         self.progress.borrow().unplaced.clone()
     }
 
-    /// Checks that a message received now would reach its entity, except during a takeover.
+    /// Returns true once the shards have found their nodes, even if the store has failed since.
+    #[doc(hidden)]
+    pub fn has_joined(&self) -> bool {
+        self.progress.borrow().complete
+    }
+
+    /// Checks that this node can store messages. A takeover, or a part of the store that is away, does not count against it, because the
+    /// other nodes could do no better.
     ///
     /// # Errors
     /// The reason, for people.
     pub fn check_ready(&self) -> Result<(), String> {
-        let progress = self.progress.borrow();
-        let age = progress.seen.map(|seen| seen.elapsed());
-        match age {
+        let (host, progress) = (self.router.host(), self.progress.borrow());
+        let mut held = host.list_grants();
+        held.retain(|grant| !progress.unknown.contains(&grant.shard));
+        // The store answers reads, but takes no writes.
+        if !held.is_empty() && held.iter().all(|grant| host.epoch(grant.shard).is_none()) {
+            host.check_leases().map_err(|error| error.to_string())?;
+        }
+        match progress.seen.map(|seen| seen.elapsed()) {
             None => Err("the store has not reported yet which node holds which shards".to_owned()),
             Some(age) if age > self.fresh_for => Err(format!(
                 "the store has not reported for {} ms which node holds which shards",
@@ -345,10 +380,18 @@ impl ClusterMembership {
     }
 
     /// Hands over all shards to other nodes while still serving them. Returns true if that was done `within`
-    /// the time, or if no other node takes any.
+    /// the time, or if no other node takes any. After half of the time, all remaining shards move at once.
     pub async fn drain(&self, within: Duration) -> bool {
         self.leaves.store(true, Ordering::Release);
         self.card.set_draining(true);
+        if self.wait_until_drained(within / 2).await {
+            return true;
+        }
+        self.is_urgent.send_replace(true);
+        self.wait_until_drained(within / 2).await
+    }
+
+    async fn wait_until_drained(&self, within: Duration) -> bool {
         let mut progress = self.progress.clone();
         let drained = progress.wait_for(|progress| progress.drained);
         tokio::time::timeout(within, drained).await.is_ok()

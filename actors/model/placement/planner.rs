@@ -136,6 +136,8 @@ pub struct Planner {
     free_since: BTreeMap<ShardId, Timestamp>,
     /// Own shards that should be on another node, with that node and since when.
     surplus: BTreeMap<ShardId, (NodeId, Timestamp)>,
+    /// Shards that are neither claimed nor handed over now.
+    blocked: BTreeSet<ShardId>,
 }
 
 /// The observed status of a node.
@@ -156,8 +158,20 @@ struct NodeStatus {
 impl Planner {
     /// Creates the planner of node `me`.
     pub fn new(me: NodeId, settings: PlannerSettings, regions: Regions) -> Self {
-        let (seen, last) = (BTreeMap::new(), BTreeMap::new());
-        Self { me, settings, regions, seen, last, free_since: BTreeMap::new(), surplus: BTreeMap::new() }
+        let (seen, last, free_since, surplus, blocked) = Default::default();
+        Self { me, settings, regions, seen, last, free_since, surplus, blocked }
+    }
+
+    /// Leaves `shards` out of the claims and releases of the next plans, so that they do not use up the limits of the other shards.
+    #[doc(hidden)]
+    pub fn set_blocked(&mut self, shards: BTreeSet<ShardId>) {
+        self.blocked = shards;
+    }
+
+    /// Plans any number of simultaneous moves from now on, for a node that is about to stop.
+    #[doc(hidden)]
+    pub fn lift_move_limit(&mut self) {
+        self.settings.moves_max = usize::MAX;
     }
 
     /// Returns what this node should do at `now`. O(shards × nodes).
@@ -282,6 +296,7 @@ impl Planner {
             let given = moving.get(&shard).is_some_and(|one| one.to == self.me) && self.may_own(shard);
             let ours = target.get(&shard) == Some(&self.me);
             match view.owned.get(&shard) {
+                _ if self.blocked.contains(&shard) => None,
                 Some(owned) if owned.node == self.me => None,
                 _ if given => Some(0),
                 None if ours
@@ -332,7 +347,7 @@ impl Planner {
         let mut leaving = count(&|one| one.from == self.me);
         let mut arriving: BTreeMap<&NodeId, usize> = BTreeMap::new();
         let mut releases = Vec::new();
-        for (shard, owned) in ours {
+        for (shard, owned) in ours.filter(|(shard, _)| !self.blocked.contains(shard)) {
             let to = target.get(shard).filter(|to| **to != self.me);
             debug_assert!(
                 to.and_then(|to| self.seen.get(to))

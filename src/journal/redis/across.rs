@@ -13,8 +13,8 @@ use syncline_model::id::ShardId;
 use tokio::time::Instant;
 
 use super::functions::FunctionCall;
-use super::{PAUSE, Redis, error_text, reply};
-use crate::{Error, Grant, recovery};
+use super::{PAUSE, Redis, error_text, reply, request};
+use crate::{Error, Grant, HoldingsSender, recovery};
 
 impl Redis {
     /// Calls `reader`, one of `READERS` in `reads.lua`, with the same arguments for each of `shards`, and returns the answers.
@@ -48,6 +48,74 @@ impl Redis {
                 None => until = self.retry_until(),
                 Some(why) if Instant::now() >= until => return Err(Error::Unavailable(why)),
                 Some(_) => tokio::time::sleep(PAUSE).await,
+            }
+        }
+        Ok(found)
+    }
+
+    /// Sends the holders of `shards` to `found`. No server waits for another, and a slot that moves fails only its own shard.
+    pub(super) async fn send_holdings_in_parts(
+        &self,
+        shards: &[ShardId],
+        found: &HoldingsSender,
+    ) -> Result<(), Error> {
+        let read_group = |group: Vec<ShardId>| async move {
+            let outcome = self.send_group_holdings(&group, found).await;
+            if outcome.is_ok() || group.len() == 1 || !self.shared.options.cluster_mode {
+                return outcome;
+            }
+            let alone = group.chunks(1).map(|shard| self.send_group_holdings(shard, found));
+            join_all(alone).await.into_iter().collect()
+        };
+        join_all(self.group_shards(shards).into_iter().map(read_group)).await.into_iter().collect()
+    }
+
+    /// Sends the holders of all shards in `group`, or of none. A Redis Cluster is asked only once, because a slot may move for minutes.
+    async fn send_group_holdings(&self, group: &[ShardId], found: &HoldingsSender) -> Result<(), Error> {
+        let values = if self.shared.options.cluster_mode {
+            let (slot, command) =
+                (self.shared.names.slot(group[0]), self.build_read_across(group, "holder", &[]));
+            match self.try_read(slot, &command).await.map_err(Error::Unavailable)?? {
+                Value::Array(values) if values.len() == group.len() => {
+                    group.iter().copied().zip(values).collect()
+                }
+                other => return Err(reply::reply_error("holder", &other)),
+            }
+        } else {
+            self.read_across(group.to_vec(), "holder", &[]).await?
+        };
+        let holdings = values.into_iter().map(|(shard, value)| request::read_holding(shard, value));
+        let _ = found.send(holdings.collect::<Result<_, _>>()?);
+        Ok(())
+    }
+
+    /// Returns true if one command can write to several slots.
+    pub(super) fn spans_slots(&self) -> bool {
+        !self.shared.options.cluster_mode && !self.refuses_cross_slot.load(Ordering::Relaxed)
+    }
+
+    /// Like [`Self::read_across`], but leaves out the shards of a Redis Cluster that do not answer at once, such as one whose slot moves.
+    pub(super) async fn read_reachable(
+        &self,
+        shards: &[ShardId],
+        reader: &str,
+        arguments: &[&[u8]],
+    ) -> Result<Vec<Value>, Error> {
+        if !self.shared.options.cluster_mode {
+            return Ok(self.read_across(shards.to_vec(), reader, arguments).await?.into_values().collect());
+        }
+        let (mut groups, mut found) = (self.group_shards(shards), Vec::new());
+        while !groups.is_empty() {
+            let asked = std::mem::take(&mut groups).into_iter().map(|group| async move {
+                let command = self.build_read_across(&group, reader, arguments);
+                (self.try_read(self.shared.names.slot(group[0]), &command).await, group)
+            });
+            for (answer, group) in join_all(asked).await {
+                match answer {
+                    Ok(Ok(Value::Array(values))) if values.len() == group.len() => found.extend(values),
+                    _ if group.len() > 1 => groups.extend(group.into_iter().map(|shard| vec![shard])),
+                    _ => {}
+                }
             }
         }
         Ok(found)
@@ -96,9 +164,7 @@ impl Redis {
         let is_plain = |grant: &Grant| {
             self.check_known_epoch(grant.shard, grant.epoch).is_ok() && !self.shared.is_doubted(grant.shard)
         };
-        let spans_slots =
-            !self.shared.options.cluster_mode && !self.refuses_cross_slot.load(Ordering::Relaxed);
-        if spans_slots && grants.len() > 1 && grants.iter().all(is_plain) {
+        if self.spans_slots() && grants.len() > 1 && grants.iter().all(is_plain) {
             match self.renew_together(grants).await {
                 Ok(results) => return results,
                 Err(error) if self.note_slot_refusal(&error) => {}

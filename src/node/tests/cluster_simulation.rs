@@ -20,6 +20,7 @@ mod client;
 mod course;
 #[path = "../../../tests/simulation/simulation/ground.rs"]
 mod ground;
+mod hand_over;
 #[path = "../../../tests/simulation/simulation/life.rs"]
 mod life;
 mod long_cut;

@@ -297,3 +297,19 @@ proptest! {
         prop_assert_eq!(owned.len(), 256);
     }
 }
+
+#[test]
+fn blocked_shards_do_not_move_and_leave_the_limits_to_the_others() {
+    let mut bench = Bench::new(&["a"]);
+    bench.planner.set_blocked(ShardId::all().take(100).collect());
+    bench.after(0);
+    assert_eq!(bench.after(1_500).claims, ShardId::all().skip(100).take(64).collect::<Vec<_>>());
+
+    let mut bench = Bench::new(&["a", "b"]).held_by(&["a"]);
+    bench.planner.set_blocked(ShardId::all().take(100).collect());
+    bench.members[0].draining = true;
+    let released = |plan: PlacementPlan| plan.releases.iter().map(|one| one.shard).collect::<Vec<_>>();
+    assert_eq!(released(bench.after(0)), ShardId::all().skip(100).take(16).collect::<Vec<_>>());
+    bench.planner.lift_move_limit();
+    assert_eq!(released(bench.after(0)), ShardId::all().skip(100).collect::<Vec<_>>());
+}

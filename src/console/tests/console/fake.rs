@@ -722,7 +722,9 @@ impl Operate for Fake {
             not_ready: None,
             holders: vec![holder],
             free: 1,
+            unknown: 0,
             suspect: vec![suspect],
+            spools: Vec::new(),
         })
     }
 
