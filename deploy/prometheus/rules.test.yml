@@ -251,6 +251,30 @@ tests:
               summary: A node has crashed or cannot be reached
               runbook: docs/operating/runbooks.md#synclinenodedown
 
+  - name: old gauges of one node open a ticket, and those of the reports may be older
+    interval: 1m
+    input_series:
+      - {series: 'syncline_gauges_age_seconds{kind="store", instance="a"}', values: '0x70'}
+      - {series: 'syncline_gauges_age_seconds{kind="store", instance="b"}', values: '0+60x20 0x49'}
+      - {series: 'syncline_gauges_age_seconds{kind="reports", instance="a"}', values: '0+60x70'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: SynclineGaugesStale, exp_alerts: []}
+      - eval_time: 12m
+        alertname: SynclineGaugesStale
+        exp_alerts:
+          - exp_labels: {severity: ticket, kind: store}
+            exp_annotations:
+              summary: A node's gauges from the store are old, so other alerts may stay silent
+              runbook: docs/operating/runbooks.md#synclinegaugesstale
+      - {eval_time: 60m, alertname: SynclineGaugesStale, exp_alerts: []}
+      - eval_time: 67m
+        alertname: SynclineGaugesStale
+        exp_alerts:
+          - exp_labels: {severity: ticket, kind: reports}
+            exp_annotations:
+              summary: A node's gauges from the reports are old, so other alerts may stay silent
+              runbook: docs/operating/runbooks.md#synclinegaugesstale
+
   - name: an archive that keeps failing opens a ticket
     interval: 1m
     input_series:

@@ -136,6 +136,13 @@ groups:
         annotations:
           summary: Nodes are running but do not all see each other
           runbook: docs/operating/runbooks.md#synclinenodescutoff
+      - alert: SynclineGaugesStale
+        expr: max by (kind) (syncline_gauges_age_seconds{kind="store"} > 300 or syncline_gauges_age_seconds{kind="reports"} > 3600)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: A node's gauges from the {{ $labels.kind }} are old, so other alerts may stay silent
+          runbook: docs/operating/runbooks.md#synclinegaugesstale
       - alert: SynclineStoreDamaged
         expr: max(syncline_store_damage) > 0
         labels: {severity: page}

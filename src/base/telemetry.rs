@@ -12,6 +12,7 @@ pub mod exemplars;
 mod gauges;
 pub mod log;
 mod metric;
+mod process;
 mod recorder;
 pub mod sample;
 pub mod scrape;
@@ -31,6 +32,10 @@ pub use count::{
     record_effect_end, record_http_request, record_journal_call, record_process_end, record_step_duration,
     register_access,
 };
+#[doc(hidden)]
+pub use disk::record_spool;
 pub use disk::{measure_disk, record_flush};
 pub use gauges::{BalanceGauges, ClusterGauges, ConnectorGauges, GaugeSnapshot, IntakeGauges, SloGauges};
+#[doc(hidden)]
+pub use process::render_process_metrics;
 pub use recorder::Metrics;

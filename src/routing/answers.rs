@@ -72,6 +72,10 @@ impl PeerRequestHandler {
                 let (shards, overview) = self.exceptions.overview(&self.host, &shards, &query).await;
                 PeerResponse::Exceptions { shards, overview: Box::new(overview) }
             }
+            PeerRequest::ExceptionTotals(shards) => {
+                let (shards, totals) = self.exceptions.count(&self.host, &shards);
+                PeerResponse::ExceptionTotals(shards, totals)
+            }
         }
     }
 

@@ -19,6 +19,11 @@ use syncline_journal::{Error, SharedJournal, next_page_start};
 
 use super::Router;
 
+mod totals;
+
+#[doc(hidden)]
+pub use totals::{ExceptionTotals, read_totals};
+
 /// Number of exceptions read from the store at once, and their size in bytes.
 const PAGE: usize = 5_000;
 const PAGE_BYTES: usize = 16 << 20;
@@ -47,6 +52,8 @@ struct ShardCopy {
     /// The epoch under which this node holds the shard. Under another one, the copy is worthless.
     epoch: Epoch,
     content: ShardContent,
+    /// The totals of the content, if they were counted since its last change.
+    totals: Option<ExceptionTotals>,
 }
 
 #[derive(Debug, Default)]
@@ -87,6 +94,7 @@ impl ExceptionCache {
             copy.content = ShardContent::Unknown;
             return;
         }
+        copy.totals = None;
         let closed = closed.iter().map(|number| RowChange::Remove(entity.clone(), *number));
         let opened = opened.iter().map(|row| RowChange::Put(self.compact_row(row.clone())));
         let changes = closed.chain(opened);
@@ -148,7 +156,7 @@ impl ExceptionCache {
         let mut copy = self.shard(shard);
         let is_known = copy.epoch == epoch && matches!(copy.content, ShardContent::Known(_));
         if !is_known {
-            *copy = ShardCopy { epoch, content: ShardContent::Loading(Vec::new()) };
+            *copy = ShardCopy { epoch, content: ShardContent::Loading(Vec::new()), totals: None };
         }
         !is_known
     }
@@ -182,7 +190,7 @@ impl ExceptionCache {
         let known = |shard: &ShardId| {
             let epoch = host.epoch(*shard)?;
             match &*self.shard(*shard) {
-                ShardCopy { epoch: own, content: ShardContent::Known(rows) } if *own == epoch => {
+                ShardCopy { epoch: own, content: ShardContent::Known(rows), .. } if *own == epoch => {
                     Some((*shard, rows.clone()))
                 }
                 _ => None,

@@ -33,6 +33,8 @@ use tokio::time::Instant;
 use super::DriverProgress;
 use super::acks::AckCounter;
 use super::counts::BoardSnapshot;
+use super::gate::{GateTicket, GateVerdict, StoreGate};
+use super::inbox::ExceptionTotals;
 use super::table::{ChangeSubscription, HolderTable};
 use super::wire::{PeerDeliverError, PeerRequest, PeerResponse};
 
@@ -62,8 +64,8 @@ pub struct Router {
     others: Option<Arc<PeerClient>>,
     /// Counts the messages acknowledged to senders outside.
     acks: Arc<AckCounter>,
-    /// The reason why messages of senders outside are refused, while they are.
-    refusal: Arc<parking_lot::RwLock<Option<String>>>,
+    /// Admits the messages of senders outside.
+    gate: Arc<StoreGate>,
 }
 
 /// Finds the other nodes and sends them requests.
@@ -73,6 +75,8 @@ pub(super) struct PeerClient {
     pub(super) transport: Transport,
     pub(super) members: watch::Receiver<Arc<GossipMembers>>,
     pub(super) progress: watch::Receiver<DriverProgress>,
+    /// The boot number of each node that runs an older release. It logs an error whenever it is asked for totals.
+    pub(super) without_totals: parking_lot::Mutex<BTreeMap<NodeId, u64>>,
 }
 
 /// The place of a shard.
@@ -87,11 +91,11 @@ enum ShardLocation {
 impl Router {
     /// Creates a router to the entities of this node only.
     pub fn alone(host: Host, regions: Arc<Regions>) -> Self {
-        Self { host, regions, others: None, acks: Arc::default(), refusal: Arc::default() }
+        Self { host, regions, others: None, acks: Arc::default(), gate: Arc::default() }
     }
 
     pub(super) fn in_cluster(host: Host, regions: Arc<Regions>, others: Arc<PeerClient>) -> Self {
-        Self { host, regions, others: Some(others), acks: Arc::default(), refusal: Arc::default() }
+        Self { host, regions, others: Some(others), acks: Arc::default(), gate: Arc::default() }
     }
 
     /// Returns the regions that are served.
@@ -124,12 +128,45 @@ impl Router {
 
     /// Refuses the messages of senders outside for this reason, or takes them again.
     pub fn set_refusal(&self, why: Option<String>) {
-        *self.refusal.write() = why;
+        self.gate.finish_look(self.gate.begin_look(), GateVerdict { refusal: why, ..GateVerdict::default() });
     }
 
     /// Returns the reason why the messages of senders outside are refused, if they are.
     pub fn find_refusal(&self) -> Option<String> {
-        self.refusal.read().clone()
+        self.gate.find_refusal()
+    }
+
+    /// Returns the gate for the messages of senders outside.
+    #[doc(hidden)]
+    pub fn gate(&self) -> &StoreGate {
+        &self.gate
+    }
+
+    /// Counts the nodes that are up, including this one.
+    #[doc(hidden)]
+    pub fn count_nodes(&self) -> u64 {
+        self.others.as_ref().map_or(1, |others| others.peers().len().max(1) as u64)
+    }
+
+    /// Passes the gate for an entity that may return from the archive. The caller keeps the ticket until it has returned.
+    ///
+    /// # Errors
+    /// [`DeliverError::Unavailable`] while the gate is closed.
+    #[doc(hidden)]
+    pub async fn admit_return(&self) -> Result<GateTicket<'_>, DeliverError> {
+        self.gate.admit(0, false).await
+    }
+
+    /// Passes the gate for a message from outside. An open entity gets the last room, because it may need the message to end.
+    async fn admit(&self, message: &Envelope) -> Result<GateTicket<'_>, DeliverError> {
+        let bytes = message.weight() as u64;
+        match self.gate.admit(bytes, false).await {
+            Err(refusal) if self.gate.takes_only_begun() => match self.state(&message.subject).await? {
+                Some(state) if state.ending.is_none() => self.gate.admit(bytes, true).await,
+                _ => Err(refusal),
+            },
+            outcome => outcome,
+        }
     }
 
     /// Delivers a message to the host that holds the entity's shard, here or one hop away.
@@ -240,14 +277,20 @@ impl Router {
         shards: &BTreeSet<ShardId>,
         query: &OverviewQuery,
     ) -> Vec<(BTreeSet<ShardId>, InboxOverview)> {
-        let Some(others) = self.others.as_ref().filter(|_| !shards.is_empty()) else { return Vec::new() };
-        let mut held: BTreeMap<NodeId, (Peer, BTreeSet<ShardId>)> = BTreeMap::new();
-        for shard in shards {
-            let holder = others.table.holder(*shard).filter(|owned| owned.node != *self.host.node());
-            let Some(peer) = holder.and_then(|owned| others.peer(&owned)) else { continue };
-            held.entry(peer.node.clone()).or_insert_with(|| (peer, BTreeSet::new())).1.insert(*shard);
-        }
+        let Some(others) = &self.others else { return Vec::new() };
+        let held = others.group_by_holder(shards, self.host.node());
         let asked = held.into_values().map(|(peer, shards)| others.fetch_overview(peer, shards, query));
+        futures::future::join_all(asked).await.into_iter().flatten().collect()
+    }
+
+    /// Like [`Self::fetch_overviews`], for the totals of the exceptions.
+    pub(crate) async fn fetch_totals(
+        &self,
+        shards: &BTreeSet<ShardId>,
+    ) -> Vec<(BTreeSet<ShardId>, ExceptionTotals)> {
+        let Some(others) = &self.others else { return Vec::new() };
+        let held = others.group_by_holder(shards, self.host.node());
+        let asked = held.into_values().map(|(peer, shards)| others.fetch_totals(peer, shards));
         futures::future::join_all(asked).await.into_iter().flatten().collect()
     }
 
@@ -267,9 +310,9 @@ impl Deliver for Router {
             return Ok(rejection);
         }
         let sender = (priority.is_external() && is_received(&message)).then(|| message.source.clone());
-        if let Some(why) = sender.as_ref().and_then(|_| self.find_refusal()) {
-            return Err(DeliverError::Unavailable(why));
-        }
+        // Boxed: a message's future is as large as its largest branch.
+        let is_gated = sender.is_some() && self.gate.is_active();
+        let _ticket = if is_gated { Some(Box::pin(self.admit(&message)).await?) } else { None };
         // Internal messages that pass here are housekeeping, e.g. the chunks of a file.
         let span = if priority.is_external() { trace::begin_delivery(&mut message) } else { None };
         let delivered = match &self.others {
@@ -450,6 +493,39 @@ impl PeerClient {
             PeerResponse::Exceptions { shards, overview } => Some((shards, *overview)),
             _ => None,
         }
+    }
+
+    async fn fetch_totals(
+        &self,
+        peer: Peer,
+        shards: BTreeSet<ShardId>,
+    ) -> Option<(BTreeSet<ShardId>, ExceptionTotals)> {
+        let boot = self.members.borrow().get(&peer.node)?.boot;
+        if self.without_totals.lock().get(&peer.node) == Some(&boot) {
+            return None;
+        }
+        let ask = PeerRequest::ExceptionTotals(shards).encode().ok()?;
+        let answered = self.transport.call(&peer, ask, COUNTED_WITHIN).await;
+        if let PeerResponse::ExceptionTotals(shards, totals) = PeerResponse::decode(&answered.ok()?).ok()? {
+            return Some((shards, totals));
+        }
+        self.without_totals.lock().insert(peer.node, boot);
+        None
+    }
+
+    /// Returns those of `shards` that members other than `me` hold, by holder.
+    fn group_by_holder(
+        &self,
+        shards: &BTreeSet<ShardId>,
+        me: &NodeId,
+    ) -> BTreeMap<NodeId, (Peer, BTreeSet<ShardId>)> {
+        let mut held: BTreeMap<NodeId, (Peer, BTreeSet<ShardId>)> = BTreeMap::new();
+        for shard in shards {
+            let holder = self.table.holder(*shard).filter(|owned| owned.node != *me);
+            let Some(peer) = holder.and_then(|owned| self.peer(&owned)) else { continue };
+            held.entry(peer.node.clone()).or_insert_with(|| (peer, BTreeSet::new())).1.insert(*shard);
+        }
+        held
     }
 
     fn peer(&self, owned: &ShardOwner) -> Option<Peer> {

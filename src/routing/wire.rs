@@ -17,6 +17,8 @@ use syncline_actors::time::Timestamp;
 use syncline_base::codec::{self, FrameSchema};
 use syncline_base::deliver::{DeliverError, InFlightLimit, Priority, Reply};
 
+use super::inbox::ExceptionTotals;
+
 /// A request from one node to another. The receiver never forwards it: it answers, or names the holder of the shard.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum PeerRequest {
@@ -49,6 +51,8 @@ pub(super) enum PeerRequest {
         /// The filter and layout of the overview.
         query: Box<OverviewQuery>,
     },
+    /// Return the totals of the open exceptions of these shards, as far as you hold them. Release 0.4 does not know this request.
+    ExceptionTotals(BTreeSet<ShardId>),
 }
 
 /// An answer between nodes.
@@ -80,6 +84,8 @@ pub(super) enum PeerResponse {
         /// Their exceptions.
         overview: Box<InboxOverview>,
     },
+    /// The shards that were counted, and the totals of their open exceptions.
+    ExceptionTotals(BTreeSet<ShardId>, ExceptionTotals),
 }
 
 /// A [`DeliverError`], as sent between nodes.

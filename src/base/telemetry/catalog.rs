@@ -37,7 +37,7 @@ pub(super) const ROOM_FULL: Metric = Metric::counter(
 pub(super) const INTAKE: Metric = Metric::counter(
     "syncline_intake_total",
     &["source", "outcome"],
-    "Requests that this node stored in the intake (accepted), could not store there (refused), or passed from it to their entities (drained)",
+    "Requests that this node stored in the intake (accepted), could not store (refused), passed from it to their entities (drained), or wrote to its spool first (spooled)",
 );
 pub(super) const INTAKE_REQUESTS: Metric = Metric::gauge(
     "syncline_intake_requests",
@@ -60,6 +60,23 @@ pub(super) const INTAKE_DRAIN: Metric = Metric::gauge(
     "syncline_intake_drain_seconds",
     &["source"],
     "Time that the requests in the intake take at the recent pace; NaN if some wait and none has left lately",
+);
+pub(super) const SPOOL_REQUESTS: Metric = Metric::gauge(
+    "syncline_spool_requests",
+    &["source"],
+    "Acknowledged requests in the spool of this node that are not processed yet",
+);
+pub(super) const SPOOL_OLDEST: Metric = Metric::gauge(
+    "syncline_spool_oldest_seconds",
+    &["source"],
+    "Time since the oldest unprocessed request in the spool of this node arrived; 0 if there is none",
+);
+pub(super) const SPOOL_BYTES: Metric =
+    Metric::gauge("syncline_spool_bytes", &["source"], "Space that the spool takes on the disk of this node");
+pub(super) const SPOOL_LIMIT: Metric = Metric::gauge(
+    "syncline_spool_limit_bytes",
+    &["source"],
+    "Size of the spool from which requests are refused; 0 if the source no longer has a spool",
 );
 pub(super) const MESSAGES: Metric = Metric::counter(
     "syncline_messages_total",
@@ -355,6 +372,11 @@ pub(super) const STORE_MEMORY: Metric = Metric::gauge(
     &["kind"],
     "Memory of the fullest Redis server: used, and the limit from which new messages are refused, if the server has one",
 );
+pub(super) const GAUGES_AGE: Metric = Metric::gauge(
+    "syncline_gauges_age_seconds",
+    &["kind"],
+    "Age of the gauges that are read from the store (store), and of the counts of late instances and objectives (reports)",
+);
 pub(super) const RESIDENTS: Metric = Metric::gauge("syncline_residents", &[], "Entities in memory");
 pub(super) const IN_FLIGHT_BYTES: Metric =
     Metric::gauge("syncline_in_flight_bytes", &[], "Size of the messages in progress");
@@ -378,6 +400,10 @@ pub(super) const METRICS: &[Metric] = &[
     INTAKE_LIMIT,
     INTAKE_OLDEST,
     INTAKE_DRAIN,
+    SPOOL_REQUESTS,
+    SPOOL_OLDEST,
+    SPOOL_BYTES,
+    SPOOL_LIMIT,
     MESSAGES,
     PROCESSES_BEGUN,
     PROCESSES_ENDED,
@@ -441,6 +467,7 @@ pub(super) const METRICS: &[Metric] = &[
     DELETION_PAUSED,
     STORE_MEMORY,
     DAMAGE,
+    GAUGES_AGE,
     RESIDENTS,
     IN_FLIGHT_BYTES,
     CONFIG,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::catalog::{
     BALANCE, BREAKER, BUILD, CALLS, CONFIG, DAILY_CALLS, DAMAGE, DELETION_PAUSED, EXCEPTION_AGE, EXCEPTIONS,
-    FILES, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT,
+    FILES, GAUGES_AGE, HIGHEST_EPOCH, IN_FLIGHT_BYTES, INSTANCES, INTAKE_BYTES, INTAKE_DRAIN, INTAKE_LIMIT,
     INTAKE_OLDEST, INTAKE_REQUESTS, LATE, LEASE_AGE, LEASE_MARGIN, MEMBERS, MISSING, MOVING, NAMESAKES,
     NODES_DOWN, PAUSED, PEER_CALLS, PROCESS_LATE, QUEUE_DEPTH, QUEUE_OLDEST, QUEUE_PATIENT, RESIDENTS,
     SHARDS, SLO_BUDGET, SLO_INSTANCES, SLO_TARGET, SOURCE_WAITING, STEP_OLDEST, STORE_MEMORY, SUSPECT,
@@ -153,6 +153,8 @@ pub struct GaugeSnapshot {
     pub damage: u64,
     /// The bytes that the fullest Redis server uses, and those from which new messages are refused, by `used` and `limit`.
     pub store_memory: Vec<(&'static str, u64)>,
+    /// The age of the gauges that are not current, by their origin: `store` or `reports`.
+    pub ages: Vec<(&'static str, Duration)>,
     /// Entities in memory.
     pub residents: u64,
     /// Size of the messages in progress, in bytes.
@@ -267,6 +269,9 @@ impl GaugeSnapshot {
         put(DAMAGE, &[], to_float(self.damage));
         for (kind, bytes) in &self.store_memory {
             put(STORE_MEMORY, &[kind], to_float(*bytes));
+        }
+        for (kind, age) in &self.ages {
+            put(GAUGES_AGE, &[kind], age.as_secs_f64());
         }
         put(RESIDENTS, &[], to_float(self.residents));
         put(IN_FLIGHT_BYTES, &[], to_float(self.in_flight_bytes));

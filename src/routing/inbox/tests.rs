@@ -27,7 +27,8 @@ fn row(number: u64, summary: &str) -> ExceptionRow {
 /// A board whose shard of the order is being read.
 fn loading() -> (ExceptionCache, EntityId) {
     let (board, entity) = (ExceptionCache::default(), row(1, "").entity);
-    *board.shard(entity.shard()) = ShardCopy { epoch: EPOCH, content: ShardContent::Loading(Vec::new()) };
+    *board.shard(entity.shard()) =
+        ShardCopy { epoch: EPOCH, content: ShardContent::Loading(Vec::new()), totals: None };
     (board, entity)
 }
 
