@@ -1,6 +1,7 @@
 //! The archive's index: a set of byte strings in sorted runs, as in an LSM tree. Runs of similar size are merged, so that there are few.
 //!
-//! A run is blocks of rows, and a directory with the place and the last row of each block. A look-up reads one block of each run.
+//! A run is blocks of rows, and a directory with the place and the last row of each block. A look-up reads one block of each run, all
+//! at the same time.
 //!
 //! The index is in the archive because an entity's search rows would take more room in the store than its stub.
 
@@ -11,9 +12,10 @@ use serde::{Deserialize, Serialize};
 use syncline_journal::Error;
 use syncline_journal::archive::{BlockPlace, push_item, split_items};
 
+use crate::cache::ArchiveCache;
 use crate::objects::{ArchiveObjects, damage_error};
 use crate::run_blocking;
-use crate::segment::{BlockCache, SEGMENT_BYTES, SegmentSeal, read_blocks, write_segment};
+use crate::segment::{BlockItems, SEGMENT_BYTES, SegmentSeal, read_block, read_blocks, write_segment};
 
 /// The number of runs of similar size that are merged.
 const MERGE_WIDTH: u64 = 8;
@@ -28,7 +30,7 @@ const MERGED_ROWS_MAX: u64 = 1 << 21;
 const READ_AHEAD: usize = 16;
 
 /// A sorted run, as a head lists it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct IndexRun {
     rows: u64,
     /// The place of its directory, in hexadecimal.
@@ -38,34 +40,54 @@ pub(crate) struct IndexRun {
 /// A run that was written, with its segments.
 pub(crate) type WrittenRun = (IndexRun, Vec<SegmentSeal>);
 
+/// The rows that a look-up asks for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct IndexQuery<'q> {
+    pub(crate) prefix: &'q [u8],
+    /// No row is below this.
+    pub(crate) from: &'q [u8],
+    /// Maximum number of keys. All rows of each are returned.
+    pub(crate) keys_max: usize,
+    /// The length of the end of a row that is no part of its key.
+    pub(crate) suffix_bytes: usize,
+}
+
+impl IndexQuery<'_> {
+    pub(crate) fn has_same_key(&self, one: &[u8], other: &[u8]) -> bool {
+        let length = one.len().saturating_sub(self.suffix_bytes);
+        one.len() == other.len() && one[..length] == other[..length]
+    }
+}
+
+/// Returns the place and the last row of a block, from an entry of a directory that was checked.
+fn split_entry(entry: &[u8]) -> (BlockPlace, &[u8]) {
+    BlockPlace::read(entry).expect("the directory was checked")
+}
+
 impl IndexRun {
-    /// Returns the place and the last row of each block.
-    async fn read_directory(
-        &self,
-        objects: &dyn ArchiveObjects,
-        cache: &BlockCache,
-    ) -> Result<Vec<(BlockPlace, Bytes)>, Error> {
+    /// Returns an entry for each block.
+    pub(crate) async fn read_directory(&self, objects: &dyn ArchiveObjects) -> Result<BlockItems, Error> {
         let malformed = || damage_error("the newest head", "names a malformed index");
         let place = hex::decode(&self.directory).ok().and_then(|place| Some(BlockPlace::read(&place)?.0));
-        let block = cache.read(objects, place.ok_or_else(malformed)?).await?;
-        let entries = block.first().and_then(split_items).ok_or_else(malformed)?;
-        let read =
-            |entry: &Bytes| BlockPlace::read(entry).map(|(place, last)| (place, entry.slice_ref(last)));
-        entries.iter().map(read).collect::<Option<_>>().ok_or_else(malformed)
+        let entries = read_block(objects, place.ok_or_else(malformed)?).await?.first().and_then(split_items);
+        let entries = entries.filter(|entries| entries.iter().all(|entry| BlockPlace::read(entry).is_some()));
+        entries.map(BlockItems::from).ok_or_else(malformed)
     }
 
-    /// Returns up to `limit` rows that begin with `prefix`, from `from` on, which is not below `prefix`.
+    /// Returns the rows that `query` asks for, in order.
     pub(crate) async fn scan(
         &self,
-        (objects, cache): (&dyn ArchiveObjects, &BlockCache),
-        (prefix, from): (&[u8], &[u8]),
-        limit: usize,
+        objects: &dyn ArchiveObjects,
+        cache: &ArchiveCache,
+        query: IndexQuery<'_>,
     ) -> Result<Vec<Bytes>, Error> {
-        let (directory, mut found) = (self.read_directory(objects, cache).await?, Vec::new());
-        for (place, _) in &directory[directory.partition_point(|(_, last)| &last[..] < from)..] {
-            let rows = cache.read(objects, *place).await?;
+        let (directory, from) = (cache.read_directory(objects, self).await?, query.from.max(query.prefix));
+        let (mut found, mut keys) = (Vec::<Bytes>::new(), 0);
+        for entry in &directory[directory.partition_point(|entry| split_entry(entry).1 < from)..] {
+            let rows = cache.read_rows(objects, split_entry(entry).0).await?;
             for row in &rows[rows.partition_point(|row| &row[..] < from)..] {
-                if found.len() == limit || !row.starts_with(prefix) {
+                keys += usize::from(found.last().is_none_or(|last| !query.has_same_key(last, row)));
+                if keys > query.keys_max || !row.starts_with(query.prefix) {
                     return Ok(found);
                 }
                 found.push(row.clone());
@@ -152,14 +174,16 @@ impl IndexRunReader {
 /// Writes a run with all rows of `runs`, each once.
 pub(crate) async fn merge_runs(
     objects: &dyn ArchiveObjects,
-    cache: &BlockCache,
+    cache: &ArchiveCache,
     runs: &[IndexRun],
 ) -> Result<WrittenRun, Error> {
     let (mut readers, mut writer) = (Vec::new(), IndexRunWriter::default());
     for run in runs {
-        let unread = run.read_directory(objects, cache).await?.into_iter().map(|(place, _)| place).collect();
+        let directory = cache.read_directory(objects, run).await?;
+        let unread = directory.iter().map(|entry| split_entry(entry).0).collect();
         readers.push(IndexRunReader { unread, rows: VecDeque::new() });
     }
+    cache.drop_directories(|run| runs.contains(run));
     loop {
         for reader in &mut readers {
             if reader.rows.is_empty() && !reader.unread.is_empty() {

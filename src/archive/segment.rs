@@ -7,8 +7,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use lru::LruCache;
-use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use syncline_journal::Error;
 use syncline_journal::archive::{BlockPlace, push_item, split_items};
@@ -22,9 +20,6 @@ const BLOCK_BYTES: usize = 64 << 10;
 
 /// The size of the items from which a segment is full, in bytes.
 pub(crate) const SEGMENT_BYTES: usize = 16 << 20;
-
-/// The size of the blocks kept in memory, in bytes.
-const CACHE_BYTES: usize = 32 << 20;
 
 /// The items of a block.
 pub(crate) type BlockItems = Arc<[Bytes]>;
@@ -89,7 +84,8 @@ fn pack(items: &[Bytes]) -> (Bytes, WrittenSegment) {
     (content, WrittenSegment { seal, places })
 }
 
-fn unpack(place: BlockPlace, block: &[u8]) -> Result<BlockItems, Error> {
+/// Checks a block against its digest, and returns its items.
+pub(crate) fn unpack(place: BlockPlace, block: &[u8]) -> Result<BlockItems, Error> {
     let is_intact = take_prefix::<16>(Hash::of(block)) == place.digest;
     let list = is_intact.then(|| lz4_flex::block::decompress_size_prepended(block).ok()).flatten();
     let items = list.and_then(|list| split_items(&list.into()));
@@ -135,34 +131,6 @@ pub(crate) async fn read_blocks(
     places.iter().map(|place| unpack(*place, cut(place).unwrap_or_default())).collect()
 }
 
-/// The blocks that were read last, with their total size. Blocks never change.
-#[derive(Debug)]
-pub(crate) struct BlockCache(Mutex<(LruCache<BlockPlace, BlockItems>, usize)>);
-
-impl Default for BlockCache {
-    fn default() -> Self {
-        Self(Mutex::new((LruCache::unbounded(), 0)))
-    }
-}
-
-impl BlockCache {
-    pub(crate) async fn read(
-        &self,
-        objects: &dyn ArchiveObjects,
-        place: BlockPlace,
-    ) -> Result<BlockItems, Error> {
-        if let Some(items) = self.0.lock().0.get(&place) {
-            return Ok(items.clone());
-        }
-        let items = read_blocks(objects, &[place]).await?.remove(0);
-        let weigh = |items: &[Bytes]| size_of_val(items) + items.iter().map(Bytes::len).sum::<usize>();
-        let (blocks, bytes) = &mut *self.0.lock();
-        if blocks.put(place, items.clone()).is_none() {
-            *bytes += weigh(&items);
-        }
-        while *bytes > CACHE_BYTES {
-            *bytes -= weigh(&blocks.pop_lru().expect("the size is that of the blocks").1);
-        }
-        Ok(items)
-    }
+pub(crate) async fn read_block(objects: &dyn ArchiveObjects, place: BlockPlace) -> Result<BlockItems, Error> {
+    Ok(read_blocks(objects, &[place]).await?.remove(0))
 }
