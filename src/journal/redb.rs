@@ -29,7 +29,7 @@ use super::{
     ExceptionFilter, Grant, IndexRow, JournalHead, NOTES_MAX, OperationsStore, OutboxStore, QueueDepth,
     ShardOwnership, StoredHistory, TimerStore, listed,
 };
-use crate::archive::{RestingCount, ScanPart, ScannedHead};
+use crate::archive::{CountedPart, ScanPart, ScannedHead};
 use crate::index::encode_list;
 use crate::rules::{check_note, too_many_notes_error};
 
@@ -442,7 +442,17 @@ impl OutboxStore for Redb {
         limit: usize,
     ) -> Result<Vec<OutboxRow>, Error> {
         let connector = connector.to_owned();
-        self.read(move |read| read::due_effects(read, &connector, now, limit)).await
+        self.read(move |read| read::list_effects(read, &connector, (Timestamp(i64::MIN), now), limit)).await
+    }
+
+    async fn list_effects_from(
+        &self,
+        lane: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<OutboxRow>, Error> {
+        let lane = lane.to_owned();
+        self.read(move |read| read::list_effects(read, &lane, (from, Timestamp(i64::MAX)), limit)).await
     }
 
     async fn next_effect(&self, connector: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
@@ -549,8 +559,14 @@ impl OperationsStore for Redb {
         self.read(move |view| archive::scan_stored(view, &cursor)).await
     }
 
-    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
-        self.read(rest::count_resting).await
+    async fn scan_counted(&self, kinds: &[Arc<str>], cursor: Vec<u8>) -> Result<CountedPart, Error> {
+        let kinds = kinds.to_vec();
+        self.read(move |view| rest::scan_counted(view, &kinds, &cursor)).await
+    }
+
+    async fn find_newest_resting(&self, _kind: Option<&str>) -> Result<Option<Timestamp>, Error> {
+        // This store does not keep that time.
+        Ok((!self.read(rest::count_resting).await?.is_empty()).then_some(Timestamp(i64::MAX)))
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {

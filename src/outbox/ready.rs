@@ -3,8 +3,7 @@
 //! Urgent effects go first. So that nothing waits for ever, each queue lets a lower one start an effect after [`YIELDS`] starts; and so
 //! that slow calls that are not urgent never block urgent ones, a quarter of the concurrent calls is reserved for these.
 //!
-//! Within a latency, follow-ups go before fresh effects in the same way. A backlog of orders is thus finished one after the other, instead
-//! of all of them step by step: the first are done early, and each is loaded once.
+//! Within a latency, an operation that has begun goes first, and then sources and companies take [turns](super::turns).
 
 use std::collections::VecDeque;
 
@@ -12,10 +11,15 @@ use syncline_model::class::Latency;
 use syncline_model::time::Timestamp;
 
 use super::batch::{GatheredEffect, GatheringBatches, can_join};
+use super::turns::{TurnParty, TurnQueues};
 use super::work::{EffectKey, PendingEffect};
 
 /// Maximum number of effects in memory that wait for their turn, per latency, and as many follow-ups. The rest waits in the store.
 pub(super) const QUEUE_MAX: usize = 1024;
+
+/// The effects that a party may have in memory although others have filled it, and the most of one latency for which that holds.
+const PARTY_ROOM: usize = 64;
+const CROWDED_MAX: usize = QUEUE_MAX * 4;
 
 /// One start in this many goes to a less urgent queue, if it has any effects.
 pub(super) const YIELDS: u32 = 8;
@@ -25,32 +29,20 @@ pub(super) const YIELDS: u32 = 8;
 struct LatencyQueue {
     /// Those between two of their calls, the newest first.
     begun: VecDeque<PendingEffect>,
-    /// These two are in order of arrival.
-    follow_ups: VecDeque<PendingEffect>,
-    fresh: VecDeque<PendingEffect>,
-    /// Starts of follow-ups since a fresh effect last went first.
-    starts: u32,
+    waiting: TurnQueues,
 }
 
 impl LatencyQueue {
     fn len(&self) -> usize {
-        self.begun.len() + self.follow_ups.len() + self.fresh.len()
+        self.begun.len() + self.waiting.len()
     }
 
-    fn list_parts(&mut self) -> [&mut VecDeque<PendingEffect>; 3] {
-        [&mut self.begun, &mut self.follow_ups, &mut self.fresh]
+    fn list_parts(&mut self) -> impl Iterator<Item = &mut VecDeque<PendingEffect>> {
+        std::iter::once(&mut self.begun).chain(self.waiting.list_parts())
     }
 
     fn next(&mut self) -> Option<PendingEffect> {
-        self.begun.pop_front().or_else(|| {
-            self.starts =
-                if self.follow_ups.is_empty() || self.fresh.is_empty() { 0 } else { self.starts + 1 };
-            if self.starts >= YIELDS {
-                self.starts = 0;
-                return self.fresh.pop_front();
-            }
-            self.follow_ups.pop_front().or_else(|| self.fresh.pop_front())
-        })
+        self.begun.pop_front().or_else(|| self.waiting.next())
     }
 }
 
@@ -81,7 +73,23 @@ impl ReadyQueues {
     /// Counts the follow-ups of a latency, or else its other effects. Each kind has room of its own.
     pub(super) fn count_kind(&self, latency: Latency, is_follow_up: bool) -> usize {
         let queue = &self.queues[latency as usize];
-        if is_follow_up { queue.follow_ups.len() } else { queue.begun.len() + queue.fresh.len() }
+        let follow_ups = queue.waiting.count_follow_ups();
+        if is_follow_up { follow_ups } else { queue.len() - follow_ups }
+    }
+
+    /// Returns true if a party may add an effect, however many the others have.
+    pub(super) fn has_own_room(&self, latency: Latency, party: TurnParty) -> bool {
+        self.has_fewer(latency, party, PARTY_ROOM)
+    }
+
+    /// Returns true if half of a party's own room is free.
+    pub(super) fn is_short(&self, latency: Latency, party: TurnParty) -> bool {
+        self.has_fewer(latency, party, PARTY_ROOM / 2)
+    }
+
+    fn has_fewer(&self, latency: Latency, party: TurnParty, limit: usize) -> bool {
+        let queue = &self.queues[latency as usize];
+        queue.waiting.count_party(party) < limit && queue.len() < CROWDED_MAX
     }
 
     /// Returns true if an effect may start; with `patient` false, only an urgent one.
@@ -90,8 +98,7 @@ impl ReadyQueues {
     }
 
     pub(super) fn push_back(&mut self, work: PendingEffect) {
-        let queue = &mut self.queues[work.row.latency as usize];
-        if work.is_follow_up { &mut queue.follow_ups } else { &mut queue.fresh }.push_back(work);
+        self.queues[work.row.latency as usize].waiting.push(work);
     }
 
     pub(super) fn push_front(&mut self, work: PendingEffect) {

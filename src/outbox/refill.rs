@@ -53,6 +53,11 @@ impl RefillSchedule {
         self.more[latency as usize] = true;
     }
 
+    /// Returns true if the store may hold more effects of `latency` that are due.
+    pub(super) fn expects_more(&self, latency: Latency) -> bool {
+        self.more[latency as usize]
+    }
+
     /// Records that the store may hold more effects of any latency that are due.
     pub(super) fn expect_more_of_all(&mut self) {
         self.more = ALL_LATENCIES;

@@ -16,10 +16,11 @@
 //! - A call starts only if [`CallBudget`] allows it, the connector is not paused, and this node still holds the shard under the epoch in which
 //!   the effect was read.
 //! - Memory is bounded: a part of the effects is ready, the rest waits in the store. [`ReadyQueues`] decides which of them is next, [`RefillSchedule`] when
-//!   the store is read.
+//!   the store is read, and [`LookAhead`] where it is read past a backlog.
 //!
 //! Because the scheduler is pure, ordering, retries, limits and lost shards are tested in milliseconds, also with random events.
 
+mod ahead;
 mod batches;
 mod budget;
 mod events;
@@ -41,9 +42,11 @@ use self::batches::FormingBatch;
 use self::budget::{CallBudget, WaitReason};
 use super::control::WorkerStatus;
 use super::daily::{DailyBudget, DayUsage};
+use super::look_ahead::LookAhead;
 use super::ready::{QUEUE_MAX, ReadyQueues, patient_slots};
-use super::refill::RefillSchedule;
+use super::refill::{ByLatency, RefillSchedule};
 use super::shards::ShardView;
+use super::turns::TurnParty;
 use super::watch::begin_watching;
 use super::work::{CallKind, EffectKey, EffectStep, PendingEffect, must_precede};
 use crate::work::ConnectorRules as _;
@@ -100,6 +103,8 @@ pub(super) enum StoreRead {
     CalledOff(EffectKey, Epoch),
     /// Effects that are due. [`Scheduler::on_page`] takes them.
     Page(DuePage),
+    /// Effects that are due at the time of the page or later. [`Scheduler::on_page_ahead`] takes them.
+    PageAhead(DuePage),
     /// The time at which the next effect of this latency is due, after this time. [`Scheduler::on_next_due`] takes the answer.
     NextDue(Latency, Timestamp),
 }
@@ -112,7 +117,7 @@ pub(super) struct NoAnswer;
 #[derive(Debug)]
 pub(super) struct DuePage {
     pub(super) latency: Latency,
-    /// The time at which they must be due.
+    /// The time at which they must be due; for a page ahead, the time at which it begins.
     pub(super) at: Timestamp,
     /// Maximum number of effects to read. It counts those in memory, which the store returns again.
     pub(super) limit: usize,
@@ -123,7 +128,8 @@ pub(super) struct DuePage {
 /// The stage of an effect in memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum EffectStage {
-    Ready,
+    /// Waits for a turn of this party.
+    Ready(TurnParty),
     /// Waits for an earlier effect of its entity.
     Parked,
     Running {
@@ -163,6 +169,7 @@ pub(super) struct Scheduler {
     has_batches: bool,
     forming: Option<FormingBatch>,
     refill: RefillSchedule,
+    ahead: ByLatency<LookAhead>,
     /// Effects called off that are not in memory: the store may have them.
     called_off: VecDeque<EffectKey>,
     /// The latency whose last page is in memory, so that the store can tell when its next effect is due, and the time of that page.
@@ -193,6 +200,7 @@ impl Scheduler {
             settling: 0,
             doubtful: BTreeMap::new(),
             refill: RefillSchedule::new(now),
+            ahead: Default::default(),
             called_off: VecDeque::new(),
             exhausted: None,
             decided: VecDeque::new(),
@@ -225,6 +233,7 @@ impl Scheduler {
                 .next_member(now)
                 .or_else(|| self.next_called_off(now))
                 .or_else(|| self.next_page(now))
+                .or_else(|| self.next_page_ahead(now))
                 .or_else(|| self.next_read(now))
                 .or_else(|| self.next_call(now))
                 .or_else(|| self.next_share_request(now))
@@ -397,6 +406,7 @@ impl Scheduler {
         let ask_at = self.budget.next_request_at(now.at, self.running, self.count_startable(now));
         [ask_at, self.ready.next_release_at(), self.next_exchange_at(now), self.next_read_at(now)]
             .into_iter()
+            .chain([self.next_page_ahead_at(now.at)])
             .flatten()
             .fold(at, Timestamp::min)
     }
@@ -436,7 +446,9 @@ impl Scheduler {
         match self.contract.plan(&work.row, now.shards, now.at) {
             EffectStep::Settle(outcome) => self.settle(work, outcome),
             EffectStep::Call(kind) => {
-                self.known.insert(work.key(), EffectStage::Ready);
+                // Under another party, it could overtake an effect of its own entity.
+                work.party = self.find_older_ready(&work.row).unwrap_or(work.party);
+                self.known.insert(work.key(), EffectStage::Ready(work.party));
                 // An operation that has begun is finished first, since a restart would begin it again.
                 let is_begun = work.refused || work.steps.is_some() || work.batch_max.is_some();
                 if self.has_batches {
@@ -482,7 +494,7 @@ impl Scheduler {
                 self.patient -= usize::from(!is_urgent);
             }
             Some(EffectStage::Settling) => self.settling -= 1,
-            Some(EffectStage::Ready | EffectStage::Parked) | None => {
+            Some(EffectStage::Ready(_) | EffectStage::Parked) | None => {
                 debug_assert!(false, "{key:?} ended, but was not under way: {stage:?}");
             }
         }
@@ -523,7 +535,7 @@ impl Scheduler {
         for mut row in rows.into_iter().filter(|row| row.latency > latency) {
             let key = (row.entity.clone(), row.effect.id);
             match self.known.get(&key) {
-                Some(EffectStage::Ready) => {
+                Some(EffectStage::Ready(_)) => {
                     if let Some(mut work) = self.ready.remove(&key) {
                         work.row.latency = latency;
                         self.ready.push_back(work);
@@ -600,10 +612,14 @@ fn may_start(work: &PendingEffect, now: &SchedulerContext<'_>) -> bool {
     now.shards.may_start(work.row.entity.shard(), work.epoch)
 }
 
-/// Returns true if more effects of `latency` fit into memory, beside `known` ones. Half of the room is reserved for urgent ones.
+/// Returns true if more effects of `latency` fit into memory, beside `known` ones.
 fn has_room(ready: &ReadyQueues, known: usize, latency: Latency) -> bool {
-    let most = if latency == Latency::Realtime { QUEUE_MAX * 8 } else { QUEUE_MAX * 4 };
-    ready.count_kind(latency, false) < QUEUE_MAX / 2 && known < most
+    ready.count_kind(latency, false) < QUEUE_MAX / 2 && known < limit_known(latency)
+}
+
+/// Returns the number of effects in memory from which no more of `latency` are read. Half of the room is reserved for urgent ones.
+fn limit_known(latency: Latency) -> usize {
+    if latency == Latency::Realtime { QUEUE_MAX * 8 } else { QUEUE_MAX * 4 }
 }
 
 #[cfg(test)]

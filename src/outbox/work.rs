@@ -17,6 +17,7 @@ use syncline_model::value::Value;
 use super::batch::BatchGroup;
 use super::lost_time::{LostTimeCheck, describe_hold, find_check};
 use super::shards::ShardView;
+use super::turns::TurnParty;
 use super::watch::{Sighting, WatchStage, WatchedWrite, is_withheld, plan_look};
 
 /// Identifies an effect in the whole store.
@@ -30,6 +31,8 @@ pub(super) struct PendingEffect {
     /// The epoch of its shard when the row was read. Under a later epoch the row is outdated: another node may have sent the effect, or
     /// ended it.
     pub(super) epoch: Epoch,
+    /// The party whose turn it takes.
+    pub(super) party: TurnParty,
     /// An outcome or a letter has caused it, so it continues work that has begun. The store does not keep this.
     pub(super) is_follow_up: bool,
     /// Its entity knew no effect that must precede it when it was stored. The store does not keep this either.
@@ -67,6 +70,7 @@ pub(super) struct RunningSteps {
 impl PendingEffect {
     pub(super) fn new(row: OutboxRow, epoch: Epoch) -> Self {
         Self {
+            party: TurnParty::of(&row),
             row,
             epoch,
             is_follow_up: false,

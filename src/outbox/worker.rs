@@ -200,6 +200,11 @@ impl ConnectorWorker {
                 let rows = self.check_read(journal.due_effects(&lane, page.at, page.limit).await);
                 self.scheduler.on_page(page, rows, &build_context(&self.site, &self.control));
             }
+            StoreRead::PageAhead(page) => {
+                let lane = page.latency.lane(&self.site.contract.name);
+                let rows = self.check_read(journal.list_effects_from(&lane, page.at, page.limit).await);
+                self.scheduler.on_page_ahead(&page, rows, &build_context(&self.site, &self.control));
+            }
             StoreRead::NextDue(latency, after) => {
                 let lane = latency.lane(&self.site.contract.name);
                 let due = self.check_read(journal.next_effect(&lane, after).await);

@@ -163,17 +163,18 @@ pub(super) fn find_first_record(
     Ok(low)
 }
 
-pub(super) fn due_effects(
+/// Lists the effects that are due between two times, both included.
+pub(super) fn list_effects(
     view: &StoreView<'_>,
     connector: &str,
-    now: Timestamp,
+    (from, now): (Timestamp, Timestamp),
     limit: usize,
 ) -> Result<Vec<OutboxRow>, TransactionFailure> {
     let outbox = view.table(TableName::Outbox)?;
-    let from = keys::connector(connector);
+    let from = keys::effect_due(connector, from, &[]);
     let to = keys::prefix_end(&keys::effect_due(connector, now, &[]));
     view.table(TableName::OutboxDue)?.scan(&from, to.as_deref(), limit, |key, _| {
-        let stored = outbox.get(&key[from.len() + 8..], StoredEffect::read)?;
+        let stored = outbox.get(&key[from.len()..], StoredEffect::read)?;
         let stored = require(stored, "an effect that waits")??;
         debug_assert!(stored.due <= now, "an effect is listed for another time than its own");
         Ok(Some(stored.into_row()?))

@@ -122,6 +122,26 @@ impl Redis {
         Ok(due)
     }
 
+    /// Lists the first items of `list` that are due at `from` or later, in all held shards. It may return fewer than `limit` although there
+    /// are more: each shard is asked only for about twice its part.
+    pub(super) async fn list_due_from(
+        &self,
+        list: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<DueItem>, Error> {
+        let shards: Vec<_> = self.list_bounds(list).await?.into_iter().map(|(_, shard)| shard).collect();
+        let each = (limit / shards.len().max(1)).saturating_mul(2).max(8);
+        let mut items = self.read_due(shards, list, (&from.0.to_string(), "+inf"), each).await?;
+        // After the last item of a full shard, others of that shard may be missing.
+        let mut counts = BTreeMap::<ShardId, usize>::new();
+        let last = items.iter().position(|(_, shard, _)| {
+            *counts.entry(*shard).and_modify(|count| *count += 1).or_insert(1) == each
+        });
+        items.truncate(last.map_or(limit, |last| limit.min(last + 1)));
+        Ok(items)
+    }
+
     /// Returns when the next item of `list` becomes due after `now`, in all shards held.
     pub(super) async fn find_next_due(&self, list: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
         let bounds = self.list_bounds(list).await?;

@@ -11,6 +11,7 @@ use syncline_model::time::Timestamp;
 use super::{DuePage, EffectStage, NoAnswer, Scheduler, SchedulerContext};
 use crate::daily::DayNotes;
 use crate::ready::QUEUE_MAX;
+use crate::turns::TurnParty;
 use crate::work::{CallKind, EffectKey, PendingEffect, StepReport, StepResult, Throttle, must_precede};
 
 /// The number of waiting effects of one sender from which one read serves all its letters.
@@ -20,31 +21,37 @@ impl Scheduler {
     /// Takes an effect that was stored just now.
     pub(crate) fn on_hint(&mut self, mut work: PendingEffect, now: &SchedulerContext<'_>) {
         let (due, latency) = (work.row.progress.due, work.row.latency);
-        work.is_follow_up = work.is_follow_up && !self.has_older_ready(&work.row);
+        work.is_follow_up = work.is_follow_up && self.find_older_ready(&work.row).is_none();
+        let has_room =
+            self.ready.count_kind(latency, work.is_follow_up) < QUEUE_MAX || self.may_pass_backlog(&work);
         if due > now.at {
             self.refill.remember_due(due);
-        } else if self.ready.count_kind(latency, work.is_follow_up) >= QUEUE_MAX
-            || self.known.contains_key(&work.key())
-        {
+            self.note_left(&work.row, due);
+        } else if !has_room || self.known.contains_key(&work.key()) {
             // An effect in memory may have been issued again since; the store knows.
             self.refill.expect_more(latency);
+            self.note_left(&work.row, due);
         } else {
             let first = (work.is_first && self.contract.ordered).then(|| work.key());
             self.admit(work, now);
-            self.first_letters.extend(first.filter(|key| self.known.get(key) == Some(&EffectStage::Ready)));
+            let is_ready = |key: &EffectKey| matches!(self.known.get(key), Some(EffectStage::Ready(_)));
+            self.first_letters.extend(first.filter(is_ready));
         }
     }
 
-    /// Returns true if an effect of an earlier record of the same entity waits for its turn, and is not to be overtaken.
-    fn has_older_ready(&self, row: &OutboxRow) -> bool {
+    /// Returns the party under which an effect of an earlier record of the same entity waits for its turn. It is not to be overtaken.
+    pub(super) fn find_older_ready(&self, row: &OutboxRow) -> Option<TurnParty> {
         let before = (row.entity.clone(), EffectId { n: 0, ..row.effect.id });
-        let older = self.known.range(..before).next_back();
-        older.is_some_and(|(key, stage)| key.0 == row.entity && *stage == EffectStage::Ready)
+        match self.known.range(..before).next_back()? {
+            (key, EffectStage::Ready(party)) if key.0 == row.entity => Some(*party),
+            _ => None,
+        }
     }
 
     /// Records that the store may have new effects of `latency` for which there was no hint.
     pub(crate) fn on_overflow(&mut self, latency: Latency) {
         self.refill.expect_more(latency);
+        self.ahead[latency as usize].note_unseen();
     }
 
     /// Calls off an effect at its entity's request.
@@ -52,7 +59,7 @@ impl Scheduler {
         match self.known.get_mut(&key) {
             Some(EffectStage::Settling) => {}
             Some(EffectStage::Running { called_off, .. }) => *called_off = true,
-            Some(EffectStage::Ready) => {
+            Some(EffectStage::Ready(_)) => {
                 let taken = self.ready.remove(&key);
                 self.readmit_called_off(taken, now);
             }
@@ -161,7 +168,7 @@ impl Scheduler {
     fn note_first_letters(&mut self, rows: &[OutboxRow], work: &PendingEffect) {
         for row in rows.iter().filter(|row| row.effect.id != work.row.effect.id) {
             let key = (row.entity.clone(), row.effect.id);
-            if self.known.get(&key) == Some(&EffectStage::Ready)
+            if matches!(self.known.get(&key), Some(EffectStage::Ready(_)))
                 && !self.first_letters.contains(&key)
                 && !rows.iter().any(|earlier| must_precede(&earlier.effect, &row.effect))
             {
@@ -225,6 +232,7 @@ impl Scheduler {
                     self.admit_called_off(work, now);
                 } else {
                     self.refill.remember_due(progress.due);
+                    self.note_left(&work.row, progress.due);
                 }
             }
             StepResult::Sighted(_) => unreachable!("a look is finished before it is reported"),
@@ -235,6 +243,7 @@ impl Scheduler {
             // The lease may only be in doubt, so an attempt that could not be recorded is not forgotten.
             StepResult::NotOurs => self.forget(&key, work.epoch, now),
             StepResult::StoreDown(_) => {
+                self.note_left(&work.row, work.row.progress.due);
                 if was_called {
                     self.doubtful.insert(key, work.epoch);
                 }

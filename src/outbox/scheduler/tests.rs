@@ -2,6 +2,7 @@
 
 mod bench;
 mod random;
+mod turns;
 
 use std::time::Duration;
 
@@ -35,13 +36,13 @@ fn a_follow_up_overtakes_a_backlog_but_not_an_effect_of_its_own_entity() {
         Bench::new(|contract| (contract.ordered, contract.concurrency, contract.rate) = (false, 1, None));
     let backlog: Vec<_> = (0..=QUEUE_MAX).map(|number| key(&format!("E{number}"), 1)).collect();
     bench.emit(&backlog);
-    for follow_up in [key("E1", 2), key("A", 2)] {
+    for follow_up in [key("E1", 2), key("E9999", 2)] {
         let work = PendingEffect::new(bench.store(&follow_up, "put", Latency::Realtime), Epoch(1));
         bench.scheduler.on_hint(PendingEffect { is_follow_up: true, ..work }, &bench.around.now());
     }
     bench.succeed(&key("E0", 1));
-    assert_eq!(bench.calling(), "A2");
-    bench.succeed(&key("A", 2));
+    assert_eq!(bench.calling(), "E99992");
+    bench.succeed(&key("E9999", 2));
     assert_eq!(bench.calling(), "E11");
 }
 

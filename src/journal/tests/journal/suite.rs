@@ -351,6 +351,10 @@ pub(crate) async fn effects_come_in_the_order_in_which_they_are_due(journal: Sha
     assert_eq!(due(30, 2).await, [-7, 10]);
     assert_eq!(due(29, 9).await, [-7, 10, 20]);
     assert_eq!(due(30, 0).await, [0; 0]);
+    for (from, limit, expected) in [(10, 9, &[10, 20, 30][..]), (11, 1, &[20]), (31, 9, &[])] {
+        let rows = journal.list_effects_from("erp", at(from), limit).await.unwrap();
+        assert_eq!(rows.iter().map(|row| row.progress.due.0 / 1000).collect::<Vec<_>>(), expected);
+    }
     assert_eq!(journal.next_effect("erp", at(10)).await.unwrap(), Some(at(20)));
     assert_eq!(journal.next_effect("erp", at(30)).await.unwrap(), None);
     assert_eq!(journal.next_effect("none", at(0)).await.unwrap(), None);

@@ -91,7 +91,7 @@ impl Surroundings {
 pub(super) struct Bench {
     pub(super) scheduler: Scheduler,
     pub(super) around: Surroundings,
-    contract: Arc<ConnectorDef>,
+    pub(super) contract: Arc<ConnectorDef>,
     pub(super) store: BTreeMap<EffectKey, OutboxRow>,
     pub(super) store_is_down: bool,
     /// How often the store was asked for the earlier effects of an entity.
@@ -344,6 +344,13 @@ impl Bench {
                 rows.sort_by_key(|row| row.progress.due);
                 rows.truncate(page.limit);
                 self.scheduler.on_page(page, answered.map(|()| rows), &now);
+            }
+            StoreRead::PageAhead(page) => {
+                let is_ahead = |row: &&OutboxRow| row.latency == page.latency && row.progress.due >= page.at;
+                let mut rows: Vec<_> = self.store.values().filter(is_ahead).collect();
+                rows.sort_by_key(|row| row.progress.due);
+                let rows = rows.into_iter().take(page.limit).cloned().collect();
+                self.scheduler.on_page_ahead(&page, answered.map(|()| rows), &now);
             }
             StoreRead::NextDue(latency, after) => {
                 let rows = self.store.values().filter(|row| row.latency == latency);

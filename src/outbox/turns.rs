@@ -1,0 +1,159 @@
+//! Lets sources and companies take turns on a connector, so that the backlog of one does not delay the others.
+//!
+//! This is start-time fair queueing: the party with the fewest recent starts goes next. A party that was idle has [`CREDIT`] starts ahead
+//! of the busy ones, because an order needs several calls in a row.
+//!
+//! Within a party, follow-ups go before fresh effects. A backlog of orders is thus finished one after the other, instead of all of them step
+//! by step: the first are done early, and each is loaded once.
+
+use std::collections::VecDeque;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
+use syncline_model::outbox::OutboxRow;
+
+use super::ready::YIELDS;
+use super::work::PendingEffect;
+
+/// Maximum number of parties with turns of their own. Further ones share one turn.
+pub(super) const PARTIES_MAX: usize = 128;
+
+/// The starts that an idle party may have before it alternates with the busy ones.
+const CREDIT: u64 = 8;
+
+/// The effects that share a turn: those of one process, which belongs to one company, on behalf of one source.
+///
+/// A row does not name its source, so it is read from the beginnings of the entity's key and of the correlation id: `outlet` for
+/// `order/outlet-32`, and for the buyer that this order asks. The party is thus the same on every node, and after a restart.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct TurnParty(u64);
+
+impl TurnParty {
+    /// Returns the party of an effect.
+    pub(super) fn of(row: &OutboxRow) -> Self {
+        let flow = row.correlation_id.split_once('/').map_or(&*row.correlation_id, |(_, key)| key);
+        let names = (row.entity.kind(), find_prefix(row.entity.key()), find_prefix(flow));
+        Self(BuildHasherDefault::<DefaultHasher>::default().hash_one(names))
+    }
+}
+
+/// Returns the name with which a key begins, after its region: `shop` of `shop-1001`, `shop:1001` and `shop1001`. Numbers, hashes and UUIDs
+/// have none.
+fn find_prefix(key: &str) -> Option<&str> {
+    let key = key.strip_prefix('@').and_then(|key| key.split_once(':')).map_or(key, |(_, key)| key);
+    let name = key.find(['-', ':']).map_or_else(
+        || Some(key.trim_end_matches(|letter: char| letter.is_ascii_digit())).filter(|name| is_word(name)),
+        |end| Some(&key[..end]),
+    )?;
+    let is_hash = name.len() >= 8 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_name = name.starts_with(|letter: char| letter.is_ascii_alphabetic()) && !is_hash;
+    (is_name && key.len() > name.len() + usize::from(!is_word(name))).then_some(name)
+}
+
+fn is_word(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_')
+}
+
+/// The effects of one party, in order of arrival.
+#[derive(Debug, Default)]
+struct PartyQueue {
+    party: TurnParty,
+    /// The round of its next start.
+    round: u64,
+    follow_ups: VecDeque<PendingEffect>,
+    fresh: VecDeque<PendingEffect>,
+    /// Starts of follow-ups since a fresh effect last went first.
+    starts: u32,
+}
+
+impl PartyQueue {
+    fn len(&self) -> usize {
+        self.follow_ups.len() + self.fresh.len()
+    }
+
+    fn next(&mut self) -> Option<PendingEffect> {
+        self.starts = if self.follow_ups.is_empty() || self.fresh.is_empty() { 0 } else { self.starts + 1 };
+        if self.starts >= YIELDS {
+            self.starts = 0;
+            return self.fresh.pop_front();
+        }
+        self.follow_ups.pop_front().or_else(|| self.fresh.pop_front())
+    }
+}
+
+/// Effects by party.
+#[derive(Debug, Default)]
+pub(super) struct TurnQueues {
+    /// A party without effects stays until it has its whole credit again.
+    parties: Vec<PartyQueue>,
+    /// The round in which an idle party begins. It is [`CREDIT`] behind the busiest party.
+    round: u64,
+}
+
+impl TurnQueues {
+    pub(super) fn len(&self) -> usize {
+        self.parties.iter().map(PartyQueue::len).sum()
+    }
+
+    pub(super) fn count_follow_ups(&self) -> usize {
+        self.parties.iter().map(|queue| queue.follow_ups.len()).sum()
+    }
+
+    /// Counts the effects in the queue that `party` uses.
+    pub(super) fn count_party(&self, party: TurnParty) -> usize {
+        self.find(party).map_or(0, |at| self.parties[at].len())
+    }
+
+    /// Returns the place of a party's queue, or else the party under which to open one.
+    fn find(&self, party: TurnParty) -> Result<usize, TurnParty> {
+        let find_own = |party| self.parties.iter().position(|queue| queue.party == party).ok_or(party);
+        match find_own(party) {
+            Err(_) if self.parties.len() >= PARTIES_MAX => find_own(TurnParty::default()),
+            found => found,
+        }
+    }
+
+    pub(super) fn push(&mut self, work: PendingEffect) {
+        if self.parties.len() >= PARTIES_MAX && self.len() == 0 {
+            self.parties.clear();
+        }
+        let at = self.find(work.party).unwrap_or_else(|party| {
+            self.parties.push(PartyQueue { party, round: self.round, ..PartyQueue::default() });
+            self.parties.len() - 1
+        });
+        let queue = &mut self.parties[at];
+        if work.is_follow_up { &mut queue.follow_ups } else { &mut queue.fresh }.push_back(work);
+    }
+
+    /// Removes and returns the effect whose turn it is.
+    pub(super) fn next(&mut self) -> Option<PendingEffect> {
+        let queue =
+            self.parties.iter_mut().filter(|queue| queue.len() > 0).min_by_key(|queue| queue.round)?;
+        queue.round = queue.round.max(self.round) + 1;
+        self.round = self.round.max(queue.round.saturating_sub(CREDIT));
+        let work = queue.next();
+        self.parties.retain(|queue| queue.len() > 0 || queue.round > self.round);
+        work
+    }
+
+    pub(super) fn list_parts(&mut self) -> impl Iterator<Item = &mut VecDeque<PendingEffect>> {
+        self.parties.iter_mut().flat_map(|queue| [&mut queue.follow_ups, &mut queue.fresh])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_names_its_source_and_a_number_or_a_hash_does_not() {
+        for key in ["shop-1001", "shop:customer:7", "shop1001", "@eu:shop-A-1"] {
+            assert_eq!(find_prefix(key), Some("shop"), "{key}");
+        }
+        assert_eq!(find_prefix("shop_2-1001"), Some("shop_2"));
+        for key in
+            ["", "1001", "2027-1", "shop", "b5fc85e55755f9e0", "deadbeef-0000-4000-8000-00000000cafe", "ä1"]
+        {
+            assert_eq!(find_prefix(key), None, "{key}");
+        }
+    }
+}
