@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use syncline_base::intake::IntakeStore;
-use syncline_journal::archive::{RestingCount, ScanPart, ScannedHead};
+use syncline_journal::archive::{CountedPart, ScanPart, ScannedHead};
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
     ExceptionFilter, Grant, HoldingsSender, IndexRow, JournalHead, OperationsStore, OutboxStore, QueueDepth,
@@ -132,6 +132,15 @@ impl OutboxStore for ArchivedJournal {
         self.store.due_effects(lane, now, limit).await
     }
 
+    async fn list_effects_from(
+        &self,
+        lane: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<OutboxRow>, Error> {
+        self.store.list_effects_from(lane, from, limit).await
+    }
+
     async fn next_effect(&self, lane: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
         self.store.next_effect(lane, now).await
     }
@@ -231,8 +240,16 @@ impl OperationsStore for ArchivedJournal {
         self.store.scan_stored(cursor).await
     }
 
-    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
-        self.store.count_resting().await
+    async fn scan_counted(&self, kinds: &[Arc<str>], cursor: Vec<u8>) -> Result<CountedPart, Error> {
+        self.store.scan_counted(kinds, cursor).await
+    }
+
+    async fn find_newest_resting(&self, kind: Option<&str>) -> Result<Option<Timestamp>, Error> {
+        self.store.find_newest_resting(kind).await
+    }
+
+    async fn read_whole_census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
+        self.store.read_whole_census().await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
@@ -269,6 +286,10 @@ impl OperationsStore for ArchivedJournal {
 
     async fn time(&self) -> Result<Option<Timestamp>, Error> {
         self.store.time().await
+    }
+
+    async fn measure_servers(&self) -> Result<Vec<syncline_journal::ServerUsage>, Error> {
+        self.store.measure_servers().await
     }
 
     async fn memory(&self) -> Result<Option<StoreMemory>, Error> {

@@ -280,6 +280,8 @@ pub struct RedisSettings {
     /// The time for which a failed call is retried.
     #[serde(with = "span")]
     pub patience: Duration,
+    /// The memory that is kept free for each entity whose calls are under way.
+    pub work_reserve: ByteSize,
     /// The user name for Redis.
     #[serde(default)]
     pub user: Option<String>,

@@ -199,7 +199,17 @@ impl fmt::Display for InFlightLimit {
     }
 }
 
+/// The beginning of the reason in [`DeliverError::Unavailable`] when the store has no room for new work.
+#[doc(hidden)]
+pub const STORE_FULL: &str = "Redis is nearly full, so new messages are refused";
+
 impl DeliverError {
+    /// Returns true if the store has no room for new work. Nothing was done, and entities that have begun may still take messages.
+    #[doc(hidden)]
+    pub fn is_store_full(&self) -> bool {
+        matches!(self, Self::Unavailable(why) if why.starts_with(STORE_FULL))
+    }
+
     /// Returns one word for the kind of error, for traces.
     pub fn word(&self) -> &'static str {
         match self {
@@ -221,6 +231,13 @@ impl DeliverError {
     /// Returns true if only messages for this one entity are refused.
     pub fn affects_one_entity(&self) -> bool {
         matches!(self, Self::Busy { limit: InFlightLimit::Entity, .. })
+    }
+
+    /// Returns true if the entity is in the archive, which cannot be read now. Entities in the store are not affected.
+    #[doc(hidden)]
+    pub fn awaits_archive(&self) -> bool {
+        // The text is all that nodes of release 0.4 send of such an error.
+        matches!(self, Self::Unavailable(why) if why.starts_with("the archive"))
     }
 
     /// Returns true if the message only reached the wrong node. Nothing was done; the shard may be held here or elsewhere in a moment.

@@ -16,6 +16,7 @@ use syncline_actors::schema::sort_versions;
 use syncline_actors::value::Value;
 use syncline_api::{self as api, EntityInfo, EntitySummary, MessageOutcome, Page};
 use syncline_base::clock::{Clock as _, SystemClock};
+use syncline_base::deliver::STORE_FULL;
 use tokio::time::{Interval, MissedTickBehavior};
 
 use super::client::{Client, NodeOptions};
@@ -169,11 +170,32 @@ impl MigrationInput<'_> {
                 }
                 report.seen += 1;
                 progress.set_message(format!("{} instances checked", report.seen));
-                self.migrate_one(&head.id, &mut pace, &mut report).await?;
+                self.migrate_when_admitted(&head.id, &mut pace, &mut report).await?;
                 after = head.id.split_once('/').map(|(_, key)| key.to_owned());
             }
             let Some(next) = page.next else { return Ok(report) };
             after = Some(next);
+        }
+    }
+
+    /// Migrates an instance, and waits for as long as the store has no room for it.
+    async fn migrate_when_admitted(
+        &self,
+        id: &str,
+        pace: &mut Interval,
+        report: &mut MigrationReport,
+    ) -> Result<(), CliError> {
+        let mut has_waited = false;
+        loop {
+            match self.migrate_one(id, pace, report).await {
+                Err(CliError::Refused(why)) if why.message.contains(STORE_FULL) => {
+                    if !std::mem::replace(&mut has_waited, true) {
+                        super::output::note(format_args!("The migration waits at {id}. {}", why.message));
+                    }
+                    tokio::time::sleep(Duration::from_secs(2)).await;
+                }
+                outcome => return outcome,
+            }
         }
     }
 

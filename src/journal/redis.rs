@@ -34,7 +34,7 @@ use super::{
     Grant, IndexRow, JournalHead, NOTES_MAX, OperationsStore, OutboxStore, QueueDepth, ShardOwnership,
     StoreMemory, StoredHistory, TimerStore, keys,
 };
-use crate::archive::{RestingCount, ScanPart, ScannedHead};
+use crate::archive::{CountedPart, ScanPart, ScannedHead};
 use crate::index::encode_list;
 use crate::rules::{check_note, definition_changed_error, too_many_notes_error};
 
@@ -60,6 +60,7 @@ mod request;
 mod rest;
 mod servers;
 mod shared;
+mod usage;
 mod writer;
 
 use due::{DueIndex, TIMERS, name_effects};
@@ -672,6 +673,16 @@ impl OutboxStore for Redis {
         self.read_rows("o", due, request::read_effect).await
     }
 
+    async fn list_effects_from(
+        &self,
+        lane: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<OutboxRow>, Error> {
+        let due = self.list_due_from(&name_effects(lane), from, limit).await?;
+        self.read_rows("o", due, request::read_effect).await
+    }
+
     async fn next_effect(&self, connector: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
         self.find_next_due(&name_effects(connector), now).await
     }
@@ -787,12 +798,22 @@ impl OperationsStore for Redis {
         self.scan_held_heads(&cursor).await
     }
 
-    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
-        self.sum_resting().await
+    async fn scan_counted(&self, kinds: &[Arc<str>], cursor: Vec<u8>) -> Result<CountedPart, Error> {
+        self.count_held(kinds, &cursor).await
+    }
+
+    async fn find_newest_resting(&self, kind: Option<&str>) -> Result<Option<Timestamp>, Error> {
+        let all = self.list_due_in(ShardId::all().collect(), "N", Timestamp(i64::MAX), 1 << 31).await?;
+        let wanted = all.into_iter().filter(|(.., name)| kind.is_none_or(|kind| name == kind.as_bytes()));
+        Ok(wanted.map(|(at, ..)| at).max())
+    }
+
+    async fn read_whole_census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
+        self.count_entities(ShardId::all().collect()).await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
-        self.count_entities().await
+        self.count_entities(self.list_held()).await
     }
 
     async fn tallies(&self) -> Result<BTreeMap<String, u64>, Error> {
@@ -830,6 +851,10 @@ impl OperationsStore for Redis {
             .arg(key)
             .arg(value);
         self.write(self.shared.names.global_slot(), 0, None, Arc::new(call), false).await.map(drop)
+    }
+
+    async fn measure_servers(&self) -> Result<Vec<crate::ServerUsage>, Error> {
+        self.measure_primaries().await
     }
 
     async fn memory(&self) -> Result<Option<StoreMemory>, Error> {

@@ -60,6 +60,12 @@ impl OperationsService {
         if let Some(proposed) = self.admit(who, (&entity, &state), &ask.reason, &migration).await? {
             return Ok(proposed);
         }
+        // It may bring the entity back from the archive. One that works is in the store, and may need the migration to finish.
+        let _ticket = if self.memory.is_working(entity.kind(), &state.status) {
+            None
+        } else {
+            Some(self.router.admit_return().await.map_err(|error| to_refusal(&error))?)
+        };
         self.intervene(who, &entity, &state, &ask.reason, migration).await
     }
 

@@ -195,7 +195,7 @@ GROUPS = {
         ("redis",),
         {
             name: f"python3 -m unittest tests/operations/test_{name}.py"
-            for name in ("statement", "migration", "skus", "switches", "write_counts", "backup")
+            for name in ("statement", "migration", "skus", "switches", "write_counts", "backup", "full_redis")
         }
         | {"resting": "python3 -m unittest tests.operations.test_operations.Resting"},
         for_each_seed="python3 -m unittest tests.operations.test_operations.Operations",

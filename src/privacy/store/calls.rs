@@ -10,7 +10,7 @@ use syncline_actors::outbox::{AttemptProgress, ExceptionRow, OutboxRow, TimerRow
 use syncline_actors::search::IndexEntry;
 use syncline_actors::time::Timestamp;
 use syncline_base::intake::IntakeStore;
-use syncline_journal::archive::{RestingCount, ScanPart, ScannedHead};
+use syncline_journal::archive::{CountedPart, ScanPart, ScannedHead};
 use syncline_journal::listed::ExceptionListBuilder;
 use syncline_journal::{
     Append, AppendResult, CheckCursor, CheckProgress, CompactionCounts, EntitySnapshot, EntityStore, Error,
@@ -126,6 +126,15 @@ impl EntityStore for SealedJournal {
 impl OutboxStore for SealedJournal {
     async fn due_effects(&self, lane: &str, now: Timestamp, limit: usize) -> Result<Vec<OutboxRow>, Error> {
         self.open_effects(self.inner.due_effects(lane, now, limit).await?).await
+    }
+
+    async fn list_effects_from(
+        &self,
+        lane: &str,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<OutboxRow>, Error> {
+        self.open_effects(self.inner.list_effects_from(lane, from, limit).await?).await
     }
 
     async fn next_effect(&self, lane: &str, now: Timestamp) -> Result<Option<Timestamp>, Error> {
@@ -289,8 +298,16 @@ impl OperationsStore for SealedJournal {
         self.inner.scan_stored(cursor).await
     }
 
-    async fn count_resting(&self) -> Result<Vec<RestingCount>, Error> {
-        self.inner.count_resting().await
+    async fn scan_counted(&self, kinds: &[Arc<str>], cursor: Vec<u8>) -> Result<CountedPart, Error> {
+        self.inner.scan_counted(kinds, cursor).await
+    }
+
+    async fn find_newest_resting(&self, kind: Option<&str>) -> Result<Option<Timestamp>, Error> {
+        self.inner.find_newest_resting(kind).await
+    }
+
+    async fn read_whole_census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
+        self.inner.read_whole_census().await
     }
 
     async fn census(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
@@ -327,6 +344,10 @@ impl OperationsStore for SealedJournal {
 
     async fn time(&self) -> Result<Option<Timestamp>, Error> {
         self.inner.time().await
+    }
+
+    async fn measure_servers(&self) -> Result<Vec<syncline_journal::ServerUsage>, Error> {
+        self.inner.measure_servers().await
     }
 
     async fn memory(&self) -> Result<Option<StoreMemory>, Error> {

@@ -33,6 +33,14 @@ async fn data_on_several_masters_forms_one_store() {
         (0..=9).map(at).collect::<Vec<_>>()
     );
     assert_eq!(journal.next_effect("erp", at(9)).await.unwrap(), Some(at(10)));
+    assert_eq!(journal.list_effects_from("erp", at(5), 5).await.unwrap(), due[5..]);
+    for server in &servers {
+        server.say(&["CONFIG", "SET", "maxmemory", "100mb"]);
+    }
+    let usage = journal.measure_servers().await.unwrap();
+    let shares: Vec<u64> = usage.iter().map(|server| server.census.values().sum()).collect();
+    assert!(shares.len() == servers.len() && !shares.contains(&0), "{usage:?}");
+    assert_eq!(shares.iter().sum::<u64>(), journal.census().await.unwrap().values().sum::<u64>());
     assert_eq!(journal.due_timers(at(99), 1000).await.unwrap().len(), 100);
     assert_eq!(journal.depths().await.unwrap()["erp"].waiting, 100);
     let heads = journal.heads("order", Some("089"), 100).await.unwrap();
