@@ -2,6 +2,8 @@
 //!
 //! Every append keeps the entries of its own entity right. Missing are those of older entities: after `search: true` was added to a field, and
 //! in a store that was salvaged. A note in the store says for which fields the index of a process is complete.
+//!
+//! Building reads every entity of a process, also from the archive. So one node builds while the others wait, and the note says how far it is.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -36,6 +38,10 @@ const REST_MAX: Duration = Duration::from_secs(2);
 /// Pause before another try, if store or nodes do not answer.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
+/// The time without progress after which another node takes over, and the pause between its looks.
+const TAKE_OVER_AFTER: Duration = Duration::from_mins(1);
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
 /// Pause before an entity is read again that changed meanwhile.
 const CHANGED_PAUSE: Duration = Duration::from_millis(20);
 
@@ -57,6 +63,20 @@ struct IndexStatus {
     /// The start of the last complete pass, in milliseconds since 1970; none while the first one runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     since: Option<i64>,
+    /// Set while a pass runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    progress: Option<IndexProgress>,
+}
+
+/// The progress of a pass.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct IndexProgress {
+    /// The node that builds.
+    node: String,
+    /// The time at which it began its current page, in milliseconds since 1970.
+    at: i64,
+    /// The key of the last entity before that page.
+    after: Option<String>,
 }
 
 /// The reason why building an index was interrupted.
@@ -111,26 +131,45 @@ impl Indexer {
         watch.follow(None).await;
     }
 
-    /// Builds the index of one process, unless it is complete.
+    /// Builds the index of one process, unless it is complete, or waits while another node does.
     async fn build(&self, catalog: &Catalog, kind: &str) -> Result<(), IndexInterruption> {
         let (fields, note) = (catalog.search_fields(kind), format!("{INDEX}{kind}"));
-        let wanted = hash(&fields);
-        let known = self.journal.notes().await?.remove(&note);
-        if fields.is_empty() && known.is_none() {
-            return Ok(());
+        let (node, began) = (self.router.host().node().to_string(), self.clock.now());
+        let mut status = IndexStatus { fields: hash(&fields), since: None, progress: None };
+        let (mut after, mut indexed) = (None, 0);
+        loop {
+            let known = self.journal.notes().await?.remove(&note);
+            // Records that a node with the former definitions changes after this are indexed again at their next change. Reading all records here
+            // would make every start of a node as expensive as scanning its shards, just when they move.
+            if (fields.is_empty() && known.is_none()) || says_complete(known.as_ref(), &fields) {
+                return Ok(());
+            }
+            let (known, at) = (parse_status(known.as_ref()), self.clock.now().0);
+            if let Some(last) =
+                known.filter(|known| known.fields == status.fields).and_then(|known| known.progress)
+            {
+                if last.node != node && Duration::from_millis(at.abs_diff(last.at)) < TAKE_OVER_AFTER {
+                    tokio::time::sleep(LOOK_EVERY).await;
+                    continue;
+                }
+                after = after.max(last.after);
+            }
+            status.progress = Some(IndexProgress { node: node.clone(), at, after: after.clone() });
+            self.write_note(&note, &status).await?;
+            let page_began = Instant::now();
+            let heads = self.journal.heads(kind, after.as_deref(), PAGE).await?;
+            for head in &heads {
+                self.index(&head.entity, &fields).await?;
+            }
+            indexed += heads.len();
+            let Some(last) = heads.get(PAGE - 1) else { break };
+            after = Some(last.entity.key().to_owned());
+            tokio::time::sleep((page_began.elapsed() * REST).min(REST_MAX)).await;
         }
-        // Records that a node with the former definitions changes after this are indexed again at their next change. Reading all records here would
-        // make every start of a node as expensive as scanning its shards, just when they move.
-        if says_complete(known.as_ref(), &fields) {
-            return Ok(());
-        }
-        self.write_note(&note, &IndexStatus { fields: wanted.clone(), since: None }).await?;
-        let began = self.clock.now();
-        let indexed = self.index_all(kind, &fields).await?;
         if fields.is_empty() {
             self.journal.set_note(&note, None).await?;
         } else {
-            self.write_note(&note, &IndexStatus { fields: wanted, since: Some(began.0) }).await?;
+            self.write_note(&note, &IndexStatus { since: Some(began.0), progress: None, ..status }).await?;
         }
         if indexed > 0 {
             tracing::info!(process = kind, entities = indexed, "search index complete");
@@ -141,22 +180,6 @@ impl Indexer {
     async fn write_note(&self, key: &str, built: &IndexStatus) -> Result<(), Error> {
         let text = serde_json::to_string(built).expect("text and numbers are written as JSON");
         self.journal.set_note(key, Some(&text)).await
-    }
-
-    /// Indexes the entities of a process. Returns their number.
-    async fn index_all(&self, kind: &str, fields: &SearchFields) -> Result<u64, IndexInterruption> {
-        let (mut after, mut indexed) = (None::<String>, 0);
-        loop {
-            let began = Instant::now();
-            let heads = self.journal.heads(kind, after.as_deref(), PAGE).await?;
-            for head in &heads {
-                self.index(&head.entity, fields).await?;
-                indexed += 1;
-            }
-            let Some(last) = heads.last().filter(|_| heads.len() == PAGE) else { return Ok(indexed) };
-            after = Some(last.entity.key().to_owned());
-            tokio::time::sleep((began.elapsed() * REST).min(REST_MAX)).await;
-        }
     }
 
     /// Writes the entries of an entity as it is now. Skips one that cannot be read until a person acts.
@@ -197,6 +220,9 @@ fn hash(fields: &SearchFields) -> String {
 
 /// Returns true if the note of a process says that its index is complete for these fields.
 fn says_complete(note: Option<&String>, fields: &SearchFields) -> bool {
-    let status = note.and_then(|text| serde_json::from_str::<IndexStatus>(text).ok());
-    status.is_some_and(|status| status.fields == hash(fields) && status.since.is_some())
+    parse_status(note).is_some_and(|status| status.fields == hash(fields) && status.since.is_some())
+}
+
+fn parse_status(note: Option<&String>) -> Option<IndexStatus> {
+    serde_json::from_str(note?).ok()
 }
