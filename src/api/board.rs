@@ -52,7 +52,7 @@ pub struct StateCountInfo {
     pub open: u64,
     /// Number of them that are late.
     pub late: u64,
-    /// The instance that has been in the state longest, `kind/key`.
+    /// The instance that has been in the state longest, `kind/key`. Empty if it rests in the archive; `since` is then the start of the day.
     pub oldest: String,
     /// The time at which it entered the state.
     pub since: String,

@@ -107,7 +107,7 @@ pub struct EvidenceCheck {
     pub entries: u64,
     /// Number of signed heads that were compared with the store.
     pub compared: u64,
-    /// Number of signed heads that could not be: the retention has deleted their entries, or the rights hide them.
+    /// Number of signed heads that could not be: the retention has deleted their entries, the rights hide them, or only another node has signed them.
     pub skipped: u64,
     /// Everything that is wrong, one sentence each; empty if the check has passed.
     pub findings: Vec<String>,

@@ -50,7 +50,7 @@ pub struct RecordList {
     /// True if there are too many records to count them all, so that `total` is only a part and older records may be missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
-    /// Number of records that match the rest of the filter, by state.
+    /// Number of records that match the rest of the filter, by state. Under a filter by age or amount, only the chosen state is sure to be complete.
     pub states: BTreeMap<String, u64>,
     /// The titles of all processes, by name.
     pub processes: BTreeMap<String, String>,

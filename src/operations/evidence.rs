@@ -102,7 +102,7 @@ impl OperationsService {
             }
             EvidenceScope::Heads => {
                 let mut parts = begin(format!("Heads at {now}"));
-                self.add_heads(&mut parts, Timestamp(i64::MIN)).await?;
+                self.add_heads(&mut parts).await?;
                 (parts, "the store")
             }
         };

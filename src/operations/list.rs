@@ -1,7 +1,9 @@
 //! Lists records by process, state, age, owner and amount, the last changed first.
+//!
+//! The store's own records are read first. Resting ones are read only if the page needs them; otherwise the census counts them.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
 
 use futures::future::try_join_all;
@@ -11,7 +13,7 @@ use syncline_actors::process::BUILTIN;
 use syncline_actors::rights::Sight;
 use syncline_actors::time::Timestamp;
 use syncline_api::{Money, RecordList, RecordQuery, Refusal};
-use syncline_journal::JournalHead;
+use syncline_journal::{Error, JournalHead};
 use tokio::time::Instant;
 
 use super::sight::AT_ONCE;
@@ -91,6 +93,38 @@ impl RecordListBuilder {
     }
 }
 
+/// A list while the heads are read.
+struct RecordListScan<'q> {
+    counted: RecordListBuilder,
+    state: Option<&'q str>,
+    changed_before: Option<Timestamp>,
+    /// The newest records that must be loaded to decide whether they belong to the list.
+    undecided: Vec<JournalHead>,
+    /// The records that were read from the store's own list, so that no later pass counts them again.
+    stored: HashSet<EntityId>,
+    /// Their number by process and state.
+    stored_census: BTreeMap<(String, String), u64>,
+}
+
+impl RecordListScan<'_> {
+    fn add(&mut self, head: JournalHead, needs_content: bool) {
+        if self.changed_before.is_some_and(|at| head.ended || head.updated_at > at) {
+            return;
+        }
+        if !needs_content {
+            self.counted.add(head, self.state);
+        } else if self.state.is_none_or(|state| *state == *head.status) {
+            self.undecided.push(head);
+        }
+    }
+
+    /// Returns true if the page is full of records that changed after `newest`.
+    fn is_filled_after(&self, newest: Timestamp) -> bool {
+        let RecordListBuilder { first, limit, .. } = &self.counted;
+        first.len() > *limit && first.last_key_value().is_some_and(|((Reverse(at), _), _)| *at > newest)
+    }
+}
+
 impl OperationsService {
     /// Returns the records that match `query`.
     pub(super) async fn list_records(&self, query: &RecordQuery) -> Result<RecordList, Refusal> {
@@ -124,39 +158,28 @@ impl OperationsService {
         if amounts.is_wanted() {
             kinds.retain(|kind| catalog.newest(kind).is_some_and(|process| process.amount.is_some()));
         }
-        let mut counted = RecordListBuilder {
+        let counted = RecordListBuilder {
             first: BTreeMap::new(),
             after: query.after.as_deref().map(read_position).transpose()?,
             limit: query.limit,
             seen: 0,
             states: BTreeMap::new(),
         };
-        let changed_before = query.unchanged_for.map(|age| self.clock.now().minus(age));
+        let mut scan = RecordListScan {
+            counted,
+            state: query.state.as_deref(),
+            changed_before: query.unchanged_for.map(|age| self.clock.now().minus(age)),
+            undecided: Vec::new(),
+            stored: HashSet::new(),
+            stored_census: BTreeMap::new(),
+        };
         let _turn = self.readers.acquire().await;
-        let mut undecided = Vec::new();
-        for kind in kinds {
-            let mut after = None::<String>;
-            while counted.seen < COUNTED_MAX {
-                let heads = self.journal.heads(kind, after.as_deref(), PAGE).await;
-                let heads = heads.map_err(|error| store_refusal(&error))?;
-                counted.seen += heads.len() as u64;
-                after = heads.last().filter(|_| heads.len() == PAGE).map(|last| last.entity.key().to_owned());
-                let is_old =
-                    |head: &JournalHead| changed_before.is_none_or(|at| !head.ended && head.updated_at <= at);
-                for head in heads.into_iter().filter(is_old) {
-                    if self.sees_process(kind) && !amounts.is_wanted() {
-                        counted.add(head, query.state.as_deref());
-                    } else if query.state.as_deref().is_none_or(|state| *state == *head.status) {
-                        undecided.push(head);
-                    }
-                }
-                undecided.sort_by_key(|head| Reverse(head.updated_at));
-                undecided.truncate(LOADED_MAX);
-                if after.is_none() {
-                    break;
-                }
-            }
-        }
+        let kinds: Vec<_> = kinds
+            .into_iter()
+            .map(|kind| (kind.as_str(), amounts.is_wanted() || !self.sees_process(kind)))
+            .collect();
+        self.scan_kinds(&mut scan, &kinds).await.map_err(|error| store_refusal(&error))?;
+        let RecordListScan { mut counted, undecided, .. } = scan;
         let (selected, is_cut) = self.select_by_content(&undecided, &mut amounts).await?;
         for head in selected {
             counted.add(head, None);
@@ -167,6 +190,68 @@ impl OperationsService {
         let list = counted.into_list(query, processes);
         let amounts = list.items.iter().filter_map(|head| amounts.passed.remove_entry(&head.id)).collect();
         Ok(RecordList { owners, amounts, partial: list.partial || is_cut, ..list })
+    }
+
+    /// Reads the heads of processes, each with true if its records must be loaded to decide about them.
+    async fn scan_kinds(&self, scan: &mut RecordListScan<'_>, kinds: &[(&str, bool)]) -> Result<(), Error> {
+        let has_resting = self.journal.find_newest_resting(None).await?.is_some();
+        for kind in kinds {
+            self.scan_heads(scan, *kind, has_resting).await?;
+        }
+        if !has_resting {
+            return Ok(());
+        }
+        let census = self.journal.read_whole_census().await?;
+        for &(kind, needs_content) in kinds {
+            let Some(newest) = self.journal.find_newest_resting(Some(kind)).await? else { continue };
+            let counts = census.iter().filter(|((other, _), _)| other == kind).map(|(name, all)| {
+                (&name.1, all.saturating_sub(scan.stored_census.get(name).copied().unwrap_or(0)))
+            });
+            let resting: Vec<_> = counts.filter(|(_, count)| *count > 0).collect();
+            let may_match = resting.iter().any(|(status, _)| scan.state.is_none_or(|state| state == *status));
+            let is_filtered = needs_content || scan.changed_before.is_some();
+            if may_match && (is_filtered || !scan.is_filled_after(newest)) {
+                self.scan_heads(scan, (kind, needs_content), false).await?;
+            } else if !is_filtered {
+                for (status, count) in resting {
+                    *scan.counted.states.entry(status.clone()).or_default() += count;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the heads of a process that the scan lacks, until it has seen [`COUNTED_MAX`].
+    async fn scan_heads(
+        &self,
+        scan: &mut RecordListScan<'_>,
+        (kind, needs_content): (&str, bool),
+        is_stored_only: bool,
+    ) -> Result<(), Error> {
+        let mut after = None::<String>;
+        while scan.counted.seen < COUNTED_MAX {
+            let mut heads = if is_stored_only {
+                self.journal.list_stored_heads(kind, after.as_deref(), PAGE).await?
+            } else {
+                self.journal.heads(kind, after.as_deref(), PAGE).await?
+            };
+            after = heads.get(PAGE - 1).map(|last| last.entity.key().to_owned());
+            heads.retain(|head| !scan.stored.contains(&head.entity));
+            scan.counted.seen += heads.len() as u64;
+            for head in heads {
+                if is_stored_only {
+                    scan.stored.insert(head.entity.clone());
+                    *scan.stored_census.entry((kind.to_owned(), head.status.to_string())).or_default() += 1;
+                }
+                scan.add(head, needs_content);
+            }
+            scan.undecided.sort_by_key(|head| Reverse(head.updated_at));
+            scan.undecided.truncate(LOADED_MAX);
+            if after.is_none() {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Loads records, and returns those that the caller may see and whose amount is wanted, and true if some were not checked.

@@ -67,9 +67,18 @@ fn render_state_row(state: &StateCountInfo) -> Markup {
             td { (to_words(&state.state)) }
             td { (state.open) }
             td { @if state.late > 0 { span.nobody { (state.late) } } @else { "0" } }
-            td { (render_entity_link(&state.oldest)) }
+            td { (render_oldest(state)) }
             td { (format_duration(state.seconds)) }
         }
+    }
+}
+
+/// Renders the record that has waited longest. The counts do not name one that rests in the archive.
+fn render_oldest(state: &StateCountInfo) -> Markup {
+    if state.oldest.is_empty() {
+        html! { "an archived record" }
+    } else {
+        render_entity_link(&state.oldest)
     }
 }
 
@@ -111,7 +120,7 @@ fn render_objective(slo: &SloInfo, board: &Board) -> Markup {
                 span { (slo.open) " still open" }
             }
             @if let Some(worst) = find_worst_state(slo, board) {
-                p.quiet { "Longest wait: " (render_entity_link(&worst.oldest)) " in state " (to_words(&worst.state)) ", for " (format_duration(worst.seconds)) }
+                p.quiet { "Longest wait: " (render_oldest(worst)) " in state " (to_words(&worst.state)) ", for " (format_duration(worst.seconds)) }
             }
         }
     }

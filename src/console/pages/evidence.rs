@@ -187,7 +187,7 @@ fn render_check(check: &EvidenceCheck, passed: &str) -> Markup {
                 dt { "Signed" } dd { (render_minute(&manifest.at)) " for " (manifest.by) }
                 @if check.entries > 0 { dt { "Entries" } dd { (check.entries) } }
                 dt { "Heads compared with the store" } dd { (check.compared) }
-                @if check.skipped > 0 { dt { "Not compared" } dd { (check.skipped) ", past their retention or hidden from you" } }
+                @if check.skipped > 0 { dt { "Not compared" } dd { (check.skipped) ", past their retention or hidden from you, or archived before this node began to sign" } }
             }
         }
     }

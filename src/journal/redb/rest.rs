@@ -1,5 +1,6 @@
 //! Counts and lists the resting entities of the embedded store. Their stubs lie among all other heads, and have no index.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use syncline_model::time::Timestamp;
@@ -9,7 +10,7 @@ use super::archive::scan;
 use super::layers::StoreView;
 use super::tables::{TableName, read_count};
 use super::{Redb, TransactionFailure};
-use crate::archive::{RestingCount, ScanPart, WakeUp};
+use crate::archive::{CountedPart, RestingCount, ScanPart, WakeUp, skip_other_kind};
 use crate::rows::{self, StoredHead};
 use crate::{Error, JournalHead, keys};
 
@@ -36,6 +37,28 @@ pub(super) fn count_resting(view: &StoreView<'_>) -> Result<Vec<RestingCount>, T
             std::str::from_utf8(name).ok().and_then(|name| RestingCount::read(name, read_count(value)));
         Ok(count.ok_or_else(|| rows::corruption_error("a counter of resting entities"))?)
     })
+}
+
+/// Reads a part of the heads. Resting entities are counted by their stubs, because the counters would be of another moment than the scan.
+pub(super) fn scan_counted(
+    view: &StoreView<'_>,
+    kinds: &[Arc<str>],
+    cursor: &[u8],
+) -> Result<CountedPart, TransactionFailure> {
+    let mut resting = Vec::new();
+    let part = scan(view, TableName::Heads, cursor, |key, value| {
+        // The daily check reports a damaged head.
+        let (Some(entity), Ok(head)) = (keys::read_entity(key), StoredHead::read(value)) else {
+            return Ok(None);
+        };
+        let counters = head.list_rest_counters(entity.kind());
+        resting.extend(counters.iter().filter_map(|(_, name)| RestingCount::read(name, 1)));
+        Ok(head.rest.is_none().then(|| head.into_head(entity)))
+    })?;
+    let skip = |next: Vec<u8>| {
+        keys::read_entity(&next).and_then(|next| skip_other_kind(&next, kinds)).unwrap_or(next)
+    };
+    Ok(CountedPart { heads: part.items, resting, next: part.next.map(skip) })
 }
 
 impl Redb {

@@ -113,6 +113,17 @@ impl OpenSideFile {
         })
     }
 
+    /// Returns the value of a row.
+    ///
+    /// # Errors
+    /// If the file cannot be read.
+    #[doc(hidden)]
+    pub fn read(&self, name: &str) -> Result<Option<Vec<u8>>, Error> {
+        self.run(|database| {
+            Ok(database.begin_read()?.open_table(ROWS)?.get(name)?.map(|row| row.value().to_vec()))
+        })
+    }
+
     /// Writes rows durably.
     ///
     /// # Errors

@@ -214,6 +214,12 @@ impl RowConverter {
         if let Some(rest) = &head.rest {
             self.stubs = WITH_RESTING;
             self.add(shard, "ZADD", b"s", &[b"0", &[key, value].concat()]);
+            self.add(
+                shard,
+                "ZADD",
+                b"N",
+                &[b"GT", head.updated_at.0.to_string().as_bytes(), entity.kind().as_bytes()],
+            );
             if let Some(at) = rest.wake_at {
                 self.add(shard, "ZADD", b"r", &[at.0.to_string().as_bytes(), &names::entity(&entity)]);
             }

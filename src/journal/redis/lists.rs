@@ -180,12 +180,15 @@ impl Redis {
         }
     }
 
-    pub(super) async fn count_entities(&self) -> Result<BTreeMap<(String, String), u64>, Error> {
+    pub(super) async fn count_entities(
+        &self,
+        shards: Vec<ShardId>,
+    ) -> Result<BTreeMap<(String, String), u64>, Error> {
         let split = |(name, count): (String, u64)| {
             let (kind, status) = name.split_once('\0').ok_or_else(|| rows::corruption_error("the census"))?;
             Ok(((kind.to_owned(), status.to_owned()), count))
         };
-        self.sum_counters_in(self.list_held(), "census", "").await?.into_iter().map(split).collect()
+        self.sum_counters_in(shards, "census", "").await?.into_iter().map(split).collect()
     }
 
     /// Adds up the counters under `key` of all shards.

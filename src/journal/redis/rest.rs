@@ -6,14 +6,23 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::try_join_all;
 use syncline_model::id::{Epoch, ShardId};
+use tokio::time::Instant;
 
 use super::{Redis, names, reply, request};
-use crate::archive::{RestingCount, ScanPart, ScannedHead, push_item, split_items};
-use crate::{Error, rows};
+use crate::archive::{
+    CountedPart, RestingCount, ScanPart, ScannedHead, push_item, skip_other_kind, split_items,
+};
+use crate::{Error, JournalHead, rows};
 
 /// Number of heads that the first part of a scan reads from each shard, and that each further part reads from one.
 const FIRST_PAGE: usize = 16;
 const PAGE: usize = 256;
+
+/// Number of shards in one part of a count.
+const COUNTED_SHARDS: usize = 16;
+
+/// The pause before a shard is read again because one of its entities has moved, as a multiple of the time that the reading took.
+const REST: u32 = 4;
 
 /// Number of periods whose counters are read at once.
 const READS: usize = 32;
@@ -27,6 +36,9 @@ type PeriodId = (ShardId, String);
 type PeriodVersion = (Epoch, u64);
 
 type PeriodCounts = Vec<(Arc<str>, u64)>;
+
+/// For each shard, the number of changes to the counters of each period.
+type PeriodChanges = BTreeMap<ShardId, BTreeMap<Arc<str>, u64>>;
 
 /// The counters of the held shards as they were last read.
 #[derive(Debug, Default)]
@@ -87,17 +99,81 @@ impl Redis {
         Ok(ScanPart { items, next: (!next.is_empty()).then_some(next) })
     }
 
-    /// Adds up the counters of the held shards, and reads only the periods that have changed.
-    pub(super) async fn sum_resting(&self) -> Result<Vec<RestingCount>, Error> {
+    /// Runs a part of a count. A cursor is the next shard. The counters of a shard are read together with its heads, and the last part has
+    /// their sums.
+    pub(super) async fn count_held(&self, kinds: &[Arc<str>], cursor: &[u8]) -> Result<CountedPart, Error> {
         let mut totals = self.resting.lock().await;
-        let (held, mut current) = (self.shared.lock_held().clone(), BTreeMap::new());
-        for (shard, periods) in self.read_across(held.keys().copied().collect(), "counters", &[b"p"]).await? {
-            for (period, changes) in read_counts(periods)? {
-                current.insert((shard, period.to_string()), (held[&shard], changes));
+        let held = self.shared.lock_held().clone();
+        let first = ShardId(cursor.first_chunk().copied().map_or(0, u16::from_be_bytes));
+        let mut shards: Vec<_> = held.range(first..).map(|(shard, _)| *shard).collect();
+        let next = shards.get(COUNTED_SHARDS).map(|shard| shard.0.to_be_bytes().to_vec());
+        shards.truncate(COUNTED_SHARDS);
+        let (mut unsettled, mut heads) = (self.read_changes(shards).await?, BTreeMap::new());
+        loop {
+            let began = Instant::now();
+            let shards: Vec<_> = unsettled.keys().copied().collect();
+            heads.extend(self.read_stored(shards.clone(), kinds).await?);
+            self.update_totals(&mut totals, &held, &unsettled).await?;
+            let after = self.read_changes(shards).await?;
+            unsettled.retain(|shard, before| after.get(shard) != Some(before));
+            if unsettled.is_empty() {
+                break;
+            }
+            tokio::time::sleep(began.elapsed() * REST).await;
+            unsettled = self.read_changes(unsettled.into_keys().collect()).await?;
+        }
+        let sums = totals.sums.iter().filter(|_| next.is_none());
+        let resting: Option<_> = sums.map(|(name, count)| RestingCount::read(name, *count)).collect();
+        let resting = resting.ok_or_else(|| rows::corruption_error(WHAT))?;
+        Ok(CountedPart { heads: heads.into_values().flatten().collect(), resting, next })
+    }
+
+    async fn read_changes(&self, shards: Vec<ShardId>) -> Result<PeriodChanges, Error> {
+        let found = self.read_across(shards, "counters", &[b"p"]).await?.into_iter();
+        found.map(|(shard, periods)| Ok((shard, read_counts(periods)?.into_iter().collect()))).collect()
+    }
+
+    /// Reads all heads of `kinds` in the store's own lists of `shards`, and at most a page of each other kind.
+    async fn read_stored(
+        &self,
+        shards: Vec<ShardId>,
+        kinds: &[Arc<str>],
+    ) -> Result<BTreeMap<ShardId, Vec<JournalHead>>, Error> {
+        let (limit, mut found) = (PAGE.to_string(), BTreeMap::<_, Vec<_>>::new());
+        let mut reads = vec![(shards, b"-".to_vec())];
+        while let Some((shards, from)) = reads.pop() {
+            for (shard, page) in
+                self.read_across(shards, "stored_heads", &[&from, b"+", limit.as_bytes()]).await?
+            {
+                let page: Vec<_> = request::read_heads(page)?.into_iter().map(|found| found.head).collect();
+                if let Some(JournalHead { entity, .. }) = page.get(PAGE - 1) {
+                    let behind = || [&names::entity(entity)[..], &[1]].concat();
+                    let from = skip_other_kind(entity, kinds).unwrap_or_else(behind);
+                    reads.push((vec![shard], [b"[", &from[..]].concat()));
+                }
+                found.entry(shard).or_default().extend(page);
             }
         }
-        let outdated =
-            totals.periods.iter().filter(|(period, (version, _))| current.get(*period) != Some(version));
+        Ok(found)
+    }
+
+    /// Reads the periods that have changed in the shards of `changes`, and forgets the shards that are no longer held.
+    async fn update_totals(
+        &self,
+        totals: &mut RestingTotals,
+        held: &BTreeMap<ShardId, Epoch>,
+        changes: &PeriodChanges,
+    ) -> Result<(), Error> {
+        let mut current = BTreeMap::new();
+        for (shard, periods) in changes {
+            for (period, count) in periods {
+                current.insert((*shard, period.to_string()), (held[shard], *count));
+            }
+        }
+        let outdated = totals.periods.iter().filter(|(period, (version, _))| {
+            !held.contains_key(&period.0)
+                || (changes.contains_key(&period.0) && current.get(*period) != Some(version))
+        });
         for period in outdated.map(|(period, _)| period.clone()).collect::<Vec<_>>() {
             totals.remove(&period);
         }
@@ -109,9 +185,7 @@ impl Redis {
                 totals.insert(period.clone(), *version, counts);
             }
         }
-        let counts: Option<_> =
-            totals.sums.iter().map(|(name, count)| RestingCount::read(name, *count)).collect();
-        counts.ok_or_else(|| rows::corruption_error(WHAT))
+        Ok(())
     }
 
     async fn read_period(&self, (shard, period): &PeriodId) -> Result<PeriodCounts, Error> {

@@ -11,7 +11,7 @@ use syncline_audit::{ChainHead, hash_bytes, verify};
 use syncline_journal::History;
 use syncline_journal::rollback::Rollback;
 
-use super::heads::LATE;
+use super::heads::{LATE, read_left_out};
 use super::{Notary, OperationsService, RecordScan};
 use crate::store_refusal;
 
@@ -77,7 +77,7 @@ impl StoreComparison<'_> {
                 "this node has no signed heads: none were due yet, or they were removed".to_owned(),
             ));
         }
-        let (mut previous, mut is_complete) = (None, true);
+        let (mut previous, mut is_complete, mut left_out) = (None, true, None);
         for (_, name) in files {
             let read = move |notary: &Notary| {
                 let file = notary.read_heads(&name)?;
@@ -89,6 +89,7 @@ impl StoreComparison<'_> {
             {
                 found.report(format!("The file before it, {}, is missing or was replaced", before.0));
             }
+            left_out = left_out.or_else(|| read_left_out(&found.manifest.as_ref()?.title));
             is_complete &= found.findings.is_empty();
             for finding in &found.findings {
                 self.check.report(format!("{name}: {finding}"));
@@ -97,7 +98,7 @@ impl StoreComparison<'_> {
             self.compare_heads(heads).await?;
         }
         match self.check.manifest.as_ref().and_then(|newest| Timestamp::parse(&newest.at)) {
-            Some(at) if is_complete => self.find_backdated(at.minus(LATE)).await,
+            Some(at) if is_complete => self.find_backdated(at.minus(LATE), left_out).await,
             _ => Ok(()),
         }
     }
@@ -187,14 +188,17 @@ impl StoreComparison<'_> {
         }))
     }
 
-    /// Reports entries that are dated before `at`, and that no head covers.
-    async fn find_backdated(&mut self, at: Timestamp) -> Result<(), Refusal> {
+    /// Reports entries that are dated before `at`, and that no head covers. Records from before `left_out` may be in another series only.
+    async fn find_backdated(&mut self, at: Timestamp, left_out: Option<Timestamp>) -> Result<(), Refusal> {
         let mut scan = RecordScan::new(self.service, None);
         while let Some(heads) = scan.read_page(self.service).await? {
             for head in heads {
                 let is_signed = self.signed.get(&head.entity).is_some_and(|(seq, _)| *seq >= head.seq);
                 let has_expired = head.ended && head.updated_at < self.expired_before;
-                if head.updated_at < at && !is_signed && !has_expired {
+                if left_out.is_some_and(|at| head.updated_at < at) && !self.signed.contains_key(&head.entity)
+                {
+                    self.check.skipped += 1;
+                } else if head.updated_at < at && !is_signed && !has_expired {
                     let (entity, seq, dated) = (head.entity, head.seq, head.updated_at);
                     self.check.report(format!(
                         "Entry {entity}#{seq} is dated {dated}, but the heads signed since then lack it"

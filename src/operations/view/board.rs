@@ -41,7 +41,7 @@ fn to_api_process(process: &Process, tally: &ProcessCounts, now: Timestamp) -> a
             state: name.to_string(),
             open: here.open,
             late: here.late,
-            oldest: format!("{}/{key}", process.name),
+            oldest: if key.is_empty() { String::new() } else { format!("{}/{key}", process.name) },
             since: since.to_string(),
             seconds: now.since(since).as_secs(),
         })

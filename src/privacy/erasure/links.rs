@@ -9,7 +9,7 @@ use syncline_api::{ErasureReport, PersonItemFate};
 use syncline_journal::rollback::Rollback;
 use syncline_journal::{Error, OperationsStore as _};
 
-use super::mentions::{FreshIndex, IndexLink};
+use super::mentions::{FreshIndex, IndexLink, IndexScope};
 use super::{Eraser, ErasureCase};
 
 impl Eraser {
@@ -39,7 +39,8 @@ impl Eraser {
     /// Returns true if an entity exists, or one that belongs to it.
     pub async fn has_records(&self, entity: &EntityId) -> Result<bool, Error> {
         Ok(self.store.load_history(entity).await?.state.seq > 0
-            || self.follow_links(&self.open_index(0).await?, vec![entity.clone()]).await?.len() > 1)
+            || self.follow_links(&self.open_index(IndexScope::All).await?, vec![entity.clone()]).await?.len()
+                > 1)
     }
 
     /// Brings the erased entities that a restore has taken back to the states in which they were erased. Needs the lock, and must come
@@ -68,7 +69,7 @@ impl Eraser {
         if cases.is_empty() {
             return Ok(());
         }
-        let index = self.open_index(0).await?;
+        let index = self.open_index(IndexScope::Quarantine).await?;
         for mut case in cases {
             let known = case.late.len();
             for entity in &case.entities {
@@ -98,7 +99,7 @@ impl Eraser {
         if cases.is_empty() {
             return Ok(returned);
         }
-        let index = self.open_index(0).await?;
+        let index = self.open_index(IndexScope::Changed).await?;
         for ErasureCase { report, entities, .. } in cases {
             let may_return = entities.first().is_some_and(|person| self.is_reusable(person));
             let own = if may_return { entities } else { self.follow_links(&index, entities).await? };

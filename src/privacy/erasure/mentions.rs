@@ -4,17 +4,22 @@
 //! the head from which it was made. Every use first compares all heads, and reads the entities that have changed; so it is right on every
 //! node and after a restore, costs a message nothing, and an interrupted build goes on where it was. Whatever it says is checked against
 //! the entity, so outdated links do no harm.
+//!
+//! Only a search for a person compares the heads of all resting entities. The hourly update indexes each entity while it is in the store.
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use syncline_actors::blob::{BLOB, BlobRef};
 use syncline_actors::hash::Hash;
 use syncline_actors::id::EntityId;
 use syncline_actors::outbox::QUARANTINE;
+use syncline_actors::time::Timestamp;
 use syncline_actors::value::Value;
 use syncline_api::SearchProgress;
+use syncline_journal::archive::list_changed_heads;
 use syncline_journal::redb::side_file::{OpenSideFile, SideFile, SideRow};
 use syncline_journal::{Error, JournalHead, OperationsStore as _};
 use tokio::time::Instant;
@@ -30,7 +35,26 @@ const FILE: &str = "mentions.index";
 /// Number of heads compared at once. The entities that have changed among them are saved together.
 const PAGE: usize = 2_000;
 
+/// The name of the row with the start of the last pass that left out no changed entity. No entity has such a name.
+const LAST_PASS: &str = "last pass";
+
+/// The longest time expected between the date of a record and its write.
+const LATE: Duration = Duration::from_mins(15);
+
 type HeadStamp = [u8; 12];
+
+/// The entities for which an index is brought up to date.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum IndexScope {
+    /// All of them.
+    All,
+    /// Those that have changed since the last pass; all, if there was none.
+    Changed,
+    /// Likewise, but an index that lacks resting entities does not get them.
+    Background,
+    /// The quarantined messages.
+    Quarantine,
+}
 
 /// A reason to find an entity, besides its words.
 #[derive(Debug, Clone, Copy)]
@@ -88,36 +112,73 @@ impl MentionIndex {
 impl Eraser {
     /// Brings the index up to date with a fifth of a core, so that a search finds little to do.
     pub async fn update_mentions(&self) -> Result<(), Error> {
-        self.open_index(4).await.map(drop)
+        self.open_index(IndexScope::Background).await.map(drop)
     }
 
-    /// Brings the index up to date. After each page, it rests `rest` times as long as that took.
-    pub(super) async fn open_index(&self, rest: u32) -> Result<FreshIndex<'_>, Error> {
+    /// Brings the index up to date for `scope`.
+    pub(super) async fn open_index(&self, scope: IndexScope) -> Result<FreshIndex<'_>, Error> {
         let file = self.mentions.file.clone();
         let index = FreshIndex { eraser: self, file: run_blocking(move || file.open()).await? };
-        let census = self.store.census().await?;
+        let (began_at, last_pass) = (self.clock.now(), index.read_last_pass().await?);
+        let is_stored_only = scope == IndexScope::Background
+            && last_pass.is_none()
+            && self.store.find_newest_resting(None).await?.is_some();
+        let since = last_pass
+            .filter(|at| *at <= began_at && matches!(scope, IndexScope::Changed | IndexScope::Background))
+            .map_or(Timestamp(i64::MIN), |at| at.minus(LATE));
+        let census = self.store.read_whole_census().await?;
         let mut progress = SearchProgress { checked: 0, total: census.values().sum() };
-        for kind in self.catalog.names() {
-            let mut after = None::<EntityId>;
+        let kinds = if scope == IndexScope::Quarantine {
+            vec![QUARANTINE]
+        } else {
+            self.catalog.names().into_iter().collect()
+        };
+        for kind in kinds {
+            let mut last = None::<EntityId>;
             loop {
-                let began = Instant::now();
-                let heads = self.store.heads(kind, after.as_ref().map(EntityId::key), PAGE).await?;
-                let Some(last) = heads.last() else { break };
-                after = Some(last.entity.clone());
+                let (began, after) = (Instant::now(), last.as_ref().map(EntityId::key));
+                let heads = if is_stored_only {
+                    self.store.list_stored_heads(kind, after, PAGE).await?
+                } else {
+                    list_changed_heads(&*self.store, (kind, since), after, PAGE).await?
+                };
+                last = heads.get(PAGE - 1).map(|last| last.entity.clone());
                 progress.checked += heads.len() as u64;
                 index.update(kind, heads).await?;
-                if rest == 0 {
-                    *self.mentions.progress.lock() = progress;
-                } else {
-                    tokio::time::sleep(began.elapsed() * rest).await;
+                match scope {
+                    IndexScope::All => *self.mentions.progress.lock() = progress,
+                    IndexScope::Background => tokio::time::sleep(began.elapsed() * 4).await,
+                    IndexScope::Changed | IndexScope::Quarantine => {}
+                }
+                if last.is_none() {
+                    break;
                 }
             }
+        }
+        if !is_stored_only && scope != IndexScope::Quarantine {
+            index.write_last_pass(began_at).await?;
         }
         Ok(index)
     }
 }
 
 impl FreshIndex<'_> {
+    async fn read_last_pass(&self) -> Result<Option<Timestamp>, Error> {
+        let file = self.file.clone();
+        let value = run_blocking(move || file.read(LAST_PASS)).await?.unwrap_or_default();
+        Ok(value.first_chunk().map(|bytes| Timestamp(i64::from_be_bytes(*bytes))))
+    }
+
+    async fn write_last_pass(&self, at: Timestamp) -> Result<(), Error> {
+        let row = SideRow {
+            name: LAST_PASS.to_owned(),
+            value: at.0.to_be_bytes().to_vec(),
+            links: BTreeSet::new(),
+        };
+        let file = self.file.clone();
+        run_blocking(move || file.write(&[row])).await
+    }
+
     fn blind(&self, text: &str) -> u64 {
         let hash = Hash::of(&[&self.eraser.store.folder.mentions.0, text.as_bytes()].concat());
         u64::from_be_bytes(*hash.0.first_chunk().expect("a hash has 32 bytes"))

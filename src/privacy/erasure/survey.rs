@@ -15,7 +15,7 @@ use syncline_api::{PersonItem, PersonItemFate};
 use syncline_journal::{Error, OutboxStore as _};
 
 use super::Eraser;
-use super::mentions::{FreshIndex, IndexLink, find_file_hash};
+use super::mentions::{FreshIndex, IndexLink, IndexScope, find_file_hash};
 use super::person::PersonValues;
 use super::scrub::{IN_REQUESTS, IN_TEXTS, Scrubber, locate_mention, visit_leaves};
 use super::walk::{DataPart, PartWalker, list_files};
@@ -39,7 +39,7 @@ pub struct PersonSurvey {
     /// Each entity, with what an erasure would do to it now.
     pub items: BTreeMap<EntityId, PersonItem>,
     pub(super) values: PersonValues,
-    /// True if requests wait in the intake, which cannot be searched.
+    /// True if requests wait in the intake or in a spool, which cannot be searched.
     pub(super) has_backlog: bool,
     /// The entities of others that name the person only in comments and other sentences.
     pub(super) commented: BTreeSet<EntityId>,
@@ -102,8 +102,9 @@ impl Eraser {
     ) -> Result<PersonSurvey, Error> {
         self.store.refresh_keys().await?;
         let mut survey = PersonSurvey::default();
+        let spools = self.store.list_spooling_nodes().await?;
         let backlogs = self.store.wait_for_intake().await?;
-        let index = self.open_index(0).await?;
+        let index = self.open_index(IndexScope::All).await?;
         let own = if follows_links { self.follow_links(&index, named).await? } else { named };
         for entity in own.iter().rev() {
             self.survey_own(entity, &own, &mut survey).await?;
@@ -130,7 +131,14 @@ impl Eraser {
                 item.note.push_str("; its key names the person, and stays");
             }
         }
-        survey.has_backlog = !backlogs.is_empty();
+        survey.has_backlog = !backlogs.is_empty() || !spools.is_empty();
+        for spool in spools.iter().filter_map(|node| EntityId::new("spool", node).ok()) {
+            survey.add(
+                &spool,
+                PersonItemFate::Open,
+                "requests are on the disk of this node, and may name the person",
+            );
+        }
         for intake in backlogs.iter().filter_map(|source| EntityId::new("intake", source).ok()) {
             survey.add(
                 &intake,

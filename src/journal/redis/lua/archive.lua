@@ -39,6 +39,11 @@ local function mark_shard(lease, list)
   end
 end
 
+local function list_stub(t, list, entity, stub)
+  redis.call('ZADD', t .. list, 0, entity .. '\0' .. stub)
+  if list == ':s' then redis.call('ZADD', t .. ':N', 'GT', time_ms(sub(stub, 41, 48)), string.match(entity, '^[^/]*')) end
+end
+
 -- Writes a stub with all that follows from it, or removes it if `by` is -1. A stub is five arguments from `at` on: its value, its name in
 -- the census, its earliest timer (ms or ''), and two counters of resting entities, each '' or its period, a colon and its name.
 local function put_stub(keys, entity, args, at, by)
@@ -46,7 +51,7 @@ local function put_stub(keys, entity, args, at, by)
   local list = is_resting(stub) and ':s' or ':k'
   if by == 1 then
     mark_shard(keys[1], list)
-    redis.call('ZADD', t .. list, 0, entity .. '\0' .. stub)
+    list_stub(t, list, entity, stub)
     if args[at + 2] ~= '' then redis.call('ZADD', t .. ':r', args[at + 2], entity) end
   else
     redis.call('ZREM', select(2, find_stub(t, entity)), entity .. '\0' .. stub)
@@ -127,7 +132,7 @@ local function set_aside(keys, args)
   local stub, list = find_stub(t, args[1])
   if list ~= t .. ':k' then return {'GONE'} end
   mark_shard(keys[1], ':s')
-  redis.call('ZADD', t .. ':s', 0, args[1] .. '\0' .. stub)
+  list_stub(t, ':s', args[1], stub)
   redis.call('ZREM', list, args[1] .. '\0' .. stub)
   return {'OK'}
 end

@@ -12,6 +12,7 @@
 --   :k :T :q      entities, terms and exceptions in the order of their bytes (score 0); :Q the exceptions themselves
 --                 An archived entity has no keys: its stub follows its name in :k
 --   :s            likewise the stubs of resting entities, and of archived ones that were set aside
+--   :N            kinds by the newest record of any of their stubs that was ever in :s (ms)
 --   :r            resting entities by their earliest timer (ms)
 --   :p:<period>   counters of resting entities, whose names are in archive/rest.rs; :p for each period, how often they have changed
 --   :w            the search index: text, entity, field, in the order of their bytes

@@ -28,7 +28,7 @@ local function wipe(keys, args)
   local gone = month_keys(t)
   for _, connector in ipairs(redis.call('SMEMBERS', t .. ':c')) do gone[#gone + 1] = t .. ':o:' .. connector end
   for _, period in ipairs(redis.call('HKEYS', t .. ':p')) do gone[#gone + 1] = t .. ':p:' .. period end
-  for name in string.gmatch('s r p R T q Q w t c x z n b', '%S') do gone[#gone + 1] = t .. ':' .. name end
+  for name in string.gmatch('s N r p R T q Q w t c x z n b', '%S') do gone[#gone + 1] = t .. ':' .. name end
   redis.call('UNLINK', unpack(gone))
   redis.call('HDEL', keys[1], 'n', 'b', 'u', 's', 'stubs', 'i')
   return 0
