@@ -28,6 +28,9 @@ pub struct ShareRequest {
     pub slots_max: u32,
     /// Number of tokens requested.
     pub tokens: u32,
+    /// Number of tokens that are to stay in the bucket for other nodes. Less than the burst.
+    #[doc(hidden)]
+    pub spare: u32,
     /// Number of unused tokens returned.
     pub back: u32,
     /// Number of calls running on this node.
@@ -155,11 +158,12 @@ impl Shares {
         // Waits are whole milliseconds. Keep what they gained above a full bucket, up to less than a token.
         let remainder = u64::from(calls.saturating_sub(1)).min(token - 1);
         let level = level.saturating_add(gained).saturating_add(returned).min(full.saturating_add(remainder));
-        let given = u32::try_from(level / token).unwrap_or(u32::MAX).min(wanted);
+        let given = u32::try_from(level / token).unwrap_or(u32::MAX).saturating_sub(ask.spare).min(wanted);
         debug_assert!(given <= burst.max(1), "a node must not get more tokens than the burst");
         let left = level - token * u64::from(given);
         self.level = Some((left, at.max(now)));
-        let missing = token.saturating_sub(left).div_ceil(u64::from(calls.max(1)));
+        let needed = token.saturating_mul(1 + u64::from(ask.spare));
+        let missing = needed.saturating_sub(left).div_ceil(u64::from(calls.max(1)));
         (given, if given < wanted { missing.max(1) } else { 0 })
     }
 
@@ -287,6 +291,9 @@ mod tests {
             2,
             "what was given back"
         );
+        let share = shares.allocate(&ShareRequest { spare: 1, ..tokens("a", 9) }, 400);
+        assert_eq!((share.tokens, share.token_in_ms), (2, 100), "one of three is spared");
+        assert_eq!(shares.allocate(&tokens("b", 1), 400).tokens, 1);
     }
 
     #[test]

@@ -77,6 +77,12 @@ impl ReadyQueues {
         if is_follow_up { follow_ups } else { queue.len() - follow_ups }
     }
 
+    /// Returns true if an urgent effect of a party that has been quiet waits.
+    pub(super) fn has_credit(&self) -> bool {
+        let queue = &self.queues[Latency::Realtime as usize];
+        queue.waiting.has_credit() || queue.begun.iter().any(|work| work.had_credit)
+    }
+
     /// Returns true if a party may add an effect, however many the others have.
     pub(super) fn has_own_room(&self, latency: Latency, party: TurnParty) -> bool {
         self.has_fewer(latency, party, PARTY_ROOM)

@@ -338,7 +338,7 @@ impl Scheduler {
 
     fn next_share_request(&mut self, now: &SchedulerContext<'_>) -> Option<WorkerAction> {
         self.budget
-            .next_request(now.at, self.running, self.count_startable(now))
+            .next_request(now.at, self.running, self.count_startable(now), self.ready.has_credit())
             .map(WorkerAction::RequestShare)
     }
 

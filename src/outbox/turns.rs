@@ -70,6 +70,11 @@ impl PartyQueue {
         self.follow_ups.len() + self.fresh.len()
     }
 
+    /// Returns true if it is further behind than parties that alternate with each other.
+    fn has_credit(&self, idle_round: u64) -> bool {
+        self.round + 1 < idle_round + CREDIT
+    }
+
     fn next(&mut self) -> Option<PendingEffect> {
         self.starts = if self.follow_ups.is_empty() || self.fresh.is_empty() { 0 } else { self.starts + 1 };
         if self.starts >= YIELDS {
@@ -96,6 +101,10 @@ impl TurnQueues {
 
     pub(super) fn count_follow_ups(&self) -> usize {
         self.parties.iter().map(|queue| queue.follow_ups.len()).sum()
+    }
+
+    pub(super) fn has_credit(&self) -> bool {
+        self.parties.iter().any(|queue| queue.len() > 0 && queue.has_credit(self.round))
     }
 
     /// Counts the effects in the queue that `party` uses.
@@ -128,9 +137,10 @@ impl TurnQueues {
     pub(super) fn next(&mut self) -> Option<PendingEffect> {
         let queue =
             self.parties.iter_mut().filter(|queue| queue.len() > 0).min_by_key(|queue| queue.round)?;
+        let had_credit = queue.has_credit(self.round);
         queue.round = queue.round.max(self.round) + 1;
         self.round = self.round.max(queue.round.saturating_sub(CREDIT));
-        let work = queue.next();
+        let work = queue.next().map(|work| PendingEffect { had_credit, ..work });
         self.parties.retain(|queue| queue.len() > 0 || queue.round > self.round);
         work
     }

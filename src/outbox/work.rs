@@ -33,6 +33,8 @@ pub(super) struct PendingEffect {
     pub(super) epoch: Epoch,
     /// The party whose turn it takes.
     pub(super) party: TurnParty,
+    /// Its party had been quiet when its turn came.
+    pub(super) had_credit: bool,
     /// An outcome or a letter has caused it, so it continues work that has begun. The store does not keep this.
     pub(super) is_follow_up: bool,
     /// Its entity knew no effect that must precede it when it was stored. The store does not keep this either.
@@ -73,6 +75,7 @@ impl PendingEffect {
             party: TurnParty::of(&row),
             row,
             epoch,
+            had_credit: false,
             is_follow_up: false,
             is_first: false,
             refused: false,

@@ -238,7 +238,7 @@ pub(super) fn build_share(key: String, ask: &ShareRequest) -> FunctionCall {
         .push_number(ask.want);
     call.push_number(ask.throttled_ms).push_number(ask.open_ms);
     call.push_number(u8::from(ask.closed)).push_number(u8::from(ask.tries)).push_number(ask.lease_ms);
-    call.push_number(u8::from(ask.rate.is_some()));
+    call.push_number(u8::from(ask.rate.is_some())).push_number(ask.spare);
     call
 }
 

@@ -31,6 +31,9 @@ const RENEW: Duration = Duration::from_secs(2);
 /// Limits the tokens requested at once to what the rate yields in this time, so that none lie idle here while other nodes need them.
 const AHEAD: Duration = Duration::from_millis(200);
 
+/// The number of ready calls from which a node leaves a token for the quiet parties of other nodes.
+const BACKLOG: usize = 16;
+
 /// The reason why no call may start now, and when one may.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum WaitReason {
@@ -170,12 +173,14 @@ impl CallBudget {
     // ---- the budget shared by all nodes ----
 
     /// Returns the request to send to the store now, if one is due, with `running` calls under way and `ready` calls that could start.
-    /// The answer goes to [`Self::take_share`] or [`Self::forget_request`].
+    /// `has_credit` is true if one of those is of a party that has been quiet. The answer goes to [`Self::take_share`] or
+    /// [`Self::forget_request`].
     pub(super) fn next_request(
         &mut self,
         now: Timestamp,
         running: usize,
         ready: usize,
+        has_credit: bool,
     ) -> Option<ShareRequest> {
         let at = self.next_request_at(now, running, ready)?;
         if at > now {
@@ -201,6 +206,7 @@ impl CallBudget {
             rate: leased.rate,
             slots_max: self.concurrency,
             tokens,
+            spare: u32::from(ready >= BACKLOG && !has_credit && leased.rate.is_some_and(can_spare_token)),
             back,
             using,
             want,
@@ -305,6 +311,17 @@ impl CallBudget {
     }
 }
 
+/// Returns the tokens that a rate yields in [`AHEAD`].
+fn count_tokens_ahead(rate: ShareRate) -> u32 {
+    let ahead = u64::from(rate.calls) * u64::try_from(AHEAD.as_millis()).unwrap_or(0) / rate.per_ms.max(1);
+    u32::try_from(ahead).unwrap_or(u32::MAX)
+}
+
+/// Returns true if a bucket that keeps one token still does not overflow between two requests, so that the rate stays the same.
+fn can_spare_token(rate: ShareRate) -> bool {
+    rate.burst > count_tokens_ahead(rate).max(2)
+}
+
 impl BudgetLease {
     fn new(node: String, rate: Option<ShareRate>, now: Timestamp) -> Self {
         Self {
@@ -339,9 +356,7 @@ impl BudgetLease {
     /// Returns the number of tokens to request so that `ready` calls may start.
     fn count_wanted_tokens(&self, ready: u32) -> u32 {
         let Some(rate) = self.rate else { return 0 };
-        let ahead =
-            u64::from(rate.calls) * u64::try_from(AHEAD.as_millis()).unwrap_or(0) / rate.per_ms.max(1);
-        let most = u32::try_from(ahead).unwrap_or(u32::MAX).max(rate.burst).max(1);
+        let most = count_tokens_ahead(rate).max(rate.burst).max(1);
         ready.saturating_sub(self.tokens).min(most)
     }
 

@@ -41,12 +41,12 @@ end
 -- KEYS[1]: what is kept of one connector: l level, a when it was so, t throttled until, b breaker open until, n who tries, u until;
 -- h<node> what it holds: held:want:until.
 -- ARGV: node, calls, per ms, burst, most slots, tokens, back, using, want, throttled ms, open ms, closed, tries, lease ms, has rate,
---   and the time, where a test compares this with the rules.
+--   spare tokens, and the time, where a test compares this with the rules.
 -- The rules stand in journal/share.rs.
 local function share(keys, args)
-  local key, node, now = keys[1], args[1], tonumber(args[16] or now_ms())
+  local key, node, now = keys[1], args[1], tonumber(args[17] or now_ms())
   local a = {}
-  for i = 2, 15 do a[i] = tonumber(args[i]) end
+  for i = 2, 16 do a[i] = tonumber(args[i]) end
   local calls, per, burst, most, tokens, back, using, want = a[2], a[3], a[4], a[5], a[6], a[7], a[8], a[9]
   local throttled, open, closes, tries, lease, rated = a[10], a[11], a[12] == 1, a[13] == 1, a[14], a[15] == 1
   local kept, holders = {}, {}
@@ -103,12 +103,12 @@ local function share(keys, args)
     local token = math.max(per, 1)
     local full = token * math.max(burst, 1)
     local level, at = tonumber(kept.l or full), tonumber(kept.a or now)
-    local wanted = given
+    local wanted, spare = given, a[16]
     level = level + math.max(now - at, 0) * calls + token * back
     level = math.min(level, full + math.min(math.max(calls - 1, 0), token - 1))
-    given = math.min(math.floor(level / token), wanted)
+    given = math.min(math.max(math.floor(level / token) - spare, 0), wanted)
     level = level - token * given
-    if given < wanted then token_in = math.max(math.ceil(math.max(token - level, 0) / math.max(calls, 1)), 1) end
+    if given < wanted then token_in = math.max(math.ceil(math.max(token * (1 + spare) - level, 0) / math.max(calls, 1)), 1) end
     redis.call('HSET', key, 'l', string.format('%.0f', level), 'a', string.format('%.0f', math.max(at, now)))
   end
   redis.call('HSET', key, 't', string.format('%.0f', throttled_until), 'b', string.format('%.0f', open_until),

@@ -23,6 +23,7 @@ fn make_random_request(rng: &mut StdRng, rate: Option<ShareRate>, slots_max: u32
         rate,
         slots_max,
         tokens: rng.random_range(0..6),
+        spare: rng.random_range(0..2),
         back: u32::try_from(rarely(rng, 3)).unwrap(),
         using: rng.random_range(0..4),
         want: rng.random_range(0..7),
@@ -42,7 +43,7 @@ fn call(connection: &mut redis::Connection, key: &str, ask: &ShareRequest, now: 
     command.arg(rate.calls).arg(rate.per_ms).arg(rate.burst);
     command.arg(ask.slots_max).arg(ask.tokens).arg(ask.back).arg(ask.using).arg(ask.want);
     command.arg(ask.throttled_ms).arg(ask.open_ms).arg(u8::from(ask.closed)).arg(u8::from(ask.tries));
-    command.arg(ask.lease_ms).arg(u8::from(ask.rate.is_some())).arg(now);
+    command.arg(ask.lease_ms).arg(u8::from(ask.rate.is_some())).arg(ask.spare).arg(now);
     let given: Vec<u64> = redis::from_redis_value(connection.req_command(&command).unwrap()).unwrap();
     let small = |at: usize| u32::try_from(given[at]).unwrap();
     Share {

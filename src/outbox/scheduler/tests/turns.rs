@@ -1,10 +1,14 @@
 //! Counts the calls that a loud shop makes ahead of a quiet one.
 
+use std::time::Duration;
+
+use syncline_journal::share::Share;
 use syncline_model::class::Latency;
 use syncline_model::id::{EffectId, EntityId, Epoch};
 
 use super::super::Scheduler;
 use super::bench::{Bench, key};
+use crate::limits::Rate;
 use crate::turns::PARTIES_MAX;
 use crate::work::{EffectKey, PendingEffect};
 
@@ -124,4 +128,28 @@ fn keys_that_each_look_like_a_shop_take_limited_memory_and_starve_no_backlog() {
     }
     assert!(bench.scheduler.status(bench.around.at).queued <= 1_024);
     assert!(count_ahead(&mut bench, &key("loud-2", 1)) < 3 * PARTIES_MAX);
+}
+
+#[test]
+fn a_node_with_a_backlog_leaves_a_common_token_which_only_a_quiet_order_takes() {
+    let rate = Rate { calls: 20, per: Duration::from_secs(1), burst: 5 };
+    let mut bench = Bench::shared_as(Some("n1"), |contract| contract.rate = Some(rate));
+    emit_orders(&mut bench, "loud", 100);
+    let call_once = |bench: &mut Bench| {
+        let (asked_at, ask) = bench.requests.pop().expect("it asks");
+        bench.scheduler.on_share(
+            Some(&Share { tokens: 1, slots: 1, ..Share::default() }),
+            asked_at,
+            asked_at,
+        );
+        bench.perform_round();
+        (ask.spare, end_call(bench).0.key().to_owned())
+    };
+    let spared: Vec<_> = (0..10).map(|_| call_once(&mut bench).0).collect();
+    assert_eq!(spared[8..], [1, 1]);
+    emit(&mut bench, &key("quiet-1", 1), "quiet-1", false);
+    let (asked_at, _) = bench.requests.pop().expect("it has asked before the order came");
+    bench.scheduler.on_share(Some(&Share::default()), asked_at, bench.around.at);
+    bench.wait(50);
+    assert_eq!(call_once(&mut bench), (0, "quiet-1".to_owned()));
 }
