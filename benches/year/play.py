@@ -19,7 +19,7 @@ SENDERS = 6
 BACKUP_EVERY_DAYS = 91
 PAGES = 100
 # The keys of records that must all have left Redis at the end. An invoice stays on the day before a reminder.
-MUST_REST = {"e:order", "e:payment", "e:debtor"}
+MUST_REST = {"e:order", "e:payment", "e:debtor", "e:blob"}
 
 
 @dataclass

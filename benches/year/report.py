@@ -25,6 +25,7 @@ OPEN_ORDERS = 'sum(syncline_process_instances{process="order", state!="paid"})'
 KINDS = [
     (("s", "k"), "stubs, and the list of records", True),
     (("r",), "wake-ups for the timers of resting records", True),
+    (("T", "w", "x", "z"), "search terms, and lists of what expires", True),
     (("p", "R", "n"), "counters of states and milestones", False),
     (("d",), "daily counters", False),
     (("e", "j"), "records that do not rest, such as the poll of the ERP", False),
@@ -96,12 +97,22 @@ def group_keys(keys: Counter[str]) -> Counter[str]:
     return groups
 
 
+def split_memory(results: Results) -> tuple[float, float]:
+    """Returns the bytes that each order has added, and all other growth in bytes a day."""
+    groups = group_keys(results.keys)
+    growing = sum(groups[title] for _, title, grows in KINDS if grows)
+    return growing / results.orders, max(results.memory - growing, 0) / results.days
+
+
 def format_results(results: Results) -> str:
     def describe(times: list[float]) -> str:
         return f"median {format_time(median(times))} of {len(times)}, slowest {format_time(max(times))}" if times else "none"
 
+    resting, fixed = split_memory(results)
     rows = [
-        ["Redis' memory for a resting order", f"{results.memory / results.orders:,.0f} B", "1,500 B"],
+        ["Redis' memory for a resting order", f"{resting:,.0f} B", "1,500 B"],
+        ["Redis' other growth, such as daily counters", f"{format_bytes(fixed)} a day", ""],
+        ["both together, for an order of this run", f"{results.memory / results.orders:,.0f} B", ""],
         ["a backup, for a resting order", f"{results.backup / results.orders:,.0f} B", "1,000 B"],
         ["the archive, for an order", f"{results.archive / results.orders:,.0f} B" if results.archive else "not measured", ""],
         ["booking an order during a backup", describe(results.orders_in_backup), "1 s more"],
@@ -121,20 +132,18 @@ def format_keys(results: Results) -> str:
 
 def format_sizes(results: Results, series: Series) -> str:
     """Scales the results to other numbers of orders a day."""
-    groups = group_keys(results.keys)
-    resting = sum(groups[title] for _, title, grows in KINDS if grows) / results.orders
-    fixed = max(results.memory - resting * results.orders, 0) * 365 / results.days
+    resting, fixed = split_memory(results)
     # The most by which memory was above its steady growth: the orders of the last two days, or the pages of a tie-out.
     steady = series.memory[-1] - results.memory
     above = [used - steady - results.memory * n / results.orders for used, n in zip(series.memory, series.orders, strict=True)]
     working = max(above) / (results.orders / results.days)
 
     def size_redis(daily: int, years: int) -> float:
-        return years * (fixed + 365 * daily * resting) + daily * working
+        return years * 365 * (fixed + daily * resting) + daily * working
 
     rows = {
         "Redis: the work of a day, at its peak": [daily * working for daily in SIZES],
-        "Redis: growth in a year": [fixed + 365 * daily * resting for daily in SIZES],
+        "Redis: growth in a year": [365 * (fixed + daily * resting) for daily in SIZES],
         "`maxmemory` for one year": [size_redis(daily, 1) / USUAL_SHARE for daily in SIZES],
         "`maxmemory` for five years": [size_redis(daily, 5) / USUAL_SHARE for daily in SIZES],
         "a backup after a year": [365 * daily * results.backup / results.orders for daily in SIZES],
